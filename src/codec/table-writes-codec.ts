@@ -13,10 +13,12 @@ import {
   writtenBytes,
 } from "../base/byte-cursor.ts";
 import { MalformedCommand } from "../machine/commands/fields.ts";
-import { type TableWrite, tableNames } from "../machine/state/tables.ts";
+import { fromFormat9, toFormat9 } from "../machine/state/format-9.ts";
+import { type TableName, type TableWrite, tableNames } from "../machine/state/tables.ts";
 
 export function encodeTableWrites(writes: readonly TableWrite[]): Uint8Array {
-  const parts = writes.flatMap(({ table, key, record }) => {
+  const parts = writes.flatMap(({ table, key, record: row }) => {
+    const record = row === undefined ? undefined : toFormat9(table, row);
     const hasValue = typeof record === "object" && "value" in record;
     const head = JSON.stringify([table, key, hasValue ? { ...record, value: null } : (record ?? null)]);
     return hasValue ? [Buffer.from(head), record.value] : [Buffer.from(head)];
@@ -44,7 +46,7 @@ function takeTableWrites(bytes: Uint8Array): readonly TableWrite[] {
     const [table, key, record] = parseHead(readRequestBody(reader));
     const hasValue = typeof record === "object" && record !== null && "value" in record;
     const whole = hasValue ? { ...record, value: Uint8Array.from(readRequestBody(reader)) } : (record ?? undefined);
-    writes.push({ table, key, record: whole } as TableWrite);
+    writes.push({ table, key, record: fromFormat9(table as TableName, whole as never) } as TableWrite);
   }
   return writes;
 }

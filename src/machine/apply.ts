@@ -22,7 +22,8 @@ import { countForPolicies } from "./config/policies.ts";
 import { authorize } from "./identity/authorize.ts";
 import { type Draft, newDraft } from "./state/draft.ts";
 import { metaKey } from "./state/keys.ts";
-import { forgetRequests, ownRequest, recallRequest, rememberRequest, waitingTicket } from "./state/requests.ts";
+import { waitingTicket } from "./state/layouts.ts";
+import { forgetRequests, ownRequest, recallRequest, rememberRequest } from "./state/requests.ts";
 import type { TableWrite, TableWriter } from "./state/tables.ts";
 
 /** A committed entry whose command is decoded (`codec/command-codec.ts`). */

@@ -110,13 +110,34 @@ export const revisionsPinnedMax = 200_000;
 export const pinMs = 30_000;
 /** Bytes of superseded values that are kept; beyond it the oldest revisions are compacted. */
 export const historyBytesMax = 256 * 1024 * 1024;
+/** Ended versions that every key keeps, unless a policy says otherwise or the quota is short. */
+export const versionsKeptDefault = 20;
+/** Milliseconds of cluster time for which a deleted key keeps them: thirty days. */
+export const deletedKeptMs = 30 * 24 * 60 * 60 * 1000;
+/** Bytes in chunks of versions above which the oldest chunk is cleaned: 500,000 versions of 256 bytes. */
+export const packedBytesMax = 256 * 1024 * 1024;
+/**
+ * Chunks may take this much more for each byte in kept rows. With very many keys, nearly every cleaned version is kept and cleaning frees
+ * nothing. It then slows down to one version for five puts.
+ */
+export const packedBytesPerKeptByte = 4;
+/** A version that counts for more gets a row, which costs little next to its bytes. */
+export const packedVersionBytesMax = 4_096;
+/** A chunk of versions that has reached this size takes no more. Reading one version reads its whole chunk. */
+export const chunkBytesMax = 128 * 1024;
+/** One in this many versions of a key gets a row, so that a read follows a chain of fewer links than this. */
+export const versionsPerRow = 16;
+/** Kept rows that are reviewed with one seek, and the milliseconds of cluster time after which an entry reviews that many. */
+export const reviewedTogether = 16;
+/** See `reviewedTogether`. */
+export const reviewIntervalMs = 100;
 /** Changes that one entry compacts at most. More than an entry usually adds, so that compaction catches up. */
 export const compactedPerEntryMax = 128;
 
 /** Bytes of values that one entry compacts, with the change that reaches it. More than an entry usually supersedes, for the same reason. */
 export const compactedBytesPerEntryMax = 8 * 1024 * 1024;
 
-/** Bytes of versions that policies keep, at which one entry looks at least: some hundred microseconds, with the one that reaches it. */
+/** Bytes of kept versions that one review may read: some hundred microseconds, with the one that reaches it. */
 export const keptLookedAtBytesMin = 64 * 1024;
 /** Changes that a write compacts at most when it lacks room: 1,024 of them take some 10 ms of apply. */
 export const compactedPerRefusalMax = 1_024;

@@ -15,8 +15,8 @@ export type Policy = {
   readonly keysMax?: number;
   readonly bytesMax?: number;
   /**
-   * With one of them, versions stay in the history of a key when they leave the window of old revisions, which all keys have: so many of them, and for so
-   * many ms of cluster time.
+   * Either one replaces the default retention. A key then keeps this many versions below the window of revisions, for this many ms of
+   * cluster time.
    */
   readonly keptVersionsMax?: number;
   readonly keptMsMax?: number;
@@ -55,6 +55,13 @@ export const policySchema = JSON.stringify({
 /** A policy that has counted nothing yet. What is no policy asks for nothing, on every node alike. */
 export function newPolicy(prefix: string, value: Uint8Array): PolicyRecord {
   return { prefix, policy: parsed(value), keys: 0, bytes: 0, countedTo: "" };
+}
+
+/** The first policy that sets how many versions `key` keeps, or for how long. */
+export function retentionPolicyOf(policies: readonly PolicyRecord[] | undefined, key: string): PolicyRecord | undefined {
+  return policies?.find(
+    ({ prefix, policy }) => (policy.keptVersionsMax ?? policy.keptMsMax) !== undefined && isUnder(key, prefix),
+  );
 }
 
 /** Whether one of the policies keeps a version that left the window `ageMs` ago, and after which `newer` versions of its key have left it. */

@@ -9,6 +9,7 @@ import type { ChangeBatch } from "./change.ts";
 import type { RangeDelete, Refusal } from "./command.ts";
 import type { PastVersion } from "./config/history.ts";
 import type { PolicyRecord } from "./policies.ts";
+import type { Ending } from "./state/records.ts";
 import type { ConfigRecord, Fence, LeaseId, LeaseRecord, LockHold, ReleaseAsked, Revision, Ticket } from "./types.ts";
 
 /** A question about the state. Lists name the page they want: how many items, bytes to look at, and after which place. */
@@ -25,6 +26,17 @@ export type Query =
       readonly limit: number;
       /** A page ends before the entry that would take what was looked at for it past this; at least one is looked at. */
       readonly bytesMax: number;
+      /** Also read below the window of revisions, if the history of each key reaches that far. Keys on a lease may be missing there. */
+      readonly fromHistory?: boolean;
+    }
+  /** The changes under a prefix after a revision and a Unix time, in key order, as far as the history of each key reaches. */
+  | {
+      readonly kind: "configChanges";
+      readonly prefix: string;
+      readonly since: Since;
+      readonly after: ChangesPlace | null;
+      readonly limit: number;
+      readonly bytesMax: number;
     }
   /** The versions that a key had, the newest first; `before` goes on after the one that had this modRevision. */
   | {
@@ -34,7 +46,7 @@ export type Query =
       readonly limit: number;
       readonly bytesMax: number;
     }
-  /** The version that a key had at a revision, also below the window if that version is the present one or a policy keeps it. */
+  /** The version that a key had at a revision, also below the window if its history reaches that far. */
   | { readonly kind: "configVersion"; readonly key: string; readonly revision: Revision }
   /** A dry run: the keys that the command would delete now, or the error that it would fail with. */
   | { readonly kind: "rangeDeletePlan"; readonly command: RangeDelete }
@@ -67,6 +79,19 @@ export type Query =
 
 /** A key and its version at the revision asked for. */
 export type ConfigEntry = { readonly key: string; readonly record: ConfigRecord };
+/** Selects the changes that are later than both the revision and the Unix time. */
+export type Since = { readonly revision: Revision; readonly wallTimeMs: number };
+/** A list of changes continues with those of `key` before `revision`, or with the next key if that is null. */
+export type ChangesPlace = { readonly key: string; readonly revision: Revision | null };
+/** A change in the history of a key. */
+export type KeyEvent =
+  | { readonly kind: "configPut"; readonly key: string; readonly record: ConfigRecord }
+  | (Omit<Ending, "reason"> & {
+      readonly kind: "configDeleted";
+      readonly key: string;
+      readonly revision: Revision;
+      readonly reason: "deleted" | "leaseEnded";
+    });
 /** A lease that has not ended, with the milliseconds it has left and what is attached to it. */
 export type LeaseView = {
   readonly leaseId: LeaseId;
@@ -136,6 +161,8 @@ export type QueryAnswers = {
   readonly configVersion: ConfigEntry | null;
   readonly configList: Page<ConfigEntry>;
   readonly configHistory: Page<PastVersion>;
+  /** `isComplete` is false if changes that belong on the page may have been dropped from history. */
+  readonly configChanges: Omit<Page<KeyEvent>, "next"> & { readonly next: ChangesPlace | null; readonly isComplete: boolean };
   readonly rangeDeletePlan: Result<{ readonly keys: readonly string[]; readonly revision: Revision }, Refusal>;
   readonly oldestChanges: ChangeBatch | null;
   readonly policies: readonly PolicyRecord[];

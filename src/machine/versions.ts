@@ -21,12 +21,12 @@ export const handOverBoundsSinceVersion = 5;
 export const restsFoundSinceVersion = 5;
 /** A change reports that the lease with which something ended has expired. */
 export const expirySinceVersion = 5;
-/** Policies keep old versions. */
-export const keptSinceVersion = 4;
 /** Each principal has its own request ids. */
 export const ownRequestsSinceVersion = 5;
 
 /** A requested compaction keeps the changes of its own revision. */
 export const oldestChangesSinceVersion = 6;
+/** From this cluster version on, every key keeps its last versions, and the tables are written in storage format 10. */
+export const longHistorySinceVersion = 6;
 /** All nodes keep the spelling of numbers, and a counter may be spelled 1.0 or 1e3. */
 export const spellingsSinceVersion = 6;

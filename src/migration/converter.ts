@@ -1,13 +1,13 @@
 import { assert, unreachable } from "../base/assert.ts";
 import { at } from "../base/at.ts";
 import type { CommandBody, Outcome } from "../machine/command.ts";
+import { type Format9Tables, fromFormat9, requestOrderOf, toFormat9 } from "../machine/state/format-9.ts";
 import { changesKey, historyKey, leaseDeadlineKey, leaseKey, metaKey, requestsKey } from "../machine/state/keys.ts";
 import { beforeHello, initialMeta } from "../machine/state/meta.ts";
 import type { RequestRecord, StoredChange } from "../machine/state/records.ts";
-import { joinIds } from "../machine/state/request-ids.ts";
 import { migratedFingerprint } from "../machine/state/requests.ts";
 import type { TableName, TableReader, Tables, TableWrite } from "../machine/state/tables.ts";
-import { isPast, rowBytes } from "../machine/state/usage.ts";
+import { changeRecordBytes, isPast, requestShareBytes, rowBytes } from "../machine/state/usage.ts";
 import { type LeaseId, leaseIdAt, type Revision, type Ticket, toRevision } from "../machine/types.ts";
 import { toClusterTimeMs, toLogIndex } from "../raft/types.ts";
 import type { Overlay } from "./format-2/overlay.ts";
@@ -15,6 +15,8 @@ import * as old from "./format-2/types.ts";
 
 /** Every node of a migrated cluster runs this release or a later one, so there is no older node to wait for. */
 const clusterVersion = 5;
+
+type Write = { readonly table: TableName; readonly key: string; readonly record: Format9Tables[TableName] | undefined };
 
 /**
  * Turns changes of format 2 rows into writes of current rows. A stored row is a change from nothing.
@@ -28,9 +30,9 @@ export class Converter {
   readonly #usage = { usedBytes: 0, pastBytes: 0 };
   /** Queued requests name their waiter by ticket only. */
   readonly #waiterLeases = new Map<Ticket, { readonly leaseId: LeaseId; readonly ttlMs: number }>();
-  readonly #unsaved = new Map<string, TableWrite>();
+  readonly #unsaved = new Map<string, Write>();
   #saved: Pick<TableReader, "get">;
-  #writes = new Map<string, TableWrite>();
+  #writes = new Map<string, Write>();
   /** Roughly the size of what `takeWrites` would return. */
   pendingBytes = 0;
 
@@ -42,7 +44,9 @@ export class Converter {
 
   /** The writes since the last call. The converter keeps them in memory until `savedTo`. */
   takeWrites(): readonly TableWrite[] {
-    const writes = [...this.#writes.values()];
+    const writes = [...this.#writes.values()].map(
+      ({ table, key, record }) => ({ table, key, record: record && fromFormat9(table, record) }) as TableWrite,
+    );
     this.#writes = new Map();
     this.pendingBytes = 0;
     return writes;
@@ -191,21 +195,26 @@ export class Converter {
     const others = (this.#get("requests", key) ?? []).filter((other) => other.order !== order);
     const records = record === undefined ? others : [...others, record].sort((a, b) => a.order - b.order);
     this.#set("requests", key, records.length === 0 ? undefined : records);
-    this.#set("requestOrder", key, records.length === 0 ? undefined : joinIds(records));
+    this.#set("requestOrder", key, records.length === 0 ? undefined : requestOrderOf(records));
   }
 
-  #get<Name extends TableName>(table: Name, key: string): Tables[Name] | undefined {
+  #get<Name extends TableName>(table: Name, key: string): Format9Tables[Name] | undefined {
     const write = this.#unsaved.get(`${table}/${key}`);
-    return write === undefined ? this.#saved.get(table, key) : (write.record as Tables[Name] | undefined);
+    if (write !== undefined) return write.record as Format9Tables[Name] | undefined;
+    const saved = this.#saved.get(table, key);
+    return saved && toFormat9(table, saved);
   }
 
-  #set<Name extends TableName>(table: Name, key: string, record: Tables[Name] | undefined): void {
-    const bytesOf = (row: Tables[Name] | undefined) => (row === undefined ? 0 : rowBytes(table, key, row));
+  #set<Name extends TableName>(table: Name, key: string, record: Format9Tables[Name] | undefined): void {
+    const bytesOf = (row: Format9Tables[Name] | undefined): number => {
+      if (!Array.isArray(row)) return row === undefined ? 0 : rowBytes(table, key, fromFormat9(table, row));
+      return table === "requests" ? row.length * requestShareBytes : row.reduce((sum, one) => sum + changeRecordBytes(one), 0);
+    };
     const growth = bytesOf(record) - bytesOf(this.#get(table, key));
     this.#usage.usedBytes += growth;
     if (isPast(table)) this.#usage.pastBytes += growth;
     this.pendingBytes += Math.max(growth, key.length);
-    const write = { table, key, record } as TableWrite;
+    const write = { table, key, record };
     this.#unsaved.set(`${table}/${key}`, write);
     this.#writes.set(`${table}/${key}`, write);
   }

@@ -64,7 +64,10 @@ export class Store {
 
   constructor(options: StoreOptions, ports: DriverPorts, events: StoreEvents) {
     const { disk } = ports;
-    const tables = new StagedTables(disk.tables, { pastRowsMax: options.pastRowsMax ?? pastRowsMaxDefault });
+    const tables = new StagedTables(disk.tables, {
+      pastRowsMax: options.pastRowsMax ?? pastRowsMaxDefault,
+      hashSeed: options.raft.seed,
+    });
     if (readMeta(tables).storeId === "") {
       assert(disk.log.base.lastIncludedIndex === 0, "the log is compacted, but there is no state");
       const membership = options.genesis ?? disk.log.base.membership;

@@ -5,6 +5,7 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { assert } from "../base/assert.ts";
+import { readMeta } from "../machine/state/meta.ts";
 import type { TableReader, TableWrite } from "../machine/state/tables.ts";
 import type { Entry, HardState, LogReader, SnapshotMeta } from "../raft/types.ts";
 import { type Damage, damageOf, markDamage, readMarker, removeMarker } from "./damage.ts";
@@ -31,6 +32,7 @@ import { createLog, SegmentedLog } from "./log/segmented-log.ts";
 import { checkIdentity, checkLayout, checkTables, createState, emptyLog, firstHardState, logSettingsOf } from "./node-records.ts";
 import { type Ownership, takeOwnership } from "./ownership.ts";
 import { quarantine } from "./quarantine.ts";
+import { tablesFormatOf } from "./rows.ts";
 import { SnapshotSink } from "./snapshot-sink.ts";
 import { SnapshotSource } from "./snapshot-source.ts";
 import type { LmdbStorageOptions } from "./storage-options.ts";
@@ -225,7 +227,8 @@ export class LmdbStorage {
     for (const source of this.#sources) if (source.closed) this.#sources.delete(source);
     const { clusterId } = this.#options;
     const onFailedRead = (error: unknown) => this.#onFailedRead(error);
-    const source = new SnapshotSource(this.#environment, { ...options, clusterId, onFailedRead });
+    const formatVersion = tablesFormatOf(readMeta(this.#tables));
+    const source = new SnapshotSource(this.#environment, { ...options, clusterId, formatVersion, onFailedRead });
     this.#sources.add(source);
     return source;
   }

@@ -1,11 +1,9 @@
-/**
- * This file reads the machine's tables out of LMDB.
- */
 import { assert } from "../base/assert.ts";
 import { type KeyRange, type TableName, type TableReader, type Tables, tableNames } from "../machine/state/tables.ts";
 import type { Environment, Reading } from "./environment.ts";
 import { asCorruptRecord, CorruptRecord } from "./errors.ts";
-import { checkSeal, unseal } from "./records.ts";
+import { checkSeal, decodedIn, encodedIn } from "./records.ts";
+import { decodeRow } from "./rows.ts";
 import { isKey } from "./writes.ts";
 
 /** Sorts before every key; LMDB has no empty keys. */
@@ -67,10 +65,9 @@ export class LmdbTables implements TableReader {
     if (!isKey(key)) return undefined;
     const database = this.#environment.tables[table];
     try {
-      // The bytes are LMDB's own and valid until the next read; unseal keeps nothing of them.
+      // The bytes are LMDB's own, and valid until the next read.
       const bytes = (database as FastReads).getBinaryFast(key, this.#environment.pin);
-      // Only `write` puts rows into a table, and it takes them from `TableWrite`; the checksum proves that this is such a row.
-      return bytes && (unseal(bytes, table, key, this.#environment.cipher) as Tables[Name]);
+      return bytes && this.#decode(table, key, bytes);
     } catch (error) {
       throw this.#failed(error, table, key);
     }
@@ -133,10 +130,14 @@ export class LmdbTables implements TableReader {
 
   #unseal<Name extends TableName>(table: Name, key: string, sealed: Uint8Array): Tables[Name] {
     try {
-      return unseal(sealed, table, key, this.#environment.cipher) as Tables[Name];
+      return this.#decode(table, key, sealed);
     } catch (error) {
       throw this.#failed(error, table, key);
     }
+  }
+
+  #decode<Name extends TableName>(table: Name, key: string, sealed: Uint8Array): Tables[Name] {
+    return decodedIn(encodedIn(sealed, table, key, this.#environment.cipher), { table, key }, (body) => decodeRow(table, body));
   }
 
   #failed(error: unknown, table: TableName, key: string): unknown {

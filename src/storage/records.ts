@@ -1,8 +1,7 @@
 /**
- * This file turns rows of tables and chunks of snapshots into bytes and back. Each is sealed: four bytes of CRC-32, then
- * msgpack without shared structures, or JSON for a list, so that any process can read any record. What is read is checked by its
- * checksum, and what describes a snapshot field by field as well. In an encrypted folder the checksum is that of the
- * encrypted bytes, so that damage is told from a wrong key.
+ * Turns records and chunks of snapshots into bytes and back. Each is four bytes of CRC-32, then MessagePack without shared structures,
+ * JSON for a list, or a packed row (`rows.ts`). What describes a snapshot is also validated field by field. In an encrypted data
+ * directory the checksum covers the ciphertext, so that corruption can be distinguished from a wrong key.
  */
 
 import { crc32 } from "node:zlib";
@@ -24,7 +23,8 @@ import { CorruptRecord } from "./errors.ts";
 export type Identity = { readonly formatVersion: number; readonly clusterId: string; readonly nodeId: string };
 
 /**
- * The number of the layout of all records, commands in the log included. Raised when earlier versions cannot read a new one.
+ * The storage format of the log, its commands included. Raise it when earlier releases cannot read a new one. The tables have format 10
+ * from cluster version 6 on (`rows.ts`), and that version is what stops an earlier release.
  */
 export const formatVersion = 9;
 /** The same layout with encrypted records. It has a number of its own, so that software without encryption does not take it for damage. */
@@ -57,7 +57,7 @@ export class Sealer {
 
   /** `table` and `key` are the record's place, which goes into the checksum. */
   seal(record: unknown, table: string, key: number | string): Uint8Array {
-    return this.sealEncoded(encode(record), table, key);
+    return this.sealEncoded(encodeRecord(record), table, key);
   }
 
   /** As `seal`, for a record that `encodedIn` returned. */
@@ -78,9 +78,13 @@ export class Sealer {
 }
 
 /** A row of many records is a list without bytes in it: as JSON it is written in an eighth of the time that msgpack takes. */
-function encode(record: unknown): Buffer {
+export function encodeRecord(record: unknown): Buffer {
   if (record === true) return encodedTrue;
   return Array.isArray(record) ? Buffer.from(JSON.stringify(record)) : packr.pack(record);
+}
+
+export function decodeRecord(body: Uint8Array): unknown {
+  return body[0] === listBegin ? JSON.parse(decoder.decode(body)) : packr.unpack(body);
 }
 
 /**
@@ -88,9 +92,17 @@ function encode(record: unknown): Buffer {
  * naming `table` and `key`, when the checksum or the encoding is wrong.
  */
 export function unseal(bytes: Uint8Array, table: string, key: number | string, cipher?: Cipher): unknown {
-  const body = encodedIn(bytes, table, key, cipher);
+  return decodedIn(encodedIn(bytes, table, key, cipher), { table, key }, decodeRecord);
+}
+
+/** Throws CorruptRecord if `decode` fails. */
+export function decodedIn<Record>(
+  body: Uint8Array,
+  { table, key }: { readonly table: string; readonly key: number | string },
+  decode: (body: Uint8Array) => Record,
+): Record {
   try {
-    return body[0] === listBegin ? JSON.parse(decoder.decode(body)) : packr.unpack(body);
+    return decode(body);
   } catch (cause) {
     throw new CorruptRecord(table, key, `not a record (${String(cause)})`);
   }

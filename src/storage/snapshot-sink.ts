@@ -8,7 +8,7 @@ import type { SnapshotMeta } from "../raft/types.ts";
 import type { StateFolder } from "./directory.ts";
 import type { Environment } from "./environment.ts";
 import { StorageError } from "./errors.ts";
-import { checkSeal, formatVersion, Sealer, type SnapshotChunk, snapshotChunk, unseal } from "./records.ts";
+import { checkSeal, Sealer, type SnapshotChunk, snapshotChunk, unseal } from "./records.ts";
 
 /** One snapshot that is being received. */
 export class SnapshotSink {
@@ -53,8 +53,8 @@ export class SnapshotSink {
     this.#nextSequence++;
     switch (chunk.kind) {
       case "head":
-        if (chunk.formatVersion !== formatVersion)
-          throw bad(sequence, `it has format ${chunk.formatVersion}, not ${formatVersion}`);
+        if (chunk.formatVersion !== 9 && chunk.formatVersion !== 10)
+          throw bad(sequence, `it has format ${chunk.formatVersion}, not 9 or 10`);
         if (chunk.clusterId !== this.#clusterId) throw bad(sequence, `it belongs to cluster ${chunk.clusterId}`);
         this.#meta = chunk.meta;
         return;

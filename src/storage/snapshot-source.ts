@@ -9,7 +9,8 @@ import { type TableName, tableNames } from "../machine/state/tables.ts";
 import type { SnapshotMeta } from "../raft/types.ts";
 import type { Environment } from "./environment.ts";
 import { asCorruptRecord } from "./errors.ts";
-import { encodedIn, formatVersion, Sealer, type SnapshotChunk } from "./records.ts";
+import { encodedIn, Sealer, type SnapshotChunk } from "./records.ts";
+import type { TablesFormat } from "./rows.ts";
 
 /** Where a chunk starts: at the row after `after` of a table; before the head, and after the last table, no row is. */
 type Place =
@@ -20,6 +21,8 @@ type Place =
 /** What is read, and how it is cut into chunks. */
 export type SnapshotSourceOptions = {
   readonly clusterId: string;
+  /** The newest format that a row may have. */
+  readonly formatVersion: TablesFormat;
   /** Describes the tables at this moment: the last applied entry and the membership in force there. */
   readonly meta: SnapshotMeta;
   /** Bytes; a chunk ends with the row that takes it past this. */
@@ -92,7 +95,7 @@ export class SnapshotSource {
 
   #chunk(place: Place): { readonly chunk: SnapshotChunk; readonly next: Place | undefined } {
     if (place.kind === "head") {
-      const { clusterId, meta } = this.#options;
+      const { clusterId, formatVersion, meta } = this.#options;
       return { chunk: { kind: "head", formatVersion, clusterId, meta }, next: this.#placeFrom({ table: 0, after: "", rows: 0 }) };
     }
     if (place.kind === "end") return { chunk: { kind: "end", rows: place.rows }, next: undefined };

@@ -1,29 +1,38 @@
-/**
- * This file encodes the rows of a transaction of the tables.
- */
-
-import { setImmediate as nextTurn } from "node:timers/promises";
+import { setImmediate as nextIteration } from "node:timers/promises";
 import type { TableName, TableWrite } from "../machine/state/tables.ts";
 import type { Environment } from "./environment.ts";
 import type { PlannedWrite } from "./planned-write.ts";
 import { Sealer } from "./records.ts";
+import { encodeRow, requestOrderWrite, tablesFormatOf } from "./rows.ts";
 
-/** Rows, and bytes of them, that are encoded in one turn of the event loop: some 2 ms. */
-const rowsPerTurn = 500;
-const bytesPerTurn = 1024 * 1024;
+/** Rows, and bytes of them, that are encoded in one event-loop iteration: about 2 ms. */
+const rowsPerIteration = 500;
+const bytesPerIteration = 1024 * 1024;
+/** A chunk takes as long as this many rows to encode in format 9. */
+const rowsPerList = 16;
 
-/** Plans a write of the rows, a portion in each turn of the event loop: nobody waits for this transaction, but others wait for the turn. */
+/**
+ * Encodes the rows of a transaction, a portion in each event-loop iteration. The counters among them decide the storage format. Without
+ * counters it is format 9, which every cluster version reads.
+ */
 export async function planTableWrites(environment: Environment, writes: readonly TableWrite[]): Promise<PlannedWrite<TableName>> {
   const plan = environment.plan();
   const sealer = new Sealer(environment.cipher);
-  let [rows, bytesEnd] = [0, bytesPerTurn];
-  for (const { table, key, record } of writes) {
-    if (++rows === rowsPerTurn || sealer.bytes >= bytesEnd) {
-      await nextTurn();
-      [rows, bytesEnd] = [0, sealer.bytes + bytesPerTurn];
-    }
+  const meta = writes.find((write) => write.table === "meta")?.record;
+  const format = meta === undefined ? 9 : tablesFormatOf(meta);
+  const add = ({ table, key, record }: TableWrite): void => {
     if (record === undefined) plan.table(table).remove(key);
-    else plan.table(table).put(key, sealer.seal(record, table, key));
+    else plan.table(table).put(key, sealer.sealEncoded(encodeRow(table, record, format), table, key));
+  };
+  let [rows, bytesEnd] = [0, bytesPerIteration];
+  for (const write of writes) {
+    rows += format === 9 && write.record instanceof Uint8Array ? rowsPerList : 1;
+    if (rows >= rowsPerIteration || sealer.bytes >= bytesEnd) {
+      await nextIteration();
+      [rows, bytesEnd] = [0, sealer.bytes + bytesPerIteration];
+    }
+    add(write);
+    if (write.table === "requests") add(requestOrderWrite(write.key, write.record, format));
   }
   return plan;
 }

@@ -157,7 +157,8 @@ export function describePast(api: () => TestApi): void {
     await until(() => own.service.status().compactRevision === 400);
     expect(await outcomeOf(calls.get("config/n?revision=399"))).toBe("compacted");
     expect(await outcomeOf(calls.get("config/n?revision=400"))).toBe(200);
-    expect(await outcomeOf(calls.post("rollback/n", { toRevision: 399 }))).toBe("compacted");
+    expect(await outcomeOf(calls.post("rollback/n", { toRevision: 370 }))).toBe("compacted");
+    expect(await outcomeOf(calls.post("rollback/n", { toRevision: 399 }))).toBe(200);
     await calls.post("rollback/kept", { toRevision });
     expect((await calls.get("config/kept")).body["value"]).toBe("old");
     expect(await outcomeOf(calls.get("config/none?waitMs=9"))).toBe("limit_reached");

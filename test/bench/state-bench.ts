@@ -50,7 +50,9 @@ export async function runStateBench({ puts, laps, keys, json }: StateBenchOption
       for (const end = index + count; index < end; ) {
         applyEntries(
           tables,
-          Array.from({ length: together }, () => entryOf(++index, { ...template, key: nextKey(), value: template.value.slice() })),
+          Array.from({ length: together }, () =>
+            entryOf(++index, { ...template, key: nextKey(), value: template.value.slice() }),
+          ),
         );
         await writes.next();
       }
@@ -79,7 +81,10 @@ export async function runStateBench({ puts, laps, keys, json }: StateBenchOption
         const acquires = names.map((name) => make.acquire(name));
         const releases = names.map((name, i) => make.release(name, `l${revision + i + 1}`, revision + i + 1));
         for (const bodies of [acquires, releases]) {
-          const applied = applyEntries(tables, bodies.map((body) => entryOf(++index, body)));
+          const applied = applyEntries(
+            tables,
+            bodies.map((body) => entryOf(++index, body)),
+          );
           if (applied.some(({ outcome }) => outcome?.ok !== true)) throw new Error("a lock command failed");
           await writes.next();
         }

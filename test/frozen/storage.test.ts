@@ -5,7 +5,10 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import type { Tables } from "../../src/machine/state/tables.ts";
+import { ChunkAppender } from "../../src/machine/state/chunks.ts";
+import { type Format9Tables, fromFormat9 } from "../../src/machine/state/format-9.ts";
+import { packEndedVersion } from "../../src/machine/state/layouts.ts";
+import { Packer } from "../../src/machine/state/packing.ts";
 import { toFence, toRevision, toTicket } from "../../src/machine/types.ts";
 import { type Entry, type Payload, toClusterTimeMs, toLogIndex, toNodeId, toTerm } from "../../src/raft/types.ts";
 import { type IdentityRecord, readIdentity, writeIdentity } from "../../src/storage/identity-file.ts";
@@ -13,6 +16,7 @@ import { encodeRecord, isWhole, type LogRecord, readContent, readHead } from "..
 import { encodeSegmentHead, Segment } from "../../src/storage/log/segment.ts";
 import { readPeersFile, writePeersFile } from "../../src/storage/peers-file.ts";
 import { formatVersion, Sealer, type SnapshotChunk, snapshotChunk, unseal } from "../../src/storage/records.ts";
+import { decodeRow, encodeRow } from "../../src/storage/rows.ts";
 import { temporaryFolder } from "../storage/temporary-folder.ts";
 import { bytesOf, expectFrozen } from "./frozen.ts";
 import { frozenStorage } from "./storage-bytes.ts";
@@ -101,7 +105,7 @@ const config = {
   wallTimeMs: 1_767_225_600_000,
 };
 const hold = { fence: toFence(8), leaseId: "l8" as never, ticket: toTicket(6), owner: null, grantedAtWallMs: 5 };
-const rows: { readonly [Name in keyof Tables]: Tables[Name] } = {
+const rows: Omit<Format9Tables, "versions"> = {
   meta: {
     appliedIndex: toLogIndex(9),
     appliedTerm: toTerm(3),
@@ -191,6 +195,35 @@ describe("a row of the machine has its frozen bytes", () => {
       expect(hasValue ? { ...config, value: expect.anything() } : row).toEqual(hasValue ? { ...(read as object) } : read);
     });
   }
+});
+
+describe("a packed row of format 10 has its frozen bytes", () => {
+  const rollout = { value: Uint8Array.of(50), steps: [{ percent: 10, forMs: null }], labels: [], healthKey: null, step: 0 };
+  const packed = {
+    config,
+    history: { ...config, rollout, ending: { reason: "deleted", wallTimeMs: 5.5, author: "Zoë" } },
+    versions: new ChunkAppender().append(undefined, packEndedVersion(toRevision(300), 260, "k", config)).slice(),
+    changes: fromFormat9("changes", rows.changes),
+    requests: fromFormat9("requests", rows.requests),
+  };
+  test.each(Object.entries(packed))("%s", (table, row) => {
+    const frozen = frozenStorage[`packed ${table}`];
+    expectFrozen(encodeRow(table, row, 10), frozen, "add a storage format (storage/rows.ts)");
+    expect(decodeRow(table, Uint8Array.from(bytesOf(frozen)))).toEqual(row);
+  });
+
+  test("and so has every word of the dictionary", () => {
+    const packer = new Packer();
+    const words = frozenStorage["packed words"].split(" ");
+    for (const word of words) packer.value(word);
+    expect([...packer.take()]).toEqual(words.map((_, position) => 16 + position));
+  });
+
+  test.each(["changes", "requests"])("a row of %s converts to and from the bytes of format 9", (table) => {
+    const body = Uint8Array.from(bytesOf(frozenStorage[`row ${table}`]).subarray(4));
+    expect(decodeRow(table, body)).toEqual(packed[table]);
+    expect(Uint8Array.from(encodeRow(table, packed[table], 9))).toEqual(body);
+  });
 });
 
 describe("a chunk of a snapshot has its frozen bytes", () => {

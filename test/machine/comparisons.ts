@@ -5,13 +5,12 @@ import { expect } from "vitest";
 import { at } from "../../src/base/at.ts";
 import { nextDeadline } from "../../src/machine/reads/lookups.ts";
 import { readMeta } from "../../src/machine/state/meta.ts";
-import { joinIds } from "../../src/machine/state/request-ids.ts";
 import { type TableReader, tableNames } from "../../src/machine/state/tables.ts";
 import { type ConfigRecord, type Revision, toRevision } from "../../src/machine/types.ts";
 import { toClusterTimeMs } from "../../src/raft/types.ts";
 import { callerOf, keys, names } from "./histories.ts";
 import type { NaiveModel } from "./naive-model.ts";
-import { answer, countState, requestOutcome } from "./questions.ts";
+import { answer, countState, requestOutcome, storedRequests, storedVersions } from "./questions.ts";
 import { expectSame, expectWithin } from "./same.ts";
 import { expectSameFor } from "./seen-by.ts";
 
@@ -140,17 +139,12 @@ export function expectTidy(tables: TableReader, model: NaiveModel): void {
   expectSame(counted, holdings);
   expectSame([...tables.range("deadlines", {})].length, model.leases.length + model.waits.length + model.delays.length);
   expectSame([...tables.range("waiters", {})].length, model.waits.length);
-  const remembered = [...tables.range("requests", {})];
-  expectSame(remembered.flatMap(([, requests]) => requests).length, model.requests.length);
-  expectSame(
-    [...tables.range("requestOrder", {})],
-    remembered.map(([key, requests]) => [key, joinIds(requests)]),
-  );
+  expectSame(storedRequests(tables).length, model.requests.length);
   for (const request of model.requests) expectSame(requestOutcome(tables, request.id), request.outcome);
   let historyBytes = 0;
-  for (const [, version] of tables.range("history", {}))
-    historyBytes += version.value.byteLength + (version.rollout?.value.byteLength ?? 0);
   const meta = readMeta(tables);
+  for (const { record, endRevision } of storedVersions(tables))
+    if (endRevision > meta.compactRevision) historyBytes += record.value.byteLength + (record.rollout?.value.byteLength ?? 0);
   expectSame(meta.historyBytes, historyBytes);
   expectSame({ used: meta.usedBytes, past: meta.pastBytes }, countState(tables, tableNames));
 }

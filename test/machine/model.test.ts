@@ -1,6 +1,7 @@
 /**
  * This file runs random histories on the machine and on the naive model, and finds no difference.
  */
+
 import fc from "fast-check";
 import { describe, expect, test, vi } from "vitest";
 import { at } from "../../src/base/at.ts";
@@ -8,6 +9,7 @@ import { applyEntries } from "../../src/machine/apply.ts";
 import { readChanges } from "../../src/machine/config/change-log.ts";
 import { passNextChange } from "../../src/machine/config/compaction.ts";
 import { newDraft } from "../../src/machine/state/draft.ts";
+import { keptRows } from "../../src/machine/state/keys.ts";
 import { readMeta } from "../../src/machine/state/meta.ts";
 import { StagedTables } from "../../src/machine/state/staged-tables.ts";
 import { toRevision } from "../../src/machine/types.ts";
@@ -24,6 +26,7 @@ vi.mock("../../src/machine/limits.ts", async (original) => ({
   ...(await original<typeof import("../../src/machine/limits.ts")>()),
   numbersPerRow: 3,
   revisionsPerSpan: 5,
+  versionsPerRow: 3,
 }));
 
 /** To make what fails small takes longer than to find it. */
@@ -75,7 +78,7 @@ describe("random histories", () => {
         }
         const current = at(model.keysAt, model.revision);
         if (oldest === model.revision) {
-          expect([...tables.range("history", {})]).toEqual([]);
+          expect([...tables.range("history", { below: keptRows.from })]).toEqual([]);
           expect(readMeta(tables).historyBytes).toBe(0);
           expect([...tables.range("config", {})].length).toBe(current.length);
         }

@@ -9,8 +9,12 @@ import { liveLease, waits } from "../../src/machine/leases/due.ts";
 import { type Granted, readLock } from "../../src/machine/locks/locks.ts";
 import type { Query, QueryAnswers, QueryRefusal } from "../../src/machine/query.ts";
 import { type Asked, measuredAnswer } from "../../src/machine/reads/answer.ts";
-import { waiterKey } from "../../src/machine/state/keys.ts";
+import { mapChunk } from "../../src/machine/state/chunks.ts";
+import { toFormat9 } from "../../src/machine/state/format-9.ts";
+import { parseHistoryEnd, waiterKey } from "../../src/machine/state/keys.ts";
+import { takeVersion } from "../../src/machine/state/layouts.ts";
 import { readMeta } from "../../src/machine/state/meta.ts";
+import type { RequestRecord } from "../../src/machine/state/records.ts";
 import { type TableName, type TableReader, tableNames } from "../../src/machine/state/tables.ts";
 import { isPast, rowBytes } from "../../src/machine/state/usage.ts";
 import type { Ticket } from "../../src/machine/types.ts";
@@ -40,11 +44,24 @@ export function ticketState(tables: TableReader, name: string, ticket: Ticket): 
 
 /** The outcome that is remembered under a request id. */
 export function requestOutcome(tables: TableReader, requestId: string): Outcome | undefined {
-  for (const [, requests] of tables.range("requests", {})) {
-    const record = requests.find(({ id }) => id === requestId);
-    if (record !== undefined) return record.outcome;
-  }
-  return undefined;
+  return storedRequests(tables).find(({ id }) => id === requestId)?.outcome;
+}
+
+/** All remembered requests, read without their index. */
+export function storedRequests(tables: TableReader): readonly RequestRecord[] {
+  return [...tables.range("requests", {})].flatMap(([, chunk]) => toFormat9("requests", chunk));
+}
+
+/** Every ended version that the state holds, in a row or in a chunk. */
+export function storedVersions(tables: TableReader) {
+  const rows = [...tables.range("history", {})].map(([row, record]) => ({ endRevision: parseHistoryEnd(row), record }));
+  const packed = [...tables.range("versions", {})].flatMap(([, chunk]) =>
+    mapChunk(chunk, (reader) => {
+      const [endRevision] = [reader.integer(), reader.integer(), reader.text()] as const;
+      return { endRevision, record: takeVersion(reader) };
+    }),
+  );
+  return [...rows, ...packed];
 }
 
 /** The bytes of a state counted from its rows: what its `usedBytes` and `pastBytes` must be. */

@@ -1,6 +1,8 @@
 import { beforeEach, expect, test } from "vitest";
 import { numbersPerRow } from "../../src/machine/limits.ts";
 import { deletionType } from "../../src/machine/rule-keys.ts";
+import { toFormat9 } from "../../src/machine/state/format-9.ts";
+import { keptRows } from "../../src/machine/state/keys.ts";
 import { readMeta } from "../../src/machine/state/meta.ts";
 import { toRevision } from "../../src/machine/types.ts";
 import { sentChunkBytesMax } from "../../src/server/limit-relations.ts";
@@ -48,7 +50,7 @@ test.each([
 ])("a row full of range deletes fits a snapshot chunk when keys have %i quotes", (quotes, isDeleted) => {
   fill('"'.repeat(quotes), 1_000);
   const { ok } = machine.run(make.removeRange('"'));
-  const records = [...machine.tables.range("changes", {})].flatMap(([, row]) => row);
+  const records = [...machine.tables.range("changes", {})].flatMap(([, row]) => toFormat9("changes", row));
   const rowBytes = numbersPerRow * Buffer.byteLength(JSON.stringify(records.at(-1)));
   expect(sentChunkBytesMax + rowBytes).toBeLessThan(chunkBytesMax);
   expect(ok).toBe(isDeleted);
@@ -91,13 +93,14 @@ test("a range delete passes a full quota", () => {
   expect(machine.do(make.removeRange("a/")).deleted).toBe(100);
 });
 
-test("one entry compacts at most eight of the largest range deletes", () => {
+test("one entry compacts only one of the largest range deletes, because it keeps each deleted version", () => {
   const prefixes = Array.from({ length: 10 }, (_, i) => `${i}/`);
   for (const prefix of prefixes) fill(prefix, 1_000);
   machine.do({ kind: "historyCompact", revision: toRevision(200) });
   for (const prefix of prefixes) machine.do(make.removeRange(prefix));
   machine.do({ kind: "historyCompact", revision: toRevision(210) });
-  expect(readMeta(machine.tables).compactRevision).toBe(208);
-  machine.tick();
-  expect([readMeta(machine.tables).compactRevision, ...machine.tables.range("history", {})]).toEqual([210]);
+  expect(readMeta(machine.tables).compactRevision).toBe(201);
+  for (let i = 0; i < 9; i++) machine.tick();
+  expect(readMeta(machine.tables).compactRevision).toBe(210);
+  expect([...machine.tables.range("history", { below: keptRows.from })]).toEqual([]);
 });

@@ -157,6 +157,13 @@ test("no question touches more than a bounded number of rows", () => {
     configVersion: { key: place, revision },
     configList: { prefix: place, after, revision: fc.option(revision), limit, bytesMax: limit },
     configHistory: { key: place, before: fc.option(revision), limit, bytesMax: limit },
+    configChanges: {
+      prefix: place,
+      since: fc.record({ revision, wallTimeMs: fc.constant(0) }),
+      after: fc.option(fc.record({ key: place.filter((key) => key !== ""), revision: fc.option(revision) })),
+      limit,
+      bytesMax: limit,
+    },
     policies: {},
     lease: { leaseId: lease },
     leaseList: { after: fc.option(lease), limit },

@@ -7,7 +7,7 @@ import { forgottenPerEntryMax, requestAgeMsMax, requestsMax } from "../../src/ma
 import { rememberedRequest } from "../../src/machine/state/requests.ts";
 import { MemoryTables } from "../contracts/memory-tables.ts";
 import { MachineFixture, make } from "./machine-fixture.ts";
-import { requestOutcome } from "./questions.ts";
+import { requestOutcome, storedRequests } from "./questions.ts";
 
 const queued = { ok: true, value: { kind: "queued", ticket: 2, position: 1 } };
 
@@ -104,14 +104,14 @@ describe("the memory of requests", () => {
     expect(requestOutcome(fixture.tables, "r")).toBeDefined();
     fixture.advance(1).tick();
     expect(requestOutcome(fixture.tables, "r")).toBeUndefined();
-    expect([...fixture.tables.range("requestOrder", {})]).toEqual([]);
+    expect(storedRequests(fixture.tables)).toEqual([]);
   });
 
   test("forgets a bounded number with each entry, oldest first", () => {
     const fixture = new MachineFixture();
     for (let i = 0; i < forgottenPerEntryMax + 1; i++) fixture.request(`r${100 + i}`, make.remove("k"));
     fixture.advance(requestAgeMsMax + 1).tick();
-    expect([...fixture.tables.range("requests", {})].flatMap(([, requests]) => requests.map(({ id }) => id))).toEqual(["r116"]);
+    expect(storedRequests(fixture.tables).map(({ id }) => id)).toEqual(["r116"]);
     fixture.tick();
     expect([...fixture.tables.range("requests", {})]).toEqual([]);
   });

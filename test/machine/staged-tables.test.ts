@@ -1,11 +1,14 @@
 /**
  * This file tests the layers over a store against a plain map that simply does what it is told.
  */
+
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { rememberedRequest } from "../../src/machine/state/requests.ts";
 import { StagedTables } from "../../src/machine/state/staged-tables.ts";
 import { compareKeys, type KeyRange } from "../../src/machine/state/tables.ts";
 import { MemoryTables, writeAll } from "../contracts/memory-tables.ts";
+import { MachineFixture, make } from "./machine-fixture.ts";
 
 const table = "requestOrder";
 
@@ -160,12 +163,13 @@ describe("staged tables", () => {
   });
 });
 
-test("another state has the requests of its own: none of those before it", () => {
+test("after a reset, only the requests of the new state are found", () => {
   const base = new MemoryTables();
   const staged = new StagedTables(base);
-  staged.put("requestOrder", "0", "before");
-  expect([staged.requestIds.rowOf(staged, "before"), staged.requestIds.rowOf(staged, "after")]).toEqual(["0", undefined]);
-  base.put("requestOrder", "7", "after");
+  const found = () => ["before", "after"].filter((id) => rememberedRequest(staged, id) !== undefined);
+  new MachineFixture(staged).request("before", make.put("k", "1"));
+  expect(found()).toEqual(["before"]);
+  new MachineFixture(base).request("after", make.put("k", "1"));
   staged.reset();
-  expect([staged.requestIds.rowOf(staged, "before"), staged.requestIds.rowOf(staged, "after")]).toEqual([undefined, "7"]);
+  expect(found()).toEqual(["after"]);
 });

@@ -1,13 +1,15 @@
 /**
- * This file reads the changes after a revision, as watchers received them when they happened. Only the places of values are
- * stored with a change; the values are found in config, or in history when they were superseded since.
+ * Reads the changes after a revision, as watchers received them when they happened. A stored put holds only its key. Its value is found
+ * in `config`, or in history if it was replaced since.
  */
 
 import { assert, unreachable } from "../../base/assert.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import type { Change, ChangeBatch } from "../change.ts";
 import type { QueryRefusal } from "../query.ts";
+import { ChunkReader } from "../state/chunks.ts";
 import { changesKey } from "../state/keys.ts";
+import { takeChange, takeChangeHead } from "../state/layouts.ts";
 import { readMeta } from "../state/meta.ts";
 import type { ChangeRecord, StoredChange } from "../state/records.ts";
 import type { TableReader } from "../state/tables.ts";
@@ -68,13 +70,27 @@ function* recordsAfter(tables: TableReader, after: Revision, newest: Revision): 
   let last = after;
   while (last < newest) {
     const next = toRevision(last + 1);
-    for (const record of tables.get("changes", changesKey(next)) ?? []) {
-      if (record.revision <= last) continue;
+    for (const record of recordsInRow(tables, next)) {
       assert(record.revision === last + 1, `change ${last + 1} is missing, but ${record.revision} is there`);
       last = record.revision;
       yield record;
     }
     assert(last >= next, `change ${next} is missing`);
+  }
+}
+
+/** The stored changes of one revision; undefined outside the window. */
+export function changeAt(tables: TableReader, revision: Revision): ChangeRecord | undefined {
+  const [record] = recordsInRow(tables, revision);
+  return record?.revision === revision ? record : undefined;
+}
+
+function* recordsInRow(tables: TableReader, from: Revision): Generator<ChangeRecord, void> {
+  const chunk = tables.get("changes", changesKey(from));
+  if (chunk === undefined) return;
+  for (const reader = new ChunkReader(chunk); reader.next(); ) {
+    const head = takeChangeHead(reader);
+    if (head.revision >= from) yield takeChange(reader, head);
   }
 }
 

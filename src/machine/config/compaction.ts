@@ -1,38 +1,56 @@
 /**
- * This file slides the window of old revisions. Passing the change at revision s drops what it superseded, then the change:
- * from then on s is the oldest state that can be read. Every entry does a bounded share of the work, the same on all nodes. Versions that
- * policies keep for longer go first when room is short.
+ * Drops the past, a limited share with each entry and the same on all nodes. The window of revisions slides first: passing revision
+ * s makes it the oldest state that every read and watch can use. Chunks of versions outlive the window while there is space, and are
+ * then cleaned, oldest first. By then a busy key has had more versions than it keeps, so almost nothing is copied.
  */
 import { assert } from "../../base/assert.ts";
 import {
   compactedBytesPerEntryMax,
   compactedPerEntryMax,
   historyBytesMax,
+  packedBytesMax,
+  packedBytesPerKeptByte,
   revisionsKeptMax,
   revisionsPinnedMax,
   transactionWritesMax,
 } from "../limits.ts";
-import type { Draft, MetaDraft } from "../state/draft.ts";
-import { changesKey, historyKey } from "../state/keys.ts";
-import type { StoredChange } from "../state/records.ts";
-import { changeRecordBytes } from "../state/usage.ts";
-import { type Revision, toRevision } from "../types.ts";
+import { type Chunk, ChunkReader } from "../state/chunks.ts";
+import { type Draft, hasLongHistory, type MetaDraft } from "../state/draft.ts";
+import { changesKey, historyKey, versionsKey } from "../state/keys.ts";
+import { takeChange, takeChangeHead, takeVersion } from "../state/layouts.ts";
+import type { ChangeRecord, MetaRecord } from "../state/records.ts";
+import { toRevision, valueBytesOf } from "../types.ts";
 import { oldestChangesSinceVersion } from "../versions.ts";
-import { dropKept, keepVersion, reviewKept } from "./kept-versions.ts";
+import { horizonsOf } from "./horizon.ts";
+import { evictKept, keepVersion, mayKeep, reviewKept } from "./kept-versions.ts";
 
-/** Compacts until the window is within its bounds or the share of this entry is done. */
+/** The bytes of values that were dropped or moved, and how many steps that counts for in the limits of one entry. */
+type Dropped = { readonly bytes: number; readonly steps: number };
+
+/** Compacts until the past is within its limits or the share of this entry is done. */
 export function compact(draft: Draft): void {
-  const { meta } = draft;
-  let [rows, bytes] = [0, 0];
-  while (rows < compactedPerEntryMax && bytes < compactedBytesPerEntryMax) {
-    const isWithinBounds = keepsOldest(meta) && meta.historyBytes <= historyBytesMax;
-    if (isWithinBounds && !isShort(meta)) break;
-    const freed = isWithinBounds ? dropOldest(draft) : passNextChange(draft);
-    if (freed === undefined) break;
-    rows += freed.steps;
-    bytes += freed.bytes;
+  const done = { rows: 0, bytes: 0 };
+  while (done.rows < compactedPerEntryMax && done.bytes < compactedBytesPerEntryMax) {
+    const dropped = compactNext(draft);
+    if (dropped === undefined) break;
+    done.rows += dropped.steps;
+    done.bytes += dropped.bytes;
   }
-  reviewKept(draft, { rows, bytes });
+  reviewKept(draft, done);
+}
+
+function compactNext(draft: Draft): Dropped | undefined {
+  const { meta } = draft;
+  if (!keepsOldest(meta) || meta.historyBytes > historyBytesMax) return passNextChange(draft);
+  if (isShort(meta)) return dropOldest(draft);
+  const { packedBytes = 0, keptBytes = 0 } = meta;
+  const hasTooMany = packedBytes > packedBytesMax + packedBytesPerKeptByte * keptBytes;
+  return hasTooMany || isCompactionPending(meta) ? cleanNextChunk(draft) : undefined;
+}
+
+/** Whether a requested compaction has work left. */
+export function isCompactionPending({ compactTo, compactRevision, cleanedRevision, packedBytes = 0 }: MetaRecord): boolean {
+  return compactTo !== undefined && (compactTo > compactRevision || (compactTo > (cleanedRevision ?? 0) && packedBytes > 0));
 }
 
 /** Whether the oldest change stays: it is in the window, or a watcher needs it and the hard cap allows that. */
@@ -44,51 +62,94 @@ function keepsOldest({ revision, compactRevision, compactTo, pins, clusterTimeMs
   return isPinned && kept <= revisionsPinnedMax;
 }
 
-/** The bytes of values that were dropped, and how many steps that counts for in the limits of one entry. */
-type Dropped = { readonly bytes: number; readonly steps: number };
-
-/** Drops some of the past to make room. Returns undefined when there is no past. */
+/**
+ * Drops some of the past to free space. Returns undefined when there is no past. Kept versions go only while they take more than half
+ * of the past, so neither lock traffic nor a busy key can displace them, and they cannot take the window from watchers.
+ */
 export function dropOldest(draft: Draft): Dropped | undefined {
-  const bytes = dropKept(draft);
-  return bytes === undefined ? passNextChange(draft) : { bytes, steps: 1 };
+  const { keptBytes = 0, pastBytes } = draft.meta;
+  const evict = (): Dropped | undefined => {
+    const bytes = evictKept(draft);
+    return bytes === undefined ? undefined : { bytes, steps: 1 };
+  };
+  if (!hasLongHistory(draft) || 2 * keptBytes > pastBytes) return evict() ?? cleanNextChunk(draft) ?? passNextChange(draft);
+  return cleanNextChunk(draft) ?? passNextChange(draft) ?? evict();
 }
 
-/**
- * Whether the past takes more than half of what the present leaves: there must always be room for a delete, which moves bytes to history.
- */
+/** Whether the past takes more than half of what the present leaves. A delete moves bytes to history, and must always fit. */
 function isShort({ quotaBytes, usedBytes, pastBytes }: MetaDraft): boolean {
   return pastBytes > Math.max(0, quotaBytes - (usedBytes - pastBytes)) / 2;
 }
 
-/** Makes the next revision the oldest state that can be read, if there is one. */
+/** Makes the next revision the oldest one in the window, if there is one. */
 export function passNextChange(draft: Draft): Dropped | undefined {
   const { tables, meta } = draft;
   if (meta.compactRevision === meta.revision) return undefined;
-  const before = meta.historyBytes;
+  if (hasLongHistory(draft)) meta.horizons ??= horizonsOf(tables, meta);
   const revision = toRevision(meta.compactRevision + 1);
   const key = changesKey(revision);
-  const row = tables.get("changes", key) ?? [];
-  const [record, later] = [row[0], row.slice(1)];
-  assert(record?.revision === revision, `change ${revision} is missing, and compaction stands at ${meta.compactRevision}`);
-  for (const change of record.changes) dropSuperseded(draft, { change, revision });
-  tables.replace("changes", key, { record: later.length === 0 ? undefined : later, growth: -changeRecordBytes(record) });
+  const reader = new ChunkReader(tables.get("changes", key) ?? new Uint8Array());
+  const head = reader.next() ? takeChangeHead(reader) : undefined;
+  if (head?.revision !== revision)
+    assert(false, `change ${revision} is missing, and compaction stands at ${meta.compactRevision}`);
+  const isRequested = revision === meta.compactTo && meta.clusterVersion >= oldestChangesSinceVersion;
+  const record = head.rows > 0 || isRequested ? takeChange(reader, head) : undefined;
+  const copied = record === undefined ? 0 : dropRows(draft, record);
+  tables.replace("changes", key, { record: reader.rest(), growth: -head.bytes });
   meta.compactRevision = revision;
-  // Only a range delete has this many changes. Every other revision must stay one step, as it is in earlier cluster versions.
-  const { length } = record.changes;
-  const steps = length > 2 * transactionWritesMax ? Math.ceil(length / transactionWritesMax) : 1;
+  meta.historyBytes -= head.valueBytes;
+  // Only a range delete ends this many versions. Before long history, every other revision must be one step.
+  const isLarge = head.rows > 2 * transactionWritesMax;
+  const steps = (isLarge ? Math.ceil(head.rows / transactionWritesMax) : 1) + (hasLongHistory(draft) ? copied : 0);
   // The counters are written with every checkpoint, so they do not take a large record.
-  const isKept = revision === meta.compactTo && steps === 1 && meta.clusterVersion >= oldestChangesSinceVersion;
-  if (isKept) meta.oldestChanges = record;
+  if (isRequested && record !== undefined && record.changes.length <= 2 * transactionWritesMax) meta.oldestChanges = record;
   else if (meta.oldestChanges !== undefined) delete meta.oldestChanges;
-  return { bytes: before - meta.historyBytes, steps };
+  return { bytes: head.valueBytes, steps };
 }
 
-function dropSuperseded(draft: Draft, passed: { readonly change: StoredChange; readonly revision: Revision }): void {
-  const { change, revision } = passed;
-  if (change.kind !== "configPut" && change.kind !== "configDeleted") return;
-  const { key, superseded } = change;
-  if (superseded === null) return;
-  if (!isShort(draft.meta)) keepVersion(draft, key, revision);
-  draft.tables.replace("history", historyKey(key, revision), { record: undefined, growth: -superseded.rowBytes });
-  draft.meta.historyBytes -= superseded.valueBytes;
+/** Drops the rows of the versions that a revision ended. Returns how many of them were kept. */
+function dropRows(draft: Draft, { revision: endRevision, wallTimeMs, changes }: ChangeRecord): number {
+  const { tables, meta } = draft;
+  const isLong = hasLongHistory(draft);
+  let copied = 0;
+  for (const change of changes) {
+    if ((change.kind !== "configPut" && change.kind !== "configDeleted") || !change.superseded?.rowBytes) continue;
+    const { key, superseded } = change;
+    const row = historyKey(key, endRevision);
+    let record = (isLong || !isShort(meta)) && mayKeep(draft, key) ? tables.get("history", row) : undefined;
+    // A deletion from before long history has no ending.
+    if (isLong && record !== undefined && change.kind === "configDeleted")
+      record = { ending: { reason: change.reason, wallTimeMs, author: null }, ...record };
+    if (record !== undefined && keepVersion(draft, { key, record, endRevision })) copied += 1;
+    tables.replace("history", row, { record: undefined, growth: -superseded.rowBytes });
+  }
+  return copied;
+}
+
+/** Drops the part of the oldest chunk that has left the window, and copies forward the versions that their keys keep. */
+function cleanNextChunk(draft: Draft): Dropped | undefined {
+  const { tables, meta } = draft;
+  const { packedBytes = 0, cleanedRevision = 0, compactRevision } = meta;
+  if (packedBytes === 0 || cleanedRevision >= compactRevision) return undefined;
+  const [oldest] = tables.range("versions", { from: versionsKey(toRevision(cleanedRevision + 1)), limit: 1 });
+  assert(oldest !== undefined, `${packedBytes} bytes of versions are counted, but no chunk follows ${cleanedRevision}`);
+  const [row, chunk] = oldest;
+  const cleaned = { bytes: 0, steps: 1 };
+  let freed = 0;
+  let rest: Chunk | undefined = chunk;
+  for (const reader = new ChunkReader(chunk); reader.next(); rest = reader.rest()) {
+    const endRevision = toRevision(reader.integer());
+    meta.cleanedRevision = toRevision(Math.min(endRevision, compactRevision));
+    if (endRevision > compactRevision) break;
+    freed += reader.integer();
+    const ended = { key: reader.text(), record: takeVersion(reader), endRevision };
+    keepVersion(draft, ended);
+    cleaned.bytes += valueBytesOf(ended.record);
+    cleaned.steps += 1;
+  }
+  if (freed === 0) return undefined;
+  tables.replace("versions", row, { record: rest, growth: -freed });
+  meta.packedBytes = packedBytes - freed;
+  draft.work += cleaned.steps / 4;
+  return cleaned;
 }

@@ -1,17 +1,18 @@
 /**
- * This file changes config keys and keeps what they were: a version that is superseded or deleted goes to history.
+ * Changes config keys, and moves each version that is replaced or deleted to history.
  */
 
 import { expiryOf } from "../leases/due.ts";
-import { addDelete, addPut, type Draft, type Transaction, valueBytesPerRow } from "../state/draft.ts";
+import { addDelete, addPut, type Draft, hasLongHistory, type Transaction, valueBytesPerRow } from "../state/draft.ts";
 import { historyKey } from "../state/keys.ts";
-import type { Superseded } from "../state/records.ts";
+import type { Ending, Superseded } from "../state/records.ts";
 import { rowBytes } from "../state/usage.ts";
 import type { ConfigRecord } from "../types.ts";
 import { valueBytesOf } from "../types.ts";
 import { notePolicies } from "./policies.ts";
 import { noteRollouts } from "./rollouts.ts";
 import { noteSchema } from "./schemas.ts";
+import { packReplaced } from "./version-chunks.ts";
 
 /** What a writer decides about a version. */
 export type ConfigVersion = Pick<ConfigRecord, "value" | "contentType" | "leaseId" | "author" | "comment" | "rollout">;
@@ -35,7 +36,8 @@ export function putKey(
     wallTimeMs: draft.wallTimeMs,
   };
   const record = version.rollout === undefined ? plain : { ...plain, rollout: version.rollout };
-  const superseded = previous === undefined ? null : supersede(draft, transaction, { key, previous });
+  const how = previous?.leaseId === null && version.leaseId !== null ? ({ reason: "leased" } as const) : null;
+  const superseded = previous === undefined ? null : supersede(draft, transaction, { key, previous, how });
   draft.tables.put("config", key, record);
   notePolicies(draft, put);
   noteRollouts(draft, put);
@@ -51,12 +53,12 @@ export function deleteKey(
   deletion: { readonly key: string; readonly previous: ConfigRecord; readonly reason: "deleted" | "leaseEnded" },
 ): void {
   const { key, previous, reason } = deletion;
-  const superseded = supersede(draft, transaction, { key, previous });
+  const expiry = reason === "leaseEnded" && previous.leaseId !== null ? expiryOf(draft, previous.leaseId) : {};
+  const superseded = supersede(draft, transaction, { key, previous, how: { reason, ...expiry } });
   draft.tables.delete("config", key);
   notePolicies(draft, { key, previous });
   noteRollouts(draft, { key, previous });
   noteSchema(draft, key, transaction.revision);
-  const expiry = reason === "leaseEnded" && previous.leaseId !== null ? expiryOf(draft, previous.leaseId) : {};
   addDelete(transaction, { key, reason, superseded, ...expiry });
 }
 
@@ -64,13 +66,21 @@ export function deleteKey(
 function supersede(
   draft: Draft,
   { revision }: Transaction,
-  version: { readonly key: string; readonly previous: ConfigRecord },
+  {
+    key,
+    previous,
+    how,
+  }: { readonly key: string; readonly previous: ConfigRecord; readonly how: Pick<Ending, "reason" | "expired"> | null },
 ): Superseded {
-  const record = version.previous;
-  const key = historyKey(version.key, revision);
-  const growth = rowBytes("history", key, record);
-  draft.tables.replace("history", key, { record, growth });
-  draft.meta.historyBytes += valueBytesOf(record);
-  draft.work += valueBytesOf(record) / valueBytesPerRow;
-  return { valueBytes: valueBytesOf(record), rowBytes: growth };
+  const valueBytes = valueBytesOf(previous);
+  draft.meta.historyBytes += valueBytes;
+  draft.work += valueBytes / valueBytesPerRow;
+  const isLong = hasLongHistory(draft);
+  if (isLong && how === null && packReplaced(draft, key, previous, revision)) return { valueBytes, rowBytes: 0 };
+  const author = how?.reason === "leaseEnded" ? null : draft.rights.principal;
+  const record = isLong && how !== null ? { ...previous, ending: { ...how, wallTimeMs: draft.wallTimeMs, author } } : previous;
+  const row = historyKey(key, revision);
+  const growth = rowBytes("history", row, record);
+  draft.tables.replace("history", row, { record, growth });
+  return { valueBytes, rowBytes: growth };
 }

@@ -1,31 +1,37 @@
 /**
- * This file walks the versions that a key had, as far back as they are kept.
+ * Reads the past of one key. An ended version is in one of three places: a chunk (`version-chunks.ts`), a row of the span in which it
+ * ended, or, once it has left the window of revisions, a kept row (`kept-versions.ts`).
  */
-
-import { historyEndedUpTo, historyKey, keptEndedAfter, keptEndedUpTo, parseHistoryEnd, spansAfter } from "../state/keys.ts";
+import { endedAfter, endedUpTo, historyAreas, historyKey, parseHistoryEnd } from "../state/keys.ts";
 import { readMeta } from "../state/meta.ts";
+import type { Ending, HistoryRecord, MetaRecord } from "../state/records.ts";
 import type { TableReader } from "../state/tables.ts";
-import type { ConfigRecord, Revision } from "../types.ts";
-import { configAt } from "./reads.ts";
+import { type ConfigRecord, type Revision, toRevision } from "../types.ts";
+import { packedVersion } from "./version-chunks.ts";
 
-/** A version of a key, and the revision that replaced or deleted it; null for the present one. */
+/** A version of a key, and the revision that replaced or deleted it; null for the current one. */
 export type PastVersion = { readonly record: ConfigRecord; readonly endRevision: Revision | null };
+type EndedVersion = { readonly record: ConfigRecord; readonly endRevision: Revision; readonly ending?: Ending };
+
+type Window = Pick<MetaRecord, "revision" | "compactRevision">;
 
 /** Values may be a MiB each, and a portion may be read as a whole. */
 const portion = 16;
 
-/** The versions of a key that a later one ended, the newest first; with `before`, those that had ended when that revision came. */
-export function* endedVersions(tables: TableReader, key: string, before: Revision | null): Generator<PastVersion, void> {
+/** The retained versions of a key that ended at `before` or earlier, or all of them, the newest first. */
+export function* endedVersions(tables: TableReader, key: string, before: Revision | null): Generator<EndedVersion, void> {
   const { revision, compactRevision } = readMeta(tables);
-  // `before` comes out of a client's cursor and may be any number; the walk has a step for each span up to it.
+  // `before` comes from a client's cursor and may be any number; the walk has a step for each span up to it.
   const newest = before !== null && before < revision ? before : revision;
-  const spans = [...spansAfter(compactRevision, newest)].reverse();
-  for (const rows of [...spans.map((span) => historyEndedUpTo(span, key, newest)), keptEndedUpTo(key, newest)]) {
-    let range = rows;
+  const start = before ?? tables.get("config", key)?.modRevision;
+  if (start !== undefined) yield* chain(tables, key, start);
+  for (const area of historyAreas(toRevision(0), { revision: newest, compactRevision }).reverse()) {
+    let range = endedUpTo(area, key, newest);
     for (let found = portion; found === portion; ) {
       found = 0;
-      for (const [row, record] of tables.range("history", { ...range, reverse: true, limit: portion })) {
-        yield { record, endRevision: parseHistoryEnd(row) };
+      for (const [row, { ending, ...record }] of tables.range("history", { ...range, reverse: true, limit: portion })) {
+        yield { record, endRevision: parseHistoryEnd(row), ...(ending && { ending }) };
+        if (record.version > 1) yield* chain(tables, key, record.modRevision);
         range = { ...range, below: row };
         found += 1;
       }
@@ -33,14 +39,54 @@ export function* endedVersions(tables: TableReader, key: string, before: Revisio
   }
 }
 
-/** The version of a key at a revision below the window, if it is still there: because it lasted into the window, or a policy keeps it. */
-export function survivingVersion(tables: TableReader, key: string, revision: Revision): ConfigRecord | undefined {
-  const [kept] = tables.range("history", { ...keptEndedAfter(key, revision), limit: 1 });
-  const record = kept?.[1] ?? configAt(tables, key, readMeta(tables).compactRevision);
-  return record !== undefined && record.modRevision <= revision ? record : undefined;
+/** The packed version that ended at `start`, and the packed ones that directly precede it. */
+function* chain(tables: TableReader, key: string, start: Revision): Generator<EndedVersion, void> {
+  for (let endRevision = start; ; ) {
+    const record = packedVersion(tables, key, endRevision);
+    if (record === undefined) return;
+    yield { record, endRevision };
+    if (record.version === 1) return;
+    endRevision = record.modRevision;
+  }
+}
+
+/** The version of a key at a revision if it is retained. Otherwise the oldest retained one after that revision, if there is one. */
+export function nearestVersion(tables: TableReader, key: string, revision: Revision): ConfigRecord | undefined {
+  const current = tables.get("config", key);
+  if (current !== undefined && current.modRevision <= revision) return current;
+  const meta = readMeta(tables);
+  if (revision === meta.revision) return undefined;
+  const recent = current && followChain(tables, key, current, revision);
+  if (recent !== undefined && recent.modRevision <= revision) return recent;
+  const row = firstRowAfter(tables, key, revision, meta);
+  return row === undefined ? recent : followChain(tables, key, withoutEnding(row), revision);
+}
+
+function followChain(tables: TableReader, key: string, from: ConfigRecord, revision: Revision): ConfigRecord {
+  let version = from;
+  while (version.modRevision > revision && version.version > 1) {
+    const older = packedVersion(tables, key, version.modRevision);
+    if (older === undefined) break;
+    version = older;
+  }
+  return version;
+}
+
+/** The first row of a key's versions that ended after `revision`. */
+export function firstRowAfter(tables: TableReader, key: string, revision: Revision, window: Window): HistoryRecord | undefined {
+  for (const area of historyAreas(revision, window))
+    for (const [, row] of tables.range("history", { ...endedAfter(area, key, revision), limit: 1 })) return row;
+  return undefined;
 }
 
 /** The version of a key that the change at `revision`, which is not compacted, ended; null when it created the key. */
 export function versionEndedAt(tables: TableReader, key: string, revision: Revision): ConfigRecord | null {
-  return tables.get("history", historyKey(key, revision)) ?? null;
+  const row = tables.get("history", historyKey(key, revision));
+  return row === undefined ? (packedVersion(tables, key, revision) ?? null) : withoutEnding(row);
+}
+
+function withoutEnding(row: HistoryRecord): ConfigRecord {
+  if (row.ending === undefined) return row;
+  const { ending: _, ...record } = row;
+  return record;
 }

@@ -1,64 +1,144 @@
 /**
- * This file keeps versions that leave the window of old revisions, where a policy asks for it. They are in the history of their key, and nowhere else:
- * no read at a revision and no watch reaches beyond the window for them. Each entry looks at a few, the newest of a key first, and drops
- * what no policy keeps any more. So a policy may change at any time, and for a while there is more than it says.
+ * Keeps versions below the window of revisions, as rows of `history`. A version is copied there when its row leaves the window or its
+ * chunk is cleaned, if its key still keeps it. A review cycles through the rows, each key's newest first, and drops those that have
+ * expired. So a policy may change at any time, and for a while a key has more versions than it says.
+ *
+ * Before `longHistorySinceVersion`, only policies keep versions, and every entry reviews some.
  */
-
-import { keptLookedAtBytesMin } from "../limits.ts";
-import { keepsVersion } from "../policies.ts";
-import { type Draft, valueBytesPerRow } from "../state/draft.ts";
-import { historyKey, keptKey, keptRows, parseHistoryName, parseKeptSince } from "../state/keys.ts";
+import { deletedKeptMs, keptLookedAtBytesMin, reviewedTogether, reviewIntervalMs, versionsKeptDefault } from "../limits.ts";
+import { keepsVersion, retentionPolicyOf } from "../policies.ts";
+import { type Draft, hasLongHistory, valueBytesPerRow } from "../state/draft.ts";
+import { historyFrom, keptArea, keptKey, keptRows, parseHistoryEnd, parseHistoryName, parseKeptSince } from "../state/keys.ts";
+import { withOwnBytes } from "../state/layouts.ts";
+import type { HistoryRecord } from "../state/records.ts";
 import { rowBytes } from "../state/usage.ts";
-import type { ConfigRecord, Revision } from "../types.ts";
-import { valueBytesOf } from "../types.ts";
-import { keptSinceVersion } from "../versions.ts";
+import { type Revision, valueBytesOf } from "../types.ts";
+import { firstRowAfter } from "./history.ts";
+import { advanceHorizon } from "./horizon.ts";
 
-/** Keeps the version of a key that `endRevision` ended, if a policy wants that; its row in the window stays for the caller to drop. */
-export function keepVersion(draft: Draft, key: string, endRevision: Revision): void {
-  const { tables, meta } = draft;
-  const { policies = [], clusterVersion, clusterTimeMs: sinceMs } = meta;
-  if (clusterVersion < keptSinceVersion || !keepsVersion(policies, { key, newer: 0, ageMs: 0 })) return;
-  const record = tables.get("history", historyKey(key, endRevision));
-  if (record === undefined) return;
-  const row = keptKey(key, { endRevision, sinceMs });
-  tables.replace("history", row, { record, growth: rowBytes("history", row, record) });
-  draft.work += 1 + valueBytesOf(record) / valueBytesPerRow;
-  meta.kept ??= { row: null, found: 0 };
+type Ended = { readonly key: string; readonly record: HistoryRecord; readonly endRevision: Revision };
+/** How many newer kept rows the key has, and for how long this version has been one. */
+type Rank = { readonly newer: number; readonly ageMs: number };
+
+const newcomer: Rank = { newer: 0, ageMs: 0 };
+
+/** Whether a version of this key that leaves the window may be kept. If not, it need not be read. */
+export function mayKeep(draft: Draft, key: string): boolean {
+  return hasLongHistory(draft) || keepsVersion(draft.meta.policies ?? [], { key, ...newcomer });
 }
 
-/** Drops one of them, whatever policies say; returns the bytes of its value, undefined when there is none. */
-export function dropKept(draft: Draft): number | undefined {
-  if (!draft.meta.kept) return undefined;
-  for (const [row, record] of draft.tables.range("history", { ...keptRows, limit: 1 })) {
-    drop(draft, row, record);
-    return valueBytesOf(record);
+/** Copies a version to a kept row if its key keeps it, and returns whether it does. The caller drops the original. */
+export function keepVersion(draft: Draft, ended: Ended): boolean {
+  const { tables, meta } = draft;
+  const { key, record, endRevision } = ended;
+  if (!isKept(draft, ended, newcomer)) {
+    noteDropped(draft, ended, retentionPolicyOf(meta.policies, key)?.prefix);
+    return false;
+  }
+  const row = keptKey(key, { endRevision, sinceMs: meta.clusterTimeMs });
+  const growth = rowBytes("history", row, record);
+  tables.replace("history", row, { record: withOwnBytes(record), growth });
+  draft.work += 1 + valueBytesOf(record) / valueBytesPerRow;
+  meta.kept ??= { row: null, found: 0 };
+  if (!hasLongHistory(draft)) return true;
+  meta.keptBytes = (meta.keptBytes ?? 0) + growth;
+  // Two for each, so that a cycle ends however fast rows are added.
+  if (mayDisplace(draft, ended)) meta.reviewsDue = (meta.reviewsDue ?? 0) + 2;
+  return true;
+}
+
+/** False while a key has had so few versions that the default keeps them all. */
+function mayDisplace({ tables, meta }: Draft, { key, record }: Ended): boolean {
+  const current = tables.get("config", key);
+  if (current?.createRevision !== record.createRevision || retentionPolicyOf(meta.policies, key) !== undefined) return true;
+  return current.version > versionsKeptDefault;
+}
+
+function isKept(draft: Draft, { key, record, endRevision }: Ended, { newer, ageMs }: Rank): boolean {
+  const { tables, meta } = draft;
+  const { policies = [] } = meta;
+  if (!hasLongHistory(draft) || retentionPolicyOf(policies, key) !== undefined)
+    return keepsVersion(policies, { key, newer, ageMs });
+  if (record.leaseId !== null) return false;
+  if (record.ending !== undefined && ageMs <= deletedKeptMs) return true;
+  const current = tables.get("config", key);
+  if (current?.createRevision === record.createRevision) return current.version - record.version <= versionsKeptDefault;
+  // The older versions of a deleted key stay for as long as its last one.
+  return newer < versionsKeptDefault && (current !== undefined || firstRowAfter(tables, key, endRevision, meta) !== undefined);
+}
+
+/** Drops one kept version to free space, whatever its key keeps. Returns the bytes of its value, or undefined if there is none. */
+export function evictKept(draft: Draft): number | undefined {
+  const { tables, meta } = draft;
+  if (!meta.kept) return undefined;
+  // Keys take turns to lose their oldest version.
+  const ranges = meta.evictedKey === undefined ? [keptRows] : [historyFrom(keptArea, meta.evictedKey, true), keptRows];
+  for (const range of ranges) {
+    for (const [row, record] of tables.range("history", { ...range, limit: 1 })) {
+      drop(draft, row, record, undefined);
+      if (hasLongHistory(draft)) meta.evictedKey = parseHistoryName(row);
+      return valueBytesOf(record);
+    }
   }
   return undefined;
 }
 
-/** Looks at the next ones: at twice as much as has come with this entry, so that a round ends however fast there are more. */
-export function reviewKept(draft: Draft, come: { readonly rows: number; readonly bytes: number }): void {
-  let [rows, bytes] = [1 + 2 * come.rows, keptLookedAtBytesMin + 2 * come.bytes];
-  for (; rows > 0 && bytes > 0 && draft.meta.kept; rows--) bytes -= reviewNext(draft, draft.meta.kept);
-}
-
-function reviewNext(draft: Draft, place: NonNullable<Draft["meta"]["kept"]>): number {
-  const { tables, meta } = draft;
-  const below = place.row ?? keptRows.below;
-  for (const [row, record] of tables.range("history", { ...keptRows, below, reverse: true, limit: 1 })) {
-    const key = parseHistoryName(row);
-    const newer = place.row !== null && parseHistoryName(place.row) === key ? place.found : 0;
-    const version = { key, newer, ageMs: meta.clusterTimeMs - parseKeptSince(row) };
-    if (!keepsVersion(meta.policies ?? [], version)) drop(draft, row, record);
-    meta.kept = { row, found: newer + 1 };
-    draft.work += 1 + valueBytesOf(record) / valueBytesPerRow;
-    return valueBytesOf(record);
+/** Reviews the next kept rows, if that is due. `passed` is what this entry has compacted. */
+export function reviewKept(draft: Draft, passed: { readonly rows: number; readonly bytes: number }): void {
+  const { meta } = draft;
+  if (!meta.kept) return;
+  let rows = 1 + 2 * passed.rows;
+  if (hasLongHistory(draft)) {
+    const { reviewsDue = 0, reviewedMs = 0 } = meta;
+    if (reviewsDue < reviewedTogether && meta.clusterTimeMs - reviewedMs < reviewIntervalMs) return;
+    rows = Math.max(reviewsDue, reviewedTogether);
+    meta.reviewsDue = 0;
+    meta.reviewedMs = meta.clusterTimeMs;
   }
-  // The end of a round. One that found nothing was the last.
-  meta.kept = place.row === null ? null : { row: null, found: 0 };
-  return 0;
+  review(draft, { rows, bytes: keptLookedAtBytesMin + 2 * passed.bytes });
 }
 
-function drop({ tables }: Draft, row: string, record: ConfigRecord): void {
-  tables.replace("history", row, { record: undefined, growth: -rowBytes("history", row, record) });
+function review(draft: Draft, left: { rows: number; bytes: number }): void {
+  const { tables, meta } = draft;
+  while (left.rows > 0 && left.bytes > 0 && meta.kept) {
+    const start = meta.kept;
+    let place = start;
+    const range = {
+      ...keptRows,
+      below: start.row ?? keptRows.below,
+      reverse: true,
+      limit: Math.min(left.rows, reviewedTogether),
+    };
+    for (const [row, record] of tables.range("history", range)) {
+      const key = parseHistoryName(row);
+      const newer = place.row !== null && parseHistoryName(place.row) === key ? place.found : 0;
+      const rank = { newer, ageMs: meta.clusterTimeMs - parseKeptSince(row) };
+      if (!isKept(draft, { key, record, endRevision: parseHistoryEnd(row) }, rank))
+        drop(draft, row, record, retentionPolicyOf(meta.policies, key)?.prefix);
+      place = { row, found: newer + 1 };
+      draft.work += 1 + valueBytesOf(record) / valueBytesPerRow;
+      left.rows -= 1;
+      left.bytes -= valueBytesOf(record);
+      if (left.bytes <= 0) break;
+    }
+    meta.kept = place;
+    if (place !== start) continue;
+    // The cycle has ended. One that found nothing was the last.
+    meta.kept = start.row === null ? null : { row: null, found: 0 };
+    left.rows -= 1;
+  }
+}
+
+function drop(draft: Draft, row: string, record: HistoryRecord, policyPrefix: string | undefined): void {
+  const { tables, meta } = draft;
+  const bytes = rowBytes("history", row, record);
+  tables.replace("history", row, { record: undefined, growth: -bytes });
+  if (meta.keptBytes !== undefined) meta.keptBytes = Math.max(0, meta.keptBytes - bytes);
+  noteDropped(draft, { record, endRevision: parseHistoryEnd(row) }, policyPrefix);
+}
+
+/** A policy that forgets deletions early moves the horizon of its own prefix only. */
+function noteDropped(draft: Draft, { record, endRevision }: Omit<Ended, "key">, policyPrefix = ""): void {
+  if (record.ending === undefined || record.leaseId !== null) return;
+  advanceHorizon(draft, { prefix: policyPrefix, revision: endRevision, wallTimeMs: record.ending.wallTimeMs });
 }

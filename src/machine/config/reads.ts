@@ -1,97 +1,92 @@
 /**
- * This file reads config keys as they were at a revision: the newest version up to it, from config or from history.
+ * Reads config keys as they were at a revision. In the window of revisions every version is there. Below it, a read succeeds if the
+ * retained versions prove the answer.
  */
-
-import { historyEndedAfter, historyFrom, parseHistoryName, spansAfter } from "../state/keys.ts";
+import { historyAreas, historyFrom, parseHistoryName } from "../state/keys.ts";
 import { readMeta } from "../state/meta.ts";
 import { isPassed, type Selection, scanSelected } from "../state/scan.ts";
 import { compareKeys, type TableReader } from "../state/tables.ts";
 import type { ConfigRecord, Revision } from "../types.ts";
+import { nearestVersion } from "./history.ts";
 
 /** The version of a key at a revision that is not compacted; undefined when it did not exist then. */
 export function configAt(tables: TableReader, key: string, revision: Revision): ConfigRecord | undefined {
-  const current = tables.get("config", key);
-  if (current !== undefined && current.modRevision <= revision) return current;
-  const newest = readMeta(tables).revision;
-  // No version has ended later than now.
-  if (revision === newest) return undefined;
-  for (const span of spansAfter(revision, newest)) {
-    for (const [, version] of tables.range("history", { ...historyEndedAfter(span, key, revision), limit: 1 })) {
-      // The first one that ended later: it was there at the revision, or nothing was.
-      return version.modRevision <= revision ? version : undefined;
-    }
-  }
-  return undefined;
+  const version = nearestVersion(tables, key, revision);
+  return version !== undefined && version.modRevision <= revision ? version : undefined;
+}
+
+/**
+ * As `configAt`, at any revision. "lost" means that the key existed, and that version was dropped. Undefined is certain only at or
+ * after the key's `historyHorizon`. Keys on a lease have no history below the window, and count as absent there.
+ */
+export function retainedAt(tables: TableReader, key: string, revision: Revision): ConfigRecord | "lost" | undefined {
+  const version = nearestVersion(tables, key, revision);
+  if (version === undefined || version.modRevision <= revision) return version;
+  return version.createRevision <= revision && version.leaseId === null ? "lost" : undefined;
 }
 
 /** What to list. The page after `after` is read at the revision of the first. */
 export type ConfigSelection = Selection & { readonly revision: Revision };
 
 /**
- * Every key that is looked at for a page, in key order; `record` is undefined where it did not exist at the revision. A caller that
- * bounds the work of a page counts these.
+ * Every key that is examined for a page, in key order; `record` is undefined where it did not exist at the revision. A caller that
+ * limits the work of a page counts these. `isLost` occurs only below the window.
  */
 export function* configKeysAt(
   tables: TableReader,
   selection: ConfigSelection & { readonly newest: Revision },
-): Generator<{ readonly key: string; readonly record: ConfigRecord | undefined }, void> {
-  const { revision, after } = selection;
+): Generator<{ readonly key: string; readonly record: ConfigRecord | undefined; readonly isLost?: true }, void> {
+  const { revision } = selection;
   if (revision === selection.newest) {
     for (const [key, record] of scanSelected(tables, "config", selection)) yield { key, record };
     return;
   }
-  for (const scope of selection.scopes) {
-    if ("exact" in scope) {
-      if (!isPassed(scope.exact, after)) yield { key: scope.exact, record: configAt(tables, scope.exact, revision) };
-      continue;
-    }
-    for (const [key, current] of keysSince(tables, { ...selection, prefix: scope.prefix })) {
-      const isCurrent = current !== undefined && current.modRevision <= revision;
-      yield { key, record: isCurrent ? current : configAt(tables, key, revision) };
-    }
+  for (const [key, current] of keysSince(tables, selection)) {
+    const record = current !== undefined && current.modRevision <= revision ? current : retainedAt(tables, key, revision);
+    yield record === "lost" ? { key, record: undefined, isLost: true } : { key, record };
   }
 }
 
-/** Keys that begin with `prefix`, after the key `after`. */
-type PrefixSelection = { readonly prefix: string; readonly after: string | null };
+type KeyNow = readonly [key: string, current: ConfigRecord | undefined];
 
-/** Keys of config, with what they hold now, and those of which a version ended after the revision, merged in key order. */
-function* keysSince(
+/** The selected keys that exist now or may have existed since the revision, in key order, each with its current version. */
+export function* keysSince(tables: TableReader, { scopes, after, revision }: ConfigSelection): Generator<KeyNow, void> {
+  for (const scope of scopes) {
+    if ("prefix" in scope) yield* keysUnder(tables, scope.prefix, after, historyAreas(revision, readMeta(tables)));
+    else if (!isPassed(scope.exact, after)) yield [scope.exact, tables.get("config", scope.exact)];
+  }
+}
+
+/** Merges the current keys with those in areas of `history`. A deleted version always has a row, so chunks need no search. */
+function* keysUnder(
   tables: TableReader,
-  selection: PrefixSelection & { readonly revision: Revision; readonly newest: Revision },
-): Generator<readonly [key: string, current: ConfigRecord | undefined], void> {
-  const { prefix, after } = selection;
+  prefix: string,
+  after: string | null,
+  areas: readonly string[],
+): Generator<KeyNow, void> {
   const live = scanSelected(tables, "config", { scopes: [{ prefix }], after });
-  const spans = [...spansAfter(selection.revision, selection.newest)];
+  // One seek passes all versions of a key.
+  const seek = (area: string, passed: string | null): string | undefined => {
+    for (const [row] of tables.range("history", { ...historyFrom(area, passed ?? prefix, passed !== null), limit: 1 })) {
+      const key = parseHistoryName(row);
+      if (key.startsWith(prefix)) return key;
+    }
+    return undefined;
+  };
   try {
-    let liveRow = nextRow(live);
-    let pastKey = pastKeyAfter(tables, spans, { prefix, after: after === null || compareKeys(after, prefix) < 0 ? null : after });
-    while (liveRow !== undefined || pastKey !== undefined) {
-      const order = liveRow === undefined ? 1 : pastKey === undefined ? -1 : compareKeys(liveRow[0], pastKey);
-      if (order <= 0 && liveRow !== undefined) yield liveRow;
-      else if (pastKey !== undefined) yield [pastKey, undefined];
-      if (order <= 0) liveRow = nextRow(live);
-      if (order >= 0 && pastKey !== undefined) pastKey = pastKeyAfter(tables, spans, { prefix, after: pastKey });
+    let liveRow = live.next().value;
+    const heads = areas.map((area) => ({ area, key: seek(area, isPassed(prefix, after) ? after : null) }));
+    for (;;) {
+      let first = liveRow?.[0];
+      for (const { key } of heads) if (key !== undefined && (first === undefined || compareKeys(key, first) < 0)) first = key;
+      if (first === undefined) return;
+      const current = liveRow?.[0] === first ? liveRow[1] : undefined;
+      yield [first, current];
+      if (current !== undefined) liveRow = live.next().value;
+      for (const head of heads) if (head.key === first) head.key = seek(head.area, first);
     }
   } finally {
-    // Closed by hand: an iterator that is stepped with `next()` does not notice when its reader stops.
+    // An iterator that is stepped with `next()` does not notice when its reader stops.
     live.return();
   }
-}
-
-function nextRow<Row>(rows: Iterator<Row, void>): Row | undefined {
-  const next = rows.next();
-  return next.done === true ? undefined : next.value;
-}
-
-/** The first key after `after` of which a version ended in one of the spans: a key with a thousand versions is one step. */
-function pastKeyAfter(tables: TableReader, spans: readonly number[], { prefix, after }: PrefixSelection): string | undefined {
-  let first: string | undefined;
-  for (const span of spans) {
-    for (const [row] of tables.range("history", { ...historyFrom(span, after ?? prefix, after !== null), limit: 1 })) {
-      const key = parseHistoryName(row);
-      if (key.startsWith(prefix) && (first === undefined || compareKeys(key, first) < 0)) first = key;
-    }
-  }
-  return first;
 }

@@ -24,6 +24,7 @@ export function queryPermissions(query: Query): readonly Permission[] {
     case "fence":
       return one("lock", "read", query.name);
     case "configList":
+    case "configChanges":
     case "oldestChanges":
     case "policies":
     case "lockList":

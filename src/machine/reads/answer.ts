@@ -9,8 +9,10 @@ import { toClusterTimeMs } from "../../raft/types.ts";
 import type { Caller, Rights } from "../caller.ts";
 import { planRangeDelete } from "../commands/range-delete.ts";
 import { readOldestChanges } from "../config/change-log.ts";
-import { endedVersions, type PastVersion, survivingVersion } from "../config/history.ts";
-import { configAt, configKeysAt } from "../config/reads.ts";
+import { endedVersions, type PastVersion } from "../config/history.ts";
+import { historyHorizon } from "../config/horizon.ts";
+import { parseChangesPlace, prefixChanges } from "../config/prefix-changes.ts";
+import { configAt, configKeysAt, retainedAt } from "../config/reads.ts";
 import { findAdminToken } from "../identity/admin-token.ts";
 import { authorize, covers, maySeeLease, readable } from "../identity/authorize.ts";
 import { queryPermissions } from "../identity/permissions.ts";
@@ -74,6 +76,8 @@ function answerAny(
       return answerConfigList(tables, query, { rights, meta: applied });
     case "configHistory":
       return ok(pageOf(pastVersions(tables, query, applied), { ...query, cost: tables, revision: applied.revision }));
+    case "configChanges":
+      return answerChanges(tables, query, { rights, meta: applied });
     case "rangeDeletePlan": {
       const plan = planRangeDelete({ tables, meta: applied, rights }, query.command);
       return ok(plan.ok ? ok({ keys: plan.value.deletions.map(({ key }) => key), revision: applied.revision }) : plan);
@@ -152,8 +156,33 @@ function answerVersion(
   meta: MetaRecord,
 ): Result<ConfigEntry | null, QueryRefusal> {
   const { key, revision } = query;
-  const record = revision < meta.compactRevision ? survivingVersion(tables, key, revision) : undefined;
-  return record === undefined ? answerConfig(tables, { kind: "config", key, revision }, meta) : ok({ key, record });
+  if (revision >= meta.compactRevision) return answerConfig(tables, { kind: "config", key, revision }, meta);
+  const record = retainedAt(tables, key, revision);
+  if (typeof record === "object") return ok({ key, record });
+  return record === "lost" || revision < historyHorizon(tables, meta, { exact: key }).revision ? compacted(meta) : ok(null);
+}
+
+function compacted({ compactRevision }: MetaRecord): Result<never, QueryRefusal> {
+  return err({ kind: "compacted", compactRevision });
+}
+
+function answerChanges(
+  tables: ReadMeter,
+  query: QueryOf<"configChanges">,
+  { rights, meta }: { readonly rights: Rights; readonly meta: MetaRecord },
+): Result<QueryAnswers["configChanges"], QueryRefusal> {
+  const { prefix, since } = query;
+  const scopes = readable(rights, { kind: "config", prefix });
+  if (!scopes.ok) return scopes;
+  if (since.revision > meta.revision) return err({ kind: "futureRevision", revision: meta.revision });
+  const horizon = historyHorizon(tables, meta, { prefix });
+  let isComplete = since.revision >= horizon.revision || since.wallTimeMs >= horizon.wallTimeMs;
+  const onGap = () => {
+    isComplete = false;
+  };
+  const changes = prefixChanges(tables, { scopes: scopes.value, after: query.after, since, onGap });
+  const { next, ...page } = pageOf(changes, { ...query, cost: tables, revision: meta.revision });
+  return ok({ ...page, next: next === null ? null : parseChangesPlace(next), isComplete });
 }
 
 function answerConfigList(
@@ -164,12 +193,22 @@ function answerConfigList(
   const scopes = readable(rights, { kind: "config", prefix: query.prefix });
   if (!scopes.ok) return scopes;
   const revision = query.revision ?? meta.revision;
+  const { prefix, after, limit, bytesMax, fromHistory = false } = query;
   const refusal = checkRevision(revision, meta);
-  if (refusal !== undefined) return err(refusal);
-  const { after, limit, bytesMax } = query;
-  const rows = configKeysAt(tables, { scopes: scopes.value, after, revision, newest: meta.revision });
-  const isPresent = query.revision === null;
-  return ok(pageOf(configCandidates(tables, rows, isPresent ? meta : null), { limit, bytesMax, cost: tables, revision }));
+  const isRetained =
+    refusal?.kind === "compacted" && fromHistory && revision >= historyHorizon(tables, meta, { prefix }).revision;
+  if (refusal !== undefined && !isRetained) return err(refusal);
+  let isComplete = true;
+  function* candidates(selection: Selection): Generator<Candidate<ConfigEntry>, void> {
+    for (const { key, record, isLost } of configKeysAt(tables, { ...selection, revision, newest: meta.revision })) {
+      if (isLost) isComplete = false;
+      const read = () =>
+        record === undefined || (query.revision === null && hangsOnDue(tables, record, meta)) ? null : { key, record };
+      yield { place: key, rowsAhead: 1, read };
+    }
+  }
+  const page = pageOf(candidates({ scopes: scopes.value, after }), { limit, bytesMax, cost: tables, revision });
+  return isComplete ? ok(page) : compacted(meta);
 }
 
 /** The place of a version is its modRevision. One whose lease is due is not shown before the revision that ends it. */
@@ -182,22 +221,8 @@ function* pastVersions(
   const record = before === null ? tables.get("config", key) : undefined;
   if (record !== undefined && !hangsOnDue(tables, record, meta))
     yield candidate({ record, endRevision: null }, record.modRevision);
-  for (const version of endedVersions(tables, key, before)) yield candidate(version, version.record.modRevision);
-}
-
-/** Keys without those on a lease that is due at `present`; null leaves out none of them. */
-function* configCandidates(
-  tables: TableReader,
-  rows: ReturnType<typeof configKeysAt>,
-  present: MetaRecord | null,
-): Generator<Candidate<ConfigEntry>, void> {
-  for (const { key, record } of rows) {
-    const read = () => {
-      if (record === undefined || (present !== null && hangsOnDue(tables, record, present))) return null;
-      return { key, record };
-    };
-    yield { place: key, rowsAhead: 1, read };
-  }
+  for (const { record, endRevision } of endedVersions(tables, key, before))
+    yield candidate({ record, endRevision }, record.modRevision);
 }
 
 /**

@@ -6,6 +6,7 @@ import { unreachable } from "../../base/assert.ts";
 import type { ClusterTimeMs } from "../../raft/types.ts";
 import type { Rights } from "../caller.ts";
 import type { Guard, HolderCommand } from "../command.ts";
+import { isCompactionPending } from "../config/compaction.ts";
 import { mayUseLease } from "../identity/authorize.ts";
 import { hasDeadlines, liveLease } from "../leases/due.ts";
 import { remainingMs } from "../leases/leases.ts";
@@ -27,8 +28,9 @@ export function nextDeadline(tables: TableReader, until?: ClusterTimeMs): Cluste
 }
 
 /** When a rollout goes on, or a compaction that was asked for. */
-function nextConfigWork({ compactTo, compactRevision, clusterTimeMs, rollouts = [] }: MetaRecord): ClusterTimeMs | undefined {
-  let next = compactTo !== undefined && compactTo > compactRevision ? clusterTimeMs : undefined;
+function nextConfigWork(meta: MetaRecord): ClusterTimeMs | undefined {
+  const { clusterTimeMs, rollouts = [] } = meta;
+  let next = isCompactionPending(meta) ? clusterTimeMs : undefined;
   for (const { deadlineMs } of rollouts) if (deadlineMs !== null && (next === undefined || deadlineMs < next)) next = deadlineMs;
   return next;
 }

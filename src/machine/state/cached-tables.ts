@@ -1,7 +1,6 @@
 /**
- * This file remembers records of the tables on disk as they were decoded: apply reads the present record of nearly every key that it
- * writes, clients read what was written last, and a node without work looks at its counters and members in each tick. Bounded by what the
- * records weigh; what is not read for long is forgotten.
+ * Caches decoded records of the tables on disk. Apply reads the current record of nearly every key that it writes, clients read what
+ * was written last, and an idle node reads its counters and members in each tick. The cache is limited by size, in two generations.
  */
 import { detached } from "../texts.ts";
 import { valueBytesOf } from "../types.ts";
@@ -16,6 +15,7 @@ const recordBytes = 256;
 const keptNames = [
   "meta",
   "config",
+  "versions",
   "leases",
   "locks",
   "members",
@@ -56,7 +56,10 @@ export class CachedTables implements TableReader {
 
   /** These rows are on disk now; `record` undefined says that one is deleted. */
   written(table: TableName, rows: Iterable<{ readonly key: string; readonly record: unknown }>): void {
-    if (isKept(table)) for (const { key, record } of rows) this.#keep(table, key, (record ?? null) as Kept);
+    // Few chunks are ever read, and they would displace the current keys.
+    if (table === "versions")
+      for (const { key } of rows) for (const { versions } of [this.#young, this.#old]) versions.delete(key);
+    else if (isKept(table)) for (const { key, record } of rows) this.#keep(table, key, (record ?? null) as Kept);
   }
 
   /** Another state took the place of the present one. */
@@ -81,6 +84,7 @@ export class CachedTables implements TableReader {
 
 function bytesOf(record: Kept): number {
   if (record === null) return recordBytes;
+  if (record instanceof Uint8Array) return recordBytes + record.length;
   if ("value" in record) return recordBytes + valueBytesOf(record) + (record.comment?.length ?? 0);
   return "holders" in record ? recordBytes * (1 + record.holders.length) : recordBytes;
 }
@@ -97,8 +101,5 @@ function asRead<Name extends TableName>(record: Kept): Tables[Name] | undefined 
 }
 
 function emptyGeneration(): Generation {
-  const [meta, config, leases] = [new Map(), new Map(), new Map()];
-  const [locks, members, nodes] = [new Map(), new Map(), new Map()];
-  const [roles, principals, tokens] = [new Map(), new Map(), new Map()];
-  return { meta, config, leases, locks, members, nodes, roles, principals, tokens };
+  return Object.fromEntries(keptNames.map((table) => [table, new Map()])) as Generation;
 }

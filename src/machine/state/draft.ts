@@ -1,14 +1,18 @@
 /**
- * This file is the working state while entries are applied: the tables, the counters between one entry and the next, and
- * the transactions that an entry makes. A transaction takes the next revision; its changes are stored and reported together.
+ * The working state while entries are applied: the tables, the counters between one entry and the next, and the transactions that an
+ * entry makes. A transaction takes the next revision, and its changes are stored and reported together.
  */
+
 import { assert } from "../../base/assert.ts";
 import { allRights, type Rights } from "../caller.ts";
 import type { Change, ChangeBatch, Expiry } from "../change.ts";
 import type { Command } from "../command.ts";
 import { numbersPerRow } from "../limits.ts";
 import { type ConfigRecord, type Revision, toRevision } from "../types.ts";
+import { longHistorySinceVersion } from "../versions.ts";
+import { ChunkAppender } from "./chunks.ts";
 import { changesKey } from "./keys.ts";
+import { packChange } from "./layouts.ts";
 import { readMeta } from "./meta.ts";
 import type { ChangeRecord, MetaRecord, StoredChange, Superseded } from "./records.ts";
 import type { TableWriter } from "./tables.ts";
@@ -47,6 +51,11 @@ export function newDraft(tables: TableWriter): Draft {
   const counted = new CountedTables(tables, meta);
   const nobodys = { rights: allRights, asked: { caller: null } };
   return { tables: counted, meta, wallTimeMs: 0, ...nobodys, work: 0, batches: [], transaction: undefined };
+}
+
+/** Whether versions are packed into chunks, and every key keeps its last ones. */
+export function hasLongHistory({ meta }: Draft): boolean {
+  return meta.clusterVersion >= longHistorySinceVersion;
 }
 
 /** Opens a transaction at the next revision. One at a time. */
@@ -93,9 +102,12 @@ export function commit(draft: Draft, transaction: Transaction): void {
   draft.batches.push({ revision, wallTimeMs: draft.wallTimeMs, changes });
 }
 
+const appender = new ChunkAppender();
+
 function appendChanges({ tables }: Draft, record: ChangeRecord): void {
   const key = changesKey(record.revision);
   // No row is there before the first revision of it, and the disk need not be asked.
-  const before = record.revision % numbersPerRow === 0 ? [] : (tables.get("changes", key) ?? []);
-  tables.replace("changes", key, { record: [...before, record], growth: changeRecordBytes(record) });
+  const before = record.revision % numbersPerRow === 0 ? undefined : tables.get("changes", key);
+  const growth = changeRecordBytes(record);
+  tables.replace("changes", key, { record: appender.append(before, packChange(record, growth)), growth });
 }

@@ -1,6 +1,6 @@
 /**
- * This file composes the key of every table. Keys are flat strings in code point order: numbers have a fixed width so that
- * they sort as numbers, and parts are separated by U+0001, which no name can contain and which sorts below all characters that it can.
+ * Composes the key of every table. Keys are flat strings in code point order. Numbers have a fixed width so that they sort as numbers.
+ * Parts are separated by U+0001, which no name can contain and which sorts below every character that a name can contain.
  */
 import { assert } from "../../base/assert.ts";
 import { type ClusterTimeMs, toClusterTimeMs } from "../../raft/types.ts";
@@ -37,16 +37,28 @@ function fixedOften(): (value: number) => string {
     return newer.text;
   };
 }
-const [spanName, changesName, requestsName] = [fixedOften(), fixedOften(), fixedOften()];
+const spanName = fixedOften();
+const changesName = fixedOften();
+const versionsName = fixedOften();
+const requestsName = fixedOften();
 
 /** The first revision of a span, which names it. */
 function spanOf(revision: number): number {
   return revision - (revision % revisionsPerSpan);
 }
 
-/** The spans in which a version can have ended that was there at `revision`, in order. */
-export function* spansAfter(revision: Revision, newest: Revision): Generator<number, void> {
-  for (let span = spanOf(revision + 1); span <= newest; span += revisionsPerSpan) yield span;
+/** The area of `history` that holds the rows below the window. Every other area is a span. */
+export const keptArea = "kept";
+
+/** The areas of `history` that may hold a version that ended after `after`, oldest first. */
+export function historyAreas(
+  after: Revision,
+  window: { readonly revision: Revision; readonly compactRevision: Revision },
+): string[] {
+  const areas = after < window.compactRevision ? [keptArea] : [];
+  const first = spanOf(Math.max(after, window.compactRevision) + 1);
+  for (let span = first; span <= window.revision; span += revisionsPerSpan) areas.push(fixed(span));
+  return areas;
 }
 
 /** `history`: the version of a key that the change at `endRevision` superseded or deleted. */
@@ -61,45 +73,40 @@ export function parseHistoryName(row: string): string {
 export function parseHistoryEnd(row: string): Revision {
   return toRevision(Number(parted(parted(row).after).after.slice(0, digits)));
 }
-/** The versions of one key that ended in a span, and at `revision` at the latest. */
-export function historyEndedUpTo(span: number, key: string, revision: Revision): KeyRange {
-  const own = `${fixed(span)}${separator}${key}${separator}`;
+/** The rows of one key in an area that ended at `revision` or earlier. */
+export function endedUpTo(area: string, key: string, revision: Revision): KeyRange {
+  const own = `${area}${separator}${key}${separator}`;
   return { from: own, below: own + fixed(revision + 1) };
 }
-/** The versions of one key that ended in a span, and after `revision`. */
-export function historyEndedAfter(span: number, key: string, revision: Revision): KeyRange {
-  const own = `${fixed(span)}${separator}${key}`;
+/** The rows of one key in an area that ended after `revision`. */
+export function endedAfter(area: string, key: string, revision: Revision): KeyRange {
+  const own = `${area}${separator}${key}`;
   return { from: `${own}${separator}${fixed(revision + 1)}`, below: own + afterSeparator };
 }
-/** All versions that ended in a span, of `key` and the keys after it; of the keys after it alone when it is `passed`. */
-export function historyFrom(span: number, key: string, passed: boolean): KeyRange {
-  return { from: `${fixed(span)}${separator}${key}${passed ? afterSeparator : ""}`, below: fixed(span) + afterSeparator };
+/** The rows in an area from `key` on, or after it if it is `passed`. */
+export function historyFrom(area: string, key: string, passed: boolean): KeyRange {
+  return { from: `${area}${separator}${key}${passed ? afterSeparator : ""}`, below: area + afterSeparator };
 }
 
-/** What is in place of the span for versions that policies keep. It sorts after all spans. */
-const kept = "kept";
-/** `history`: the same version once it has left the window of old revisions, `sinceMs`, and a policy keeps it. */
+/** Bytes that `keptKey` adds to a config key. */
+export const keptKeyBytes = keptArea.length + 3 * separator.length + 2 * digits;
+/** `history`: a version that has been kept below the window since `sinceMs`. */
 export function keptKey(
   key: string,
   { endRevision, sinceMs }: { readonly endRevision: Revision; readonly sinceMs: ClusterTimeMs },
 ): string {
-  return `${kept}${separator}${key}${separator}${fixed(endRevision)}${separator}${fixed(sinceMs)}`;
+  return `${keptArea}${separator}${key}${separator}${fixed(endRevision)}${separator}${fixed(sinceMs)}`;
 }
 /** When such a version left the window. */
 export function parseKeptSince(row: string): ClusterTimeMs {
   return toClusterTimeMs(Number(row.slice(-digits)));
 }
-/** All versions that policies keep, by key and then by their end. */
-export const keptRows = { from: kept + separator, below: kept + afterSeparator } as const;
-/** Those of one key that ended at `revision` at the latest. */
-export function keptEndedUpTo(key: string, revision: Revision): KeyRange {
-  const own = `${kept}${separator}${key}${separator}`;
-  return { from: own, below: own + fixed(revision + 1) };
-}
-/** Those of one key that ended after `revision`. */
-export function keptEndedAfter(key: string, revision: Revision): KeyRange {
-  const own = `${kept}${separator}${key}`;
-  return { from: own + separator + fixed(revision + 1), below: own + afterSeparator };
+/** All kept versions, by key and then by their end. */
+export const keptRows = { from: keptArea + separator, below: keptArea + afterSeparator } as const;
+
+/** `versions`: the chunk for the versions that `endRevision` and its neighbours ended. */
+export function versionsKey(endRevision: Revision): string {
+  return versionsName(endRevision - (endRevision % numbersPerRow));
 }
 
 /** `changes`: the row that has the changes of `revision`, with those of its neighbours. */

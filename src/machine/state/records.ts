@@ -1,11 +1,11 @@
 /**
- * This file holds the records that serve the machine itself: its counters, its change log, its memory of requests.
+ * The records that serve the state machine itself: its counters, its change log and its remembered requests.
  */
 import type { ClusterTimeMs, LogIndex, NodeId, Term } from "../../raft/types.ts";
-import type { Change } from "../change.ts";
+import type { Change, Expiry } from "../change.ts";
 import type { Outcome, RecoveryApproval } from "../command.ts";
 import type { PolicyRecord } from "../policies.ts";
-import type { Revision } from "../types.ts";
+import type { ConfigRecord, Revision } from "../types.ts";
 
 /** The one row of `meta` (key `state`), rewritten by every applied batch. */
 export type MetaRecord = {
@@ -16,7 +16,7 @@ export type MetaRecord = {
   readonly revision: Revision;
   /** The oldest state that can be read, and the last change that cannot; 0 when nothing was compacted. */
   readonly compactRevision: Revision;
-  /** Bytes of values in `history`, for the bound on them. */
+  /** Bytes of the values that the revisions in the window ended. */
   readonly historyBytes: number;
   /** Bytes that the state counts for (`usage.ts`), and how many of them are the past: history and changes. */
   readonly usedBytes: number;
@@ -44,7 +44,7 @@ export type MetaRecord = {
   readonly schemasRevision?: Revision;
   /** Absent while there never was one. */
   readonly policies?: readonly PolicyRecord[];
-  /** How far the versions that policies keep were looked at; null when there are none, absent while there never were. */
+  /** How far the kept versions were reviewed; null when there are none, absent while there never were. */
   readonly kept?: KeptPlace | null;
   /** Of tokens that too few voters have approved: the last one of each member. Absent while there never was one. */
   readonly recoveryApprovals?: readonly RecoveryApproval[];
@@ -63,7 +63,35 @@ export type MetaRecord = {
   readonly oldestChanges?: ChangeRecord;
   /** The last revision written in storage format 2, which reserved no prefix: no value up to it is a schema. */
   readonly migratedRevision?: Revision;
+
+  // The fields below belong to long history. Each is absent until it first changes.
+  /** The share of `pastBytes` in chunks of versions. */
+  readonly packedBytes?: number;
+  /** The share of `pastBytes` in kept rows, without those that policies kept before long history. */
+  readonly keptBytes?: number;
+  /** No version in a chunk ended after `packedRevision`, or at or before `cleanedRevision`. */
+  readonly packedRevision?: Revision;
+  readonly cleanedRevision?: Revision;
+  /** Kept rows that the next review examines, and when the last one ran. */
+  readonly reviewsDue?: number;
+  readonly reviewedMs?: ClusterTimeMs;
+  /** The key that last lost a kept version to the quota. */
+  readonly evictedKey?: string;
+  readonly horizons?: readonly Horizon[];
 };
+
+/** Deletions under `prefix` up to this revision and Unix time may have been forgotten. */
+export type Horizon = { readonly prefix: string; readonly revision: Revision; readonly wallTimeMs: number };
+
+/** How a key's own history stopped: it was deleted, or a put moved it onto a lease. `author` is the principal that did it. */
+export type Ending = Expiry & {
+  readonly reason: "deleted" | "leaseEnded" | "leased";
+  readonly wallTimeMs: number;
+  readonly author: string | null;
+};
+
+/** A row of `history`. */
+export type HistoryRecord = ConfigRecord & { readonly ending?: Ending };
 
 /** When a rollout has to be looked at: null while it waits for a decision. One that `failed` is due, and is aborted. */
 export type RunningRollout = {
@@ -79,15 +107,15 @@ export type HistoryPin = { readonly member: NodeId; readonly revision: Revision;
 /** The row that was looked at last, null before the first one, and how many versions of its key were found, the newest first. */
 export type KeptPlace = { readonly row: string | null; readonly found: number };
 
-/** What the row in `history` weighs of the version that a change ended: it can be dropped without being read. */
+/** The size of the version that a change ended, so that it can be dropped without being read. */
 export type Superseded = {
   /** Of the value in it. */
   readonly valueBytes: number;
-  /** By `usage.ts`. */
+  /** Of its row in `history`, by `usage.ts`; 0 if it is in a chunk. */
   readonly rowBytes: number;
 };
 
-/** A change as it is kept: the value of a put stays in `config` or `history`. */
+/** A change as it is kept: the value of a put is stored only with its version. */
 export type StoredChange =
   | { readonly kind: "configPut"; readonly key: string; readonly superseded: Superseded | null }
   | {

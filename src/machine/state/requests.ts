@@ -1,17 +1,18 @@
 /**
- * This file remembers what named requests were answered, so that a repeat does nothing and gets the same answer. The memory
- * is bounded by count and by cluster time, and forgets in the order of use. A request that still waits in a queue is not
- * forgotten: its repeat would wait twice.
+ * Remembers the outcomes of named requests, so that a retry does nothing and gets the same result. The memory is limited by count and
+ * by cluster time, and forgets in the order of use. A request that still waits in a queue is not forgotten: its retry would wait twice.
  */
 import { err } from "../../base/result.ts";
 import type { Command, CommandBody, Outcome } from "../command.ts";
 import { forgottenPerEntryMax, numbersPerRow, requestAgeMsMax, requestsMax } from "../limits.ts";
 import type { Ticket } from "../types.ts";
 import { ownRequestsSinceVersion } from "../versions.ts";
+import { ChunkAppender, type ChunkReader } from "./chunks.ts";
 import type { Draft } from "./draft.ts";
 import { requestsKey } from "./keys.ts";
+import { packRequest, takeRequest, takeRequestHead, waitingTicket } from "./layouts.ts";
 import type { RequestRecord } from "./records.ts";
-import { joinIds, withId, withoutFirst } from "./request-ids.ts";
+import { seekRequest } from "./request-ids.ts";
 import type { TableWriter } from "./tables.ts";
 import { requestShareBytes } from "./usage.ts";
 
@@ -31,7 +32,7 @@ export function ownRequest(draft: Draft, request: Request): Request {
   const id = principal + principalEnd + request.id;
   const first = rememberedRequest(tables, request.id)?.principal ?? principal;
   // The request of the first principal may have been forgotten since.
-  return first !== principal || tables.requestIds.rowOf(tables, id) !== undefined ? { ...request, id } : request;
+  return first !== principal || rememberedRequest(tables, id) !== undefined ? { ...request, id } : request;
 }
 
 function askerOf({ meta, asked }: Draft): string | undefined {
@@ -68,8 +69,7 @@ function matchesMigrated(fingerprint: string, kind: CommandBody["kind"]): boolea
 
 /** What is remembered under a request id. */
 export function rememberedRequest(tables: TableWriter, id: string): RequestRecord | undefined {
-  const key = tables.requestIds.rowOf(tables, id);
-  return key === undefined ? undefined : tables.get("requests", key)?.find((record) => record.id === id);
+  return tables.requestIds.find(tables, id);
 }
 
 /**
@@ -95,7 +95,8 @@ export function amendRequest(
   if (requestId === null) return;
   const record = rememberedRequest(draft.tables, requestId);
   if (record === undefined || waitingTicket(record.outcome) !== ticket) return;
-  remove(draft, record);
+  const reader = seekRequest(draft.tables, record.order);
+  if (reader !== undefined) remove(draft, reader, record.order);
   append(draft, { ...record, outcome }, record.principal);
 }
 
@@ -105,19 +106,23 @@ export function forgetRequests(draft: Draft): void {
   for (let work = 0; work < forgottenPerEntryMax && meta.requestFirst < meta.requestNext; work++) {
     const tooMany = meta.requestNext - meta.requestFirst > requestsMax;
     if (!tooMany && meta.clusterTimeMs - meta.requestOldestMs <= requestAgeMsMax) return;
-    const record = tables.get("requests", requestsKey(meta.requestFirst))?.find(({ order }) => order === meta.requestFirst);
+    const reader = seekRequest(tables, meta.requestFirst);
     // A missing one was moved to the end of the order.
-    if (record !== undefined) {
-      meta.requestOldestMs = record.clusterTimeMs;
-      if (!tooMany && meta.clusterTimeMs - record.clusterTimeMs <= requestAgeMsMax) return;
-      remove(draft, record);
+    if (reader !== undefined) {
+      const head = takeRequestHead(reader, meta.requestFirst);
+      meta.requestOldestMs = head.clusterTimeMs;
+      if (!tooMany && meta.clusterTimeMs - head.clusterTimeMs <= requestAgeMsMax) return;
+      remove(draft, reader, head.order);
+      const waiting = head.isWaiting ? takeRequest(reader, head) : undefined;
       // The order of use is the order of the indexes.
-      if (waitingTicket(record.outcome) === undefined) meta.requestForgottenIndex = record.index;
-      else append(draft, record, record.principal);
+      if (waiting === undefined) meta.requestForgottenIndex = head.index;
+      else append(draft, waiting, waiting.principal);
     }
     meta.requestFirst += 1;
   }
 }
+
+const appender = new ChunkAppender();
 
 function append(
   draft: Draft,
@@ -138,25 +143,10 @@ function append(
   const key = requestsKey(order);
   // No row is there before the first request of it, and the disk need not be asked.
   const before = order % numbersPerRow === 0 ? undefined : tables.get("requests", key);
-  const ids = before === undefined ? undefined : tables.get("requestOrder", key);
-  tables.replace("requests", key, { record: [...(before ?? []), record], growth: requestShareBytes });
-  tables.put("requestOrder", key, withId(ids, id));
-  tables.requestIds.put(tables, id, key);
+  tables.replace("requests", key, { record: appender.append(before, packRequest(record)), growth: requestShareBytes });
+  tables.requestIds.add(id, order, meta.requestFirst);
 }
 
-function remove({ tables }: Draft, { id, order }: RequestRecord): void {
-  const key = requestsKey(order);
-  const row = tables.get("requests", key) ?? [];
-  const isFirst = row[0]?.order === order;
-  const others = isFirst ? row.slice(1) : row.filter((record) => record.order !== order);
-  tables.replace("requests", key, { record: others.length === 0 ? undefined : others, growth: -requestShareBytes });
-  const ids = isFirst && others.length > 0 ? tables.get("requestOrder", key) : undefined;
-  if (others.length === 0) tables.delete("requestOrder", key);
-  else tables.put("requestOrder", key, ids === undefined ? joinIds(others) : withoutFirst(ids, id));
-  tables.requestIds.delete(tables, id);
-}
-
-/** The ticket of a request that still waits in a queue. */
-export function waitingTicket(outcome: Outcome): Ticket | undefined {
-  return outcome.ok && "kind" in outcome.value && outcome.value.kind === "queued" ? outcome.value.ticket : undefined;
+function remove({ tables }: Draft, reader: ChunkReader, order: number): void {
+  tables.replace("requests", requestsKey(order), { record: reader.others(), growth: -requestShareBytes });
 }

@@ -1,7 +1,6 @@
 /**
- * This file lays the writes of applied entries that are not on disk yet over the tables on disk, in two layers:
- * one accumulates, the other is being written to disk. A read looks at the accumulating one first, then at the other, then at what is
- * remembered of the base, then at the base.
+ * Lays the writes of applied entries that are not on disk yet over the tables on disk, in two layers: one accumulates, and the other
+ * is being written. A read tries the accumulating layer, then the other, then the cache, and then the disk.
  */
 
 import { assert } from "../../base/assert.ts";
@@ -36,7 +35,7 @@ type Layer = { readonly [Name in TableName]: OrderedMap<StagedRow<Name>> };
 
 /** Staged writes over a base. The base must change only by what `seal` returned; `settle` must be called once that is written. */
 export class StagedTables implements TableWriter {
-  readonly requestIds = new RequestIds();
+  readonly requestIds: RequestIds;
   readonly #base: CachedTables;
   #accumulating: Layer = emptyLayer();
   #accumulatedRows = 0;
@@ -44,7 +43,8 @@ export class StagedTables implements TableWriter {
   #inFlight: Layer | undefined = undefined;
   readonly #past: PastRows;
 
-  constructor(base: TableReader, { pastRowsMax } = { pastRowsMax: pastRowsMaxDefault }) {
+  constructor(base: TableReader, { pastRowsMax = pastRowsMaxDefault, hashSeed = 0 } = {}) {
+    this.requestIds = new RequestIds(hashSeed);
     this.#base = new CachedTables(base);
     this.#past = new PastRows(this, pastRowsMax);
   }
@@ -243,6 +243,7 @@ function emptyLayer(): Layer {
     meta: new OrderedMap(),
     config: new OrderedMap(),
     history: new OrderedMap(),
+    versions: new OrderedMap(),
     changes: new OrderedMap(),
     leases: new OrderedMap(),
     holdings: new OrderedMap(),

@@ -1,22 +1,25 @@
 /**
- * This file is the machine's view of a store: named tables of records under string keys, ordered by code point (which is
- * the byte order of their UTF-8). Reading is synchronous. The storage room implements it on LMDB, the tests in memory.
+ * The state machine's view of a store: named tables of records under string keys, ordered by code point (the byte order of their
+ * UTF-8). Reads are synchronous. `src/storage` implements it on LMDB, and the tests in memory.
  */
 import type { Membership } from "../../raft/types.ts";
 import type { AuditRecord } from "../audit.ts";
 import type { PrincipalRecord, RoleRecord, TokenRecord } from "../caller.ts";
 import type { ConfigRecord, HoldingRecord, LeaseRecord, LockRecord, WaiterRecord } from "../types.ts";
-import type { ChangeRecord, MetaRecord, NodeRecord, RequestRecord } from "./records.ts";
+import type { Chunk } from "./chunks.ts";
+import type { HistoryRecord, MetaRecord, NodeRecord } from "./records.ts";
 import type { RequestIds } from "./request-ids.ts";
 
 /** Every table with the shape of its records. How keys are made up is in `keys.ts`. */
 export type Tables = {
   readonly meta: MetaRecord;
   readonly config: ConfigRecord;
-  /** Versions that a later change ended, by when that was. */
-  readonly history: ConfigRecord;
-  /** Of some successive revisions that are not compacted, in order; never empty. */
-  readonly changes: readonly ChangeRecord[];
+  /** Ended versions that have a row of their own. */
+  readonly history: HistoryRecord;
+  /** The other ended versions, in the order in which they ended. */
+  readonly versions: Chunk;
+  /** The changes of each revision in the window. */
+  readonly changes: Chunk;
   readonly leases: LeaseRecord;
   /** What is attached to a lease: holds, waits and config keys. */
   readonly holdings: HoldingRecord;
@@ -24,9 +27,9 @@ export type Tables = {
   readonly waiters: WaiterRecord;
   /** Lease and wait deadlines, in the order in which they fall due. */
   readonly deadlines: true;
-  /** Some that were used one after the other, in the order of their use; never empty. */
-  readonly requests: readonly RequestRecord[];
-  /** The ids in the row of `requests` with the same key (`request-ids.ts`). */
+  /** Remembered requests, in the order of their use. */
+  readonly requests: Chunk;
+  /** Only storage format 9 uses it (`format-9.ts`). */
   readonly requestOrder: string;
   readonly members: Membership;
   readonly nodes: NodeRecord;
@@ -57,6 +60,7 @@ export const tableNames = [
   "principals",
   "tokens",
   "audit",
+  "versions",
 ] as const satisfies readonly TableName[];
 
 /** `from` and `below` bound the keys (included, excluded); both default to no bound. */

@@ -1,12 +1,13 @@
 /**
- * This file counts the bytes that the replicated state takes, so that every node refuses the same write when it is full.
- * The count is of the records and not of the disk: rows count with what they hold and a share for their keys, their checksums and
- * their place in a page. Only `CountedTables`, through which apply writes, changes the count.
+ * Counts the bytes that the replicated state takes, so that every node rejects the same write when it is full. It counts records, not
+ * disk pages: each counts with its texts and values and a fixed share. Only `CountedTables`, through which apply writes, changes the count.
  */
+
 import { unreachable } from "../../base/assert.ts";
 import { nameOfScope } from "../caller.ts";
 import type { ConfigRecord, LockHold, ReleaseAsked, Rollout } from "../types.ts";
-import type { MetaDraft } from "./draft.ts";
+import { mapChunk } from "./chunks.ts";
+import type { Unpacker } from "./packing.ts";
 import type { ChangeRecord, StoredChange } from "./records.ts";
 import type { RequestIds } from "./request-ids.ts";
 import type { KeyRange, TableName, Tables, TableWriter } from "./tables.ts";
@@ -52,7 +53,8 @@ const weights: Weights = {
   meta: null,
   config: (key, record) => versionBytes(key, record),
   history: (key, record) => versionBytes(key, record),
-  changes: (_, records) => records.reduce((bytes, record) => bytes + changeRecordBytes(record), 0),
+  versions: (_, chunk) => sum(mapChunk(chunk, sizeInHead)),
+  changes: (_, chunk) => sum(mapChunk(chunk, sizeInHead)),
   leases: (_, lease) =>
     share.lease +
     textBytes(lease.owner) +
@@ -68,7 +70,7 @@ const weights: Weights = {
   waiters: (key, { owner, requestId, reentryKey = "" }) =>
     share.waiter + textBytes(reentryKey) + 2 * textBytes(key) + textBytes(owner) + textBytes(requestId),
   deadlines: null,
-  requests: (_, records) => records.length * requestShareBytes,
+  requests: (_, chunk) => sum(mapChunk(chunk, () => requestShareBytes)),
   requestOrder: null,
   members: null,
   nodes: null,
@@ -84,6 +86,16 @@ const weights: Weights = {
     ),
 };
 
+/** A packed change or version starts with a revision and its size. */
+function sizeInHead(reader: Unpacker): number {
+  reader.integer();
+  return reader.integer();
+}
+
+function sum(sizes: readonly number[]): number {
+  return sizes.reduce((total, size) => total + size, 0);
+}
+
 /** Bytes that a row counts for; 0 for tables that are not counted. */
 export function rowBytes<Name extends TableName>(table: Name, key: string, record: Tables[Name]): number {
   return weights[table]?.(key, record) ?? 0;
@@ -91,19 +103,19 @@ export function rowBytes<Name extends TableName>(table: Name, key: string, recor
 
 /** Whether a table holds only old revisions, whose rows go when history is compacted. */
 export function isPast(table: TableName): boolean {
-  return table === "history" || table === "changes";
+  return table === "history" || table === "versions" || table === "changes";
 }
+
+type Usage = { usedBytes: number; pastBytes: number };
 
 /** The tables under apply: passes everything on, and keeps `usedBytes` and `pastBytes` of the counters. */
 export class CountedTables implements TableWriter {
   /** Rows that were read in ranges without a limit, such as all tokens: they are work of the turn. */
   walkedRows = 0;
   readonly #tables: TableWriter;
-  readonly #meta: Pick<MetaDraft, "usedBytes" | "pastBytes">;
-  /** The row that was read last in each table: most writes follow a read of the same row. */
-  readonly #read = new Map<TableName, { readonly key: string; readonly record: unknown }>();
+  readonly #meta: Usage;
 
-  constructor(tables: TableWriter, meta: Pick<MetaDraft, "usedBytes" | "pastBytes">) {
+  constructor(tables: TableWriter, meta: Usage) {
     this.#tables = tables;
     this.#meta = meta;
   }
@@ -113,9 +125,7 @@ export class CountedTables implements TableWriter {
   }
 
   get<Name extends TableName>(table: Name, key: string): Tables[Name] | undefined {
-    const record = this.#tables.get(table, key);
-    if (weights[table] !== null) this.#read.set(table, { key, record });
-    return record;
+    return this.#tables.get(table, key);
   }
 
   range<Name extends TableName>(table: Name, range: KeyRange): Iterable<readonly [key: string, record: Tables[Name]]> {
@@ -135,19 +145,18 @@ export class CountedTables implements TableWriter {
       this.#tables.put(table, key, record);
       return;
     }
-    const before = this.#present(table, key);
+    const before = this.#tables.get(table, key);
     if (before === undefined) this.insert(table, key, record);
     else this.replace(table, key, { record, growth: rowBytes(table, key, record) - rowBytes(table, key, before) });
   }
 
   insert<Name extends TableName>(table: Name, key: string, record: Tables[Name]): void {
     this.#grow(table, rowBytes(table, key, record));
-    if (weights[table] !== null) this.#read.set(table, { key, record });
     this.#tables.insert(table, key, record);
   }
 
   delete<Name extends TableName>(table: Name, key: string): void {
-    const before = weights[table] === null ? undefined : this.#present(table, key);
+    const before = weights[table] === null ? undefined : this.#tables.get(table, key);
     this.replace(table, key, { record: undefined, growth: before === undefined ? 0 : -rowBytes(table, key, before) });
   }
 
@@ -161,24 +170,13 @@ export class CountedTables implements TableWriter {
     change: { readonly record: Tables[Name] | undefined; readonly growth: number },
   ): void {
     this.#grow(table, change.growth);
-    this.#set(table, key, change.record);
-  }
-
-  #set<Name extends TableName>(table: Name, key: string, record: Tables[Name] | undefined): void {
-    if (weights[table] !== null) this.#read.set(table, { key, record });
-    if (record === undefined) this.#tables.delete(table, key);
-    else this.#tables.put(table, key, record);
+    if (change.record === undefined) this.#tables.delete(table, key);
+    else this.#tables.put(table, key, change.record);
   }
 
   #grow(table: TableName, bytes: number): void {
     this.#meta.usedBytes += bytes;
     if (isPast(table)) this.#meta.pastBytes += bytes;
-  }
-
-  #present<Name extends TableName>(table: Name, key: string): Tables[Name] | undefined {
-    const known = this.#read.get(table);
-    // What is known under the name of a table was read from it, or written to it.
-    return known?.key === key ? (known.record as Tables[Name] | undefined) : this.#tables.get(table, key);
   }
 }
 
@@ -219,9 +217,10 @@ function askedBytes({ name, by, reason }: Asked): number {
   return share.asked + textBytes(name) + textBytes(by) + textBytes(reason);
 }
 
-function versionBytes(key: string, version: Version): number {
+/** Bytes that a version counts for in a row whose key is `key` and `moreKeyBytes`. */
+export function versionBytes(key: string, version: Version, moreKeyBytes = 0): number {
   const { value, contentType, author, comment, rollout } = version;
-  const texts = textBytes(key) + textBytes(contentType) + textBytes(author) + textBytes(comment);
+  const texts = moreKeyBytes + textBytes(key) + textBytes(contentType) + textBytes(author) + textBytes(comment);
   return inPages(share.version + texts + value.byteLength + (rollout === undefined ? 0 : rolloutBytes(rollout)));
 }
 

@@ -27,6 +27,7 @@ export const readPriorities: Readonly<Record<Query["kind"], ReadyRead["priority"
   wayIn: "lookup",
   permission: "lookup",
   configList: "list",
+  configChanges: "list",
   rangeDeletePlan: "list",
   oldestChanges: "list",
   configHistory: "list",

@@ -128,6 +128,11 @@ export class Draws {
       config: () => ({ kind: "config", key: this.#name(), revision }),
       configVersion: () => ({ kind: "configVersion", key: this.#name(), revision: this.#held.oldRevision }),
       configHistory: () => ({ kind: "configHistory", key: this.#name(), before: null, limit: 100, bytesMax: 100_000 }),
+      configChanges: () => {
+        const since = { revision: this.#held.oldRevision, wallTimeMs: 0 };
+        const after = page.after === null ? null : { key: page.after, revision };
+        return { kind: "configChanges", ...page, since, after, bytesMax: 100_000 };
+      },
       configList: () => ({ kind: "configList", ...page, revision, bytesMax: 100_000 }),
       rangeDeletePlan: () => ({ kind: "rangeDeletePlan", command: make.removeRange(page.prefix) }),
       oldestChanges: () => ({ kind: "oldestChanges" }),

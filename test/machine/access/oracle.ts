@@ -199,17 +199,19 @@ class Judge {
     }
     if (isDenied) {
       const hidden =
-        "key" in query
-          ? !this.#may("read", "config", query.key)
-          : query.kind === "lock" || query.kind === "fence"
-            ? !this.#may("read", "lock", query.name)
-            : query.kind === "configList" || query.kind === "lockList"
-              ? readable(query.kind === "configList" ? "config" : "lock", query.prefix, query.after).length === 0
-              : query.kind === "auditList"
-                ? !this.#may("read", "audit", "")
-                : query.kind === "policies"
-                  ? !this.#readsAnyKey()
-                  : isOfIdentity(query) && !this.#may("read", "identity", "");
+        query.kind === "configChanges"
+          ? readable("config", query.prefix, null).length === 0
+          : "key" in query
+            ? !this.#may("read", "config", query.key)
+            : query.kind === "lock" || query.kind === "fence"
+              ? !this.#may("read", "lock", query.name)
+              : query.kind === "configList" || query.kind === "lockList"
+                ? readable(query.kind === "configList" ? "config" : "lock", query.prefix, query.after).length === 0
+                : query.kind === "auditList"
+                  ? !this.#may("read", "audit", "")
+                  : query.kind === "policies"
+                    ? !this.#readsAnyKey()
+                    : isOfIdentity(query) && !this.#may("read", "identity", "");
       check(hidden, "refused what may be read");
       return false;
     }

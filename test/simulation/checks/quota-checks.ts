@@ -15,7 +15,7 @@ import type { ConfigRecord } from "../../../src/machine/types.ts";
 import { toRevision } from "../../../src/machine/types.ts";
 import { membersOf } from "../../../src/raft/members.ts";
 import type { Entry, NodeId } from "../../../src/raft/types.ts";
-import { countState } from "../../machine/questions.ts";
+import { countState, storedVersions } from "../../machine/questions.ts";
 import type { SimNode } from "../world/sim-node.ts";
 import type { Finding } from "./finding.ts";
 
@@ -107,7 +107,7 @@ export class QuotaAudit {
       this.#find(`at ${appliedIndex} ${usedBytes} are counted, ${pastBytes} of them past; the rows weigh ${used}, ${past}`);
     let values = 0;
     for (const [, { value }] of this.#tables.range("config", {})) values += value.byteLength;
-    for (const [, record] of this.#tables.range("history", {})) values += record.value.byteLength;
+    for (const { record } of storedVersions(this.#tables)) values += record.value.byteLength;
     if (usedBytes < values) this.#find(`at ${appliedIndex} ${usedBytes} are counted for ${values} of values`);
   }
 

@@ -1,0 +1,87 @@
+/**
+ * Lists what has changed under a prefix since a revision or a time, from the history of each key. Unlike a watch, it reaches below the
+ * window of revisions. It costs one step for each key under the prefix and each change that it finds.
+ */
+import type { Scope } from "../caller.ts";
+import type { ChangesPlace, KeyEvent, Since } from "../query.ts";
+import type { Candidate } from "../reads/page.ts";
+import type { Ending } from "../state/records.ts";
+import type { TableReader } from "../state/tables.ts";
+import { type ConfigRecord, type Revision, toRevision } from "../types.ts";
+import { changeAt } from "./change-log.ts";
+import { endedVersions } from "./history.ts";
+import { configAt, keysSince } from "./reads.ts";
+
+/** `onGap` is called when a key's history ends before it reaches `since`. */
+type Search = { readonly since: Since; readonly onGap: () => void };
+
+/** No key has a control character. */
+const separator = "\u0001";
+
+/** In key order, each key's newest change first. */
+export function* prefixChanges(
+  tables: TableReader,
+  { scopes, after, ...search }: Search & { readonly scopes: readonly Scope[]; readonly after: ChangesPlace | null },
+): Generator<Candidate<KeyEvent>, void> {
+  const { since } = search;
+  // The place comes from a client's cursor.
+  const isSelected = (key: string) => scopes.some((one) => ("exact" in one ? one.exact === key : key.startsWith(one.prefix)));
+  if (after !== null && after.revision !== null && isSelected(after.key))
+    yield* olderChanges(tables, after, configAt(tables, after.key, after.revision), search);
+  for (const [key, current] of keysSince(tables, { scopes, after: after?.key ?? null, revision: since.revision })) {
+    if (current === undefined) yield* olderChanges(tables, { key, revision: null }, undefined, search);
+    else if (isLater(current.modRevision, current.wallTimeMs, since)) {
+      yield listed(current.modRevision, { kind: "configPut", key, record: current });
+      yield* olderChanges(tables, { key, revision: current.modRevision }, current, search);
+    } else yield passed(key);
+  }
+}
+
+/** The changes of a key before `place`. `written` is the version that was written there, if any. */
+function* olderChanges(
+  tables: TableReader,
+  { key, revision: before }: ChangesPlace,
+  written: ConfigRecord | undefined,
+  { since, onGap }: Search,
+): Generator<Candidate<KeyEvent>, void> {
+  let newer = written;
+  const hasPredecessor = () => newer !== undefined && newer.version > 1 && newer.leaseId === null;
+  for (const { record, endRevision, ending } of endedVersions(tables, key, before)) {
+    const isReplaced = newer?.modRevision === endRevision;
+    if (!isReplaced && hasPredecessor()) onGap();
+    const deletion = isReplaced || endRevision === before ? undefined : (ending ?? deletionAt(tables, key, endRevision));
+    if (deletion !== undefined && deletion.reason !== "leased" && isLater(endRevision, deletion.wallTimeMs, since))
+      yield listed(endRevision, { ...deletion, kind: "configDeleted", key, revision: endRevision, reason: deletion.reason });
+    newer = isLater(record.modRevision, record.wallTimeMs, since) ? record : undefined;
+    if (newer === undefined) break;
+    yield listed(record.modRevision, { kind: "configPut", key, record });
+  }
+  if (hasPredecessor()) onGap();
+  yield passed(key);
+}
+
+/** A deletion from before long history is recorded only among the changes of its revision. */
+function deletionAt(tables: TableReader, key: string, revision: Revision): Ending | undefined {
+  const { changes = [], wallTimeMs = 0 } = changeAt(tables, revision) ?? {};
+  for (const change of changes)
+    if (change.kind === "configDeleted" && change.key === key) return { reason: change.reason, wallTimeMs, author: null };
+  return undefined;
+}
+
+function isLater(revision: Revision, wallTimeMs: number, since: Since): boolean {
+  return revision > since.revision && wallTimeMs > since.wallTimeMs;
+}
+
+function listed(revision: Revision, event: KeyEvent): Candidate<KeyEvent> {
+  return { place: event.key + separator + revision, rowsAhead: 1, read: () => event };
+}
+
+function passed(key: string): Candidate<KeyEvent> {
+  return { place: key, rowsAhead: 1, read: () => null };
+}
+
+/** The place of a candidate. */
+export function parseChangesPlace(place: string): ChangesPlace {
+  const [key = "", revision] = place.split(separator);
+  return { key, revision: revision === undefined ? null : toRevision(Number(revision)) };
+}

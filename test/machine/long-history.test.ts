@@ -1,0 +1,237 @@
+import fc from "fast-check";
+import { beforeEach, describe, expect, test, vi } from "vitest";
+import { readChanges } from "../../src/machine/config/change-log.ts";
+import { deletedKeptMs, reviewIntervalMs } from "../../src/machine/limits.ts";
+import { readMeta } from "../../src/machine/state/meta.ts";
+import { MachineFixture, make } from "./machine-fixture.ts";
+import { answer, countState, storedVersions } from "./questions.ts";
+
+// Small enough that short runs slide the window and clean chunks.
+vi.mock("../../src/machine/limits.ts", async (original) => ({
+  ...(await original<typeof import("../../src/machine/limits.ts")>()),
+  revisionsKeptMax: 12,
+  numbersPerRow: 4,
+  revisionsPerSpan: 8,
+  versionsPerRow: 4,
+  versionsKeptDefault: 5,
+  packedBytesMax: 4_000,
+  packedBytesPerKeptByte: 0,
+}));
+
+let machine: MachineFixture;
+function begin(version = 6): void {
+  machine = new MachineFixture();
+  machine.apply({ kind: "clusterVersion", version });
+}
+beforeEach(() => begin());
+
+const text = ({ value }) => new TextDecoder().decode(value);
+const write = (key: string, ...values: readonly (string | number)[]) =>
+  values.map((value) => machine.advance(1).do(make.put(key, String(value))).modRevision);
+const upTo = (count: number) => Array.from({ length: count }, (_, i) => i + 1);
+
+function lockTraffic(cycles = 10): void {
+  for (let i = 0; i < cycles; i++) {
+    const { leaseId, fence } = machine.do(make.acquire("busy"));
+    machine.do(make.release("busy", leaseId, fence));
+  }
+}
+
+/** Cleans every chunk, and reviews every kept version more than once. */
+function settle(): void {
+  machine.do({ kind: "historyCompact", revision: machine.revision });
+  for (let i = 0; i < 30; i++) machine.advance(reviewIntervalMs).tick();
+}
+
+function versionsOf(key: string) {
+  const versions = [];
+  for (let before = null; ; ) {
+    const { items, next } = answer(machine.tables, { kind: "configHistory", key, before, limit: 2, bytesMax: 1e6 }).value;
+    versions.push(...items);
+    if (next === null) return versions;
+    before = Number(next);
+  }
+}
+const historyOf = (key: string) => versionsOf(key).map(({ record }) => text(record));
+
+function listAt(prefix: string, revision: number) {
+  const query = { kind: "configList", prefix, after: null, revision, limit: 100, bytesMax: 1e6, fromHistory: true } as const;
+  const page = answer(machine.tables, query);
+  return page.ok ? Object.fromEntries(page.value.items.map(({ key, record }) => [key, text(record)])) : page.error.kind;
+}
+
+function changesSince(prefix: string, from: { revision?: number; wallTimeMs?: number }, limit = 1) {
+  const since = { revision: 0, wallTimeMs: 0, ...from };
+  const found = { items: [], isComplete: true };
+  for (let after = null; ; ) {
+    const page = answer(machine.tables, { kind: "configChanges", prefix, since, after, limit, bytesMax: 1e6 }).value;
+    found.items.push(...page.items);
+    found.isComplete &&= page.isComplete;
+    if (page.next === null) return found;
+    after = page.next;
+  }
+}
+const shown = (change, revision = change.revision ?? change.record.modRevision) => `${change.key} ${revision} ${change.kind}`;
+
+function expectCounted(): void {
+  const { usedBytes: used, pastBytes: past } = readMeta(machine.tables);
+  expect(countState(machine.tables)).toEqual({ used, past });
+}
+
+describe("by default", () => {
+  test("a key keeps its versions through lock traffic, a busy key and a compaction", () => {
+    const [first] = write("a/pool", 1, 2, 3);
+    lockTraffic();
+    write("hot", ...upTo(100));
+    expect(readMeta(machine.tables).cleanedRevision).toBeGreaterThan(first);
+    settle();
+    expect(historyOf("a/pool")).toEqual(["3", "2", "1"]);
+    expect(listAt("a/", first)).toEqual({ "a/pool": "1" });
+    expect(listAt("a/", first - 1)).toEqual({});
+    expect(historyOf("hot")).toEqual(["100", "99", "98", "97", "96", "95"]);
+    expect(storedVersions(machine.tables)).toHaveLength(7);
+  });
+
+  test("a read of a version that was dropped is rejected", () => {
+    const [first] = write("a/hot", ...upTo(10));
+    settle();
+    expect(listAt("a/", first)).toBe("compacted");
+    expect(answer(machine.tables, { kind: "configVersion", key: "a/hot", revision: first }).error.kind).toBe("compacted");
+    expect(changesSince("a/", {}).isComplete).toBe(false);
+  });
+
+  test("a deleted key is restorable for thirty days, and then a rollback to its time is rejected", () => {
+    const [, second] = write("a/gone", 1, 2);
+    machine.do(make.remove("a/gone"));
+    settle();
+    machine.advance(deletedKeptMs - 100 * reviewIntervalMs);
+    settle();
+    expect([historyOf("a/gone"), listAt("a/", second)]).toEqual([["2", "1"], { "a/gone": "2" }]);
+    machine.advance(100 * reviewIntervalMs);
+    settle();
+    expect([storedVersions(machine.tables), listAt("a/", second)]).toEqual([[], "compacted"]);
+    expect(changesSince("a/", {})).toEqual({ items: [], isComplete: false });
+  });
+
+  test("a key on a lease keeps nothing below the window, but the versions from before the lease stay", () => {
+    const [plain] = write("a/was-plain", 1);
+    const { leaseId } = machine.do(make.lease(1_000));
+    for (const key of ["a/was-plain", "a/leased", "a/leased"]) machine.do(make.put(key, "on lease", { lease: leaseId }));
+    machine.do(make.revoke(leaseId));
+    settle();
+    expect([historyOf("a/leased"), historyOf("a/was-plain")]).toEqual([[], ["1"]]);
+    expect(listAt("a/", plain)).toEqual({ "a/was-plain": "1" });
+  });
+
+  test("the changes since a time name the principal that deleted a key", () => {
+    machine.do({ kind: "identityBegin", id: "t1", digest: "d", label: "first" });
+    write("a/1", 1);
+    const nineOClock = machine.batches.at(-1).wallTimeMs;
+    const [[, { principal }]] = machine.tables.range("tokens", {});
+    machine.caller = { kind: "principal", name: principal, credential: { kind: "token", id: "t1" } };
+    machine.advance(1).do(make.remove("a/1"));
+    write("a/2", 1);
+    write("b", 1);
+    settle();
+    expect(changesSince("a/", { wallTimeMs: nineOClock })).toMatchObject({
+      items: [
+        { kind: "configDeleted", key: "a/1", author: principal, wallTimeMs: nineOClock + 1 },
+        { kind: "configPut", key: "a/2", record: { author: principal } },
+      ],
+      isComplete: true,
+    });
+  });
+
+  test("a cursor cannot reach a key outside the prefix", () => {
+    const [, second] = write("secret", 1, 2);
+    const query = { kind: "configChanges", prefix: "t/", since: { revision: 0, wallTimeMs: 0 }, limit: 9, bytesMax: 1e6 };
+    expect(answer(machine.tables, { ...query, after: { key: "secret", revision: second } }).value.items).toEqual([]);
+  });
+});
+
+test("a policy raises or lowers what its keys keep, and what it forgets does not block other prefixes", () => {
+  write("_policies/many/", '{"keptVersionsMax":9}');
+  write("_policies/none/", '{"keptVersionsMax":0}');
+  const [first] = write("other/k", 1, 2);
+  write("many/k", ...upTo(12));
+  write("none/k", 1, 2);
+  machine.do(make.remove("none/k"));
+  lockTraffic();
+  expect(historyOf("none/k")).toEqual([]);
+  settle();
+  expect(historyOf("many/k")).toHaveLength(10);
+  expect([listAt("none/", first), listAt("other/", first)]).toEqual(["compacted", { "other/k": "1" }]);
+});
+
+describe("when the quota is short", () => {
+  beforeEach(() => machine.tables.put("meta", "state", { ...readMeta(machine.tables), quotaBytes: 60_000 }));
+
+  test("a busy key gives up its own versions, not those of others", () => {
+    write("a/pool", 1, 2, 3);
+    for (let i = 0; i < 100; i++) write("hot", "x".repeat(1_400));
+    expect(historyOf("a/pool")).toEqual(["3", "2", "1"]);
+    expectCounted();
+  });
+
+  test("keys take turns to lose their oldest versions, and no write is rejected for history", () => {
+    for (const round of upTo(6)) for (const key of upTo(30)) write(`k${key}`, round);
+    settle();
+    const lengths = upTo(30).map((key) => historyOf(`k${key}`).length);
+    expect(Math.max(...lengths)).toBeLessThan(6);
+    expect(Math.min(...lengths)).toBeGreaterThan(2);
+    write("large", "x".repeat(42_000));
+    expectCounted();
+  });
+});
+
+test("after any writes, across the upgrade, history holds each key's last versions and never gives a wrong answer", () => {
+  const kind = fc.constantFrom("put", "put", "put", "put", "large", "both", "remove", "locks", "compact");
+  const steps = fc.array(fc.record({ kind, key: fc.constantFrom("a/1", "a/1", "a/2", "b") }), { maxLength: 120, size: "max" });
+  fc.assert(
+    fc.property(steps, fc.nat(30), (plans, upgradeAt) => {
+      begin(5);
+      let floor = 0;
+      for (const [i, { kind, key }] of plans.entries()) {
+        if (i === upgradeAt) machine.apply({ kind: "clusterVersion", version: 6 });
+        if (kind === "put" || kind === "large") write(key, kind === "put" ? i : String(i).padEnd(5_000));
+        else if (kind === "both") machine.do(make.transaction([], { "a/1": `${i}`, "a/2": `${i}` }));
+        else if (kind === "remove") machine.run(make.remove(key));
+        else if (kind === "locks") lockTraffic(3);
+        else if (i % 4 === 0) settle();
+        if (i < upgradeAt) floor = readMeta(machine.tables).compactRevision;
+      }
+      expectCounted();
+      const { compactRevision } = readMeta(machine.tables);
+      const window = readChanges(machine.tables, { after: compactRevision, batchesMax: 99, bytesMax: 1e9 });
+      expect(window.value).toEqual(machine.batches.slice(compactRevision));
+
+      const changes = machine.batches.flatMap(({ revision, changes }) => changes.map((change) => ({ ...change, revision })));
+      const promisedFrom = new Map();
+      for (const key of ["a/1", "a/2", "b"]) {
+        const own = changes.filter((change) => change.key === key);
+        const versions = own.flatMap(({ record }, i) => (record ? [{ record, endRevision: own[i + 1]?.revision ?? null }] : []));
+        const last = versions.filter(({ endRevision }) => (endRevision ?? Number.POSITIVE_INFINITY) > floor).slice(-5);
+        const found = versionsOf(key);
+        expect(found.slice(0, last.length)).toEqual(last.toReversed());
+        const revisions = found.map(({ record }) => record.modRevision);
+        expect(found).toEqual(versions.filter(({ record }) => revisions.includes(record.modRevision)).reverse());
+        promisedFrom.set(key, Math.max(floor, last.length === 5 ? last[0].record.modRevision : 0));
+      }
+      const state = new Map();
+      for (const { revision, changes: made } of machine.batches) {
+        for (const { key, record } of made) if (key?.startsWith("a/")) record ? state.set(key, text(record)) : state.delete(key);
+        const isPromised = revision >= Math.min(compactRevision, Math.max(promisedFrom.get("a/1"), promisedFrom.get("a/2")));
+        const listed = listAt("a/", revision);
+        if (isPromised || listed !== "compacted") expect(listed).toEqual(Object.fromEntries(state));
+        if (revision % 5 > 0) continue;
+        const { items, isComplete } = changesSince("a/", { revision }, 1 + (revision % 3));
+        const all = changes.filter((one) => one.key?.startsWith("a/") && one.revision > revision).reverse();
+        const expected = all.sort((a, b) => a.key.localeCompare(b.key)).map((one) => shown(one));
+        if (isPromised) expect(isComplete).toBe(true);
+        const got = items.map((one) => shown(one));
+        expect(got).toEqual(isComplete ? expected : expected.filter((one) => got.includes(one)));
+      }
+    }),
+    { numRuns: 30 },
+  );
+}, 120_000);
