@@ -3,6 +3,7 @@
  * MalformedBytes if the bytes run out or the value is invalid. Integers are unsigned LEB128 varints, so most take one or two
  * bytes. Each value has one canonical encoding, and any other is rejected.
  */
+// biome-ignore lint/style/noRestrictedImports: node:buffer is deterministic and does no I/O.
 import { Buffer, isUtf8 } from "node:buffer";
 import { InvariantViolation } from "./assert.ts";
 
