@@ -7,9 +7,8 @@ import type { Contract } from "./contract/contract.ts";
 import { normalizeKeyPath } from "./contract/key-path.ts";
 import { invalidRequest, type Problem, problemReply } from "./contract/problem.ts";
 import { bindEtcdRoutes } from "./etcd/routes.ts";
-import { createHeadCheck } from "./http/connection-errors.ts";
 import { preflightReply } from "./http/cors.ts";
-import { createHostCheck } from "./http/hosts.ts";
+import { createHeadCheck } from "./http/head-check.ts";
 import { type AppResponse, createNativeClasses, type NativeClasses } from "./http/native-classes.ts";
 import { bindPages, type Pages } from "./http/pages.ts";
 import { createResponder } from "./http/responder.ts";
@@ -86,7 +85,7 @@ export function createApp(options: AppOptions): App {
   if (options.etcdFace === true) bindEtcdRoutes(routes, context, noLeaderAdvice);
   bindFallbacks(routes, context);
 
-  const checkHead = createHeadCheck(context, createHostCheck({ names: hostNames, ownUrl: () => ownApiUrl(service) }));
+  const checkHead = createHeadCheck({ service, headersMax: limits.headersMax, hostNames });
   return {
     context,
     classes,
@@ -125,9 +124,4 @@ function createExpress(): Express {
   app.enable("strict routing");
   app.enable("case sensitive routing");
   return app;
-}
-
-function ownApiUrl(service: KeyholdService): string | undefined {
-  const { nodeId, members } = service.status();
-  return members.find((member) => member.id === nodeId)?.address.apiUrl;
 }

@@ -83,7 +83,7 @@ function createHttpServer(api: App, readThrottle: ReadThrottle<AppResponse>): Se
       requestTimeout: limits.bodyTimeoutMs,
       keepAliveTimeout: limits.keepAliveTimeoutMs,
       connectionsCheckingInterval: 1_000,
-      // hosts.ts checks this, and responds with a problem.
+      // head-check.ts checks this, and responds with a problem.
       requireHostHeader: false,
       insecureHTTPParser: false,
       noDelay: true,

@@ -23,7 +23,7 @@ export type DeniedRequest = Pick<Origin, "address"> & {
 export function createDeniedLog(options: {
   readonly logger: Pick<Logger, "warn">;
   readonly nowMs: () => number;
-}): (refused: DeniedRequest) => void {
+}): (denied: DeniedRequest) => void {
   const { logger, nowMs } = options;
   const logThrottle = new LogThrottle({ quietMs, keysMax });
   return ({ status, caller, route, address, requestId }) => {

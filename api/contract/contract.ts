@@ -104,7 +104,7 @@ export function createContract(document: object): Contract {
     operations: [...operationsById.values()],
     operation<Id extends OperationId>(id: Id) {
       const found = operationsById.get(id);
-      assert(found !== undefined, `the document has no operation ${id}`);
+      assert(found !== undefined, `the OpenAPI spec has no operation ${id}`);
       return found as unknown as Operation<Id>;
     },
     schema<Name extends keyof Schemas>(name: Name) {
@@ -238,7 +238,7 @@ function resolve<Found extends object>(document: object, found: Found): Found {
       assert(typeof current === "object" && current !== null, `${reference} leads nowhere`);
     }
   }
-  throw new TypeError(`a $ref chain in the document does not end: ${JSON.stringify(found)}`);
+  throw new TypeError(`a $ref chain in the OpenAPI spec does not end: ${JSON.stringify(found)}`);
 }
 
 /** Makes the references in `schema` absolute, so that it compiles outside the spec. */

@@ -50,11 +50,11 @@ export function mergePatch(target: unknown, patch: unknown): unknown {
   let isChanged = merged !== target;
   for (const name of Object.keys(patch)) {
     const inner = patch[name];
-    const present = own(merged, name);
-    const value = inner === null ? undefined : mergePatch(present, inner);
+    const current = own(merged, name);
+    const value = inner === null ? undefined : mergePatch(current, inner);
     // An assignment to `__proto__` would set the prototype.
     if (value !== undefined) Object.defineProperty(merged, name, { value, enumerable: true, writable: true, configurable: true });
-    else if (inner === null && present !== undefined) delete merged[name];
+    else if (inner === null && current !== undefined) delete merged[name];
     else continue;
     isChanged = true;
   }

@@ -378,14 +378,14 @@ export function invalidRequest(detail: string, path = ""): Problem {
 }
 
 /** The problem for a request that does not match the OpenAPI spec. */
-export function validationProblem(fault: ValidationError): Problem {
+export function validationProblem(error: ValidationError): Problem {
   const where =
-    fault.in === "body" ? `The body${fault.path === "" ? "" : ` at ${fault.path}`}` : `The ${fault.in} parameter ${fault.path}`;
+    error.in === "body" ? `The body${error.path === "" ? "" : ` at ${error.path}`}` : `The ${error.in} parameter ${error.path}`;
   return {
     code: "invalid_request",
-    detail: `${where} ${fault.message}.`,
+    detail: `${where} ${error.message}.`,
     extensions: {
-      errors: [{ path: `${fault.in}${fault.path.startsWith("/") ? "" : "/"}${fault.path}`, message: fault.message }],
+      errors: [{ path: `${error.in}${error.path.startsWith("/") ? "" : "/"}${error.path}`, message: error.message }],
     },
   };
 }
@@ -510,8 +510,8 @@ function violationsText(violations: readonly SchemaViolation[]): string {
   if (violations.length === 0)
     return "An earlier attempt of this request failed schema validation. Use a new Idempotency-Key to try again.";
   const sentences = violations.slice(0, 3).map(({ key, prefix, path, message }) => {
-    const place = path === "" ? "" : ` at ${path}`;
-    return `${JSON.stringify(key)}${place} ${message} (schema for ${JSON.stringify(prefix)}).`;
+    const location = path === "" ? "" : ` at ${path}`;
+    return `${JSON.stringify(key)}${location} ${message} (schema for ${JSON.stringify(prefix)}).`;
   });
   return sentences.join(" ");
 }

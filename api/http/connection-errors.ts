@@ -1,48 +1,20 @@
-// Rejects requests that never reach a route: too many connections, malformed HTTP, oversized or slow headers, a foreign `Host`,
+// Rejects requests that never reach a route: too many connections, malformed HTTP, oversized or slow headers, and
 // CONNECT. Node.js would send an empty response or none. These get a problem with the usual headers, metrics and log line.
 import type { IncomingMessage, Server } from "node:http";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import type { ReadThrottle } from "../../src/flow/net/read-throttle.ts";
 import { Semaphore } from "../../src/flow/semaphore.ts";
-import type { KeyholdService, ServiceError } from "../../src/service/service.ts";
+import type { ServiceError } from "../../src/service/service.ts";
 import type { Diagnostics, RouteContext } from "../context.ts";
-import {
-  invalidRequest,
-  methodNotAllowed,
-  type Problem,
-  problemReply,
-  serviceProblem,
-  storeChanged,
-  tooLarge,
-} from "../contract/problem.ts";
+import { invalidRequest, methodNotAllowed, type Problem, problemReply, serviceProblem, tooLarge } from "../contract/problem.ts";
 import type { ApiLimits } from "../limits/defaults.ts";
-import type { HostCheck } from "./hosts.ts";
 import type { AppResponse } from "./native-classes.ts";
 
 type Context = RouteContext & Pick<Diagnostics, "metrics">;
 
 /** How many connections over the limit are sent an error at a time. Further ones are closed without a response. */
 const rejectedConnectionsMax = 64;
-
-/** Creates the first check of every request. It returns null if the request may proceed. */
-export function createHeadCheck(context: Context, hosts: HostCheck): (request: IncomingMessage) => Problem | null {
-  const { limits, service } = context;
-  const { headersMax } = limits;
-  return (request) => {
-    if (request.rawHeaders.length > 2 * headersMax)
-      return { code: "header_too_large", detail: `The request exceeds the limit of ${headersMax} headers.` };
-    return hosts(request) ?? checkStore(request, service);
-  };
-}
-
-/** One check is enough: a node's store id never changes, and it forwards requests only within its cluster. */
-function checkStore({ headers }: IncomingMessage, service: Pick<KeyholdService, "position">): Problem | null {
-  const wanted = headers["keyhold-store"];
-  if (wanted === undefined) return null;
-  const { storeId } = service.position();
-  return wanted === storeId ? null : storeChanged(String(wanted), storeId);
-}
 
 /** Enforces the connection limits, and responds to parser errors and CONNECT. */
 export function handleConnectionErrors(

@@ -1,5 +1,5 @@
 /**
- * CORS for the origins that hosts.ts allows. Credentials are never allowed: a page authenticates with a token that it sends
+ * CORS for the origins that head-check.ts allows. Credentials are never allowed: a page authenticates with a token that it sends
  * itself, so the browser adds nothing on its behalf.
  */
 

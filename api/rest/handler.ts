@@ -24,7 +24,7 @@ type ReadQuery = { readonly consistency?: "linearizable" | "stale"; readonly min
 
 /** Narrows a field that has a default in the OpenAPI spec. Validation has filled it in. */
 export function defaulted<Value>(value: Value | undefined): Value {
-  assert(value !== undefined, "the document gives this field a default, and it has no value");
+  assert(value !== undefined, "a field with a default in the OpenAPI spec has no value");
   return value;
 }
 

@@ -7,6 +7,7 @@ import { type AuthContext, authenticateCaller } from "../auth/authenticate.ts";
 import type { RouteContext } from "../context.ts";
 import type { BodyOf, Contract, Operation, OperationId, Parameters } from "../contract/contract.ts";
 import { parseJson } from "../contract/json-text.ts";
+import { isUtf8Charset, mediaTypeOf, valueKindOf } from "../contract/media-type.ts";
 import {
   type Problem,
   problemReply,
@@ -16,7 +17,6 @@ import {
   validationProblem,
 } from "../contract/problem.ts";
 import { noteSpelling } from "../contract/spelling.ts";
-import { isUtf8Charset, mediaTypeOf, valueKindOf } from "../contract/wire-format.ts";
 import type { AppResponse } from "../http/native-classes.ts";
 import type { Reply } from "../http/reply.ts";
 import { type BodySize, readRequestBody } from "../http/request-body.ts";

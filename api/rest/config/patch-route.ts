@@ -1,16 +1,16 @@
 import { err } from "../../../src/base/result.ts";
 import { type Precondition, updateValue } from "../../../src/service/service.ts";
 import type { RouteContext } from "../../context.ts";
+import { mediaTypeOf } from "../../contract/media-type.ts";
 import { invalidRequest, unsupportedMediaType } from "../../contract/problem.ts";
 import { allKeepSpelling } from "../../contract/spelling.ts";
-import { mediaTypeOf } from "../../contract/wire-format.ts";
 import type { FlowControl } from "../../limits/flow-control.ts";
 import { createHeavyRequestLimiter } from "../../limits/heavy-requests.ts";
 import { compoundCallOf, fail, timeLeft } from "../handler.ts";
 import { writeConditionally } from "../preconditions.ts";
 import type { Exchange, RouteResult, Router } from "../router.ts";
 import { writtenJson } from "./config-routes.ts";
-import { checkJson, mergedInto, type Pace } from "./patched-value.ts";
+import { applyPatch, checkJson, type PatchLimiters } from "./patched-value.ts";
 import { decodeComment, valueSize } from "./values.ts";
 
 type Context = RouteContext & Pick<FlowControl, "bulkQueue">;
@@ -28,8 +28,9 @@ export function bindPatchRoute(router: Router, context: Context): void {
   const perKey = createHeavyRequestLimiter(context.ports, 1);
   // Patches of one key are serialized here. If they ran concurrently, all but one would conflict and start over.
   const patch = (exchange: Exchange<"patchConfig">) => {
-    const pace = { bulkQueue: context.bulkQueue, largeMerges, leftMs: timeLeft(exchange.timeoutMs, context) };
-    const write = () => writeConditionally(exchange, (precondition) => patchConfig({ ...exchange, precondition }, pace, context));
+    const limiters = { bulkQueue: context.bulkQueue, largeMerges, leftMs: timeLeft(exchange.timeoutMs, context) };
+    const write = () =>
+      writeConditionally(exchange, (precondition) => patchConfig({ ...exchange, precondition }, limiters, context));
     return perKey(exchange.timeoutMs, write, exchange.path.key);
   };
   router.bind("patchConfig", patch, { rawBody: valueSize(context) });
@@ -37,7 +38,7 @@ export function bindPatchRoute(router: Router, context: Context): void {
 
 async function patchConfig(
   exchange: Exchange<"patchConfig"> & { readonly precondition: Precondition },
-  pace: Pace,
+  limiters: PatchLimiters,
   context: Context,
 ): Promise<RouteResult> {
   const { precondition, path, headers, bytes, request } = exchange;
@@ -45,17 +46,17 @@ async function patchConfig(
     return err(
       unsupportedMediaType("The body must be a JSON merge patch. Send it with Content-Type: application/merge-patch+json."),
     );
-  const isJson = await checkJson(bytes, pace);
+  const isJson = await checkJson(bytes, limiters);
   if (!isJson.ok) return isJson;
   const comment = decodeComment(headers["Keyhold-Comment"]);
   if (!comment.ok) return comment;
   if (headers["Idempotency-Key"] !== undefined && precondition.kind !== "modRevision") return err(missingVersion);
   const change = { patch: bytes, size: valueSize(context), mayKeepSpelling: allKeepSpelling(context.service) };
-  const written = await updateValue(compoundCallOf({ ...exchange, timeoutMs: pace.leftMs() }, context), {
+  const written = await updateValue(compoundCallOf({ ...exchange, timeoutMs: limiters.leftMs() }, context), {
     key: path.key,
     precondition,
     comment: comment.value,
-    transform: (record) => mergedInto(record, change, pace),
+    transform: (record) => applyPatch(record, change, limiters),
   });
   if (written.ok) return writtenJson(path.key, written.value);
   return written.error.kind === "transformFailed" ? err(written.error.cause) : fail(written.error, context);

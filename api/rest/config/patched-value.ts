@@ -4,29 +4,33 @@ import { err, ok, type Result } from "../../../src/base/result.ts";
 import type { ConfigRecord } from "../../../src/service/service.ts";
 import { mergePatch } from "../../contract/json-patches.ts";
 import { parseJson, parseParts } from "../../contract/json-text.ts";
+import { valueKindOf } from "../../contract/media-type.ts";
 import { invalidRequest, type Problem, tooLarge } from "../../contract/problem.ts";
 import { spelledBytesMax } from "../../contract/spelling.ts";
-import { valueKindOf } from "../../contract/wire-format.ts";
 import type { BodySize } from "../../http/request-body.ts";
 import { type BulkQueue, plainBytesMax } from "../../limits/bulk-queue.ts";
 import type { HeavyRequestLimiter } from "../../limits/heavy-requests.ts";
 
 /** The limiters that a patch passes through, and its remaining time. */
-export type Pace = { readonly bulkQueue: BulkQueue; readonly largeMerges: HeavyRequestLimiter; readonly leftMs: () => number };
+export type PatchLimiters = {
+  readonly bulkQueue: BulkQueue;
+  readonly largeMerges: HeavyRequestLimiter;
+  readonly leftMs: () => number;
+};
 
 type Change = { readonly patch: Buffer; readonly size: BodySize; readonly mayKeepSpelling: boolean };
 
 /** Returns the patched value, or null if it equals the old one. `patch` must be valid JSON. `size` limits the result. */
-export async function mergedInto(
+export async function applyPatch(
   { value, contentType }: ConfigRecord,
   change: Change,
-  pace: Pace,
+  limiters: PatchLimiters,
 ): Promise<Result<Uint8Array | null, Problem>> {
   if (valueKindOf(contentType) !== "json")
     return err(invalidRequest(`Only JSON values can be patched, but this value is ${contentType}.`, "path/key"));
   const { patch, size } = change;
   const bytes = value.byteLength + patch.length;
-  const takeTurn = () => pace.bulkQueue({ bytes, timeoutMs: pace.leftMs() });
+  const takeTurn = () => limiters.bulkQueue({ bytes, timeoutMs: limiters.leftMs() });
   const isLarge = bytes > plainBytesMax;
   const merge = async (): Promise<Result<Buffer | null, Problem>> => {
     const steps = mergeSteps(value, change);
@@ -37,17 +41,17 @@ export async function mergedInto(
     }
   };
   // Parsed JSON stays in memory between steps, at about twenty times the size of its text.
-  const merged = await (isLarge ? pace.largeMerges(pace.leftMs(), merge) : merge());
+  const merged = await (isLarge ? limiters.largeMerges(limiters.leftMs(), merge) : merge());
   if (!merged.ok || merged.value === null) return merged;
   if (merged.value.length > size.bytesMax) return err(tooLarge(size));
-  const checked = await checkJson(merged.value, pace);
+  const checked = await checkJson(merged.value, limiters);
   if (checked.ok) return merged;
   if (checked.error.code !== "invalid_request") return checked;
   return err(invalidRequest(`The patched value is invalid: ${checked.error.detail}`, "body"));
 }
 
 /** Validates `bytes` as JSON within the limits of a patch. Discards the parsed value, because many patches may be queued. */
-export async function checkJson(bytes: Buffer, { bulkQueue, leftMs }: Pace): Promise<Result<null, Problem>> {
+export async function checkJson(bytes: Buffer, { bulkQueue, leftMs }: PatchLimiters): Promise<Result<null, Problem>> {
   const turn = await bulkQueue({ bytes: bytes.length, timeoutMs: leftMs() });
   const parsed = turn.ok ? parseJson(bytes) : turn;
   return parsed.ok ? ok(null) : parsed;

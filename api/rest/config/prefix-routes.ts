@@ -1,11 +1,12 @@
 import { err, ok } from "../../../src/base/result.ts";
-import { rollbackPrefix, toRevision, transactionWritesMax } from "../../../src/service/service.ts";
+import { type RangeDelete, rollbackPrefix, toRevision, transactionWritesMax } from "../../../src/service/service.ts";
 import type { RouteContext } from "../../context.ts";
 import { keyOf } from "../../contract/fields.ts";
 import { invalidRequest, tooLarge } from "../../contract/problem.ts";
 import { batchBytesMax } from "../../limits/bulk-queue.ts";
-import { compoundCallOf, fail, json, limitConcurrency } from "../handler.ts";
+import { compoundCallOf, fail, json, limitConcurrency, readOptionsOf, writeOptionsOf } from "../handler.ts";
 import type { Exchange, RouteResult, Router } from "../router.ts";
+import { guardOf } from "./config-routes.ts";
 import { rollbackComment } from "./history-routes.ts";
 
 const missingFromRevision = invalidRequest(
@@ -18,8 +19,8 @@ const rollbackTooLarge = tooLarge({
   hint: "Roll back narrower prefixes one at a time.",
 });
 
-/** Binds `POST /v1/rollback`. */
-export function bindPrefixRollback(router: Router, context: RouteContext): void {
+export function bindPrefixRoutes(router: Router, context: RouteContext): void {
+  router.bind("deletePrefix", limitConcurrency(deletePrefix, context));
   router.bind("rollbackPrefix", limitConcurrency(rollback, context));
 }
 
@@ -41,4 +42,28 @@ async function rollback(exchange: Exchange<"rollbackPrefix">, context: RouteCont
   });
   if (result.ok) return json(result.value);
   return result.error.kind === "rollbackTooLarge" ? err(rollbackTooLarge) : fail(result.error, context);
+}
+
+async function deletePrefix(exchange: Exchange<"deletePrefix">, context: RouteContext): Promise<RouteResult> {
+  const { query } = exchange;
+  const { prefix, unchangedSince } = query;
+  const named = keyOf(prefix, "query/prefix");
+  if (!named.ok) return named;
+  const guard = guardOf(query);
+  if (!guard.ok) return guard;
+  const command: RangeDelete = {
+    kind: "configDeleteRange",
+    prefix,
+    from: "",
+    below: null,
+    unchangedSince: unchangedSince === undefined ? null : toRevision(unchangedSince),
+    guard: guard.value?.guard ?? null,
+  };
+  if (query.dryRun !== true) {
+    const done = await context.service.execute<"configDeleteRange">(command, writeOptionsOf(exchange));
+    return done.ok ? json({ prefix, ...done.value }) : fail(done.error, context);
+  }
+  const read = await context.service.read({ kind: "rangeDeletePlan", command }, readOptionsOf({ ...exchange, query: {} }));
+  const plan = read.ok ? read.value : read;
+  return plan.ok ? json({ prefix, deleted: plan.value.keys.length, ...plan.value }) : fail(plan.error, context);
 }

@@ -1,31 +1,50 @@
-/**
- * Checks `Host` and `Origin`. In a DNS rebinding attack the browser sends the attacker's name in `Host`, so the name must be one
- * of this node's. The port proves nothing there, and proxies drop or change it. In `Origin` the port counts, because another port
- * is another site.
- */
 import type { IncomingMessage } from "node:http";
 import { err, ok, type Result } from "../../src/base/result.ts";
-import { invalidRequest, misdirectedRequest, originNotAllowed, type Problem } from "../contract/problem.ts";
+import type { KeyholdService } from "../../src/service/service.ts";
+import { invalidRequest, misdirectedRequest, originNotAllowed, type Problem, storeChanged } from "../contract/problem.ts";
 import type { AppRequest } from "./native-classes.ts";
-
-/** The host names that are allowed besides the local address of the connection. */
-export type HostRules = {
-  /** Configured names, `name` or `name:port`. As an origin, `name` means the default port. */
-  readonly names: readonly string[];
-  /** This node's URL in the membership, or undefined while it is not a member. Called only if no other rule matches. */
-  readonly ownUrl: () => string | undefined;
-};
-
-/** Returns a problem if `Host` or `Origin` is not allowed, otherwise null. Sets `request.allowedOrigin`. */
-export type HostCheck = (request: AppRequest) => Problem | null;
 
 /** As in a URL: lower case, with IPv6 addresses in brackets. `port` is empty if none is given. */
 type Authority = { readonly host: string; readonly port: string };
 
-export function createHostCheck(rules: HostRules): HostCheck {
-  const names = rules.names.map(parseAuthority).filter((name) => name !== undefined);
+/** Creates the first check of every request. It returns null if the request may proceed. */
+export function createHeadCheck(options: {
+  readonly service: Pick<KeyholdService, "position" | "status">;
+  readonly headersMax: number;
+  /** Allowed host names besides the node's own, as `name` or `name:port`. As an origin, `name` means the default port. */
+  readonly hostNames: readonly string[];
+}): (request: AppRequest) => Problem | null {
+  const { service, headersMax } = options;
+  const checkHostAndOrigin = createHostCheck(options.hostNames, service);
+  return (request) => {
+    if (request.rawHeaders.length > 2 * headersMax)
+      return { code: "header_too_large", detail: `The request exceeds the limit of ${headersMax} headers.` };
+    return checkHostAndOrigin(request) ?? checkStore(request, service);
+  };
+}
+
+/** One check is enough: a node's store id never changes, and it forwards requests only within its cluster. */
+function checkStore({ headers }: IncomingMessage, service: Pick<KeyholdService, "position">): Problem | null {
+  const wanted = headers["keyhold-store"];
+  if (wanted === undefined) return null;
+  const { storeId } = service.position();
+  return wanted === storeId ? null : storeChanged(String(wanted), storeId);
+}
+
+/**
+ * Checks `Host` and `Origin`. In a DNS rebinding attack the browser sends the attacker's name in `Host`, so the name must be one
+ * of this node's. The port proves nothing there, and proxies drop or change it. In `Origin` the port counts, because another port
+ * is another site.
+ *
+ * The check sets `request.allowedOrigin`.
+ */
+function createHostCheck(
+  hostNames: readonly string[],
+  service: Pick<KeyholdService, "status">,
+): (request: AppRequest) => Problem | null {
+  const names = hostNames.map(parseAuthority).filter((name) => name !== undefined);
   // Parsed on demand: most requests name the address on which they arrived.
-  const own = () => parseOrigin(rules.ownUrl() ?? "");
+  const own = () => parseOrigin(ownApiUrl(service) ?? "");
   return (request) => {
     const text = request.headers.host;
     // HTTP/1.0, which old health checks use, does not require `Host`. Browsers always send it.
@@ -50,6 +69,12 @@ export function createHostCheck(rules: HostRules): HostCheck {
     request.allowedOrigin = origin;
     return null;
   };
+}
+
+/** This node's URL in the membership, or undefined while it is not a member. */
+function ownApiUrl(service: Pick<KeyholdService, "status">): string | undefined {
+  const { nodeId, members } = service.status();
+  return members.find((member) => member.id === nodeId)?.address.apiUrl;
 }
 
 function checkHost({ headers, rawHeaders }: IncomingMessage): Result<Authority, Problem> {
