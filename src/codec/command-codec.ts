@@ -6,6 +6,8 @@
 // The layout is `firstLayout` plus one bit each for a caller, a schema validation and optional fields. The request holds
 // a fingerprint of all the bytes before it. That includes the principal, so a remembered outcome belongs to the principal
 // that sent the request first. It excludes the result of schema validation, which may differ in a retry.
+//
+// A batch is `batchLayout`, the number of its commands, and each of them after its length.
 import { Buffer } from "node:buffer";
 import { hash } from "node:crypto";
 import {
@@ -14,7 +16,10 @@ import {
   createWriter,
   isAtEnd,
   MalformedBytes,
+  putByte,
+  putBytes,
   takeByte,
+  takeBytes,
   takeEnd,
   writtenBytes,
 } from "../base/byte-cursor.ts";
@@ -24,7 +29,7 @@ import type { Checked, Command, CommandBody, CommandKind, NewCommand, StorePosit
 import * as field from "../machine/commands/fields.ts";
 import { type Codec, commandBytesMax, MalformedCommand, within } from "../machine/commands/fields.ts";
 import { definitionOf, kindsByTag } from "../machine/commands/table.ts";
-import { addressBytesMax, requestIdBytesMax } from "../machine/limits.ts";
+import { addressBytesMax, batchCommandsMax, requestIdBytesMax } from "../machine/limits.ts";
 
 /** A new layout requires a new cluster version, which stops an older release before it meets such a command. */
 const firstLayout = 2;
@@ -32,6 +37,7 @@ const callerBit = 1;
 const checkedBit = 2;
 const optionalBit = 4;
 const lastLayout = firstLayout + callerBit + checkedBit + optionalBit;
+const batchLayout = lastLayout + 1;
 
 const requestId = field.identifier(requestIdBytesMax);
 const kindField = field.oneOf(kindsByTag, "body.kind");
@@ -54,6 +60,7 @@ const checkedField = named(
   "checked",
   field.record<Checked>({ revision: field.revision, finding: field.oneOf(["kept", "broken", "forced"]) }),
 );
+const batchLengthField = field.integer(2, batchCommandsMax, "batch.length");
 const originField = named("origin", field.record<Origin>({ address: field.identifier(addressBytesMax), requestId }));
 
 /**
@@ -91,14 +98,49 @@ export function encodeCommand({ caller, request, origin, checked, body }: NewCom
   return Buffer.from(writtenBytes(writer));
 }
 
-/** Decodes a command, or throws MalformedCommand. A value that fills most of the underlying buffer is a view of it. */
+/** A larger command gains little from a batch. The limit also keeps the largest batch below `commandBytesMax`. */
+export const batchedBytesMax = 16 * 1024;
+
+/** Joins the bytes of batchable commands, each of at most `batchedBytesMax`, into those of one log entry. */
+export function encodeBatch(commands: readonly Uint8Array[]): Uint8Array {
+  writer.offset = 0;
+  putByte(writer, batchLayout);
+  batchLengthField.write(writer, commands.length);
+  for (const command of commands) putBytes(writer, command);
+  return Buffer.from(writtenBytes(writer));
+}
+
+/** Decodes the commands of a log entry or a proposal: a single one, or those of a batch. Throws MalformedCommand. */
+export function decodeCommands(bytes: Uint8Array): readonly Command[] {
+  return bytes[0] === batchLayout ? decode(bytes, readBatch) : [decodeCommand(bytes)];
+}
+
+/** Throws MalformedCommand. A value that fills most of the underlying buffer is a view of it. */
 export function decodeCommand(bytes: Uint8Array): Command {
+  return decode(bytes, readCommand);
+}
+
+function decode<Value>(bytes: Uint8Array, read: (reader: ByteReader) => Value): Value {
   if (bytes.byteLength > commandBytesMax) throw tooLong();
   try {
-    return readCommand(createReader(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)));
+    const reader = createReader(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength));
+    const value = read(reader);
+    takeEnd(reader);
+    return value;
   } catch (error) {
     throw error instanceof MalformedBytes ? new MalformedCommand("command", "written as commands are") : error;
   }
+}
+
+function readBatch(reader: ByteReader): readonly Command[] {
+  takeByte(reader);
+  const commands: Command[] = [];
+  for (let left = batchLengthField.read(reader); left > 0; left--) {
+    const command = decodeCommand(takeBytes(reader));
+    if (!definitionOf(command.body).batchable) throw new MalformedCommand("body.kind", "allowed in a batch");
+    commands.push(command);
+  }
+  return commands;
 }
 
 function readCommand(reader: ByteReader): Command {
@@ -123,13 +165,12 @@ function readCommand(reader: ByteReader): Command {
   const command: { -readonly [Name in keyof Command]: Command[Name] } = { request, caller, body };
   if (bits & checkedBit) command.checked = checkedField.read(reader);
   if (audited && !isAtEnd(reader)) command.origin = originField.read(reader);
-  takeEnd(reader);
   return command;
 }
 
-/** Whether `bytes` hold a command of this kind, if they are valid. It does not decode them. */
+/** Whether `bytes` hold a single command of this kind, if they are valid. It does not decode them. */
 export function mayBeOfKind(bytes: Uint8Array, kind: CommandKind): boolean {
-  return bytes[1] === definitionOf({ kind }).tag;
+  return bytes[0] !== batchLayout && bytes[1] === definitionOf({ kind }).tag;
 }
 
 /** A request id that comes again with another fingerprint is rejected. */

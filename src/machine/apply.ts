@@ -1,9 +1,4 @@
-/**
- * This file applies committed entries to the tables: first it ends a bounded share of what is due at the entry's cluster time,
- * then it carries out the entry's own payload, then it forgets a bounded share of old requests and revisions. The same entries give the
- * same state and the same answers on every node.
- */
-
+// Applies committed entries to the tables. The same entries give the same state and the same results on every node.
 import { assert, unreachable } from "../base/assert.ts";
 import { err } from "../base/result.ts";
 import type { Entry, Payload } from "../raft/types.ts";
@@ -26,21 +21,27 @@ import { waitingTicket } from "./state/layouts.ts";
 import { forgetRequests, ownRequest, recallRequest, rememberRequest } from "./state/requests.ts";
 import type { TableWrite, TableWriter } from "./state/tables.ts";
 
-/** A committed entry whose command is decoded (`codec/command-codec.ts`). */
+/** A committed entry with its commands decoded. */
 export type AppliedEntry = Omit<Entry, "payload"> & {
   readonly payload:
     | Exclude<Payload, { readonly kind: "command" }>
     | { readonly kind: "command"; readonly command: Command }
+    | { readonly kind: "batch"; readonly commands: readonly Command[] }
     | { readonly kind: "migrated"; readonly writes: readonly TableWrite[] };
 };
 
-/** The result of an entry. `outcome` is undefined unless it was a command; `batches` have rising revisions and may be empty. */
-export type Applied = { readonly outcome: Outcome | undefined; readonly batches: readonly ChangeBatch[] };
+export type Applied = {
+  /** Undefined unless the entry held a single command. */
+  readonly outcome: Outcome | undefined;
+  /** If the entry held a batch, the outcome of each command. */
+  readonly outcomes?: readonly Outcome[];
+  /** The changes, in revision order. */
+  readonly batches: readonly ChangeBatch[];
+};
 
 /**
- * Applies entries, the first of which follows the last applied one, and returns a result for each one it applied. It stops
- * once they have written, or walked through, about `workMax` rows. The counters are read and written once, at the end: until then
- * a reader sees the old ones.
+ * Applies entries in order, starting after the last applied one, and returns a result for each. Stops after the entry with
+ * which about `workMax` rows have been written or scanned. The counters in `meta` are written once, at the end.
  */
 export function applyEntries(
   tables: TableWriter,
@@ -57,7 +58,7 @@ export function applyEntries(
   return results;
 }
 
-/** The work of an entry that does nothing, in rows written: decoding it, and its share of the counters. */
+/** The cost of a command that changes nothing, in rows written. */
 const workPerEntry = 4;
 
 function applyNext(draft: Draft, entry: AppliedEntry): Applied {
@@ -73,21 +74,31 @@ function applyNext(draft: Draft, entry: AppliedEntry): Applied {
   meta.clusterTimeMs = entry.clusterTimeMs;
   draft.wallTimeMs = entry.wallTimeMs;
   draft.batches = [];
+  if (payload.kind !== "batch") return { outcome: applyPayload(draft, payload), batches: draft.batches };
+  // The result is the same as if each command had its own entry with this timestamp.
+  const outcomes = payload.commands.map((command) => applyPayload(draft, { kind: "command", command }) as Outcome);
+  return { outcome: undefined, outcomes, batches: draft.batches };
+}
+
+type SinglePayload = Exclude<AppliedEntry["payload"], { readonly kind: "migrated" | "batch" }>;
+
+/** Expires a limited share of what is due, executes the payload, and then does a limited share of each background task. */
+function applyPayload(draft: Draft, payload: SinglePayload): Outcome | undefined {
   draft.work += workPerEntry;
   expire(draft);
-  const outcome = carryOut(draft, payload);
+  const outcome = execute(draft, payload);
   advanceRollouts(draft);
   countForPolicies(draft);
   compact(draft);
   forgetRequests(draft);
-  assert(draft.transaction === undefined, `entry ${entry.index} left a transaction open`);
-  return { outcome, batches: draft.batches };
+  if (draft.transaction !== undefined) assert(false, `entry ${draft.meta.appliedIndex} left a transaction open`);
+  return outcome;
 }
 
-function carryOut(draft: Draft, payload: Exclude<AppliedEntry["payload"], { readonly kind: "migrated" }>): Outcome | undefined {
+function execute(draft: Draft, payload: SinglePayload): Outcome | undefined {
   switch (payload.kind) {
     case "command":
-      return answerCaller(draft, payload.command);
+      return executeAsCaller(draft, payload.command);
     case "membership":
       changeMembership(draft, payload.membership);
       return undefined;
@@ -102,42 +113,42 @@ function carryOut(draft: Draft, payload: Exclude<AppliedEntry["payload"], { read
   }
 }
 
-/** Runs a command with the rights that its caller has now: they may have gone since they were looked at where it arrived. */
-function answerCaller(draft: Draft, command: Command): Outcome {
+/** Authorizes the command again, because permissions may have been revoked since it was proposed. */
+function executeAsCaller(draft: Draft, command: Command): Outcome {
   const { caller, body } = command;
   draft.asked = command;
-  if (caller === null) return answerOnce(draft, command, undefined);
+  if (caller === null) return executeOnce(draft, command, undefined);
   const authorized = authorize(draft.tables, { caller, wallTimeMs: draft.wallTimeMs, required: commandPermissions(body) });
-  if (!authorized.ok) return answerOnce(draft, command, authorized);
+  if (!authorized.ok) return executeOnce(draft, command, authorized);
   draft.rights = authorized.value;
-  const outcome = answerOnce(draft, command, undefined);
+  const outcome = executeOnce(draft, command, undefined);
   draft.rights = allRights;
   return outcome;
 }
 
-/** The first outcome of a request, a refusal as well. What is refused for want of a right does not learn of an earlier outcome. */
-function answerOnce(draft: Draft, command: Command, refused: Outcome | undefined): Outcome {
+/** Returns the first outcome of a request, even an error. A caller that is denied does not learn an earlier outcome. */
+function executeOnce(draft: Draft, command: Command, denial: Outcome | undefined): Outcome {
   const { body } = command;
-  if (command.request === null) return refused ?? runChecked(draft, command, null);
+  if (command.request === null) return denial ?? executeChecked(draft, command, null);
   const request = ownRequest(draft, command.request);
   const remembered = recallRequest(draft, request, body.kind);
-  if (refused !== undefined) {
-    if (remembered === undefined) rememberRequest(draft, request, refused);
-    return refused;
+  if (denial !== undefined) {
+    if (remembered === undefined) rememberRequest(draft, request, denial);
+    return denial;
   }
-  if (remembered !== undefined) return repeated(draft, { request, body }, remembered);
-  const outcome = runChecked(draft, command, request.id);
+  if (remembered !== undefined) return outcomeOfRetry(draft, { request, body }, remembered);
+  const outcome = executeChecked(draft, command, request.id);
   if (outcome.ok || outcome.error.kind !== "checkOutdated") rememberRequest(draft, request, outcome);
   return outcome;
 }
 
-function runChecked(draft: Draft, command: Command, requestId: string | null): Outcome {
+function executeChecked(draft: Draft, command: Command, requestId: string | null): Outcome {
   const refusal = checkSchemas(draft, command);
   return refusal === undefined ? definitionOf(command.body).apply(draft, command.body, requestId) : err(refusal);
 }
 
-/** The answer to a repeated request. A repeated acquire that is still queued stays queued, and its lease is renewed. */
-function repeated(
+/** A retried acquire that is still queued keeps its position, and its lease is renewed. */
+function outcomeOfRetry(
   draft: Draft,
   command: Pick<Command, "body"> & { readonly request: NonNullable<Command["request"]> },
   remembered: Outcome,

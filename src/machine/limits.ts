@@ -40,6 +40,8 @@ export const settledPerAcquireMax = 256;
 export const holdCountMax = 1_000;
 /** Milliseconds that a lock may stay closed after its holder was lost. Nobody can shorten that, so it is short. */
 export const lockDelayMsMax = 60_000;
+/** Commands in one log entry. Apply cannot yield inside an entry, and each command has the work limits of a whole entry. */
+export const batchCommandsMax = 32;
 /** Renewals in one command: some milliseconds of apply. */
 export const renewalsMax = 1_000;
 

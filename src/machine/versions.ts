@@ -30,3 +30,5 @@ export const oldestChangesSinceVersion = 6;
 export const longHistorySinceVersion = 6;
 /** All nodes keep the spelling of numbers, and a counter may be spelled 1.0 or 1e3. */
 export const spellingsSinceVersion = 6;
+/** A log entry may hold a batch of commands. */
+export const batchesSinceVersion = 6;

@@ -285,7 +285,7 @@ export class Driver<Applied extends EntryResult = EntryResult> {
   #collectProposals(inputs: Input[]): void {
     for (const proposal of this.#machine.buffer.take(this.#ports.clock.monotonicMs())) this.#proposals.add(proposal);
     if (!this.#proposals.isReady(this.#raft.status)) return;
-    for (const proposals of this.#proposals.take(this.#options.forwardBytesMax))
+    for (const proposals of this.#proposals.take(this.#options.forwardBytesMax, this.#machine.batching()))
       inputs.push({ kind: "proposed", epoch: this.#proposals.epoch, proposals });
   }
 
@@ -387,8 +387,11 @@ export class Driver<Applied extends EntryResult = EntryResult> {
       if (this.#proposals.waiting) this.scheduleStep();
     }
     // Settle before publishing. A proposer that subscribes to changes from its callback then misses none.
-    if (payload.kind === "command" && payload.id.runId === runId && result.outcome !== undefined)
-      this.#proposals.applied(payload.id.sequence, result.outcome as OutcomeIn<Applied>);
+    if (payload.kind === "command" && payload.id.runId === runId) {
+      const outcomes = result.outcomes ?? (result.outcome === undefined ? [] : [result.outcome]);
+      for (const [i, outcome] of outcomes.entries())
+        this.#proposals.applied(payload.id.sequence + i, outcome as OutcomeIn<Applied>);
+    }
     this.#machine.publish(result);
     this.#changes.applied(entry);
     if (payload.kind === "membership" && payload.membership.removed.includes(id)) this.#events.onRemoved();

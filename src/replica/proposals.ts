@@ -1,4 +1,5 @@
 import { unreachable } from "../base/assert.ts";
+import { at } from "../base/at.ts";
 import type { RaftStatus } from "../raft/index.ts";
 import type { Effect, LogIndex, NodeId, Proposal, RefusalReason, Term } from "../raft/types.ts";
 
@@ -14,11 +15,18 @@ export type NewProposal<Outcome> = {
   readonly command: Uint8Array;
   /** When the leader is overloaded, an urgent proposal is retried instead of failed. */
   readonly isUrgent: boolean;
+  /** Whether it may share a log entry with its neighbours in the queue. */
+  readonly isBatchable?: boolean;
   readonly deadlineMs: number;
   readonly settle: (result: ProposalResult<Outcome>) => void;
 };
 
+/** `join` encodes from 2 to `lengthMax` commands as one. Applying that must give one outcome for each. */
+export type Batching = { readonly lengthMax: number; readonly join: (commands: readonly Uint8Array[]) => Uint8Array };
+
 type Pending<Outcome> = NewProposal<Outcome> & {
+  /** The sequence number by which the core knows its latest attempt: its own, or that of the first command in its batch. */
+  batch: number;
   /** The term whose leader may have appended it, or null if no log can contain it. */
   placedIn: Term | null;
   /** The flush epoch and the tick of its latest attempt. */
@@ -48,6 +56,8 @@ const chunksPerStep = 2;
  *
  * 2. Within a term, a proposal flush (`raft/barrier.ts`) has returned an index, that index has been applied, and the proposal has
  * not. A follower requests a flush when its connection to the leader breaks, or when a proposal takes an election timeout.
+ *
+ * The commands of a batch have consecutive sequence numbers. Each keeps its own deadline and result, and is retried on its own.
  */
 export class Proposals<Outcome> {
   readonly #runId: string;
@@ -60,6 +70,7 @@ export class Proposals<Outcome> {
   /** The term of the newest known leader. */
   #leaderTerm = 0;
   #nextSequence = 1;
+  #longestBatch = 1;
   /** Incremented for each new flush, which covers the proposals of all earlier epochs. */
   #epoch = 0;
   #ticks = 0;
@@ -86,8 +97,8 @@ export class Proposals<Outcome> {
   }
 
   /** The caller must limit the number of pending proposals. */
-  add({ command, isUrgent, deadlineMs, settle }: NewProposal<Outcome>): void {
-    this.#waiting.push({ command, isUrgent, deadlineMs, settle, placedIn: null, epoch: 0, placedTick: 0 });
+  add({ command, isUrgent, isBatchable = false, deadlineMs, settle }: NewProposal<Outcome>): void {
+    this.#waiting.push({ command, isUrgent, isBatchable, deadlineMs, settle, batch: 0, placedIn: null, epoch: 0, placedTick: 0 });
   }
 
   get epoch(): number {
@@ -95,20 +106,18 @@ export class Proposals<Outcome> {
   }
 
   /** Numbers and returns the next waiting proposals, in a few chunks of about `bytesMax`. The rest wait for the next step. */
-  take(bytesMax: number): Proposal[][] {
+  take(bytesMax: number, batching?: Batching): Proposal[][] {
     const chunks: Proposal[][] = [];
     let chunk: Proposal[] = [];
     let bytes = 0;
     let taken = 0;
-    for (const pending of this.#waiting) {
-      if (chunks.length === chunksPerStep) break;
-      taken += 1;
-      const sequence = this.#nextSequence++;
-      this.#pending.set(sequence, pending);
-      pending.epoch = this.#epoch;
-      pending.placedTick = this.#ticks;
-      chunk.push({ id: { runId: this.#runId, sequence }, command: pending.command });
-      bytes += pending.command.byteLength;
+    while (taken < this.#waiting.length && chunks.length < chunksPerStep) {
+      const sequence = this.#nextSequence;
+      const commands = this.#takeBatch(taken, batching?.lengthMax ?? 1);
+      const command = batching !== undefined && commands.length > 1 ? batching.join(commands) : at(commands, 0);
+      chunk.push({ id: { runId: this.#runId, sequence }, command });
+      taken += commands.length;
+      bytes += command.byteLength;
       if (bytes < bytesMax && chunk.length < chunkLengthMax) continue;
       chunks.push(chunk);
       chunk = [];
@@ -119,11 +128,39 @@ export class Proposals<Outcome> {
     return chunks;
   }
 
-  placed(sequences: readonly number[], term: Term): void {
-    for (const sequence of sequences) {
-      const pending = this.#pending.get(sequence);
-      if (pending !== undefined) pending.placedIn = term;
+  /** Numbers the waiting proposal at `from` and those that can share its entry, and returns their commands. */
+  #takeBatch(from: number, lengthMax: number): readonly Uint8Array[] {
+    const batch = this.#nextSequence;
+    const commands: Uint8Array[] = [];
+    let pending: Pending<Outcome>;
+    do {
+      pending = at(this.#waiting, from + commands.length);
+      pending.batch = batch;
+      pending.epoch = this.#epoch;
+      pending.placedTick = this.#ticks;
+      this.#pending.set(this.#nextSequence++, pending);
+      commands.push(pending.command);
+    } while (commands.length < lengthMax && pending.isBatchable && this.#waiting[from + commands.length]?.isBatchable);
+    this.#longestBatch = Math.max(this.#longestBatch, commands.length);
+    return commands;
+  }
+
+  /** The pending commands in the proposals that the core knows by these numbers. Any command of a batch may have timed out. */
+  #commandsOf(batches: readonly number[]): readonly (readonly [sequence: number, pending: Pending<Outcome>])[] {
+    const found: [number, Pending<Outcome>][] = [];
+    for (const batch of batches) {
+      for (let sequence = batch; sequence < Math.min(batch + this.#longestBatch, this.#nextSequence); sequence++) {
+        const pending = this.#pending.get(sequence);
+        if (pending === undefined) continue;
+        if (pending.batch !== batch) break;
+        found.push([sequence, pending]);
+      }
     }
+    return found;
+  }
+
+  placed(sequences: readonly number[], term: Term): void {
+    for (const [, pending] of this.#commandsOf(sequences)) pending.placedIn = term;
   }
 
   /** The connection to the leader broke, so proposals in flight may have been lost. */
@@ -187,9 +224,7 @@ export class Proposals<Outcome> {
    * forward proposals back and forth in a busy loop.
    */
   refused(sequences: readonly number[], refusal: { readonly reason: RefusalReason; readonly max: number }): void {
-    for (const sequence of sequences) {
-      const pending = this.#pending.get(sequence);
-      if (pending === undefined) continue;
+    for (const [sequence, pending] of this.#commandsOf(sequences)) {
       this.#pending.delete(sequence);
       switch (refusal.reason) {
         case "noLeader":

@@ -1,9 +1,12 @@
 import type { StagedTables } from "../machine/state/staged-tables.ts";
 import type { Entry, Message } from "../raft/types.ts";
-import type { NewProposal } from "./proposals.ts";
+import type { Batching, NewProposal } from "./proposals.ts";
 
-/** The result of applying one entry. `outcome` goes to the proposer, and is undefined unless the entry held a command. */
-export type EntryResult = { readonly outcome: unknown };
+/**
+ * The result of applying one entry. The proposer receives `outcome` if it held one command, or `outcomes` if it held a
+ * batch.
+ */
+export type EntryResult = { readonly outcome: unknown; readonly outcomes?: readonly unknown[] };
 
 /** What a proposer receives when its command has been applied. */
 export type OutcomeIn<Applied extends EntryResult> = NonNullable<Applied["outcome"]>;
@@ -29,6 +32,8 @@ export interface StateMachine<Applied extends EntryResult> {
 
   /** Commands that the state machine buffers in order to merge them. The driver collects them at the start of each step. */
   readonly buffer: { readonly ready: boolean; take(nowMs: number): readonly NewProposal<OutcomeIn<Applied>>[] };
+  /** How batchable proposals share log entries in this step. Undefined gives each its own entry. */
+  batching(): Batching | undefined;
   /** Whether the leader should append an entry just to advance cluster time. Called once per tick. */
   wantsClockEntry(nowMs: number): boolean;
   /** Like `wantsClockEntry`, for timed work that the last entry left unfinished. Called after each apply, so it must be cheap. */

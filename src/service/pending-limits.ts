@@ -17,13 +17,6 @@ export type PendingLimits = {
   readonly pendingReadsMax: number;
 };
 
-/** An urgent write keeps a lock, releases it, or revokes access. */
-export type Urgency = "usual" | "urgent";
-
-export function urgencyOf(body: CommandBody): Urgency {
-  return isUrgent(body) ? "urgent" : "usual";
-}
-
 /** One principal's share of the urgent capacity. No rate limit applies to real renewals and releases, and some need no permission. */
 const principalShare = 1 / 4;
 
@@ -46,7 +39,7 @@ export class PendingWrites {
 
   tryAcquire(body: CommandBody, caller: Caller): Result<Release, Overloaded> {
     const weight = commandSize(body);
-    if (urgencyOf(body) === "usual") return this.usual.tryAcquire({ weight });
+    if (!isUrgent(body)) return this.usual.tryAcquire({ weight });
     return this.#urgent.tryAcquire({ weight, key: caller.kind === "principal" ? caller.name : undefined });
   }
 }

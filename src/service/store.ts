@@ -1,16 +1,19 @@
 import { assert } from "../base/assert.ts";
-import { encodeCommand } from "../codec/command-codec.ts";
+import { batchedBytesMax, encodeBatch, encodeCommand } from "../codec/command-codec.ts";
 import { type Applied, applyEntries } from "../machine/apply.ts";
 import type { Origin } from "../machine/audit.ts";
 import { type Caller, loggedCaller, thisNode } from "../machine/caller.ts";
 import type { ChangeBatch } from "../machine/change.ts";
 import type { Checked, CommandBody, CommandName } from "../machine/command.ts";
+import { definitionOf } from "../machine/commands/table.ts";
+import { batchCommandsMax } from "../machine/limits.ts";
+import { hasBacklog } from "../machine/reads/lookups.ts";
 import { readMeta, writeInitialState } from "../machine/state/meta.ts";
 import { pastRowsMaxDefault, StagedTables } from "../machine/state/staged-tables.ts";
+import { batchesSinceVersion } from "../machine/versions.ts";
 import type { Entry, Membership } from "../raft/types.ts";
 import { Driver, type DriverEvents, type DriverOptions, type DriverPorts } from "../replica/driver.ts";
 import type { StateMachine } from "../replica/state-machine.ts";
-import { urgencyOf } from "./pending-limits.ts";
 import { type RevisionWait, RevisionWaits } from "./reads/revision-waits.ts";
 import type { CommandResult } from "./types.ts";
 import { type SoftwareVersion, softwareVersion, VersionGate } from "./version-check.ts";
@@ -53,6 +56,8 @@ export type CommandRequest = {
 
 /** Apply yields after writing about this many rows, which takes about 5 ms. The last entry can add up to 1,000 more. */
 const rowsPerStep = 1_500;
+
+const batching = { lengthMax: batchCommandsMax, join: encodeBatch };
 
 /** The replicated store: Keyhold's state machine on a Raft driver. Commands are encoded and decoded here. */
 export class Store {
@@ -98,7 +103,11 @@ export class Store {
       // A duplicate renewal is harmless, so its request ID is dropped and it can share an entry with others.
       this.#renewals.add({ caller, leaseIds: body.leaseIds, deadlineMs, settle });
       driver.scheduleStep();
-    } else driver.propose({ command, isUrgent: urgencyOf(body) === "urgent", deadlineMs, settle });
+    } else {
+      const { urgent = false, batchable = false } = definitionOf(body);
+      const isBatchable = batchable && command.byteLength <= batchedBytesMax;
+      driver.propose({ command, isUrgent: urgent, isBatchable, deadlineMs, settle });
+    }
   }
 
   /** Proposes a command on this node's own behalf. It bypasses the limits on client requests. */
@@ -137,6 +146,8 @@ export class Store {
             return { command, isUrgent: true, deadlineMs, settle };
           }),
       },
+      // Each command of a batch works off its share of a backlog, which would make one step many times as long.
+      batching: () => (readMeta(tables).clusterVersion < batchesSinceVersion || hasBacklog(tables) ? undefined : batching),
       wantsClockEntry: (nowMs) => wantsClockEntry(this.driver.raft, tables, nowMs),
       hasBacklog: () => leavesBacklog(this.driver.raft, tables),
       versionToPropose: () => this.#versions.wanted(this.driver),

@@ -100,7 +100,8 @@ test("of a hundred revokes of nothing at once, no more reach the log than the bu
   const revokes = Array.from({ length: 100 }, (_, i) => executeForHolder(make.revoke(`l${900 + i}`), asAnn, context));
   const kinds = (await settled(Promise.all(revokes))).map(kindOf);
   expect(kinds).toEqual([...Array(10).fill("leaseNotFound"), ...Array(90).fill("rateLimited")]);
-  expect(service.status().lastIndex - before).toBe(10);
+  // The ten share one entry.
+  expect(service.status().lastIndex - before).toBe(1);
 });
 
 test("revokes of one lease at once are paid for afterwards, but for the one that ended it", async () => {

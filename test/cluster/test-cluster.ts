@@ -145,7 +145,10 @@ export class TestCluster {
     const running = this.nodes.filter((node) => node.isRunning);
     const { lastIndex } = await statusOf(await this.leader());
     const urls = running.map((node) => node.apiUrl);
-    const revision = await new RotatingCaller(urls, 0).putMany(count, put);
+    const caller = new RotatingCaller(urls, 0);
+    let revision = 0;
+    // One at a time, because concurrent writes would share log entries.
+    for (let index = 0; index < count; index++) revision = await caller.putMany(1, () => put(index));
     // A leader keeps the entries of a follower until it has missed it for an election timeout.
     for (const node of running) {
       const isCut = async () => Number((await statusOf(node))["firstIndex"]) > Number(lastIndex) + 1;

@@ -180,7 +180,7 @@ const [rolePut, tokenCreate, transaction] = [10, 14, 17];
 const hostile: readonly { readonly name: string; readonly bytes: Uint8Array; readonly message: string }[] = [
   { name: "no bytes", bytes: new Uint8Array(0), message: "command is not written as commands are" },
   { name: "a text", bytes: bytes("garbage"), message: "the layout of a command is not 2 to 9, which this software reads" },
-  { name: "a layout to come", bytes: Uint8Array.of(10, 8, 1, 97, 0), message: "the layout of a command is not 2" },
+  { name: "a layout to come", bytes: Uint8Array.of(11, 8, 1, 97, 0), message: "the layout of a command is not 2" },
   {
     name: "a byte more",
     bytes: Buffer.concat([encodeCommand({ caller: null, request: name, body: put }), Buffer.alloc(1)]),

@@ -265,3 +265,54 @@ test("an urgent proposal that an overloaded leader rejects is retried at the nex
   proposals.applied(3, outcome);
   expect(ends).toEqual(["put: overloaded", "renewal: applied"]);
 });
+
+describe("a batch", () => {
+  const batching = { lengthMax: 3, join: (commands: readonly Uint8Array[]) => Buffer.concat(commands) };
+
+  /** Each command is the one byte of its name. Upper-case names are not batchable. */
+  function batchOf(names: string, options: Record<string, object> = {}) {
+    const proposals = new Proposals("run-1");
+    const ends: string[] = [];
+    for (const name of names) {
+      const settle = (end) => ends.push(`${name}: ${end.outcome ?? end.kind}`);
+      const isBatchable = name === name.toLowerCase();
+      proposals.add({ command: Buffer.from(name), isUrgent: false, isBatchable, deadlineMs: 1000, settle, ...options[name] });
+    }
+    const take = () =>
+      proposals.take(1_000_000, batching).flatMap((chunk) => chunk.map((one) => `${one.id.sequence} ${one.command}`));
+    return { proposals, ends, take };
+  }
+
+  test("keeps the order of the queue, and ends at its limit or at a command that is not batchable", () => {
+    expect(batchOf("abcdEFgh").take()).toEqual(["1 abc", "4 d", "5 E", "6 F", "7 gh"]);
+  });
+
+  test("retries its remaining commands after the first one has timed out", () => {
+    const { proposals, ends, take } = batchOf("abcd", { a: { deadlineMs: 10 } });
+    take();
+    proposals.placed([1, 4], toTerm(2));
+    proposals.expire(10);
+    proposals.refused([1], { reason: "noLeader", max: 0 });
+    proposals.roleChanged({ term: toTerm(3), leaderId: toNodeId("n2") });
+    expect(take()).toEqual(["5 bc"]);
+    proposals.applied(6, "second");
+    proposals.applied(5, "first");
+    expect(ends).toEqual(["a: outcomeUnknown", "c: second", "b: first"]);
+  });
+
+  test("that was placed has an unknown outcome for each command", () => {
+    const { proposals, ends, take } = batchOf("abcd");
+    take();
+    proposals.placed([1], toTerm(2));
+    proposals.expire(1000);
+    expect(ends).toEqual(["a: outcomeUnknown", "b: outcomeUnknown", "c: outcomeUnknown", "d: noLeader"]);
+  });
+
+  test("that an overloaded leader rejects retries its urgent commands and fails the others", () => {
+    const { proposals, ends, take } = batchOf("abc", { b: { isUrgent: true } });
+    take();
+    proposals.refused([1], { reason: "uncommittedLimit", max: 1 });
+    proposals.tick(null, { silenceMax: 10, repeat: 5 });
+    expect([ends, take()]).toEqual([["a: overloaded", "c: overloaded"], ["4 b"]]);
+  });
+});

@@ -13,9 +13,9 @@ vi.mock("../../src/codec/command-codec.ts", async (original) => {
       counts.written += 1;
       return codec.encodeCommand(...command);
     },
-    decodeCommand: (bytes: Uint8Array) => {
+    decodeCommands: (bytes: Uint8Array) => {
       counts.read += 1;
-      return codec.decodeCommand(bytes);
+      return codec.decodeCommands(bytes);
     },
   };
 });

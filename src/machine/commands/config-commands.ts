@@ -35,6 +35,7 @@ export const configCommands: Definitions<"configPut" | "configDelete" | "configA
     size: ({ value }) => itemBytes + value.byteLength,
     validated: true,
     writes: (body) => [[body]],
+    batchable: true,
     apply: configPut,
   },
   configDelete: {
@@ -44,6 +45,7 @@ export const configCommands: Definitions<"configPut" | "configDelete" | "configA
     optionalFields: field.optionalFields({ guard: field.guard }),
     permissions: ({ key, guard }) => guarded(one("config", "delete", key), guard),
     writes: ({ key }) => [[{ key, value: null }]],
+    batchable: true,
     apply: configDelete,
   },
   configAdd: {
@@ -62,6 +64,7 @@ export const configCommands: Definitions<"configPut" | "configDelete" | "configA
     permissions: ({ key }) => [...one("config", "read", key), ...putPermissions(key)],
     validated: true,
     computedKey: ({ key }) => key,
+    batchable: true,
     apply: configAdd,
   },
 };

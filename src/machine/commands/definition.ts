@@ -26,6 +26,8 @@ export type CommandDefinition<Kind extends CommandKind, Body = BodyOf<Kind>> = {
   readonly size?: (body: Body) => number;
   /** It keeps a lock, releases one, or revokes access, so a flood of other writes must not delay it. */
   readonly urgent?: true;
+  /** It may share a log entry with other commands. It must do little work, and must not use the log index as its identity. */
+  readonly batchable?: true;
   /** It carries the client's address and request id for the audit log. */
   readonly audited?: true;
   /** Its values are validated against their schemas before it is proposed. */

@@ -22,6 +22,7 @@ export const leaseCommands: Definitions<"leaseGrant" | "leaseRevoke" | "leaseRen
     sinceVersion: 1,
     fields: field.fields({ ttlMs: field.ttlMs, owner: field.label }),
     permissions: () => all("lease", "write"),
+    batchable: true,
     apply: leaseGrant,
   },
   leaseRevoke: {
@@ -31,6 +32,7 @@ export const leaseCommands: Definitions<"leaseGrant" | "leaseRevoke" | "leaseRen
     permissions: () => [],
     urgent: true,
     audited: true,
+    batchable: true,
     apply: leaseRevoke,
   },
   leaseRenew: {

@@ -73,6 +73,7 @@ export const lockCommands: Definitions<Extract<CommandKind, `lock${string}`>> = 
       lockDelayMs: field.absentIfNull(field.nullable(field.integer(1, lockDelayMsMax))),
     }),
     permissions: mayAcquire,
+    batchable: true,
     apply: lockAcquire,
   },
   lockAcquireAll: {
@@ -105,6 +106,7 @@ export const lockCommands: Definitions<Extract<CommandKind, `lock${string}`>> = 
     fields: field.fields({ name: field.name, leaseId: field.leaseId, fence: field.integer() }),
     permissions: mayAcquire,
     urgent: true,
+    batchable: true,
     apply: lockRelease,
   },
   lockCancel: {
@@ -113,6 +115,7 @@ export const lockCommands: Definitions<Extract<CommandKind, `lock${string}`>> = 
     fields: field.fields({ name: field.name, ticket: field.integer() }),
     permissions: mayAcquire,
     urgent: true,
+    batchable: true,
     apply: lockCancel,
   },
   lockBreak: {

@@ -1,9 +1,5 @@
-/**
- * This file stands between bytes and commands: it checks those that other nodes send before they come near the log, and opens entries
- * that are about to be applied. Each command is decoded once on each node: what was checked is kept with its bytes until it is applied.
- */
-
-import { decodeCommand } from "../../codec/command-codec.ts";
+import { at } from "../../base/at.ts";
+import { decodeCommands } from "../../codec/command-codec.ts";
 import { decodeTableWrites } from "../../codec/table-writes-codec.ts";
 import type { AppliedEntry } from "../../machine/apply.ts";
 import type { Command } from "../../machine/command.ts";
@@ -12,14 +8,17 @@ import { definitionOf } from "../../machine/commands/table.ts";
 import type { Entry, Message, NodeId } from "../../raft/types.ts";
 import type { VersionGate } from "../version-check.ts";
 
-/** Proposals that one message may hold: more than a node forwards in one, which is 1 MiB of the smallest commands. */
+/** More than a node forwards in one message, which holds at most 1 MiB of the smallest commands. */
 export const proposalsPerMessageMax = 32_768;
 
 const checked: unique symbol = Symbol("command");
-/** Bytes with the command that was found in them. Not a WeakMap, which costs more than to decode once more. */
-type CheckedBytes = Uint8Array & { [checked]?: Command | undefined };
+/** Bytes that carry their decoded commands. A WeakMap would cost more than decoding them again. */
+type CheckedBytes = Uint8Array & { [checked]?: readonly Command[] | undefined };
 
-/** Checks and decodes the commands that pass this node. */
+/**
+ * Validates the commands in peers' messages before they can reach the log, and decodes entries for apply. A node decodes
+ * each command once, because the result of validation stays with the bytes until they are applied.
+ */
 export class Commands {
   readonly #gate: VersionGate;
   #skipped = 0;
@@ -33,11 +32,11 @@ export class Commands {
     return this.#skipped;
   }
 
-  /** Why `message` must be refused, without any of its values; null when its commands are well-formed. */
+  /** Returns a validation error that contains none of the message's values, or null. */
   faultIn(message: Message): string | null {
     try {
       if (message.kind === "proposeRequest") this.#checkProposals(message);
-      // Committed entries are not refused: every node skips them alike, and a refusal would stop this one from catching up.
+      // Committed entries are not rejected: every node skips a malformed one, and a rejection would keep this node from catching up.
       if (message.kind === "appendEntries") {
         for (const entry of message.entries) if (entry.index > message.leaderCommit) this.#checkEntry(entry);
       }
@@ -58,13 +57,13 @@ export class Commands {
 
   #opened(bytes: CheckedBytes): AppliedEntry["payload"] {
     try {
-      const command = bytes[checked] ?? decodeCommand(bytes);
-      // The bytes stay in memory for longer, with the newest entries.
+      const commands = bytes[checked] ?? decodeCommands(bytes);
+      // The log cache keeps the bytes for much longer.
       if (bytes[checked] !== undefined) bytes[checked] = undefined;
-      return { kind: "command", command };
+      return commands.length === 1 ? { kind: "command", command: at(commands, 0) } : { kind: "batch", commands };
     } catch (error) {
       if (!(error instanceof MalformedCommand)) throw error;
-      // These bytes are no command on any node of this cluster version, so all nodes skip them and have the same state.
+      // No node at this cluster version can decode these bytes, so all of them skip the entry.
       this.#skipped += 1;
       return { kind: "noop" };
     }
@@ -72,11 +71,11 @@ export class Commands {
 
   #checkProposals({ from, proposals }: Extract<Message, { readonly kind: "proposeRequest" }>): void {
     if (proposals.length > proposalsPerMessageMax) throw new MalformedCommand("proposals", `at most ${proposalsPerMessageMax}`);
-    for (const { command } of proposals) this.#checkSpeaker(this.#check(command), from);
+    for (const proposal of proposals) for (const command of this.#check(proposal.command)) this.#checkSender(command, from);
   }
 
-  /** Only a member says on which data folder it runs, and what whoever has its disk wants. */
-  #checkSpeaker({ body }: Command, from: NodeId): void {
+  /** A member may publish or approve only on its own behalf. */
+  #checkSender({ body }: Command, from: NodeId): void {
     const { sender } = definitionOf(body);
     if (sender !== undefined && Reflect.get(body, sender) !== from)
       throw new MalformedCommand(`body.${sender}`, "the sender's own id");
@@ -87,14 +86,13 @@ export class Commands {
     if ("migrated" in payload) decodeTableWrites(payload.migrated);
   }
 
-  #check(bytes: CheckedBytes): Command {
-    const command = decodeCommand(bytes);
-    bytes[checked] = command;
-    return command;
+  #check(bytes: CheckedBytes): readonly Command[] {
+    bytes[checked] = decodeCommands(bytes);
+    return bytes[checked];
   }
 }
 
-/** Field by field: each entry comes by here, on every node, and a rest of fields costs several times as much. */
+/** Copies field by field, because a spread costs several times as much on this hot path. */
 function withPayload({ index, term, clusterTimeMs, wallTimeMs }: Entry, payload: AppliedEntry["payload"]): AppliedEntry {
   return { index, term, clusterTimeMs, wallTimeMs, payload };
 }

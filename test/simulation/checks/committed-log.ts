@@ -4,17 +4,18 @@
  */
 
 import { at } from "../../../src/base/at.ts";
-import { decodeCommand } from "../../../src/codec/command-codec.ts";
+import { decodeCommands } from "../../../src/codec/command-codec.ts";
 import { applyEntries } from "../../../src/machine/apply.ts";
 import type { Change } from "../../../src/machine/change.ts";
 import type { Command, Outcome } from "../../../src/machine/command.ts";
-import { writeInitialState } from "../../../src/machine/state/meta.ts";
+import { metaKey } from "../../../src/machine/state/keys.ts";
+import { readMeta, writeInitialState } from "../../../src/machine/state/meta.ts";
 import { RequestIds } from "../../../src/machine/state/request-ids.ts";
 import { rememberedRequest } from "../../../src/machine/state/requests.ts";
 import type { KeyRange, TableName, Tables, TableWrite, TableWriter } from "../../../src/machine/state/tables.ts";
 import { tableNames } from "../../../src/machine/state/tables.ts";
 import { membersOf } from "../../../src/raft/members.ts";
-import type { Entry, Membership } from "../../../src/raft/types.ts";
+import { type Entry, type Membership, toLogIndex } from "../../../src/raft/types.ts";
 import { MemoryTables } from "../../contracts/memory-tables.ts";
 import type { CommittedWrite } from "../clients/history.ts";
 import { hashValue, StateHash } from "../world/state-hash.ts";
@@ -24,7 +25,7 @@ import { QuotaAudit } from "./quota-checks.ts";
 import { RuleAudit } from "./rule-checks.ts";
 import { checkSnapshots, type SnapshotRecord } from "./snapshot-checks.ts";
 
-/** One committed entry and what it did. */
+/** One committed entry, or one command of a batch, and what it did. */
 export type CommittedFact = {
   readonly index: number;
   readonly clusterTimeMs: number;
@@ -91,9 +92,18 @@ export function replay(
     else others.push(snapshot);
   }
   const snapshotFindings = [...checkSnapshots(tables, snapshotsAt.get(0) ?? [])];
-  const facts = entries.map((entry) => {
+  // Each command of a batch is applied as an entry of its own. The nodes apply batches whole, and must reach the same state.
+  const steps = entries.flatMap((entry) => {
+    const commands = entry.payload.kind === "command" ? decodeCommands(entry.payload.command) : [null];
+    return commands.map((command, position) => ({ entry, command, position, isLast: position === commands.length - 1 }));
+  });
+  const batching = {
+    findings: [],
+    counts: { batchedCommands: steps.filter((step) => step.position > 0 || !step.isLast).length },
+  };
+  const facts = steps.map(({ entry, command, position, isLast }) => {
     const { payload } = entry;
-    const command = payload.kind === "command" ? decodeCommand(payload.command) : null;
+    if (position > 0) tables.put("meta", metaKey, { ...readMeta(tables), appliedIndex: toLogIndex(entry.index - 1) });
     const id = command?.request?.id;
     const executed = id !== undefined && rememberedRequest(tables, id) === undefined;
     const rowsBefore = tables.written;
@@ -108,7 +118,7 @@ export function replay(
     );
     const { outcome } = applied;
     const opened = snapshotsAt.get(entry.index);
-    if (opened !== undefined) snapshotFindings.push(...checkSnapshots(tables, opened));
+    if (opened !== undefined && isLast) snapshotFindings.push(...checkSnapshots(tables, opened));
     const isNew = id === undefined || (executed && !isPassedOver(outcome));
     const changes = applied.batches.flatMap((batch) => batch.changes);
     quota.applied(entry, { command, outcome, executed: isNew, puts: changes.filter(({ kind }) => kind === "configPut").length });
@@ -140,7 +150,7 @@ export function replay(
     if (record !== undefined) answersAfterWait.set(id, outcomeText(record.outcome));
   }
   quota.finish();
-  return { facts, answersAfterWait, stateHash: tables.hash(), audits: [quota, meaning, rules], snapshotFindings };
+  return { facts, answersAfterWait, stateHash: tables.hash(), audits: [batching, quota, meaning, rules], snapshotFindings };
 }
 
 /** Neither carried out nor remembered: the request may come again, and be carried out then. */

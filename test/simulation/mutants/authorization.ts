@@ -44,8 +44,8 @@ export const authorizationMutants: readonly Mutant[] = [
     edits: [
       {
         file: "src/machine/apply.ts",
-        find: "if (!authorized.ok) return answerOnce(draft, command, authorized);",
-        replace: "if (!authorized.ok) return answerOnce(draft, command, undefined);",
+        find: "if (!authorized.ok) return executeOnce(draft, command, authorized);",
+        replace: "if (!authorized.ok) return executeOnce(draft, command, undefined);",
       },
     ],
   },

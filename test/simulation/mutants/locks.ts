@@ -32,8 +32,8 @@ export const lockMutants: readonly Mutant[] = [
     edits: [
       {
         file: "src/machine/apply.ts",
-        find: "expire(draft); const outcome = carryOut(draft, payload);",
-        replace: "const outcome = carryOut(draft, payload); expire(draft);",
+        find: "expire(draft); const outcome = execute(draft, payload);",
+        replace: "const outcome = execute(draft, payload); expire(draft);",
       },
       {
         file: "src/machine/commands/lease-commands.ts",
