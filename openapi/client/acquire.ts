@@ -1,4 +1,5 @@
 import type * as wire from "../generated/types.ts";
+import type { ContendedLocks, Contender } from "./contention.ts";
 import { elapsedMs, type Moment, momentOf, pause } from "./environment.ts";
 import type { ClientError, LockLost, ProblemOf } from "./errors.ts";
 import { Hold, renewalAttemptMs, safetyMarginMs } from "./hold.ts";
@@ -69,6 +70,26 @@ export async function acquireHold(
   name: string,
   options: AcquireOptions,
 ): Promise<Result<Hold, AcquireError>> {
+  // Only an exclusive lock is granted strictly after the end of the hold before it.
+  const contender = (options.limit ?? 1) === 1 && options.reentryKey === undefined ? contended.join(name) : undefined;
+  let acquired: Result<Hold, AcquireError> | undefined;
+  try {
+    acquired = await requestUntilGranted({ transport, contended, contender }, name, options);
+    return acquired;
+  } finally {
+    if (acquired?.ok !== true) contender?.leave();
+  }
+}
+
+/** A waiter that is behind another call of this client starts its long poll after this many milliseconds at the latest. */
+const longPollDelayMsMax = 1_000;
+
+async function requestUntilGranted(
+  parts: { readonly transport: Transport; readonly contended: ContendedLocks; readonly contender: Contender | undefined },
+  name: string,
+  options: AcquireOptions,
+): Promise<Result<Hold, AcquireError>> {
+  const { transport, contended, contender } = parts;
   const { clock } = transport.settings.environment;
   const { waitMs = 0, owner, limit, reentryKey, lockDelayMs, renewForMs } = options;
   if (isAborted(options.signal, transport.closed)) return err({ code: "aborted", detail: "aborted" });
@@ -84,27 +105,43 @@ export async function acquireHold(
   // At most half a TTL, so that a grant which a hanging node does not report is discovered before its lease expires.
   const holdMs = Math.min(waitMs, Math.max(1_000, Math.min(25_000, options.ttlMs / 2)));
   // A free lock is granted at once, and that request can be batched. A long poll needs a request of its own.
-  let longPolls = contended.has(name);
+  const isBehind = waitMs > 0 && contender?.isBehindAnother === true;
+  let longPolls = contended.has(name) && !isBehind;
+  /** While this is set, the next request waits for at most so long, in order to travel with a release by this client. */
+  let deferMs = isBehind ? 0 : undefined;
   let request: AcquireRequest = newRequest(waitMs);
   let positionsLost = 0;
   let earlyResponses = 0;
   /** The grant is no older than the first request, or than the last one that was still queued. */
   let notGrantedAt: Moment | undefined;
   for (;;) {
-    const timeoutMs = Math.min(timeMsMax, Math.max(0, deadlineMs - clock.monotonicMs()));
-    const attempt = { holdMs: longPolls ? Math.round(holdMs) : 0, timeoutMs, signal: options.signal, ...request };
-    const reply = await requestAcquire(transport, attempt);
+    let pollMs = 0;
+    const send = (withRelease: boolean) => {
+      const timeoutMs = Math.min(timeMsMax, Math.max(0, deadlineMs - clock.monotonicMs()));
+      if (longPolls && !withRelease) pollMs = Math.round(holdMs);
+      return requestAcquire(transport, { holdMs: pollMs, timeoutMs, signal: options.signal, ...request });
+    };
+    const reply = await (deferMs === undefined || contender === undefined
+      ? send(false)
+      : contender.sendWithRelease(send, clock, deferMs, [options.signal, transport.closed]));
+    deferMs = undefined;
+    contender?.standsAt(reply.ok ? positionOf(reply.value.data) : Number.POSITIVE_INFINITY);
     if (reply.ok && "fence" in reply.value.data) {
       if (reply.value.data.ticket === null) contended.delete(name);
       notGrantedAt ??= reply.value.firstSentAt;
-      return confirmHold(transport, reply.value.data, { notGrantedAt, deadlineMs, renewForMs, signal: options.signal });
+      const limits = { notGrantedAt, deadlineMs, renewForMs, signal: options.signal, onEnd: contender?.leave };
+      return confirmHold(transport, reply.value.data, limits);
     }
     if (reply.ok) {
+      const isFirst = notGrantedAt === undefined;
       notGrantedAt = reply.value.sentAt;
+      // Nothing renews the lease until the next request.
+      if (isFirst && pollMs === 0 && contender?.isBehindAnother === true)
+        deferMs = Math.max(0, Math.min(longPollDelayMsMax, options.ttlMs / 4, waitMs) - elapsedMs(clock, notGrantedAt));
       contended.add(name);
       longPolls = true;
       // A node may end a long poll early. Each request renews the lease, so the backoff must stay well below the TTL.
-      const isEarly = elapsedMs(clock, notGrantedAt) < Math.min(attempt.holdMs / 2, options.ttlMs / 4);
+      const isEarly = elapsedMs(clock, notGrantedAt) < Math.min(pollMs / 2, options.ttlMs / 4);
       const pauseMsMax = Math.min(options.ttlMs / 4, Math.max(0, waitMs - elapsedMs(clock, beganAt)));
       if (isEarly)
         await pause(clock, Math.min(transport.backoffMs(earlyResponses++), pauseMsMax), options.signal, transport.closed);
@@ -142,11 +179,12 @@ export async function confirmHold(
     readonly deadlineMs: number;
     readonly renewForMs: number | undefined;
     readonly signal: AbortSignal | undefined;
+    readonly onEnd?: (() => void) | undefined;
   },
 ): Promise<Result<Hold, AcquireError>> {
   const { name, fence, storeId, leaseId, ttlMs } = granted;
-  const { notGrantedAt, deadlineMs, renewForMs, signal } = limits;
-  const init = { name, fence, storeId, leaseId, ttlMs, renewForMs };
+  const { notGrantedAt, deadlineMs, renewForMs, signal, onEnd } = limits;
+  const init = { name, fence, storeId, leaseId, ttlMs, renewForMs, onEnd };
   if (isAborted(signal, transport.closed)) return err(await releaseGrant(transport, granted));
   const { clock } = transport.settings.environment;
   const ageMs = elapsedMs(clock, notGrantedAt);
@@ -174,31 +212,11 @@ export async function confirmHold(
   });
 }
 
+function positionOf(response: wire.LockGranted | wire.LockQueued): number {
+  return "fence" in response ? (response.ticket ?? response.fence) : response.ticket;
+}
+
 /** A function, because the compiler would narrow `signal.aborted` to false across an `await`. */
 function isAborted(...signals: readonly (AbortSignal | undefined)[]): boolean {
   return signals.some((signal) => signal?.aborted === true);
-}
-
-/** A forgotten name costs one extra request. */
-const namesMax = 1_000;
-
-/**
- * The locks that had a queue at their last acquire. They are likely to be contended again, so their first request is a long poll.
- */
-export class ContendedLocks {
-  readonly #names = new Set<string>();
-
-  has(name: string): boolean {
-    return this.#names.has(name);
-  }
-
-  add(name: string): void {
-    this.#names.add(name);
-    const [oldest] = this.#names;
-    if (this.#names.size > namesMax && oldest !== undefined) this.#names.delete(oldest);
-  }
-
-  delete(name: string): void {
-    this.#names.delete(name);
-  }
 }

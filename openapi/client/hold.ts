@@ -51,6 +51,8 @@ export type HoldInit = HoldToken & {
   readonly aliveAt: Moment;
   /** Stop renewing after this many milliseconds. Default: never. */
   readonly renewForMs?: number | undefined;
+  /** Called when the hold is lost, or right after each attempt to release it has started. */
+  readonly onEnd?: (() => void) | undefined;
 };
 
 /**
@@ -77,6 +79,7 @@ export class Hold {
   readonly leaseId: string;
   readonly ttlMs: number;
   readonly #transport: Transport;
+  readonly #onEnd: (() => void) | undefined;
   readonly #ended = new AbortController();
   #unlinkClosed = () => {};
   /** Shared by all release attempts, so that a retry after a lost response does not get `not_holder`. */
@@ -103,6 +106,7 @@ export class Hold {
     this.leaseId = init.leaseId;
     this.ttlMs = init.ttlMs;
     this.#transport = transport;
+    this.#onEnd = init.onEnd;
     this.#releaseKey = transport.newIdempotencyKey();
     this.#aliveAt = init.aliveAt;
     this.#renewsUntilMs = init.aliveAt.monotonicMs + (init.renewForMs ?? Number.POSITIVE_INFINITY);
@@ -244,6 +248,7 @@ export class Hold {
     this.#warnOfUnknown("hold.release", options);
     this.#end("released", "the hold was released");
     this.#released ??= tracked(this.#transport, this.#release(options));
+    this.#onEnd?.();
     return this.#released;
   }
 
@@ -371,6 +376,7 @@ export class Hold {
     this.#state = reason === "released" || reason === "handedOver" ? "released" : "lost";
     this.#ended.abort(new LockLostError(reason, detail));
     this.#states.emit(this.#state);
+    if (reason !== "released") this.#onEnd?.();
   }
 
   #untilJeopardyMs(): number {

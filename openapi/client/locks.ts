@@ -1,8 +1,9 @@
 import type * as wire from "../generated/types.ts";
 import type { AcquireError, AcquireOptions } from "./acquire.ts";
-import { acquireHold, ContendedLocks } from "./acquire.ts";
+import { acquireHold } from "./acquire.ts";
 import { type AcquireAllOptions, acquireAll, type HoldOfAll } from "./acquire-all.ts";
 import { mutate, queryOf, read } from "./calls.ts";
+import { ContendedLocks } from "./contention.ts";
 import { type ClientError, type LockLost, LockLostError, type ProblemOf } from "./errors.ts";
 import type { Hold, HoldToken } from "./hold.ts";
 import type { CallOptions, ReadOptions, WriteOptions } from "./options.ts";
