@@ -207,7 +207,7 @@ function equalRanges(bytes: Buffer, left: Range, right: Range): boolean {
 }
 
 /** Length-prefixed bytes, as a view of the reader's buffer. */
-export function readRequestBody(reader: ByteReader): Uint8Array {
+export function takeBytes(reader: ByteReader): Uint8Array {
   const byteLength = takeCount(reader, 1);
   const start = takeRange(reader, byteLength);
   // Raft and the state machine expect a plain Uint8Array. A Buffer's `toString` and `slice` behave differently.

@@ -15,8 +15,8 @@ import {
   putInteger,
   putNumber,
   putText,
-  readRequestBody,
   takeByte,
+  takeBytes,
   takeCount,
   takeInteger,
   takeIntegerUpTo,
@@ -160,7 +160,7 @@ function takePayload(reader: ByteReader): Payload {
     case payloadCodes.clock:
       return { kind: "clock" };
     case payloadCodes.command:
-      return { kind: "command", id: takeProposalId(reader), command: readRequestBody(reader) };
+      return { kind: "command", id: takeProposalId(reader), command: takeBytes(reader) };
     case payloadCodes.membership:
       return { kind: "membership", membership: takeMembership(reader) };
     case payloadCodes.clusterVersion:
@@ -173,7 +173,7 @@ function takePayload(reader: ByteReader): Payload {
 }
 
 function takeMigrated(reader: ByteReader): Payload {
-  const migrated = readRequestBody(reader);
+  const migrated = takeBytes(reader);
   const code = takeByte(reader);
   if (code === payloadCodes.noop) return { kind: "noop", migrated };
   if (code === payloadCodes.membership) return { kind: "membership", membership: takeMembership(reader), migrated };
@@ -231,7 +231,7 @@ function putProposal(writer: ByteWriter, proposal: Proposal): void {
 }
 
 function takeProposal(reader: ByteReader): Proposal {
-  return { id: takeProposalId(reader), command: readRequestBody(reader) };
+  return { id: takeProposalId(reader), command: takeBytes(reader) };
 }
 
 function takeProposalId(reader: ByteReader): ProposalId {

@@ -8,7 +8,7 @@ import {
   MalformedBytes,
   putBytes,
   putInteger,
-  readRequestBody,
+  takeBytes,
   takeInteger,
   writtenBytes,
 } from "../base/byte-cursor.ts";
@@ -43,9 +43,9 @@ function takeTableWrites(bytes: Uint8Array): readonly TableWrite[] {
   const reader = createReader(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength));
   const writes: TableWrite[] = [];
   for (let left = takeInteger(reader); left > 0; left--) {
-    const [table, key, record] = parseHead(readRequestBody(reader));
+    const [table, key, record] = parseHead(takeBytes(reader));
     const hasValue = typeof record === "object" && record !== null && "value" in record;
-    const whole = hasValue ? { ...record, value: Uint8Array.from(readRequestBody(reader)) } : (record ?? undefined);
+    const whole = hasValue ? { ...record, value: Uint8Array.from(takeBytes(reader)) } : (record ?? undefined);
     writes.push({ table, key, record: fromFormat9(table as TableName, whole as never) } as TableWrite);
   }
   return writes;

@@ -18,8 +18,8 @@ import {
   putFlag,
   putInteger,
   putText,
-  readRequestBody,
   takeByte,
+  takeBytes,
   takeFlag,
   takeInteger,
   takeText,
@@ -168,7 +168,7 @@ export function readContent(
   let reader = createReader(bytes);
   reader.offset = head.bytes;
   if (encrypted !== undefined) {
-    const plain = encrypted.cipher.decrypt(readRequestBody(reader), boundTo(bytes.subarray(0, head.bytes), encrypted));
+    const plain = encrypted.cipher.decrypt(takeBytes(reader), boundTo(bytes.subarray(0, head.bytes), encrypted));
     if (!plain.ok) throw new MalformedBytes("it does not decrypt");
     reader = createReader(plain.value);
   }

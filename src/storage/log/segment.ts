@@ -16,7 +16,7 @@ import {
   putBytes,
   putInteger,
   putText,
-  readRequestBody,
+  takeBytes,
   takeInteger,
   takeRange,
   takeText,
@@ -196,7 +196,7 @@ function readHead(bytes: Buffer, number: number): SegmentHead | undefined {
     const format = takeInteger(reader);
     const found = takeInteger(reader);
     const sectors = takeInteger(reader);
-    readRequestBody(reader);
+    takeBytes(reader);
     const identity = { formatVersion: format, clusterId: takeText(reader), nodeId: takeText(reader) };
     const seed = crc32(bytes.subarray(0, reader.offset));
     return bytes.readUInt32BE(takeRange(reader, 4)) === seed && found === number ? { identity, seed, sectors } : undefined;
