@@ -60,7 +60,7 @@ export async function createApiServer(options: ApiServerOptions): Promise<ApiSer
       api.beginClosing();
       gateway.close();
       endHandshakes();
-      await closeServer(server, { deadlineMs, timers: options.ports.timers, cut: gateway.cut });
+      await closeServer(server, { deadlineMs, timers: options.ports.timers, cut: gateway.destroyAll });
       api.close();
     },
   };

@@ -1,34 +1,28 @@
-/**
- * This file reads the body of a request into memory, up to a limit and within the budget of all bodies. Bytes beyond the limit are
- * still read and dropped for a while, so that a client that is still sending can read why it was refused.
- */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { unreachable } from "../../src/base/assert.ts";
 import { err, ok, type Result } from "../../src/base/result.ts";
 import { type Problem, serviceProblem, tooLarge } from "../contract/problem.ts";
 import type { BodyBudget } from "../limits/body-budget.ts";
 
-/** Why a body could not be read. */
 type BodyFailure =
   /** `drained` is false when the rest was left unread: the connection must be closed. */
   | { readonly kind: "tooLarge"; readonly drained: boolean }
-  /** The bodies of all connections took too much memory, and this one was ended: the connection must be closed. */
-  | { readonly kind: "noRoom" }
-  /** The client went away; nobody is there to answer. */
+  /** The body was evicted from the budget, so the connection must be closed. */
+  | { readonly kind: "evicted" }
+  /** The client has disconnected. */
   | { readonly kind: "aborted" };
 
-/** The most bytes of this body, and the budget of all bodies. */
 type BodyOptions = { readonly bytesMax: number; readonly budget: BodyBudget };
 
-/** Bytes beyond the limit that are read and dropped before the connection is closed. */
+/** Bytes beyond the limit that are read and dropped, so that a client that is still sending can read the error. */
 const drainBytesMax = 4 * 1024 * 1024;
-/** Bytes that are allocated first for a body that arrives in pieces. */
+/** The first allocation for a body that arrives in chunks. */
 const storageBytesMin = 1024;
 
-/** The most bytes of a body, what it is, and what to do when it has more. */
+/** A size limit, with the subject and the hint for its error message. */
 export type BodySize = { readonly bytesMax: number; readonly what: string; readonly hint: string };
 
-/** The whole body of a request, or what to answer instead; null when the client went away while sending. */
+/** Reads the whole body into memory. Resolves with null if the client disconnects first. */
 export async function readRequestBody(
   { request, response }: { readonly request: IncomingMessage; readonly response: ServerResponse },
   { bytesMax, what, hint }: BodySize,
@@ -39,7 +33,7 @@ export async function readRequestBody(
   switch (read.error.kind) {
     case "aborted":
       return null;
-    case "noRoom":
+    case "evicted":
       response.shouldKeepAlive = false;
       return err(serviceProblem({ kind: "overloaded", limit: "unfinishedBodyBytes", max: budget.limits.unfinishedBytesMax }));
     case "tooLarge":
@@ -50,10 +44,6 @@ export async function readRequestBody(
   }
 }
 
-/**
- * The whole body, of at most `bytesMax` bytes. Settles when the client has sent it or gone away, or when the body was ended to make
- * room.
- */
 function readBody(request: IncomingMessage, { bytesMax, budget }: BodyOptions): Promise<Result<Buffer, BodyFailure>> {
   const declared = Number(request.headers["content-length"] ?? 0);
   if (declared > bytesMax + drainBytesMax) return Promise.resolve(err({ kind: "tooLarge", drained: false }));
@@ -64,7 +54,7 @@ function readBody(request: IncomingMessage, { bytesMax, budget }: BodyOptions): 
     const settle = (result: Result<Buffer, BodyFailure>): void => {
       if (settled) return;
       settled = true;
-      counted.finished();
+      account.finished();
       request.off("data", onData).off("end", onEnd).off("close", onClose).off("error", onClose);
       resolve(result);
     };
@@ -73,7 +63,7 @@ function readBody(request: IncomingMessage, { bytesMax, budget }: BodyOptions): 
       request.pause();
       settle(err(failure));
     };
-    const counted = budget.begin(() => giveUp({ kind: "noRoom" }));
+    const account = budget.begin(() => giveUp({ kind: "evicted" }));
     const onData = (chunk: Buffer): void => {
       bytes += chunk.length;
       if (bytes > bytesMax + drainBytesMax) {
@@ -82,7 +72,7 @@ function readBody(request: IncomingMessage, { bytesMax, budget }: BodyOptions): 
       }
       if (bytes <= bytesMax) store.add(chunk);
       else store.clear();
-      counted.grew(chunk.length, store.keptBytes);
+      account.grew(chunk.length, store.keptBytes);
     };
     const onEnd = (): void => settle(bytes > bytesMax ? err({ kind: "tooLarge", drained: true }) : ok(store.take()));
     const onClose = (): void => settle(err({ kind: "aborted" }));
@@ -91,8 +81,8 @@ function readBody(request: IncomingMessage, { bytesMax, budget }: BodyOptions): 
 }
 
 /**
- * The bytes of one body. They are copied: a piece would keep the whole buffer that was read with it, which may be a thousand times as much
- * (the framing of tiny chunks), and many tiny pieces cost more than their bytes.
+ * Copies the chunks of a body into one buffer. A kept chunk would pin its whole read buffer, which with tiny chunks can be a
+ * thousand times larger.
  */
 class BodyStore {
   readonly #bytesMax: number;
@@ -104,13 +94,13 @@ class BodyStore {
     this.#bytesMax = bytesMax;
   }
 
-  /** Bytes of memory taken: at most twice those added, and at least `storageBytesMin`. */
+  /** At most twice the added bytes, and at least `storageBytesMin`. */
   get keptBytes(): number {
     return this.#storage.length;
   }
 
   add(chunk: Buffer): void {
-    // Usually all of a small body: it is complete, and dropped soon.
+    // The common case: the first chunk is the whole body, so it is not kept for long.
     if (this.#length === 0 && chunk.length === this.#bytesMax) {
       this.#storage = chunk;
       this.#length = chunk.length;
@@ -131,7 +121,7 @@ class BodyStore {
     this.#length = 0;
   }
 
-  /** The added bytes, in no more memory than they need. */
+  /** Returns the body without spare capacity. */
   take(): Buffer {
     const whole = this.#storage.subarray(0, this.#length);
     return whole.length === this.#storage.length ? whole : Buffer.from(whole);

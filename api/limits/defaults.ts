@@ -7,11 +7,11 @@ import type { ResponseLimits } from "./body-writer.ts";
 import type { SheddingLimits } from "./load-shedding.ts";
 import type { RateLimits } from "./rate-limiter.ts";
 
-/** Every bound of the API. Some are options of the node; `defaultApiLimits` has the others, with reasons. */
+/** All limits of the API. Some are settings, and `defaultApiLimits` has the rest. */
 export type ApiLimits = {
-  /** The longest a write or a read may take before it is answered `outcome_unknown` or `no_leader`. */
+  /** After this, a write fails with `outcome_unknown` and a read with `no_leader`. */
   readonly requestTimeoutMs: number;
-  /** The longest that an acquire waits before it answers 202 with a ticket. */
+  /** The longest poll of an acquire, after which it gets 202 and a ticket. */
   readonly acquireHoldMsMax: number;
   readonly valueBytesMax: number;
   /** Bytes of a body that is not a config value. */
@@ -24,71 +24,69 @@ export type ApiLimits = {
   readonly connectionsMax: number;
   /** Acquires that wait through this node. */
   readonly waitersMax: number;
-  /** Per cent of `connectionsMax` that one address may have. */
+  /** The percentage of `connectionsMax` that one address may use. */
   readonly addressConnectionsPercent: number;
   readonly shedding: SheddingLimits;
-  /** For each principal on this node; 0 is no bound. */
+  /** Per principal and node. 0 means unlimited. */
   readonly principals: RateLimits & { readonly watchesMax: number; readonly waitersMax: number };
   /** Connections that have not finished a TLS handshake. */
   readonly handshakes: UnauthenticatedLimits;
   readonly readThrottle: ReadThrottleLimits;
   readonly responses: ResponseLimits;
   readonly bodies: BodyLimits;
-  /** Bytes of one page of config, as stored and as text; a single entry may have more. */
+  /** The size of a page of config, stored or as text. A single entry may exceed it. */
   readonly pageBytesMax: number;
   readonly watch: WatchLimits;
 };
 
-/** The bounds of watches, for one socket and for all of a node. */
 export type WatchLimits = {
   readonly socketsMax: number;
-  /** Open watches of all clients. */
+  /** Open watches per node. */
   readonly watchesMax: number;
   readonly watchesPerSocketMax: number;
   readonly leasesPerSocketMax: number;
-  /** Packets of events that one watch may have unacknowledged. */
+  /** Unacknowledged packets per watch. */
   readonly windowPackets: number;
-  /** Unacknowledged bytes of one socket, all its watches together. */
+  /** Unacknowledged bytes per socket. */
   readonly windowBytes: number;
-  /** Bytes of one packet, about; a single revision may be larger. */
+  /** A target size. A single revision may exceed it. */
   readonly packetBytesMax: number;
   readonly batchesPerPacketMax: number;
-  /** A watch that acknowledges nothing for this long, with a full window, is ended; a socket that reads nothing is cut off. */
+  /** After this long, a watch with a full window fails, and a socket that reads nothing is disconnected. */
   readonly slowConsumerMs: number;
-  /** As `slowConsumerMs`, for a socket that reads nothing while others wait for room in `sendingBytesMax`. */
+  /** Replaces `slowConsumerMs` for sockets while others wait for space in `sendingBytesMax`. */
   readonly slowConsumerContendedMs: number;
-  /** Bytes sent to all sockets together that their clients have not read: the memory that watches can take. */
+  /** Unread output of all sockets. */
   readonly sendingBytesMax: number;
-  /** Bytes of answers and notices that one socket has not read; beyond it the socket is cut off. */
+  /** Unread replies and notices per socket, above which it is disconnected. */
   readonly smallBytesMax: number;
-  /** Messages of one socket that wait to be handled; beyond it the socket is not read until they were. */
+  /** Queued messages per socket, at which it is paused. */
   readonly inboundMessagesMax: number;
-  /** How much is read from sockets that do not read what they are sent. */
   readonly inbound: InboundLimits;
-  /** Bytes received from all sockets that wait to be handled, unfinished messages included. */
+  /** Unhandled input of all sockets, including incomplete messages. */
   readonly backlogBytesMax: number;
-  /** Characters of the different targets of all watches. */
+  /** Characters in the distinct targets of all watches. */
   readonly targetCharactersMax: number;
   readonly progressIntervalMs: number;
   readonly pingIntervalMs: number;
   readonly pingTimeoutMs: number;
-  /** Milliseconds for which a connection stays open without a credential that counts: before it has shown one, and after that has ended. */
+  /** How long a connection stays open without a valid credential, before it authenticates or after the credential ends. */
   readonly unknownCallerMs: number;
   readonly messageBytesMax: number;
-  /** How long at most a watch from a revision that this node has not reached waits for it. */
+  /** How long a watch waits for a start revision that this node has not reached. */
   readonly futureWaitMs: number;
 };
 
 type Configured = "requestTimeoutMs" | "acquireHoldMsMax" | "valueBytesMax" | "addressConnectionsPercent";
 type ConfiguredOfWatches = "watchesMax" | "watchesPerSocketMax";
 
-/** The bounds that no option of the node sets. */
+/** The limits that are not settings. */
 export type FixedApiLimits = Omit<ApiLimits, Configured | "shedding" | "watch"> & {
   readonly shedding: Omit<SheddingLimits, "backlogMax">;
   readonly watch: Omit<WatchLimits, ConfiguredOfWatches>;
 };
 
-/** Bounds that suit a node of three on a small machine; the others are options of the node. */
+/** Sized for a three-node cluster on small machines. */
 export const defaultApiLimits: FixedApiLimits = {
   bodyBytesMax: 64 * 1024,
   headerBytesMax: 16 * 1024,
@@ -97,45 +95,44 @@ export const defaultApiLimits: FixedApiLimits = {
   bodyTimeoutMs: 15_000,
   keepAliveTimeoutMs: 65_000,
   connectionsMax: 10_000,
-  // Two full queues; one socket can have them all.
+  // Two full lock queues. One socket may use them all.
   waitersMax: 20_000,
-  // Enough writes at a time to share a sync; a second outlasts an election, and clients that all come back at once.
+  // Enough concurrent writes to share an fsync. One second outlasts a failover and the reconnects after it.
   shedding: { standingMs: 1_000, servedMax: 32, refusalDelayMsMax: 4_000 },
-  // Options of the node, for whoever knows what is too much.
+  // Settings. Only an operator knows what is too much.
   principals: { requestsPerSecond: 0, bytesPerSecond: 0, watchesMax: 0, waitersMax: 0 },
-  // More than the kernel hands over at once, so that clients which all come back together do not push each other out.
+  // More than the kernel accepts at once, so that clients that reconnect together do not evict each other.
   handshakes: { perAddressMax: 2_048, allMax: 2_048 },
   readThrottle: { heldBytesMax: 64 * 1024 * 1024 },
-  // Dozens of the largest pages; a client waits for a second at most because of others that do not read.
+  // Dozens of the largest pages. Clients that do not read delay others by at most a second.
   responses: {
     sendingBytesMax: 64 * 1024 * 1024,
     smallBytesMax: 16 * 1024,
     slowReaderMs: 60_000,
     slowReaderContendedMs: 1_000,
   },
-  // Sixty-four of the largest values at once; or small bodies of all ten thousand connections. A client that sends less
-  // than 16 KiB a second would not send a value of a MiB within `bodyTimeoutMs` either.
+  // 64 of the largest values, or small bodies on all connections. Below 16 KiB a second, 1 MiB would miss `bodyTimeoutMs` anyway.
   bodies: { unfinishedBytesMax: 64 * 1024 * 1024, smallBytesMax: 4 * 1024, stillMs: 1_000, flowBytesMin: 16 * 1024 },
-  // Some ten milliseconds of work. A page may be short, so this does not affect clients with small values.
+  // About 10 ms of work. Pages of small values end by row count first.
   pageBytesMax: 1024 * 1024,
   watch: {
     socketsMax: 5_000,
-    // What one message can renew: a client that keeps more of them alive has another connection.
+    // As many as one message can renew. A client with more leases opens another connection.
     leasesPerSocketMax: renewalsMax,
     windowPackets: 64,
-    // Four parts of a snapshot: more only moves them into the kernel's buffers, for each of thousands of sockets.
+    // Four snapshot pages. A larger window only fills the kernel's buffers, for each of thousands of sockets.
     windowBytes: 1024 * 1024,
     packetBytesMax: 256 * 1024,
     batchesPerPacketMax: 256,
     slowConsumerMs: 60_000,
     slowConsumerContendedMs: 2_000,
-    // Sixty-four parts on their way: a client that reads has the next part in milliseconds, one that does not costs no more.
+    // 64 pages in flight. A client that reads gets its next page within milliseconds.
     sendingBytesMax: 16 * 1024 * 1024,
     smallBytesMax: 256 * 1024,
     inboundMessagesMax: 64,
-    // Some keepalives of a client on a slow line; and a hundred pieces of 64 KiB from clients that send without reading.
+    // A few keepalives on a slow link, and in total about a hundred reads of 64 KiB.
     inbound: { connectionBytesMax: 4 * 1024, allBytesMax: 8 * 1024 * 1024 },
-    // A thousand of the largest messages; parsed, they may take several times as much.
+    // A thousand of the largest messages. Parsed, they may take several times as much.
     backlogBytesMax: 64 * 1024 * 1024,
     targetCharactersMax: 16 * 1024 * 1024,
     progressIntervalMs: 10_000,

@@ -14,7 +14,7 @@ type Context = Pick<RouteContext, "service"> &
   };
 type Executed<Kind extends HolderCommand["kind"]> = Promise<Result<Answers[Kind], ServiceError | RateLimited>>;
 
-/** As `KeyholdService.execute`, within the budget of the caller. */
+/** Like `KeyholdService.execute`, subject to the caller's rate limit. */
 export function executeForHolder<Kind extends HolderCommand["kind"]>(
   command: Extract<HolderCommand, { readonly kind: Kind }>,
   options: WriteOptions,
@@ -22,18 +22,18 @@ export function executeForHolder<Kind extends HolderCommand["kind"]>(
 ): Executed<Kind> {
   const { service, rateLimiter } = context;
   return rateLimiter.appliesTo(options.caller)
-    ? withinBudget<Kind>(command, options, context)
+    ? executeRateLimited<Kind>(command, options, context)
     : service.execute<Kind>(command, options);
 }
 
-async function withinBudget<Kind extends HolderCommand["kind"]>(
+async function executeRateLimited<Kind extends HolderCommand["kind"]>(
   command: Extract<HolderCommand, { readonly kind: Kind }>,
   options: WriteOptions,
   context: Context,
 ): Executed<Kind> {
   const { service, rateLimiter, ports } = context;
   const { caller } = options;
-  if (!service.isNoOp(command, caller)) return unpaid<Kind>(command, options, context);
+  if (!service.isNoOp(command, caller)) return executeUncharged<Kind>(command, options, context);
   const exceeded = rateLimiter.take(caller, {});
   if (exceeded === undefined) return service.execute<Kind>(command, options);
   // The lease may have been granted a moment ago, through another node.
@@ -41,13 +41,13 @@ async function withinBudget<Kind extends HolderCommand["kind"]>(
   const caughtUp = await service.catchUp(options);
   if (!caughtUp.ok) return caughtUp;
   if (service.isNoOp(command, caller)) return err({ kind: "rateLimited", ...exceeded });
-  return unpaid<Kind>(command, { ...options, timeoutMs: Math.max(1, endsAtMs - ports.clock.monotonicMs()) }, context);
+  return executeUncharged<Kind>(command, { ...options, timeoutMs: Math.max(1, endsAtMs - ports.clock.monotonicMs()) }, context);
 }
 
 const notFound: ReadonlySet<ServiceError["kind"]> = new Set(["leaseNotFound", "notHolder", "ticketNotFound"]);
 
-/** Many that end the same thing at once all look real, so those that were not are charged afterwards. */
-async function unpaid<Kind extends HolderCommand["kind"]>(
+/** Concurrent requests to end the same lease or hold all look valid, so those that find nothing are charged afterwards. */
+async function executeUncharged<Kind extends HolderCommand["kind"]>(
   command: Extract<HolderCommand, { readonly kind: Kind }>,
   options: WriteOptions,
   { service, rateLimiter }: Context,

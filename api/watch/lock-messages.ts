@@ -1,7 +1,3 @@
-/**
- * This file answers what a socket asks of locks, with what the routes of REST call. A wait takes no connection of its own here, and is answered
- * once, when it is over.
- */
 import { extended } from "../../src/base/extended.ts";
 import { err, type Result } from "../../src/base/result.ts";
 import type { Caller, WriteOptions } from "../../src/service/service.ts";
@@ -17,7 +13,7 @@ import type { WatchContext } from "./context.ts";
 
 type Named = Pick<Schemas["LockReleaseMessage"], "name" | "idempotencyKey" | "requestSince" | "storeId">;
 
-/** Compiles the checks of these messages, once for all sockets. */
+/** Called once for all sockets. */
 export function compileLockChecks(contract: Contract) {
   return {
     acquire: contract.schema("LockAcquireMessage"),
@@ -26,10 +22,12 @@ export function compileLockChecks(contract: Contract) {
   };
 }
 
-/** The checks of these messages. */
 export type LockChecks = ReturnType<typeof compileLockChecks>;
 
-/** The messages about locks of one socket; each method settles with the acknowledgement. */
+/**
+ * Handles one socket's lock messages with the functions of the REST routes. Each method resolves with the reply. A wait needs no
+ * connection of its own, and gets one reply when it ends.
+ */
 export class LockMessages {
   readonly #caller: Caller;
   readonly #checks: LockChecks;
@@ -54,7 +52,7 @@ export class LockMessages {
     return this.#handle(this.#checks.proclaim(message), proclaim);
   }
 
-  /** The client is gone: its leases are not renewed any more, and its places in queues end with them. */
+  /** Aborts the client's waits. Their leases are no longer renewed, so their queue positions expire. */
   close(): void {
     for (const wait of this.#waits) wait.abort();
   }
@@ -77,8 +75,8 @@ export class LockMessages {
     const exceeded = rateLimiter.take(this.#caller, urgency);
     if (exceeded !== undefined) return err(rateLimited(exceeded));
     if (!urgency.isAlwaysServed && shedding.isShedding()) return err(shedding.reject());
-    const present = service.position().storeId;
-    if (storeId !== undefined && storeId !== present) return err(storeChanged(storeId, present));
+    const current = service.position().storeId;
+    if (storeId !== undefined && storeId !== current) return err(storeChanged(storeId, current));
     const named = keyOf(name, "body/name");
     return named.ok ? undefined : named;
   }
@@ -88,7 +86,7 @@ export class LockMessages {
     return { caller: this.#caller, requestId: idempotencyKey ?? null, since, timeoutMs: this.#context.limits.requestTimeoutMs };
   }
 
-  /** Repeats the request after each `holdMs`, as a client of REST does: so a right that is gone ends the wait. */
+  /** Retries after each `holdMs`, like a REST client, so that a revoked permission ends the wait. */
   async #wait(body: Schemas["LockAcquireMessage"], write: WriteOptions): Promise<RouteResult> {
     const context = this.#context;
     const slot = context.waiters.tryAcquire(this.#caller);
@@ -102,7 +100,7 @@ export class LockMessages {
         const result = await acquire({ name: body.name, body }, options, context);
         const isUnavailable = !result.ok && problemShape(result.error)["status"] === 503;
         if (result.ok ? result.value.status !== 202 : !(isQueued && isUnavailable)) return result;
-        // It has a slot in the queue, and may still be granted the lock.
+        // The request is in the queue, and may still be granted the lock.
         if (isUnavailable || wait.signal.aborted || context.closing()) return fail({ kind: "outcomeUnknown" }, context);
       }
     } finally {

@@ -1,16 +1,11 @@
-/**
- * This file notifies sockets of changes to the locks of the leases that they keep alive. One watch over all locks and leases
- * serves all sockets of the node; it is open while any lease is registered.
- */
 import { unreachable } from "../../src/base/assert.ts";
 import { type Caller, type Change, type KeyholdService, mayKnow, thisNode, type Watch } from "../../src/service/service.ts";
 
-/** Receives the notices about a lease, as far as its caller may know their locks. */
+/** Receives the notices of a lease, for the locks that `caller` may see. */
 export type NoticeSink = { readonly caller: Caller; send(event: string, json: string): void };
 
-/** The leases of all sockets of a node. */
 export type LockNotices = {
-  /** From now on `sink` receives notices about the locks of `leaseId`, until the lease ends or is unregistered. */
+  /** Subscribes `sink` to the locks of `leaseId`, until the lease ends or is unregistered. */
   register(leaseId: string, sink: NoticeSink): void;
   unregister(leaseId: string, sink: NoticeSink): void;
   unregisterAll(sink: NoticeSink): void;
@@ -20,18 +15,21 @@ export type LockNotices = {
   close(): void;
 };
 
-/** Batches are read in portions, so that many changes do not hold up the node; the watch calls again while there are more. */
+/** Limits one read. The watch calls `onReady` again while there is more. */
 const batchesPerRead = 256;
 const bytesPerRead = 1024 * 1024;
 
-/** Notices for the sockets of one node. */
+/**
+ * Notifies sockets about the locks of the leases that they renew. One watch serves all sockets, and is open while any lease is
+ * registered.
+ */
 export function createLockNotices(service: Pick<KeyholdService, "openWatch" | "position" | "permissionsOf">): LockNotices {
   const sinksByLease = new Map<string, Set<NoticeSink>>();
   const leasesBySink = new Map<NoticeSink, Set<string>>();
   let watch: Watch | null = null;
 
   const open = (): void => {
-    // Each socket hears of the leases that its own caller has renewed.
+    // Permissions are checked for each socket when a notice is sent.
     const opened = service.openWatch({
       caller: thisNode,
       targets: [
@@ -76,17 +74,17 @@ export function createLockNotices(service: Pick<KeyholdService, "openWatch" | "p
     try {
       next = watch.next({ batchesMax: batchesPerRead, bytesMax: bytesPerRead });
     } catch (error) {
-      // A watch that failed is not called again, so without a new one no socket would be notified any more.
+      // A failed watch never calls back, so without a new one all notices would stop.
       reopen();
       throw error;
     }
     if (!next.ok) {
-      // The changes were compacted. Notices are no promise: clients ask for their leases over REST.
+      // The changes were compacted. Notices are best effort, and clients also check their leases over REST.
       reopen();
       return;
     }
     for (const batch of next.value) {
-      // The end of a lease comes last, so that its sockets are still notified of what that did to its locks.
+      // A lease's end comes last, so that its sockets still receive the notices about its locks.
       for (const change of batch.changes) if (change.kind !== "leaseEnded") notify(change);
       for (const change of batch.changes) if (change.kind === "leaseEnded") notify(change);
     }
@@ -116,7 +114,7 @@ function mayReceive(service: Pick<KeyholdService, "permissionsOf">, caller: Call
   return permissions.ok && "name" in change && mayKnow(permissions.value, "lock", change.name);
 }
 
-/** What a change means for the sockets of a lease: a message, the end of the lease (`event` null), or nothing. */
+/** The notice for a change, if any. A null `event` means that the lease has ended. */
 function noticeOf(
   change: Change,
   storeId: string,

@@ -1,17 +1,17 @@
-/**
- * This file opens watches that begin at a revision which this node may not have reached yet.
- */
 import type { Result } from "../../src/base/result.ts";
 import { type KeyholdService, toRevision } from "../../src/service/service.ts";
 
-/** Where a watch begins, null for the present, and how long it waits for that. */
+/** A null `from` is the current revision. */
 export type WatchStart = {
   readonly service: Pick<KeyholdService, "whenReached">;
   readonly from: number | null;
   readonly timeoutMs: number;
 };
 
-/** Opens a watch, if need be a second time after a wait: another node may have told the client of the revision a moment ago. */
+/**
+ * Waits and retries once if this node has not reached `from`, because the client may just have seen that revision on another
+ * node.
+ */
 export async function openWhenReached<Opened, Refusal extends { readonly kind: string }>(
   { service, from, timeoutMs }: WatchStart,
   open: () => Result<Opened, Refusal>,

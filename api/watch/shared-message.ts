@@ -1,23 +1,19 @@
-/**
- * This file is what many sockets are sent alike: the text is written once, and the websocket frame around it is made
- * once for all sockets that get the same bytes.
- */
+// A message for many sockets is encoded once, and so is its WebSocket frame for all sockets that get the same bytes.
 
-/** The namespace of all sockets. */
 export const watchNamespace = "/watch";
 
-/** A frame up to this size is one buffer; of a larger one the tail is shared by frames with different heads. */
+/** A frame up to this size is one buffer. A larger one shares its tail with frames that have other heads. */
 const joinedBytesMax = 16 * 1024;
 
-/** The end of a message `["event",{"watchId":"...",...}]`, from the first field that is the same for all watches of the same targets. */
+/** The end of a message `["event",{"watchId":"...",...}]`, from the first field that all watches with equal targets share. */
 export class SharedTail {
   readonly #event: string;
   readonly #bytes: Buffer;
-  /** The last message of each kind: most clients call their watch the same. */
+  /** The latest message of each kind. Most clients use the same watch id. */
   #plain: SharedMessage | null = null;
   #withAck: SharedMessage | null = null;
 
-  /** `bytes` must not be changed any more. */
+  /** `bytes` must not change afterwards. */
   constructor(event: string, bytes: Buffer) {
     this.#event = event;
     this.#bytes = bytes;
@@ -32,7 +28,7 @@ export class SharedTail {
     return this.#bytes.length;
   }
 
-  /** The whole message for one watch. `requestsAck` requests an acknowledgement. A message with a `seq` shares only its tail. */
+  /** The whole message for one watch. A message with a `seq` shares only its tail. */
   messageFor(watchId: string, requestsAck: boolean, seq?: number): SharedMessage {
     if (seq !== undefined) return new SharedMessage(watchId, { event: this.#event, requestsAck, seq, tail: this.#bytes });
     const known = requestsAck ? this.#withAck : this.#plain;
@@ -46,11 +42,11 @@ export class SharedTail {
 
 type MessageParts = { readonly event: string; readonly requestsAck: boolean; readonly seq?: number; readonly tail: Buffer };
 
-/** A message that is sent as it is to every watch with this id. */
+/** The same bytes for every watch with this id. */
 export class SharedMessage {
   readonly watchId: string;
   readonly event: string;
-  /** The beginning of the payload; `tail` reaches to the end of the packet. */
+  /** The start of the payload. `tail` is the rest of the packet. */
   readonly head: string;
   readonly tail: Buffer;
   #frame: readonly Buffer[] | null = null;

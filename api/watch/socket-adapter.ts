@@ -1,8 +1,3 @@
-/**
- * This file is the connection of one Socket.IO client as the sessions see it. What many sockets are sent alike goes straight to the
- * connection as a finished frame: passing it through Socket.IO, Engine.IO and `ws` costs several times as much as writing it.
- */
-
 import type { Socket } from "socket.io";
 import { at } from "../../src/base/at.ts";
 import type { Caller } from "../../src/service/service.ts";
@@ -12,10 +7,8 @@ import { Preencoded } from "./preencoded.ts";
 import type { SharedMessage } from "./shared-message.ts";
 import type { ClientConnection } from "./watch-clients.ts";
 
-/** What the handshake found out. */
 export type SocketData = { caller: Caller };
 
-/** The backpressure of one connection, and its share of the backlog. */
 export type GuardedConnection = {
   readonly backpressure: InboundBackpressure;
   readonly share: InboundBacklog;
@@ -23,7 +16,11 @@ export type GuardedConnection = {
   readonly isBuffering: () => boolean;
 };
 
-/** The connection of `socket`; `settled` is called whenever the kernel has taken everything that it had not taken at once. */
+/**
+ * Adapts a Socket.IO socket for a session. Shared messages are written to the TCP socket as finished frames, which costs a
+ * fraction of passing them through Socket.IO, Engine.IO and `ws`. `settled` is called when the kernel has caught up with the
+ * output.
+ */
 export function adaptSocket(
   socket: Socket,
   { backpressure, share, isBuffering }: GuardedConnection,
@@ -42,7 +39,7 @@ export function adaptSocket(
     settle();
   };
   return {
-    // Set by the handshake; without one there is no connection.
+    // Set by `authenticateSocket`, before the connection is accepted.
     caller: (socket.data as SocketData).caller,
     channel: {
       emit: (event, json) => socket.emit(event, new Preencoded(json)),
@@ -52,7 +49,7 @@ export function adaptSocket(
         else writeFrames(socket, messages);
         if (waits || connection.writableLength === 0) return;
         waits = true;
-        // The callback of an empty write runs when everything before it was taken; `drain` is emitted only after large writes.
+        // The callback of an empty write runs once the kernel has taken all earlier ones. `drain` follows only large writes.
         connection.write("", taken);
       },
       idle,
@@ -64,6 +61,18 @@ export function adaptSocket(
     disconnect: () => socket.disconnect(true),
     destroy: () => connection.destroy(),
   };
+}
+
+/** Must be called when the connection opens, while Engine.IO's buffer is empty. */
+export function trackBuffering(conn: Socket["conn"]): GuardedConnection["isBuffering"] {
+  let isBuffering = false;
+  conn.on("packetCreate", () => {
+    isBuffering = true;
+  });
+  conn.on("drain", () => {
+    isBuffering = false;
+  });
+  return () => isBuffering;
 }
 
 /** Server frames are not masked, and compression is off. So `ws` writes synchronously, and all sockets can share the same bytes. */

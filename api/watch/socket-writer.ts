@@ -1,11 +1,6 @@
-/**
- * This file sends to one socket. It counts what the client has not acknowledged, and what the kernel has not
- * taken because the client does not read: of the latter there is one large message at a time and a bounded number of small answers.
- */
 import type { ByteBudget } from "../../src/flow/byte-budget.ts";
 import type { SharedMessage } from "./shared-message.ts";
 
-/** The socket, as far as an writer uses it. */
 export type Channel = {
   emit(event: string, json: string): void;
   /** Sends the frames of `messages` in one write, without copying them. */
@@ -14,11 +9,10 @@ export type Channel = {
   idle(): boolean;
 };
 
-/** The socket and the bounds of one writer. */
 export type SocketWriterOptions = {
   readonly channel: Channel;
   readonly budget: ByteBudget<SocketWriter>;
-  /** Bytes of small messages that may be unread. */
+  /** The limit on unread bytes of small messages. */
   readonly smallBytesMax: number;
   /** Monotonic. */
   readonly nowMs: () => number;
@@ -26,18 +20,20 @@ export type SocketWriterOptions = {
   readonly onOverflow: () => void;
 };
 
-/** Bytes of gathered messages from which on no other joins them. */
+/** A write takes no further message above this size. */
 const gatheredBytesMax = 16 * 1024;
 
-/** Sends to one socket and counts what is unread. */
+/**
+ * Writes to one socket, and accounts for output that the kernel has not taken: at most one large message, and limited small ones.
+ */
 export class SocketWriter {
-  /** Bytes sent and not acknowledged, over all watches of the socket. */
+  /** Summed over all watches of the socket. */
   unacknowledgedBytes = 0;
   readonly #options: SocketWriterOptions;
   #smallBytes = 0;
   #busySinceMs: number | null = null;
   #closed = false;
-  /** Shared messages that leave with the next `flush`. */
+  /** Shared messages for the next `flush`. */
   #gathered: SharedMessage[] = [];
   #gatheredBytes = 0;
 
@@ -50,30 +46,30 @@ export class SocketWriter {
     return this.#busySinceMs === null || this.#options.channel.idle();
   }
 
-  /** Whether what is gathered is small enough for another message to leave with it. */
+  /** Whether another message fits into the next write. */
   get gathersMore(): boolean {
     return this.#gatheredBytes < gatheredBytesMax;
   }
 
-  /** Milliseconds for which the kernel has not taken everything. */
+  /** How long the kernel has been behind. */
   busyMs(nowMs: number): number {
     return this.#busySinceMs === null ? 0 : nowMs - this.#busySinceMs;
   }
 
-  /** Sends a small message at once, however much is unread. */
+  /** Sends a small message at once, even if output is unread. */
   send(event: string, json: string): void {
     this.flush();
     this.#options.channel.emit(event, json);
     this.countSmall(Buffer.byteLength(json));
   }
 
-  /** Sends a message of any size with the next `flush`; only while `idle`. */
+  /** Adds a message of any size to the next `flush`. Call it only while `idle`. */
   sendShared(message: SharedMessage): void {
     this.#gathered.push(message);
     this.#gatheredBytes += message.head.length + message.tail.length;
   }
 
-  /** Sends what is gathered: one write costs as much as the making of many messages. */
+  /** Sends the gathered messages in one write, because a system call costs as much as encoding many of them. */
   flush(): void {
     if (this.#gathered.length === 0) return;
     const [messages, bytes] = [this.#gathered, this.#gatheredBytes];
@@ -83,7 +79,7 @@ export class SocketWriter {
     this.#count(bytes);
   }
 
-  /** Counts a small message that was not sent through the writer. */
+  /** Accounts for a small message that bypassed this writer. */
   countSmall(bytes: number): void {
     this.#smallBytes += bytes;
     this.#count(bytes);
@@ -97,7 +93,6 @@ export class SocketWriter {
     this.#options.budget.set(this, 0);
   }
 
-  /** The socket has ended: gives its bytes back to the budget. */
   close(): void {
     this.#closed = true;
     this.settled();

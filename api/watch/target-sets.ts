@@ -1,19 +1,14 @@
-/**
- * This file keeps the targets of all open watches, equal ones once: a thousand clients with the same targets take the memory of
- * one, and messages that are written for one of them are used for all.
- */
 import type { WatchTarget } from "../../src/service/service.ts";
 
-/** Targets that are shared by watches. */
 export type TargetSet = {
-  /** Equal targets have equal ids, different ones never. */
+  /** Equal if and only if the targets are. */
   readonly id: number;
   readonly targets: readonly WatchTarget[];
 };
 
 type Entry = TargetSet & { readonly text: string; users: number };
 
-/** The different targets of all open watches, with the number of their users. */
+/** Interns the targets of open watches with reference counts. Equal targets share their memory and their encoded messages. */
 export class TargetSets {
   readonly #charactersMax: number;
   readonly #byText = new Map<string, Entry>();
@@ -21,12 +16,12 @@ export class TargetSets {
   #characters = 0;
   #lastId = 0;
 
-  /** At most `charactersMax` of different targets, written as JSON, are kept. */
+  /** `charactersMax` limits the JSON of all distinct sets. */
   constructor(charactersMax: number) {
     this.#charactersMax = charactersMax;
   }
 
-  /** The set of these targets, to be released once; undefined when there is no room for another one. */
+  /** Returns undefined at the limit. Each returned set must be released once. */
   take(targets: readonly WatchTarget[]): TargetSet | undefined {
     const text = JSON.stringify(targets);
     const known = this.#byText.get(text);

@@ -1,8 +1,3 @@
-/**
- * This file is the connected clients of the watch gateway, whatever carries their messages: it makes the session of each, passes messages
- * in both directions, and about once a second ends clients that read nothing, or whose credential has ended.
- */
-
 import { ByteBudget } from "../../src/flow/byte-budget.ts";
 import type { Caller } from "../../src/service/service.ts";
 import { invalidRequest, problemShape } from "../contract/problem.ts";
@@ -14,53 +9,49 @@ import { type Channel, SocketWriter } from "./socket-writer.ts";
 import { createWatchEncoder } from "./watch-encoder.ts";
 import { type SessionHost, WatchSession } from "./watch-session.ts";
 
-/** Bytes of batches and of pages kept for sockets that watch the same thing. */
+/** The cache of encoded batches and pages that sockets with equal targets share. */
 const sharedBytesMax = 16 * 1024 * 1024;
 const tickMs = 1_000;
 
-/** The connection of one client, as its transport offers it. */
+/** A client's connection, provided by Socket.IO or by the simulator. */
 export type ClientConnection = {
-  /** Who has connected. */
   readonly caller: Caller;
   readonly channel: Channel;
   readonly share: InboundBacklog;
   /** The client's address, for the log. */
   readonly peer: string;
-  /** Stops or starts to read what the client sends. */
+  /** Pauses or resumes reading from the client. */
   setReading(reading: boolean): void;
   isConnected(): boolean;
-  /** Ends the connection once everything was written. */
+  /** Closes the connection after pending output. */
   disconnect(): void;
-  /** Ends it at once, and drops what was not written. */
+  /** Closes the connection at once, and drops pending output. */
   destroy(): void;
 };
 
-/** Answers one message; `json` is the only argument of the client's callback. */
+/** Replies to one message. `json` becomes the only argument of the client's callback. */
 export type Reply = (json: string) => void;
 
-/** One connected client. */
 export type WatchClient = {
-  /** Sends `hello`, the first message, once the handlers for messages and for the end of the connection are set. */
+  /** Sends `hello`. Call it after the message and disconnect handlers are bound. */
   greet(): void;
-  /** A message arrived; `reply` is given when the client waits for an answer. An unknown `event` gets an error as its reply. */
+  /** `reply` is present if the client expects one. An unknown `event` gets an error reply. */
   receive(event: string, message: unknown, reply: Reply | undefined): void;
   /** The kernel has taken everything that was sent. */
   settled(): void;
-  /** The connection has ended. */
+  /** The connection has closed. */
   gone(): void;
 };
 
-/** The connected clients of one node. */
 export type WatchClients = {
-  /** Begins the session of a client. */
   connect(connection: ClientConnection): WatchClient;
-  /** Bytes sent to clients that they have not read. */
+  /** Bytes that clients have not read yet. */
   sendingBytes(): number;
-  /** Ends every watch with `shutting_down`; connections stay. */
+  /** Fails every watch with `shutting_down`. Connections stay open. */
   shutDown(): void;
 };
 
-/** Makes the clients of one node. */
+/** Manages the sessions of a node, independently of their transport. */
 export function createWatchClients(context: WatchContext): WatchClients {
   const host = createHost(context);
   const lockChecks = compileLockChecks(context.contract);
@@ -120,10 +111,10 @@ type Connected = {
   readonly session: WatchSession;
   readonly locks: LockMessages;
   readonly writer: SocketWriter;
-  /** Ends the connection at once, and drops what the client has not read. `why` is logged. */
-  disconnectSlow(why: string): void;
+  /** Logs the reason, closes the connection at once, and drops unread output. */
+  disconnectSlow(reason: string): void;
   failed(error: unknown, event?: string): void;
-  /** Ends the connection once its credential has not counted for a while; its watches were told of that meanwhile. */
+  /** Closes the connection once its credential has been invalid for a while. Its watches have received the error by then. */
   closeIfUnauthenticated(nowMs: number): void;
 };
 
@@ -165,11 +156,11 @@ function createClient(connection: ClientConnection, host: SessionHost, locks: Lo
         : (unauthenticatedSinceMs ?? nowMs);
       if (nowMs - (unauthenticatedSinceMs ?? nowMs) >= context.limits.watch.unknownCallerMs) connection.destroy();
     },
-    disconnectSlow(why) {
+    disconnectSlow(reason) {
       if (!connection.isConnected()) return;
-      context.logger.warn({ code: "slow_consumer", peer: connection.peer }, `disconnected a slow watch client: ${why}`);
+      context.logger.warn({ code: "slow_consumer", peer: connection.peer }, `disconnected a slow watch client: ${reason}`);
       session.giveUp();
-      // Without a last message, which would wait until everything before it was read.
+      // No disconnect packet is sent, because it would wait behind the unread output.
       connection.destroy();
     },
   };
@@ -177,8 +168,8 @@ function createClient(connection: ClientConnection, host: SessionHost, locks: Lo
 }
 
 /**
- * About once a second: ends connections that read nothing, after a long time, or after a short one when others wait for the memory they
- * hold. Called by a timer, where an error would end the process: an error with one client ends that client only.
+ * Disconnects clients that do not read, sooner if others wait for their memory. It runs in a timer, where an exception would end
+ * the process, so an error fails only its client.
  */
 function checkClients(clients: ReadonlySet<Connected>, host: SessionHost): void {
   const { slowConsumerMs, slowConsumerContendedMs } = host.context.limits.watch;
@@ -216,16 +207,15 @@ const rejectUnknown: Handler = (_client, _message, reply) => {
   reply({ ok: false, error: problemShape(invalidRequest(detail)) });
 };
 
-/** The messages that a client may send. */
 export const messageNames: readonly string[] = [...handlers.keys()];
 
 type Received = { readonly event: string; readonly message: unknown; readonly reply: Reply | undefined };
 
-/** Whatever arrives, and whether or not the client wants an answer, nothing here may throw into the transport. */
+/** Must not throw into the transport, whatever the client sends. */
 function receive({ session, locks, writer, failed }: Connected, { event, message, reply }: Received): void {
   if (reply === undefined && !handlers.has(event)) return;
   const handle = handlers.get(event) ?? rejectUnknown;
-  const answer = (ack: object): void => {
+  const sendReply = (ack: object): void => {
     if (reply === undefined) return;
     const json = JSON.stringify(ack);
     reply(json);
@@ -235,7 +225,7 @@ function receive({ session, locks, writer, failed }: Connected, { event, message
     isRenewal: event === "lease:keepalive",
     handle: async () => {
       try {
-        await handle({ session, locks }, message, answer);
+        await handle({ session, locks }, message, sendReply);
       } catch (error) {
         failed(error, event);
       }

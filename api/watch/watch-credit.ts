@@ -1,23 +1,22 @@
-/**
- * This file counts what one watch has been sent ahead of what its client acknowledged. The client acknowledges only the messages that ask
- * for it: one of many while they are small, each one when they are large.
- */
 import type { WatchLimits } from "../limits/defaults.ts";
 import type { SocketWriter } from "./socket-writer.ts";
 
 type Sent = { readonly lastSeq: number; readonly messages: number; readonly bytes: number };
 
-/** The credit of one watch. */
+/**
+ * Credit-based flow control for one watch. The client acknowledges only messages that request it: one in many small ones, and
+ * every large one.
+ */
 export class WatchCredit {
   readonly #limits: Pick<WatchLimits, "windowPackets" | "windowBytes">;
   readonly #writer: SocketWriter;
-  /** All that is not acknowledged. */
+  /** Unacknowledged messages. */
   #messages = 0;
   #lastSeq = 0;
-  /** Sent since the last message that asked, that one not included. */
+  /** Sent after the last message that requested an acknowledgement. */
   #unrequestedMessages = 0;
   #unrequestedBytes = 0;
-  /** What each missing acknowledgement covers, oldest first. */
+  /** What each outstanding acknowledgement covers, oldest first. */
   #requested: Sent[] = [];
 
   constructor(limits: Pick<WatchLimits, "windowPackets" | "windowBytes">, writer: SocketWriter) {
@@ -25,24 +24,23 @@ export class WatchCredit {
     this.#writer = writer;
   }
 
-  /** Whether another message may be sent. */
   get hasRoom(): boolean {
     return this.#messages < this.#limits.windowPackets && this.#writer.unacknowledgedBytes < this.#limits.windowBytes;
   }
 
-  /** The number of the last counted message, from 1. */
+  /** Sequence numbers start at 1. */
   get lastSeq(): number {
     return this.#lastSeq;
   }
 
-  /** Whether the client owes an acknowledgement. */
+  /** Whether an acknowledgement is outstanding. */
   get isOwed(): boolean {
     return this.#requested.length > 0;
   }
 
   /**
-   * Counts a message that is about to be sent, and returns whether it has to ask. It does at half of the watch's messages; and at a quarter
-   * of the bytes of the socket, so that what several watches were sent without being asked never takes all of them.
+   * Counts a message, and returns whether it must request an acknowledgement. That happens at half of the watch's message window,
+   * or at a quarter of the socket's byte window, so that unrequested bytes of several watches can never fill it.
    */
   take(bytes: number): boolean {
     this.#messages += 1;
@@ -58,7 +56,7 @@ export class WatchCredit {
     return true;
   }
 
-  /** The oldest missing acknowledgement came; without one it does nothing. */
+  /** Applies the oldest outstanding acknowledgement, if there is one. */
   acknowledged(): void {
     const taken = this.#requested.shift();
     if (taken === undefined) return;
@@ -71,7 +69,7 @@ export class WatchCredit {
     while (this.#requested[0] !== undefined && this.#requested[0].lastSeq <= seq) this.acknowledged();
   }
 
-  /** The watch has ended: the socket has its bytes back. */
+  /** Returns the watch's bytes to the socket's window. */
   close(): void {
     while (this.isOwed) this.acknowledged();
     this.#messages -= this.#unrequestedMessages;

@@ -1,7 +1,3 @@
-/**
- * This file writes what the watch gateway sends, as bytes. The events of some revisions, or a page of a snapshot, for
- * one set of targets are written once and kept for a while: all sockets with these targets are sent the same buffer.
- */
 import { at } from "../../src/base/at.ts";
 import { ok, type Result } from "../../src/base/result.ts";
 import {
@@ -17,24 +13,26 @@ import { configFieldsPieces, joinPieces, leaseShape, lockShape } from "../contra
 import { SharedTail } from "./shared-message.ts";
 import type { TargetSet } from "./target-sets.ts";
 
-/** A part of a snapshot: the tail of its message, or null when it has no items. */
+/** `tail` is null for a page without items. */
 export type SnapshotTail = { readonly tail: SharedTail | null; readonly done: boolean };
 
-/** Writes the tail of each message. */
 export type WatchEncoder = {
   /** The tail of an events message with `batches`, which must be all that `targets` selected between the first and the last. */
   eventsTail(targets: TargetSet, batches: readonly ChangeBatch[]): SharedTail;
-  /** The same in several messages, when the last batch has more than `bytesMax`; no earlier one can. */
+  /** Like `eventsTail`, but splits the last batch if it exceeds `bytesMax`. No earlier batch can. */
   fragmentTails(targets: TargetSet, batches: readonly ChangeBatch[], bytesMax: number): readonly SharedTail[];
   /** The next page of a snapshot of `targets`. */
   pageTail(targets: TargetSet, snapshot: WatchSnapshot, bytesMax: number): Result<SnapshotTail, QueryRefusal>;
 };
 
-/** Makes a encoder that keeps at most about `bytesMax`; the oldest tails are dropped first. */
+/**
+ * Encodes events and snapshot pages once for all sockets with equal targets. It caches about `bytesMax`, and drops the oldest
+ * first.
+ */
 export function createWatchEncoder(bytesMax: number): WatchEncoder {
   const batchTexts = new BytesCache<Buffer>(bytesMax / 4);
   const eventTails = new BytesCache<SharedTail>(bytesMax / 4);
-  /** A thousand watches in a row are sent the very same batches. */
+  /** During a fan-out, consecutive calls pass the same array. */
   let last: { readonly batches: readonly ChangeBatch[]; readonly targets: TargetSet; readonly tail: SharedTail } | null = null;
   const pages = new BytesCache<SnapshotTail & { readonly nextPlace: string | null }>(bytesMax / 2);
   const batchText = (targets: TargetSet, batch: ChangeBatch): Buffer =>
@@ -83,7 +81,7 @@ export function createWatchEncoder(bytesMax: number): WatchEncoder {
   };
 }
 
-/** A batch cut between its changes into parts of at most `bytesMax`, or of one change. */
+/** Splits a batch into parts of at most `bytesMax`, or of one change. */
 function fragmentsOf(batch: ChangeBatch, bytesMax: number): readonly ChangeBatch[] {
   const parts: Change[][] = [];
   let room = 0;
@@ -99,14 +97,14 @@ function fragmentsOf(batch: ChangeBatch, bytesMax: number): readonly ChangeBatch
   return parts.map((changes) => ({ ...batch, changes }));
 }
 
-/** What a value counts for at least: in a Map of tens of thousands, to find the oldest one takes longer than to write a message. */
+/** The minimum cost of an entry. In a Map with tens of thousands, finding the oldest is slower than encoding a message. */
 const valueBytesMin = 4 * 1024;
 
 class BytesCache<Value> {
   readonly #bytesMax: number;
   readonly #values = new Map<string, { readonly value: Value; readonly bytes: number }>();
   #bytes = 0;
-  /** What the bytes of the newest value are a part of. */
+  /** The backing store of the newest entry. */
   #memory: ArrayBufferLike | undefined;
 
   constructor(bytesMax: number) {
@@ -126,7 +124,7 @@ class BytesCache<Value> {
   }
 
   set(key: string, value: Value, bytes: Buffer | undefined): void {
-    // A small buffer keeps the whole pool that it was cut from: the first value of each pool counts for it.
+    // A small buffer keeps its whole pool alive, so the first entry from each pool is charged for it.
     const memory = bytes?.buffer;
     const added = memory === this.#memory ? 0 : (memory?.byteLength ?? 0);
     this.#memory = memory;
@@ -141,7 +139,6 @@ class BytesCache<Value> {
   }
 }
 
-/** The end of the message with a page; null for a page without items. */
 function pageTail({ config, locks, leases }: SnapshotPage, revision: number): SharedTail | null {
   if (config.length + locks.length + leases.length === 0) return null;
   const bytes = joinPieces([

@@ -1,7 +1,5 @@
-/**
- * This file is the Socket.IO part of the API: path, transport, bounds, and the handlers of messages. The protocol is
- * under `x-socket-io` in keyhold.yaml; resume is by revision, so no connection state is kept.
- */
+// The Socket.IO server. `x-socket-io` in keyhold.yaml defines the protocol. Watches resume by revision, so no state outlives a
+// connection.
 import { createServer, type IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import { Server, type Socket } from "socket.io";
@@ -14,27 +12,24 @@ import { InboundBacklog } from "./inbound-backlog.ts";
 import { InboundBackpressure } from "./inbound-backpressure.ts";
 import { allowPreencoded, Preencoded } from "./preencoded.ts";
 import { watchNamespace } from "./shared-message.ts";
-import { adaptSocket, type GuardedConnection, type SocketData } from "./socket-adapter.ts";
+import { adaptSocket, type GuardedConnection, type SocketData, trackBuffering } from "./socket-adapter.ts";
 import { createWatchClients, messageNames, type WatchClient } from "./watch-clients.ts";
 
-/** The Socket.IO server of one node. */
 export type WatchGateway = {
-  /** How many sockets are connected. */
   socketCount(): number;
-  /** Takes over a websocket upgrade to `socketPath`, which was checked before. */
+  /** Takes over a validated WebSocket upgrade. */
   handleUpgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void;
-  /** Ends every watch with `shutting_down`, then every connection once that is written and the client has closed its side. */
+  /** Fails every watch with `shutting_down`, then closes the connections gracefully. */
   close(): void;
-  /** Ends all remaining connections at once. */
-  cut(): void;
+  /** Destroys all remaining connections. */
+  destroyAll(): void;
 };
 
-/** Makes a gateway without a server of its own: upgrades are passed to `handleUpgrade`. */
+/** The gateway does not listen. The HTTP server passes upgrades to `handleUpgrade`. */
 export function createWatchGateway(context: WatchContext): WatchGateway {
   const io = createIo(context);
   const clients = createWatchClients(context);
   const guarded = guardConnections(io, context);
-  // All clients use /watch; other namespaces are refused.
   io.use((_socket, next) => next(new Error("unknown namespace: connect to /watch")));
   io.of(watchNamespace).use(oneSessionPerConnection(context));
   io.of(watchNamespace).on("connection", (socket) => {
@@ -44,13 +39,13 @@ export function createWatchGateway(context: WatchContext): WatchGateway {
       adaptSocket(socket, guarded.get(socket.conn) ?? unknownConnection(), () => client.settled()),
     );
     bindMessages(socket, client);
-    // Without its session nothing would look after it.
+    // Without a session, nothing would enforce timeouts on the connection.
     socket.on("disconnect", () => socket.conn.close());
     client.greet();
   });
   context.metrics.add({ name: "keyhold_watch_sockets", value: () => io.engine.clientsCount });
   context.metrics.add({ name: "keyhold_watch_sending_bytes", value: () => clients.sendingBytes() });
-  // Neither Node.js nor Socket.IO ends a connection whose client does not answer the closing handshake.
+  // Neither Node.js nor Socket.IO closes a connection whose client ignores the closing handshake.
   const connections = new Set<Duplex>();
   return {
     socketCount: () => io.engine.clientsCount,
@@ -63,13 +58,13 @@ export function createWatchGateway(context: WatchContext): WatchGateway {
       clients.shutDown();
       io.of(watchNamespace).disconnectSockets(true);
     },
-    cut() {
+    destroyAll() {
       for (const connection of connections) connection.destroy();
     },
   };
 }
 
-/** A connection has one session. Socket.IO sees to that only once the first is let in, and makes a socket for each that asks before. */
+/** Socket.IO enforces one session only after the first is accepted. Until then it creates a socket for every CONNECT packet. */
 function oneSessionPerConnection(context: WatchContext): (socket: Socket, next: (error?: Error) => void) => void {
   const taken = new WeakSet<Socket["conn"]>();
   return (socket, next) => {
@@ -123,13 +118,13 @@ function createIo(context: WatchContext): Server {
     cleanupEmptyChildNamespaces: true,
   });
   allowPreencoded(io);
-  // Socket.IO needs a server to attach to, and would then answer plain requests below its path itself. It gets
-  // one that never listens; the real server passes it the websocket upgrades.
+  // Socket.IO needs a server to attach to, and would then handle plain requests under its path. So it gets one that never
+  // listens.
   io.attach(createServer());
   return io;
 }
 
-/** A backpressure for each connection from its beginning, because it can cause answers before it chooses a namespace. */
+/** Limits each connection from the start, because it can trigger replies before it joins a namespace. */
 function guardConnections(
   { engine }: Server,
   { limits, logger, metrics, ports }: WatchContext,
@@ -160,9 +155,7 @@ function guardConnections(
     });
     socket.on("data", (chunk: Buffer) => share.received(chunk.length));
     socket.once("close", () => share.close());
-    let isBuffering = false;
-    conn.on("packetCreate", () => (isBuffering = true)).on("drain", () => (isBuffering = false));
-    guarded.set(conn, { backpressure, share, isBuffering: () => isBuffering });
+    guarded.set(conn, { backpressure, share, isBuffering: trackBuffering(conn) });
   });
   return guarded;
 }

@@ -1,7 +1,3 @@
-/**
- * This file opens a watch for a caller: on what of the targets it may read, and once this node has reached the revision that it begins at.
- */
-
 import { err, ok, type Result } from "../../src/base/result.ts";
 import type { Release } from "../../src/flow/semaphore.ts";
 import type { Caller, WatchTarget } from "../../src/service/service.ts";
@@ -15,7 +11,6 @@ import type { TargetSet, TargetSets } from "./target-sets.ts";
 import { limitError, narrowedTargetsMax } from "./watch-requests.ts";
 import { type OpenedWatch, openAt } from "./watch-stream.ts";
 
-/** What is shared by all sockets of a node, and who opens the watch. */
 type Opener = {
   readonly context: WatchContext;
   readonly sets: TargetSets;
@@ -23,7 +18,7 @@ type Opener = {
   readonly onReady: () => void;
 };
 
-/** Charges a caller for the message that opens a watch, and takes a slot for it. */
+/** Applies the caller's rate limit and the limits on open watches. */
 export function acquireWatchSlot(caller: Caller, { rateLimiter, watches }: WatchContext): Result<Release, WatchEnd> {
   const exceeded = rateLimiter.take(caller, {});
   if (exceeded !== undefined) return err({ code: "rate_limited", detail: rateLimited(exceeded).detail, ...exceeded });
@@ -31,12 +26,12 @@ export function acquireWatchSlot(caller: Caller, { rateLimiter, watches }: Watch
   return slot.ok ? slot : err(limitError(slot.error.limit, slot.error.max));
 }
 
-/** An open watch, and its targets, which are to be released with it. */
+/** `targets` must be released when the watch closes. */
 export type OpenedFor = { readonly opened: OpenedWatch; readonly targets: TargetSet };
 
 /**
- * Opens; when this node has not reached the revision yet, as after a change of nodes, waits a while for it. Messages are shared by watches with
- * the same targets, so the set is of what this caller sees, and not of what it request for.
+ * Opens a watch, after a short wait if this node lags behind its start revision. Watches with equal target sets share messages,
+ * so the set holds what the caller may see, not what it requested.
  */
 export async function openFor(request: Schemas["WatchOpen"], opener: Opener): Promise<Result<OpenedFor, WatchEnd>> {
   const { context, sets } = opener;
@@ -51,7 +46,6 @@ export async function openFor(request: Schemas["WatchOpen"], opener: Opener): Pr
   return opened;
 }
 
-/** Without identity everything that is request for. */
 function visibleOf(
   targets: readonly WatchTarget[],
   { caller, context }: Opener,

@@ -1,8 +1,3 @@
-/**
- * This file is one connected client of the watch gateway: its watches, its leases, and its bounds. Every message
- * is checked against the document first; a client may release out any acknowledgement callback.
- */
-
 import { err, type Result } from "../../src/base/result.ts";
 import type { ByteBudget } from "../../src/flow/byte-budget.ts";
 import type { Release } from "../../src/flow/semaphore.ts";
@@ -37,7 +32,7 @@ export type SessionHost = {
   nowMs(): number;
 };
 
-/** The checks of client messages, compiled from the document. */
+/** Validators for client messages, compiled from the OpenAPI spec. */
 export type MessageChecks = {
   readonly open: (value: unknown) => Result<Schemas["WatchOpen"], ValidationError>;
   readonly ack: (value: unknown) => Result<Schemas["WatchAck"], ValidationError>;
@@ -45,40 +40,39 @@ export type MessageChecks = {
   readonly keepalive: (value: unknown) => Result<Schemas["LeaseKeepalive"], ValidationError>;
 };
 
-/** The socket of a session. */
 export type SessionSocket = {
   readonly caller: Caller;
-  /** Its address. */
+  /** The client's address. */
   readonly peer: string;
   readonly writer: SocketWriter;
   readonly share: InboundBacklog;
-  /** Whether what the client sends is read. */
+  /** Pauses or resumes reading from the client. */
   setReading(reading: boolean): void;
-  /** Called with an unexpected error that ends the connection. */
+  /** Reports an unexpected error and closes the connection. */
   failed(error: unknown): void;
-  /** Called with an unexpected error that ends one watch. */
+  /** Reports an unexpected error that affects one watch. */
   watchFailed(error: unknown): void;
 };
 
-/** A watch that is being opened and waits for its revision. */
+/** A watch that is waiting for its start revision. */
 type Opening = {
   readonly watchId: string;
   readonly reply: (ack: Schemas["WatchOpenAck"]) => void;
-  /** Answered already, and not to be started. */
+  /** The client already has a reply, so the watch must not start. */
   isOver: boolean;
 };
 type OpenStream = { readonly stream: WatchStream; readonly targets: TargetSet; readonly release: Release };
 
-/** One connected client, from its connection to `dispose`. */
+/** The watches and leases of one connected client. Every message is validated, and any acknowledgement callback is optional. */
 export class WatchSession {
   readonly #host: SessionHost;
   readonly #socket: SessionSocket;
   readonly #writer: SocketWriter;
   readonly #noticeSink: NoticeSink;
   readonly #streams = new Map<string, OpenStream>();
-  /** Streams that may have something to send, in the order of their turns. */
+  /** Streams that may have something to send, in round-robin order. */
   readonly #streamsToServe = new Set<WatchStream>();
-  /** Also those that are over, until their wait is: they count against the bounds as long as it goes on. */
+  /** Includes those that are over, because they count toward the limits until their wait ends. */
   readonly #opening = new Set<Opening>();
   readonly #inbound: InboundQueue;
   #tickDue = false;
@@ -99,7 +93,6 @@ export class WatchSession {
     });
   }
 
-  /** Queues a message until this client's turn. */
   receive(message: InboundMessage): void {
     this.#inbound.push(message);
   }
@@ -121,13 +114,13 @@ export class WatchSession {
     }
   };
 
-  /** The kernel took everything: more can be sent. */
+  /** The kernel has taken all output, so more can be sent. */
   onWriterIdle(): void {
     if (this.#streamsToServe.size > 0) this.#schedule();
   }
 
   #sendNext(nowMs: number): boolean {
-    // `onWriterIdle` continues.
+    // `onWriterIdle` schedules the next attempt.
     if (this.#streamsToServe.size === 0 || !this.#writer.idle) return false;
     if (!this.#host.budget.hasRoom) {
       this.#host.budget.wait(this.#schedule);
@@ -222,12 +215,11 @@ export class WatchSession {
     this.#feedBlocked(nowMs);
   }
 
-  /** The credit of the socket is shared: other watches may be waiting for what one has returned, and nothing else would wake them. */
+  /** The socket's byte window is shared, so credit that one watch returns may unblock others. Nothing else would wake them. */
   #feedBlocked(nowMs: number): void {
     for (const { stream } of this.#streams.values()) if (stream.blockedFor(0, nowMs)) this.#feed(stream);
   }
 
-  /** `watch:close`. */
   close(message: unknown, reply: (ack: Schemas["WatchCloseAck"]) => void): void {
     const checked = this.#host.checks.close(message);
     if (checked.ok) {
@@ -242,7 +234,6 @@ export class WatchSession {
     reply({ ok: true });
   }
 
-  /** `lease:keepalive`. */
   async keepalive(message: unknown, reply: (ack: object) => void): Promise<void> {
     const { context, checks, notices } = this.#host;
     const reject = (problem: Problem): void => reply({ ok: false, error: problemShape(problem) });
@@ -264,7 +255,8 @@ export class WatchSession {
       return;
     }
     const { caller } = this.#socket;
-    // Before the renewal, so that no later change is missed. Whose leases they are is known after it.
+    // Without authentication, register before the renewal so that no later change is missed. Otherwise ownership is known only
+    // after it.
     if (caller.kind === "anyone") for (const leaseId of leaseIds) notices.register(leaseId, this.#noticeSink);
     const renewed = await executeForHolder<"leaseRenew">(
       { kind: "leaseRenew", leaseIds },
@@ -286,7 +278,7 @@ export class WatchSession {
     reply({ ok: true, renewals: renewalsShape(renewed.value) });
   }
 
-  /** Called about once a second: at its next turn, ends watches that do not keep up, and sends progress on idle ones. */
+  /** Called about once a second. The next task fails slow watches and sends progress on idle ones. */
   tick(): void {
     if (this.#streams.size === 0) return;
     this.#tickDue = true;
@@ -305,17 +297,16 @@ export class WatchSession {
     for (const { stream } of this.#streams.values()) stream.reportProgress(nowMs);
   }
 
-  /** The node is stopping: ends all watches with `shutting_down`. */
   shutDown(): void {
     this.#failAll({ code: "shutting_down", detail: "The node is shutting down. Resume the watch on another node." });
   }
 
-  /** The client reads nothing: ends all watches; it sees that only if it reads again. */
+  /** Fails all watches of a client that does not read. It sees the errors only if it reads again. */
   giveUp(): void {
     this.#failAll({ code: "slow_consumer", detail: "The client is not reading from its connection." });
   }
 
-  /** The client is gone. */
+  /** The connection has closed. */
   dispose(): void {
     this.#closed = true;
     for (const [watchId, { stream }] of [...this.#streams]) {
@@ -358,7 +349,7 @@ export class WatchSession {
         writer: this.#writer,
         encoder,
         limits: context.limits.watch,
-        present: () => context.service.position().revision,
+        currentRevision: () => context.service.position().revision,
         onEnd: () => this.#forget(watchId),
       },
       this.#host.nowMs(),

@@ -1,8 +1,3 @@
-/**
- * This file is one open watch on one socket: a snapshot if it was asked for, then history, then live changes, each
- * revision once and in order. It reads from the service only while the client has credit and the socket takes what is
- * sent, so a slow client costs no memory here: it falls back to history, and is cut off in the end.
- */
 import type { Result } from "../../src/base/result.ts";
 import {
   type Caller,
@@ -21,14 +16,13 @@ import type { TargetSet } from "./target-sets.ts";
 import { WatchCredit } from "./watch-credit.ts";
 import type { WatchEncoder } from "./watch-encoder.ts";
 
-/** What one stream sends, where, and within which bounds. */
 export type WatchStreamOptions = {
   readonly watchId: string;
   readonly targets: TargetSet;
   readonly watch: Watch;
-  /** The snapshot, if the client asked for one; `watch` begins right after it. */
+  /** If present, `watch` starts at the next revision. */
   readonly snapshot: WatchSnapshot | null;
-  /** Whether its client puts a revision together that comes in several messages. */
+  /** Whether the client can reassemble a revision from several messages. */
   readonly takesFragments: boolean;
   /** Whether its messages carry `seq`, which the first release's clients require. */
   readonly isNumbered: boolean;
@@ -36,19 +30,22 @@ export type WatchStreamOptions = {
   readonly encoder: WatchEncoder;
   readonly limits: WatchLimits;
   /** The revision that this node has reached. */
-  readonly present: () => number;
-  /** Called once, when the watch ended by itself; the reason was sent to the client. */
+  readonly currentRevision: () => number;
+  /** Called once if the watch fails, after the error was sent. */
   readonly onEnd: () => void;
 };
 
-/** Sends one watch. It works only in `step`, so that many streams take turns. */
+/**
+ * Sends one watch: an optional snapshot, then history, then live changes, each revision once and in order. It reads only while
+ * the client has credit and the socket is writable, so a slow client falls back to history instead of using memory.
+ */
 export class WatchStream {
   readonly #options: WatchStreamOptions;
   readonly #credit: WatchCredit;
   #snapshot: WatchSnapshot | null;
   #synced = false;
   #ended = false;
-  /** When it last had something to send and no credit to send it; null while it has credit. */
+  /** Null while the watch has credit. */
   #blockedSinceMs: number | null = null;
   #lastAckMs: number;
   #lastSentMs: number;
@@ -61,10 +58,7 @@ export class WatchStream {
     this.#lastSentMs = nowMs;
   }
 
-  /**
-   * A bounded piece of work: sends at most one large message. False when nothing is left to do before the watch is ready
-   * again, or before the client acknowledges something.
-   */
+  /** Sends at most one large message. Returns false if the watch must wait for a change or an acknowledgement. */
   step(nowMs: number): boolean {
     if (this.#ended) return false;
     if (!this.#credit.hasRoom) {
@@ -82,12 +76,12 @@ export class WatchStream {
     else this.#credit.acknowledgedUpTo(seq);
   }
 
-  /** True while it has something to send and no credit, for at least `ms`. */
+  /** Whether it has been out of credit for at least `ms`. */
   blockedFor(ms: number, nowMs: number): boolean {
     return this.#blockedSinceMs !== null && nowMs - this.#blockedSinceMs >= ms;
   }
 
-  /** True while the client owes acknowledgements and was silent for at least `ms`. */
+  /** Whether an acknowledgement has been outstanding, with none received, for at least `ms`. */
   silentFor(ms: number, nowMs: number): boolean {
     return this.#credit.isOwed && nowMs - this.#lastAckMs >= ms;
   }
@@ -95,12 +89,12 @@ export class WatchStream {
   /** Sends progress if nothing was sent for a while. */
   reportProgress(nowMs: number): void {
     if (!this.#synced || this.#ended || nowMs - this.#lastSentMs < this.#options.limits.progressIntervalMs) return;
-    // A blocked watch has events to send, which show its progress.
+    // A blocked watch has pending events, which will show its progress.
     if (this.#blockedSinceMs !== null) return;
     this.#send("watch:progress", `"revision":${this.#options.watch.revision}`, nowMs);
   }
 
-  /** Ends it and sends the client the reason; nothing follows under its id. */
+  /** Closes the watch and sends the error, the last message with its id. */
   fail(end: WatchEnd): void {
     if (this.#ended) return;
     this.close();
@@ -108,7 +102,6 @@ export class WatchStream {
     this.#options.onEnd();
   }
 
-  /** Ends it without a message. */
   close(): void {
     if (this.#ended) return;
     this.#ended = true;
@@ -140,12 +133,12 @@ export class WatchStream {
       return false;
     }
     if (next.value.length === 0) {
-      // An empty result does not mean the end: of a long history that matches little, `next` reads a part at a time, and the
-      // watch reports itself that it is ready again.
-      if (!this.#synced && watch.revision >= this.#options.present()) this.#sendSynced(watch.revision, nowMs);
+      // An empty result need not mean that the watch has caught up. `next` scans a long history in parts, and calls `onReady`
+      // again.
+      if (!this.#synced && watch.revision >= this.#options.currentRevision()) this.#sendSynced(watch.revision, nowMs);
       return false;
     }
-    // All fragments at once: what is read is not kept for a client that may never give credit for it.
+    // All fragments go at once, so that nothing is buffered for a client that may never grant credit.
     if (this.#options.takesFragments)
       for (const tail of encoder.fragmentTails(targets, next.value, limits.packetBytesMax)) this.#sendCounted(tail, nowMs);
     else this.#sendCounted(encoder.eventsTail(targets, next.value), nowMs);
@@ -171,25 +164,24 @@ export class WatchStream {
   }
 }
 
-/** What was opened: the watch, its first revision, and the snapshot if one was asked for. */
 export type OpenedWatch = { readonly watch: Watch; readonly snapshot: WatchSnapshot | null; readonly startRevision: number };
 
-/** Opens a watch at `from`. A snapshot and the watch after it are opened in the same call, so there is no gap between them. */
+/** Opens the snapshot and its watch in one synchronous call, so that there is no gap between them. */
 export function openAt(
   service: Pick<KeyholdService, "openWatch" | "openSnapshot" | "position">,
   request: {
     readonly caller: Caller;
     readonly targets: readonly WatchTarget[];
-    /** The store that the client has seen; null when it has seen none. */
+    /** The store id that the client has seen, if any. */
     readonly storeId: string | null;
     readonly from: number | "snapshot" | "now";
     readonly onReady: () => void;
   },
 ): Result<OpenedWatch, WatchRefusal> {
   const { caller, targets, storeId, from, onReady } = request;
-  const present = from === "snapshot" ? service.openSnapshot(targets, { caller }) : null;
-  if (present?.ok === false) return present;
-  const snapshot = present?.value ?? null;
+  const taken = from === "snapshot" ? service.openSnapshot(targets, { caller }) : null;
+  if (taken?.ok === false) return taken;
+  const snapshot = taken?.value ?? null;
   const start = typeof from === "number" ? from : snapshot === null ? null : snapshot.revision + 1;
   const opened = service.openWatch({ caller, targets, storeId, from: start === null ? null : toRevision(start), onReady });
   if (opened.ok) {
@@ -199,7 +191,6 @@ export function openAt(
   return opened;
 }
 
-/** Closes what was opened, when it is not needed any more. */
 export function closeOpened({ watch, snapshot }: OpenedWatch): void {
   snapshot?.close();
   watch.close();

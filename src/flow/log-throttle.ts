@@ -1,27 +1,21 @@
-/**
- * This file decides which of many equal events are logged: a stranger that calls a thousand times a second, or a peer
- * that is down for a night, must not fill the log. The first one is logged, and then one in each quiet time, with the number of the others.
- */
-
-/** How often equal events are logged. */
 export type LogThrottleOptions = {
-  /** Milliseconds after which an equal event is logged again. */
+  /** The minimum interval between two log lines with the same key. */
   readonly quietMs: number;
-  /** Keys within that time; beyond them, further keys are not logged. Keys may contain what a stranger made up. */
+  /** Further keys within that interval are not logged. Keys may contain text from an unauthenticated caller. */
   readonly keysMax: number;
 };
 
-/** Remembers which events were logged, by a key that equal events share. */
+/** Logs equal events once per interval, so that a flood, or a peer that is down all night, cannot fill the log. */
 export class LogThrottle {
   readonly #options: LogThrottleOptions;
-  /** In the order in which they were logged. */
+  /** Oldest first. */
   readonly #logged = new Map<string, { readonly atMs: number; suppressed: number }>();
 
   constructor(options: LogThrottleOptions) {
     this.#options = options;
   }
 
-  /** How many equal events were suppressed since the last logged one; undefined when this one is not to be logged. `nowMs` never falls. */
+  /** Returns undefined to suppress this event, or else the number suppressed since the last line. `nowMs` is monotonic. */
   note(key: string, nowMs: number): number | undefined {
     const { quietMs, keysMax } = this.#options;
     const logged = this.#logged.get(key);
@@ -36,7 +30,7 @@ export class LogThrottle {
     return logged?.suppressed ?? 0;
   }
 
-  /** Forgets events that were logged at `ms` or before: they are logged when they come again. */
+  /** Forgets the events logged at or before `ms`, so that their next occurrence is logged. */
   forgetBefore(ms: number): void {
     for (const [key, { atMs }] of this.#logged) {
       if (atMs > ms) return;

@@ -1,7 +1,4 @@
-/**
- * This file compares bounds of several rooms: what one room lets in, another must be able to carry or to keep. A node
- * whose bounds do not fit together does not start.
- */
+// What one module accepts, another must be able to carry or store. A node whose limits conflict does not start.
 
 import { responseBytesMax as forwardedBytesMax } from "../../api/http/node-call.ts";
 import type { ApiLimits } from "../../api/limits/defaults.ts";
@@ -23,45 +20,45 @@ import { reportedMax } from "../transport/incarnation-frame.ts";
 
 const MIB = 1024 * 1024;
 
-/** Target size of one message of entries: enough for a fast connection, and a heartbeat after it is not late. One entry may exceed it. */
+/** Target size of an append message: enough for a fast link, without delaying what follows it. One entry may exceed it. */
 export const messageBytesMax = MIB;
 /** Target size of one message of forwarded commands. */
 export const forwardBytesMax = MIB;
 /**
- * Target size of one part of a snapshot: the round trip between two does not matter, and one is written in one turn. A part ends with
- * the row that reaches it.
+ * Target size of a snapshot chunk: large enough to hide the round trip, and small enough to write in one step. The last row may
+ * exceed it.
  */
 export const sentChunkBytesMax = MIB;
 
-/** What a value is in the log or in a row: with a key, labels, a comment and the names of fields. */
+/** The largest value in the log or in a row, with its key, labels, comment and field names. */
 const largestEntryBytes = machine.valueBytesMax + 64 * 1024;
-/** A node id, or the id of a folder or a run, with what surrounds it in JSON. */
+/** A node, instance or incarnation id, with its JSON punctuation. */
 const idBytes = 64 + 3;
-/** Bytes of all that is sent about one member. */
+/** Everything that is sent about one member. */
 const memberBytes = idBytes + 2 * addressLengthMax + 256;
 /** A lease id as JSON, with its comma. */
 const leaseIdBytes = "l1234567890123456".length + 3;
 
-type Bound = readonly [name: string, value: number];
-type Relation = readonly [lesser: Bound, greater: Bound];
+type Limit = readonly [name: string, value: number];
+type Relation = readonly [lesser: Limit, greater: Limit];
 
-/** Throws at the first pair of bounds that do not fit together, with their names and values. */
+/** Throws at the first pair of limits that conflict, with their names and values. */
 export function assertLimitsFit(api: ApiLimits): void {
-  for (const [[name, value], [bound, most]] of [...betweenNodes(), ...ofState(), ...towardsClients(api)]) {
-    assert(value <= most, `${name} is ${value}, and ${bound} holds ${most} at most`);
+  for (const [[name, value], [limit, max]] of [...betweenNodes(), ...ofState(), ...towardsClients(api)]) {
+    assert(value <= max, `${name} (${value}) exceeds ${limit} (${max})`);
   }
 }
 
 function betweenNodes(): readonly Relation[] {
-  const frame: Bound = ["a frame", frameBytesMax];
-  const message: Bound = ["a message", messageBytesMax];
+  const frame: Limit = ["a frame", frameBytesMax];
+  const message: Limit = ["a message", messageBytesMax];
   return [
     [["a message and the entry that exceeds it", messageBytesMax + largestEntryBytes], frame],
     [["forwarded commands and the one that exceeds them", forwardBytesMax + largestEntryBytes], frame],
     [["a membership with all ids that a cluster remembers", memberIdsMax * idBytes + membersMax * memberBytes], message],
     [
-      ["a part of a snapshot and the row that exceeds it", sentChunkBytesMax + largestEntryBytes],
-      ["a part that is taken", chunkBytesMax],
+      ["a snapshot chunk and its last row", sentChunkBytesMax + largestEntryBytes],
+      ["the chunk limit", chunkBytesMax],
     ],
     [
       ["commands of a forwarded message", proposalsPerMessageMax],
@@ -69,46 +66,46 @@ function betweenNodes(): readonly Relation[] {
     ],
     [
       ["members", membersMax],
-      ["a membership that is heard", membersHeardMax],
+      ["the members accepted in a message", membersHeardMax],
     ],
     [
       ["members", membersMax],
-      ["a report of starts", reportedMax],
+      ["an incarnation report", reportedMax],
     ],
     [
-      ["runs that a folder keeps", historyLengthMax],
+      ["the incarnation history", historyLengthMax],
       ["ancestors in a handshake", ancestorsMax],
     ],
     [
-      ["characters of these runs", historyLengthMax * idBytes],
+      ["the incarnation history as text", historyLengthMax * idBytes],
       ["their header", ancestorsLengthMax],
     ],
-    // Of each id that ever was: its folder, and that it was removed.
+    // Each id that was ever used has an instance id and a removal mark.
     [
-      ["the answer to a node that joins", memberIdsMax * 3 * idBytes + membersMax * memberBytes],
-      ["the answer that such a node reads", genesisBytesMax],
+      ["the response to a joining node", memberIdsMax * 3 * idBytes + membersMax * memberBytes],
+      ["that node's response limit", genesisBytesMax],
     ],
     [
       ["the members of a cluster", membersMax * memberBytes],
-      ["a forwarded answer", forwardedBytesMax],
+      ["a forwarded response", forwardedBytesMax],
     ],
   ];
 }
 
 function ofState(): readonly Relation[] {
   return [
-    // Before and after a name: the mark of its kind, numbers, separators.
+    // Table keys add a kind prefix, numbers and separators to a name.
     [
       ["a name with what keys of tables add", machine.nameBytesMax + 120],
       ["a key of a table", keyBytesMax],
     ],
     [
       ["waiters that are shown", waitersShownMax],
-      ["waiters that are looked at for it", waitersLookedAtMax],
+      ["waiters that are scanned", waitersLookedAtMax],
     ],
     [
       ["what is attached to one lease", machine.holdingsPerLeaseMax],
-      ["rows that are looked at for a page", rowsPerPageMax],
+      ["rows scanned per page", rowsPerPageMax],
     ],
     [
       ["locks that are acquired together", machine.locksTogetherMax],
@@ -127,16 +124,16 @@ function ofState(): readonly Relation[] {
 
 function towardsClients(api: ApiLimits): readonly Relation[] {
   const { watch, responses, bodies } = api;
-  const socketMessage: Bound = ["a message of a socket", watch.messageBytesMax];
+  const socketMessage: Limit = ["a message of a socket", watch.messageBytesMax];
   return [
-    // A larger value in the log would be one that nobody can apply.
+    // No node could apply a larger value from the log.
     [
-      ["a value that is let in", api.valueBytesMax],
-      ["a value that is applied", machine.valueBytesMax],
+      ["the API's value limit", api.valueBytesMax],
+      ["the state machine's value limit", machine.valueBytesMax],
     ],
     [
-      ["a value that is let in", api.valueBytesMax],
-      ["bodies that are not complete", bodies.unfinishedBytesMax],
+      ["the API's value limit", api.valueBytesMax],
+      ["the budget for incomplete bodies", bodies.unfinishedBytesMax],
     ],
     [
       ["a name and a comment, percent-encoded", 3 * (machine.nameBytesMax + machine.commentBytesMax)],
@@ -144,7 +141,7 @@ function towardsClients(api: ApiLimits): readonly Relation[] {
     ],
     [
       ["a page", api.pageBytesMax],
-      ["answers that are not read", responses.sendingBytesMax],
+      ["the budget for unread responses", responses.sendingBytesMax],
     ],
     [["a watch with all its targets", targetsMax * (machine.nameBytesMax + 64)], socketMessage],
     [
@@ -159,22 +156,22 @@ function towardsClients(api: ApiLimits): readonly Relation[] {
       ["leases of a socket", watch.leasesPerSocketMax],
       ["renewals of one command", machine.renewalsMax],
     ],
-    [socketMessage, ["what sockets sent and nobody looked at", watch.backlogBytesMax]],
+    [socketMessage, ["the inbound backlog", watch.backlogBytesMax]],
     [
       ["a packet of events", watch.packetBytesMax],
       ["the window of a socket", watch.windowBytes],
     ],
     [
       ["the window of a socket", watch.windowBytes],
-      ["what is sent to all sockets and not read", watch.sendingBytesMax],
+      ["the budget for unread watch output", watch.sendingBytesMax],
     ],
     [
-      ["a slow consumer's time while others wait", watch.slowConsumerContendedMs],
-      ["its time", watch.slowConsumerMs],
+      ["the contended slow-consumer timeout", watch.slowConsumerContendedMs],
+      ["the normal timeout", watch.slowConsumerMs],
     ],
     [
-      ["a slow reader's time while others wait", responses.slowReaderContendedMs],
-      ["its time", responses.slowReaderMs],
+      ["the contended slow-reader timeout", responses.slowReaderContendedMs],
+      ["the normal timeout", responses.slowReaderMs],
     ],
   ];
 }

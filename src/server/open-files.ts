@@ -1,15 +1,13 @@
-/**
- * This file divides the files that the process may have open. Clients, peers and the disk share one limit of the system; what
- * clients may take must leave enough for the others, or many clients could prevent a restarted member from coming back.
- */
+// Clients, peers and storage share one limit on file descriptors. Without a reserve, many clients could keep a restarted member
+// from reconnecting.
 
-/** Open files for connections of peers in both directions, for clients that are refused for lack of room, and for the data folder. */
+/** For peer connections, for clients that are being rejected, and for the data directory. */
 export const reservedFiles = 512;
 
-/** How many files this process may have open; undefined where the system does not report it, as on Windows. */
+/** Undefined where the system does not report a limit, as on Windows. */
 export function openFilesMax(): number | undefined {
   const { report } = process;
-  // Otherwise the report looks up the name of every peer. Its type has this field from Node 22 on.
+  // Otherwise the report resolves the name of every peer. The type has this field from Node.js 22 on.
   Object.assign(report, { excludeNetwork: true });
   const limits: unknown = (report.getReport() as { readonly userLimits?: unknown }).userLimits;
   if (typeof limits !== "object" || limits === null || !("open_files" in limits)) return undefined;
@@ -19,9 +17,7 @@ export function openFilesMax(): number | undefined {
 }
 
 /**
- * Connections of clients at a time: `wanted`, or what `filesMax` leaves for them; a quarter of it at least.
- *
- * @example clientConnections({ wanted: 10_000, filesMax: 1024 }) // 512
+ * The limit on client connections: `wanted`, or what `filesMax` leaves after the reserve, but at least a quarter of `filesMax`.
  */
 export function clientConnections(given: { readonly wanted: number; readonly filesMax: number | undefined }): number {
   const { wanted, filesMax } = given;

@@ -1,6 +1,3 @@
-/**
- * This file tests that renewals and releases which name nothing of their caller's count against its budget, and that real ones get through.
- */
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { executeForHolder } from "../../api/limits/holder-writes.ts";
 import { RateLimiter } from "../../api/limits/rate-limiter.ts";
@@ -19,7 +16,7 @@ beforeAll(async () => {
 });
 afterAll(() => api.on.stop());
 
-test("who has used up its budget is refused what names nothing of its own, by every way", async () => {
+test("a rate-limited principal cannot renew or release what it does not hold, through any API", async () => {
   const grants = [{ kind: "lock", verbs: ["acquire"], prefix: "" }] as const;
   const [token, other] = [await api.principal(grants), await api.principal(grants)];
   const ask = async (method: Method, path: string, body?: object, by = token) => {
@@ -59,7 +56,7 @@ test("who has used up its budget is refused what names nothing of its own, by ev
   expect((await ask("DELETE", `/v1/leases/${leaseId}`, undefined, other)).status).toBe(200);
 });
 
-test("a socket whose token was revoked is told so, whatever its principal has used", async () => {
+test("a socket whose token was revoked gets an authentication error, even when rate-limited", async () => {
   const token = await api.principal([], "revoked");
   const client = new WatchClient(api.on, { auth: { token } });
   onTestFinished(() => client.close());
@@ -104,7 +101,7 @@ test("of a hundred revokes of nothing at once, no more reach the log than the bu
   expect(service.status().lastIndex - before).toBe(1);
 });
 
-test("revokes of one lease at once are paid for afterwards, but for the one that ended it", async () => {
+test("revokes of one lease at once are charged afterwards, except the one that ended it", async () => {
   const { settled, context, first, rateLimiter } = await clusterWithBudget();
   await settled(first.execute(make.lease(60_000), asAnn));
   await settled(Promise.all(Array.from({ length: 21 }, () => executeForHolder(make.revoke("l1"), asAnn, context))));

@@ -1,6 +1,3 @@
-/**
- * This file tests that what websockets sent and was not handled yet is bounded over all of them.
- */
 import { connect, type Socket } from "node:net";
 import { afterEach, expect, test } from "vitest";
 import { startApi, type TestApi } from "./harness.ts";
@@ -41,7 +38,7 @@ function frame(text: string): Buffer {
   return Buffer.concat([head, Buffer.from(text)]);
 }
 
-test("incomplete messages count, and the connection that holds most is cut off", async () => {
+test("incomplete messages count, and the connection that holds most is disconnected", async () => {
   api = await startApi({ watch: { backlogBytesMax: 400 * kib } });
   const small = await open();
   const large = frame(`42/watch,["watch:ack",{"watchId":"${"x".repeat(60 * kib)}"}]`);

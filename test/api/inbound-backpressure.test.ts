@@ -1,6 +1,3 @@
-/**
- * This file tests what a websocket can make the node hold by sending without reading.
- */
 import { once } from "node:events";
 import { connect, createServer, type Socket } from "node:net";
 import { afterEach, expect, test } from "vitest";
@@ -65,7 +62,7 @@ test("a client that does not read is not read any further, until it reads", asyn
   expect(cuts()).toBe(0);
 });
 
-test("a client that sends on when all of them have read too little is cut off", async () => {
+test("a client that sends without reading is disconnected when the budget is full", async () => {
   const { client, accepted, budget, cuts } = await startEcho({ connectionBytesMax: 4096, allBytesMax: 0 });
   client.write(Buffer.alloc(64 * 1024 * 1024));
   await until(() => accepted.destroyed);
@@ -73,7 +70,7 @@ test("a client that sends on when all of them have read too little is cut off", 
   expect(cuts()).toBe(1);
 });
 
-test("a socket whose session does not want to read is not read when the gate opens", async () => {
+test("a socket that its session has paused stays paused when backpressure ends", async () => {
   const { gate, client, accepted, readings } = await startEcho({ connectionBytesMax: 4096, allBytesMax: 1024 * 1024 });
   client.write(Buffer.alloc(64 * 1024 * 1024));
   await until(() => readings.length > 0);
@@ -91,7 +88,7 @@ for (const [what, frame] of [
   ["pings", Buffer.concat([Buffer.from([0x89, 0xfd, 0, 0, 0, 0]), Buffer.alloc(125, 0x61)])],
   ["CONNECTs of namespaces that do not exist", textFrame(`40/${"x".repeat(100)},`)],
 ] as const) {
-  test(`a websocket that sends ${what} and reads nothing is cut off when there is no room for such`, async () => {
+  test(`a websocket that sends ${what} and reads nothing is disconnected when the budget is full`, async () => {
     // On a busy machine the time to say who it is would end first.
     const api = await startApi({ watch: { unknownCallerMs: 60_000, inbound: { connectionBytesMax: 4096, allBytesMax: 0 } } });
     try {

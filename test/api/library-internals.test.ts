@@ -5,6 +5,8 @@ import { type AddressInfo, connect } from "node:net";
 import { Server } from "socket.io";
 import { io } from "socket.io-client";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { SharedTail } from "../../api/watch/shared-message.ts";
+import { adaptSocket, trackBuffering } from "../../api/watch/socket-adapter.ts";
 import { startApi } from "./harness.ts";
 
 async function listen(server: ReturnType<typeof createServer>): Promise<number> {
@@ -41,6 +43,30 @@ test("Engine.IO's transport has a WebSocket that can be paused, and emits ready 
   transport.socket.resume();
   socket.emit("event");
   await once(transport, "ready");
+});
+
+test("a shared frame keeps its order, whether or not Engine.IO has buffered packets", async () => {
+  const http = createServer();
+  const server = new Server(http, { transports: ["websocket"] });
+  let isBuffering = () => false;
+  server.engine.on("connection", (conn) => (isBuffering = trackBuffering(conn)));
+  const connected = once(server.of("/watch"), "connection");
+  const client = io(`http://127.0.0.1:${await listen(http)}/watch`, { transports: ["websocket"], reconnection: false });
+  onTestFinished(() => {
+    client.disconnect();
+    server.engine.close();
+  });
+  const received: string[] = [];
+  client.on("event", ({ text }) => received.push(text));
+  const [[socket]] = await Promise.all([connected, once(client, "connect")]);
+  const { channel } = adaptSocket(socket, { isBuffering }, () => undefined);
+  const buffering = ["a", "b", "ü"].map((text) => {
+    socket.emit("event", { text });
+    channel.emitShared([new SharedTail("event", Buffer.from(`"text":"shared ${text}"}]`)).messageFor("w", false)]);
+    return isBuffering();
+  });
+  expect(buffering).toEqual([false, true, true]);
+  await expect.poll(() => received).toEqual(["a", "shared a", "b", "shared b", "ü", "shared ü"]);
 });
 
 test("the receiver of ws reports the bytes of an incomplete message", async () => {

@@ -1,6 +1,3 @@
-/**
- * This file tests when a node sheds load, and what it still serves then.
- */
 import { expect, onTestFinished, test } from "vitest";
 import { LoadShedding } from "../../api/limits/load-shedding.ts";
 import { anyone } from "../../src/service/service.ts";
@@ -29,7 +26,7 @@ function setUp() {
   return { shedding, served };
 }
 
-test("a burst is served; a backlog that stands is shed until half of it is gone", async () => {
+test("a burst is served; a standing backlog is shed until half of it is gone", async () => {
   const { served } = setUp();
   const steps = [
     [0, 5000, 10],
@@ -43,7 +40,7 @@ test("a burst is served; a backlog that stands is shed until half of it is gone"
   for (const [atMs, unread, expected] of steps) expect(await served(atMs, unread), `at ${atMs}`).toBe(expected);
 });
 
-test("refusals are part of the backlog until they are sent, before their clients give up", async () => {
+test("delayed rejections are part of the backlog until they are sent, before their clients give up", async () => {
   const { shedding, served } = setUp();
   await served(0, 100);
   await served(1000, 100);
@@ -70,7 +67,7 @@ test("requests that were read and are slow are a backlog, too", async () => {
   }
 });
 
-test("a node that has time for nothing else still renews, releases, and answers its operator", async () => {
+test("a node that sheds everything else still serves renewals, releases and operator requests", async () => {
   const api = await startApi({
     etcdFace: true,
     limits: { shedding: { backlogMax: 0, standingMs: 0, servedMax: 0, refusalDelayMsMax: 10 } },

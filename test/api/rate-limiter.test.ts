@@ -1,6 +1,3 @@
-/**
- * This file tests what one principal may ask of a node each second: that the others do not notice, and that locks are kept and given back.
- */
 import { Socket } from "node:net";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { RateLimiter } from "../../api/limits/rate-limiter.ts";
@@ -46,7 +43,7 @@ test("a bucket holds one second's worth, fills with time, and belongs to one pri
   expect(take(ann)).toBeDefined();
 });
 
-test("who has used up its budget is told when to come back, and still keeps its locks and gives them back", async () => {
+test("a rate-limited principal gets a retry time, and can still renew and release", async () => {
   const token = await api.principal([{ kind: "lock", verbs: ["acquire", "read"], prefix: "" }], "ann");
   const acquired = await ask(token, "POST", "/v1/locks/n/acquire", { ttlMs: 60_000 });
   expect(acquired.status).toBe(200);
@@ -80,7 +77,7 @@ const holder = [
 ] as const;
 const opening = (watchId: string) => ({ watchId, targets: [{ kind: "config", prefix: "" }], from: "now" });
 
-test("messages of watches count as requests, and a socket still renews leases and gives watches back", async () => {
+test("messages of watches count as requests, and a socket still renews leases and closes watches", async () => {
   const few = await startGuardedApi({ limits: { principals: { ...none, requestsPerSecond: 1 } } });
   const token = await few.principal([...reader, ...holder], "cat");
   const client = new WatchClient(few.on, { auth: { token } });
@@ -121,7 +118,7 @@ test("what a watch sends is charged while it goes on", async () => {
   }
 });
 
-test("a principal has as many watches and waits on a node as it may, whatever they come over, and takes none from others", async () => {
+test("a principal's limits on watches and waits apply across transports, and do not affect others", async () => {
   const principals = { ...none, watchesMax: 1, waitersMax: 1 };
   const few = await startGuardedApi({ etcdFace: true, limits: { principals } });
   const [eve, fay] = [await few.principal([...reader, ...holder], "eve"), await few.principal([...reader, ...holder], "fay")];

@@ -1,6 +1,3 @@
-/**
- * This file tests how request bodies are assembled, and which unfinished ones are closed when the byte budget is full.
- */
 import { connect, type Socket } from "node:net";
 import { afterEach, describe, expect, test } from "vitest";
 import { BodyBudget } from "../../api/limits/body-budget.ts";
@@ -43,7 +40,7 @@ function begin(running: TestApi, head: string): { readonly socket: Socket; reado
   return { socket, answer: () => answer };
 }
 
-test("a body is put together as it was sent, however it is cut", async () => {
+test("a body is reassembled exactly, however it is chunked", async () => {
   const running = await start();
   const value = Array.from({ length: 3_000 }, (_, i) => `piece ${i};`).join("");
   for (const [key, step] of [
@@ -69,7 +66,7 @@ test("a body is put together as it was sent, however it is cut", async () => {
   expect(await gauge(running, "keyhold_bodies_unfinished_bytes")).toBe(0);
 }, 60_000);
 
-describe("of bodies that take too much", () => {
+describe("when incomplete bodies exceed the budget", () => {
   let nowMs = 0;
   const bodyLimits = { unfinishedBytesMax: 100, smallBytesMax: 4, stillMs: 1_000, flowBytesMin: 10 };
   function budget() {
@@ -78,7 +75,7 @@ describe("of bodies that take too much", () => {
     return { bodies, ended, begin: (name: string) => bodies.begin(() => void ended.push(name)) };
   }
 
-  test("the one that has not flowed for longest is ended, even if it drips, not an older one that flows, nor the one that arrives", () => {
+  test("the longest-stalled one is evicted, even if it trickles, not an older active one or the newest", () => {
     const { bodies, ended, begin: open } = budget();
     const [flows, drips, still] = [open("flows"), open("drips"), open("still")];
     flows.grew(20, 20);
@@ -95,7 +92,7 @@ describe("of bodies that take too much", () => {
     expect(bodies.status).toEqual({ bytes: 90, evictions: 2 });
   });
 
-  test("the oldest is ended where all flow, and small ones only among themselves", () => {
+  test("the oldest is evicted if all are active, and small ones last", () => {
     const { bodies, ended, begin: open } = budget();
     open("small").grew(4, 4);
     nowMs += 10_000;
@@ -111,7 +108,7 @@ describe("of bodies that take too much", () => {
     expect(bodies.status.bytes).toBe(100);
   });
 
-  test("a complete body does not count any more, and is not ended", () => {
+  test("a complete body is not counted or evicted", () => {
     const { bodies, ended, begin: open } = budget();
     const body = open("complete");
     body.grew(90, 90);

@@ -1,8 +1,3 @@
-/**
- * This file tests what a socket is shown of names and leases, and what becomes of a connection when rights go. Every message is tried as every
- * kind of caller in `access-suite.ts`.
- */
-
 import { connect as connectPlain } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from "vitest";
@@ -39,7 +34,7 @@ async function connected(token: string): Promise<WatchClient> {
 const watchOf = (watchId: string, target: object) => ({ watchId, targets: [target], from: "snapshot" });
 
 describe("a connection", () => {
-  test.each(Object.entries(voidTokens))("with %s is refused, and hears nothing", async (_, make) => {
+  test.each(Object.entries(voidTokens))("with %s is rejected, and receives nothing", async (_, make) => {
     const client = connect((await make(api)) ?? undefined);
     const error = await new Promise<Error & { data?: object }>((resolve) => client.socket.on("connect_error", resolve));
     expect([error.message, error.data, client.heard]).toEqual([
@@ -76,7 +71,7 @@ test.each([
   await expect.poll(() => [heard.endsWith("\x88\x00"), heard.split('"hello"').length - 1]).toEqual([true, hellos]);
 });
 
-test("watch:open shows what may be read, refuses where that is nothing, and takes no right to open for one to close", async () => {
+test("watch:open shows what the caller may read and fails if that is nothing, and watch:close needs no permission", async () => {
   const client = await connected(await api.principal([{ kind: "config", verbs: ["read"], prefix: "a/" }]));
   expect(await client.ask("watch:open", watchOf("all", { kind: "config", prefix: "" }))).toMatchObject({ ok: true });
   await client.until(() => client.of("watch:synced", "all").length === 1);
@@ -99,7 +94,7 @@ test("watch:open shows what may be read, refuses where that is nothing, and take
   expect(await client.ask("watch:close", { watchId: "x" })).toEqual({ ok: true });
 });
 
-test("lease:keepalive renews the leases of its caller, and knows no others", async () => {
+test("lease:keepalive renews the leases of its caller, and no others", async () => {
   const grants = [{ kind: "lease", verbs: ["write"], prefix: "" }] as const;
   const [mine, other] = [await api.principal(grants), await api.principal(grants)];
   const granted = await sendAs(api.on, mine, { method: "POST", path: "/v1/leases", body: { ttlMs: 30_000 } });
@@ -110,7 +105,7 @@ test("lease:keepalive renews the leases of its caller, and knows no others", asy
   expect(await renewals(mine)).toEqual([{ leaseId, ttlMs: 30_000 }]);
 });
 
-test("messages about locks take the right to acquire them, and change only the holds of their caller", async () => {
+test("messages about locks require the acquire permission, and change only the holds of their caller", async () => {
   const grants = [{ kind: "lock", verbs: ["acquire"], prefix: "a/" }] as const;
   const [mine, other] = [await connected(await api.principal(grants)), await connected(await api.principal(grants))];
   const asked = { name: "a/1", ttlMs: 30_000, reentryKey: "same" };
@@ -136,7 +131,7 @@ test("a prefix that is narrowed to what may be read keeps its filter", async () 
   expect(client.batches("w")).toMatchObject([{ events: [{ kind: "configDeleted" }] }]);
 });
 
-test("a watch is refused whose prefixes are narrowed to too many targets", async () => {
+test("a watch is rejected whose prefixes are narrowed to too many targets", async () => {
   const grants = Array.from({ length: 64 }, (_, i) => ({ kind: "config", verbs: ["read"], prefix: `g${i}/` }) as const);
   const client = await connected(await api.principal(grants));
   const open = (length: number) => {
@@ -162,7 +157,7 @@ test("an open connection loses everything with its token", async () => {
   });
 });
 
-test("who keeps a lease alive hears of its locks only while it may know them", async () => {
+test("a socket that renews a lease receives lock notices only while it has permission", async () => {
   const asAdmin = (method: "POST" | "DELETE", path: string, body?: object) =>
     sendAs(api.on, api.admin, { method, path, ...(body && { body }) });
   const manage = { kind: "lease", verbs: ["manage"], prefix: "" } as const;

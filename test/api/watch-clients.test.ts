@@ -1,6 +1,3 @@
-/**
- * This file tests what the watch gateway does with clients that are slow, send what is not allowed, or do not close, and with leases kept alive.
- */
 import { connect } from "node:net";
 import { describe, expect, test } from "vitest";
 import { send, startApi, type TestApi } from "./harness.ts";
@@ -33,7 +30,7 @@ describe("a slow client", () => {
     }
   });
 
-  test("hears the others of its socket again when a watch that took the whole window is closed, or ended", async () => {
+  test("receives its other watches again when a watch that took the whole window is closed, or ended", async () => {
     const small = await startApi({ watch: { windowBytes: 4_096, slowConsumerMs: 200, progressIntervalMs: 50 } });
     try {
       for (const ends of ["closed", "ended"]) {
@@ -91,7 +88,7 @@ describe("leases kept alive over a socket", () => {
     });
   });
 
-  test("hear of a grant they waited for, and of a hold they lost", async () => {
+  test("are notified of a grant they waited for, and of a hold they lost", async () => {
     const keeper = await client();
     const lease = await send(watched.api, "POST", "/v1/leases", { body: { ttlMs: 30_000 } });
     const leaseId = String(lease.body["leaseId"]);
@@ -115,7 +112,7 @@ describe("leases kept alive over a socket", () => {
     expect(keeper.of("lock:lost")[1]).toMatchObject({ name: "notice/b", leaseId, reason: "leaseEnded" });
   });
 
-  test("are bounded, and one that was counted is not counted again", async () => {
+  test("are limited, and one that was counted is not counted again", async () => {
     const small = await startApi({ watch: { leasesPerSocketMax: 2 } });
     try {
       const keeper = await client(small);
@@ -134,7 +131,7 @@ describe("leases kept alive over a socket", () => {
     }
   });
 
-  test("are refused with a problem when the message is invalid or the cluster has no leader", async () => {
+  test("are rejected with a problem when the message is invalid or the cluster has no leader", async () => {
     const keeper = await client();
     for (const message of [null, {}, { leaseIds: [] }, { leaseIds: ["x"] }, { leaseIds: ["l9999999999999999"] }]) {
       expect(await keeper.ask("lease:keepalive", message)).toMatchObject({ ok: false, error: { code: "invalid_request" } });
@@ -169,7 +166,7 @@ describe("whatever a client sends", () => {
     expect(watched.api.logged.filter((line) => line.level === "error")).toEqual([]);
   });
 
-  test("beyond the bound on a message ends its connection, and only that", async () => {
+  test("beyond the limit on a message ends its connection, and only that", async () => {
     const rude = await client();
     const polite = await client();
     rude.socket.emit("watch:open", { watchId: "x".repeat(100_000) });
@@ -285,7 +282,7 @@ describe("a client that does not read", () => {
     return socket;
   }
 
-  test("is cut off, has kept no more than a packet in memory, and others go on", async () => {
+  test("is disconnected, has kept no more than a packet in memory, and others go on", async () => {
     // With a window that is more than the kernel takes.
     const windowBytes = 32 * 1024 * 1024;
     // They take each other's room, so the shorter time counts.
@@ -313,7 +310,7 @@ describe("a client that does not read", () => {
     }
   });
 
-  test("and asks without end is cut off", async () => {
+  test("and keeps sending requests is disconnected", async () => {
     const small = await startApi({ watch: { smallBytesMax: 1_000 } });
     const close = frameOf('42/watch,7["watch:close",{"watchId":"w"}]');
     const socket = mute(small, Buffer.alloc(400_000 * close.length, close));

@@ -1,6 +1,3 @@
-/**
- * This file tests how far a watch is sent ahead of what its client acknowledged, and when it is asked to.
- */
 import { expect, test } from "vitest";
 import { SharedTail } from "../../api/watch/shared-message.ts";
 import { SocketWriter } from "../../api/watch/socket-writer.ts";
@@ -17,7 +14,7 @@ function outlet(): SocketWriter {
   });
 }
 
-test("messages of many watches leave in one write, and before whatever is sent after them", () => {
+test("messages of many watches share one write, and precede later messages", () => {
   const writes: string[] = [];
   const gathering = new SocketWriter({
     channel: {
@@ -52,7 +49,7 @@ test("a large message is acknowledged at once", () => {
   expect(credit.take(250)).toBe(true);
 });
 
-test("watches that nobody was asked about never use up the credit of their socket", () => {
+test("messages that request no acknowledgement never fill the socket's window", () => {
   const socket = outlet();
   const credits = Array.from({ length: 100 }, () => new WatchCredit({ windowPackets: 64, windowBytes: 1_000 }, socket));
   let blocked = 0;

@@ -1,6 +1,3 @@
-/**
- * This file tests how much is kept of the messages that many sockets are sent.
- */
 import { expect, test } from "vitest";
 import { createWatchEncoder } from "../../api/watch/watch-encoder.ts";
 import { toRevision } from "../../src/machine/types.ts";
@@ -11,7 +8,7 @@ const batchesAt = (revision: number) => [
   { revision: toRevision(revision), wallTimeMs: 0, changes: [{ kind: "configDeleted", key: "k", reason: "deleted" } as const] },
 ];
 
-test("small messages keep no more memory than all may, although each is a part of a larger buffer", () => {
+test("the cache stays within its limit although small messages pin larger buffers", () => {
   const writer = createWatchEncoder(16 * mebibyte);
   const tails = Array.from({ length: 4_000 }, (_, i) => {
     // What else a node does between two changes uses up the buffer that small ones are cut from.

@@ -1,7 +1,3 @@
-/**
- * This file tests what a socket may ask for beyond plain changes: filters, previous versions, fragments, and locks.
- */
-
 import { assert, expect, test } from "vitest";
 import { thisNode } from "../../src/machine/caller.ts";
 import { callsOf, holdIn } from "./calls.ts";
@@ -37,7 +33,7 @@ test("each watcher of one key gets what it asked for, live and from history", as
   expect(await deletions.first(1)).toEqual([{ kind: "configDeleted", key: "p", reason: "deleted" }]);
 });
 
-test("a large revision comes in fragments for whoever asks, with as many previous versions as have room", async () => {
+test("a large revision comes in fragments on request, with as many previous versions as fit", async () => {
   const keys = ["large/a", "large/b", "large/c"];
   for (const key of keys) await put(key, "x".repeat(600_000));
   const target = { prefix: "large/", previous: true };
@@ -64,7 +60,7 @@ test("a key says whether its lease expired, or was ended", async () => {
   expect((await first(2)).map((event) => event["expired"])).toEqual([undefined, true]);
 });
 
-test("a wait over a socket keeps its place on another socket, and leaves the queue when nobody is behind it", async () => {
+test("a wait keeps its queue position on another socket, and leaves the queue once no client renews it", async () => {
   const queueLength = async () => (await get("locks/s")).body["queueLength"];
   const hold = holdIn(await post("locks/s/acquire", { ttlMs: 60_000 }));
   const [lost, next] = [await fixture.client(), await fixture.client()];

@@ -1,6 +1,3 @@
-/**
- * This file tests the watch gateway with Socket.IO's own client.
- */
 import { connect } from "node:net";
 import { describe, expect, test } from "vitest";
 import { toRevision } from "../../src/service/service.ts";
@@ -12,7 +9,7 @@ const watched = useWatchApi();
 const { client, keep, put } = watched;
 
 describe("a connection", () => {
-  test("is greeted with where the node stands and what it allows", async () => {
+  test("is greeted with the node's position and limits", async () => {
     const revision = await put("greet", "1");
     const [hello] = (await client()).of("hello");
     expect(hello).toMatchObject({ storeId: "store-test", node: "n1", revision, compactRevision: 0 });
@@ -25,14 +22,14 @@ describe("a connection", () => {
     });
   });
 
-  test("to another namespace is refused", async () => {
+  test("to another namespace is rejected", async () => {
     const other = keep(new WatchClient(watched.api));
     const root = other.socket.io.socket("/");
     const refused = new Promise<Error>((resolve) => root.on("connect_error", resolve));
     expect((await refused).message).toBe("unknown namespace: connect to /watch");
   });
 
-  test("from a page of another origin is refused, and from the node's own is not", async () => {
+  test("from a page of another origin is rejected, and from the node's own is not", async () => {
     const foreign = keep(new WatchClient(watched.api, { extraHeaders: { origin: "http://evil.test" } }));
     await new Promise((resolve) => foreign.socket.on("connect_error", resolve));
     expect(foreign.heard).toEqual([]);
@@ -40,13 +37,13 @@ describe("a connection", () => {
     await own.until(() => own.of("hello").length === 1);
   });
 
-  test("by polling does not exist", async () => {
+  test("cannot use polling", async () => {
     const polling = keep(new WatchClient(watched.api, { transports: ["polling"] }));
     await new Promise((resolve) => polling.socket.on("connect_error", resolve));
     expect((await send(watched.api, "GET", "/v1/socket.io/?EIO=4&transport=polling")).body["code"]).toBe("not_found");
   });
 
-  test("beyond the bound on sockets is refused with a problem", async () => {
+  test("beyond the limit on sockets is rejected with a problem", async () => {
     const small = await startApi({ watch: { socketsMax: 1 } });
     try {
       await client(small);
@@ -59,7 +56,7 @@ describe("a connection", () => {
     }
   });
 
-  test("that is no websocket of ours gets a problem, never a page", async () => {
+  test("with an invalid upgrade gets a problem, never HTML", async () => {
     for (const extra of ["Sec-WebSocket-Version: 8\r\n", "Sec-WebSocket-Key: short\r\n"]) {
       const answer = await upgrade(watched.api, extra);
       expect(answer, extra).toMatch(/^HTTP\/1\.1 400 /);
@@ -70,7 +67,7 @@ describe("a connection", () => {
 });
 
 describe("a watch", () => {
-  test("from now hears synced once, and then what happens", async () => {
+  test("from now receives synced once, and then live changes", async () => {
     const watcher = await client();
     const opened = await watcher.ask("watch:open", { watchId: "w", targets: configUnder("now/"), from: "now" });
     const revision = await put("now/a", '{"n": 9007199254740993}');
@@ -80,7 +77,7 @@ describe("a watch", () => {
     expect(watcher.batches("w")[0]).toMatchObject({ revision, events: [{ kind: "configPut", key: "now/a", version: 1 }] });
   });
 
-  test("from a snapshot hears the present, synced, and then what happens", async () => {
+  test("from a snapshot receives the current state, synced, and then live changes", async () => {
     await put("snap/a", "1");
     const revision = await put("snap/b", "2");
     await send(watched.api, "POST", "/v1/locks/snap/l/acquire", { body: { ttlMs: 60_000 } });
@@ -102,14 +99,14 @@ describe("a watch", () => {
     expect(Number(snapshot?.["revision"])).toBeGreaterThan(revision);
   });
 
-  test("from a snapshot of nothing hears no part and synced", async () => {
+  test("from a snapshot of nothing receives only synced", async () => {
     const watcher = await client();
     await watcher.ask("watch:open", { watchId: "e", targets: configUnder("empty/"), from: "snapshot" });
     await watcher.until(() => watcher.of("watch:synced", "e").length === 1);
     expect(watcher.of("watch:snapshot", "e")).toEqual([]);
   });
 
-  test("from a snapshot that is large hears it in parts", async () => {
+  test("from a snapshot that is large receives it in parts", async () => {
     const small = await startApi({ watch: { packetBytesMax: 1_000 } });
     try {
       for (let i = 0; i < 10; i++) await put(`parts/${i}`, JSON.stringify("x".repeat(300)), small);
@@ -124,7 +121,7 @@ describe("a watch", () => {
     }
   });
 
-  test("resumed at a revision hears every later one once, history first", async () => {
+  test("resumed at a revision receives every later one once, history first", async () => {
     const first = await put("resume/a", "1");
     const others = [await put("resume/b", "2"), await put("resume/a", "3")];
     const watcher = await client();
@@ -143,7 +140,7 @@ describe("a watch", () => {
     expect(historyAt).toBeLessThan(syncedAt);
   });
 
-  test("of locks and leases hears a whole handoff", async () => {
+  test("of locks and leases receives a whole handoff", async () => {
     const watcher = await client();
     const targets = [{ kind: "lock", key: "events/l" }];
     await watcher.ask("watch:open", { watchId: "l", targets, from: "now" });
@@ -157,7 +154,7 @@ describe("a watch", () => {
     expect(kinds()).toEqual(["lockGranted", "lockQueued", "lockReleased", "lockGranted"]);
   });
 
-  test("that was closed hears nothing more, and its id is free again", async () => {
+  test("that was closed receives nothing more, and its id is free again", async () => {
     const watcher = await client();
     const open = { watchId: "c", targets: configUnder("close/"), from: "now" };
     await watcher.ask("watch:open", open);
@@ -184,7 +181,7 @@ describe("a watch", () => {
     expect(watcher.batches("e")).toEqual([]);
   });
 
-  test("hears from many sockets the same text", async () => {
+  test("gets the same text on every socket", async () => {
     const watchers = await Promise.all([client(), client(), client()]);
     for (const watcher of watchers) await watcher.ask("watch:open", { watchId: "m", targets: configUnder("many/"), from: "now" });
     const revisions = [await put("many/a", "1"), await put("many/b", "2")];
@@ -194,7 +191,7 @@ describe("a watch", () => {
     }
   });
 
-  test("that is silent hears how far it is", async () => {
+  test("that is idle receives progress", async () => {
     const quick = await startApi({ watch: { progressIntervalMs: 20 } });
     try {
       const watcher = await client(quick);
@@ -208,7 +205,7 @@ describe("a watch", () => {
   });
 });
 
-describe("a watch is refused", () => {
+describe("a watch is rejected", () => {
   const targets = configUnder("a");
   const cases: readonly { readonly name: string; readonly message: unknown }[] = [
     { name: "null", message: null },
@@ -246,7 +243,7 @@ describe("a watch is refused", () => {
     await watcher.until(() => watcher.batches("twice").length === 1);
   });
 
-  test("beyond the bounds of a socket and of a node", async () => {
+  test("beyond the limits of a socket and of a node", async () => {
     const small = await startApi({ watch: { watchesPerSocketMax: 1, watchesMax: 2 } });
     try {
       const open = (watchId: string) => ({ watchId, targets, from: "now" });
@@ -265,7 +262,7 @@ describe("a watch is refused", () => {
     }
   });
 
-  test("for a revision that is gone, and says which is left", async () => {
+  test("for a compacted revision, and names the oldest one left", async () => {
     watched.api.service.refuseNextWatch({ kind: "compacted", compactRevision: toRevision(7) });
     const answer = await (await client()).ask("watch:open", { watchId: "x", targets, from: { revision: 1 } });
     expect(answer["error"]).toMatchObject({ code: "compacted", compactRevision: 7, watchId: "x" });
@@ -295,7 +292,7 @@ describe("a watch is refused", () => {
     expect(watcher.batches("y")[0]?.events).toMatchObject([{ key: "future/c" }]);
   });
 
-  test("while the node has not got lost data back", async () => {
+  test("while the node recovers lost data", async () => {
     watched.api.service.show({ quarantined: true });
     try {
       watched.api.service.refuseNextWatch({ kind: "recovering" });
@@ -308,7 +305,7 @@ describe("a watch is refused", () => {
     }
   });
 
-  test("for another store, and says which is here", async () => {
+  test("for another store, and names the current one", async () => {
     const message = { watchId: "x", targets, from: { revision: 1 }, storeId: "another" };
     const answer = await (await client()).ask("watch:open", message);
     expect(answer["error"]).toMatchObject({ code: "store_changed", storeId: "store-test" });

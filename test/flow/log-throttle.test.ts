@@ -1,6 +1,3 @@
-/**
- * This file proves that equal events are logged once in a quiet time, with a count, and that made-up keys neither fill memory nor the log.
- */
 import { expect, test } from "vitest";
 import { LogThrottle } from "../../src/flow/log-throttle.ts";
 
@@ -12,7 +9,7 @@ test("events that were not logged are counted in the next line", () => {
   expect(logThrottle.note("a", 20_000)).toBe(0);
 });
 
-test("beyond its keys it is silent, until the oldest have had their quiet time", () => {
+test("at the key limit, new keys are suppressed until the oldest have expired", () => {
   const logThrottle = new LogThrottle({ quietMs: 10_000, keysMax: 8 });
   const told = (nowMs: number) =>
     Array.from({ length: 300 }, (_, key) => logThrottle.note(`${nowMs} ${key}`, nowMs)).filter((n) => n === 0).length;

@@ -56,7 +56,7 @@ function pipelined(port: number, requests: number): Promise<void> {
   });
 }
 
-test("two thousand requests in one piece are taken in some at a time, and all answered", async () => {
+test("2,000 pipelined requests are parsed in slices, and all get a response", async () => {
   const { seen, port } = await sliced((answer) => answer());
   await pipelined(port, 2_000);
   expect(seen.total).toBe(2_000);
@@ -64,7 +64,7 @@ test("two thousand requests in one piece are taken in some at a time, and all an
   expect(seen.most).toBeLessThanOrEqual(128);
 });
 
-test("a connection has one request unanswered at a time", async () => {
+test("a connection has one request in flight at a time", async () => {
   const { seen, port } = await sliced((answer) => setTimeout(answer, 1));
   await pipelined(port, 1_000);
   expect(seen.total).toBe(1_000);
@@ -80,7 +80,7 @@ for (const { name, request } of [
   },
   { name: "with a head of 5,000 bytes", request: () => `GET / HTTP/1.1\r\nHost: a\r\nX: ${"a".repeat(5_000)}\r\n\r\n` },
 ]) {
-  test(`wherever what is sent is cut, one request after the other is served and none is lost: requests ${name}`, async () => {
+  test(`however the input is chunked, requests are served one at a time and none is lost: requests ${name}`, async () => {
     const bodies: number[] = [];
     const { seen, port } = await sliced((answer, received) => {
       let bytes = 0;
@@ -166,7 +166,7 @@ test("a large body advances during a flood of small requests", async () => {
   expect(receivedBeforeLast).toBe(64 * 1024);
 });
 
-test("when too much is held, a client that pipelines past an open request is cut, and not one that sends a body", async () => {
+test("when too much is held, a client that pipelines behind an unfinished response is evicted, and not one that sends a body", async () => {
   const open: (() => void)[] = [];
   const { readThrottle, port } = await sliced((answer, received) => {
     if (received.method === "GET") open.push(answer);

@@ -1,6 +1,3 @@
-/**
- * This file tests that a node whose bounds do not fit together does not start.
- */
 import { expect, test } from "vitest";
 import { options } from "../../src/config/options.ts";
 import { assertLimitsFit } from "../../src/server/limit-relations.ts";
@@ -8,7 +5,7 @@ import { testLimits } from "../api/limits.ts";
 
 const { watch } = testLimits;
 
-test("the bounds of a node fit together, whatever its options are set to", () => {
+test("the limits of a node do not conflict, whatever its settings are", () => {
   for (const bound of ["min", "max"] as const) {
     const limits = {
       ...testLimits,
@@ -22,19 +19,13 @@ test("the bounds of a node fit together, whatever its options are set to", () =>
 });
 
 test.each([
-  [{ valueBytesMax: 1_048_577 }, "a value that is let in is 1048577, and a value that is applied holds 1048576 at most"],
-  [{ headerBytesMax: 4_096 }, "a name and a comment, percent-encoded is 4512, and the head of a request holds 4096 at most"],
-  [
-    { watch: { ...watch, packetBytesMax: 1_048_577 } },
-    "a packet of events is 1048577, and the window of a socket holds 1048576 at most",
-  ],
-  [
-    { watch: { ...watch, leasesPerSocketMax: 1_001 } },
-    "leases of a socket is 1001, and renewals of one command holds 1000 at most",
-  ],
+  [{ valueBytesMax: 1_048_577 }, "the API's value limit (1048577) exceeds the state machine's value limit (1048576)"],
+  [{ headerBytesMax: 4_096 }, "a name and a comment, percent-encoded (4512) exceeds the head of a request (4096)"],
+  [{ watch: { ...watch, packetBytesMax: 1_048_577 } }, "a packet of events (1048577) exceeds the window of a socket (1048576)"],
+  [{ watch: { ...watch, leasesPerSocketMax: 1_001 } }, "leases of a socket (1001) exceeds renewals of one command (1000)"],
   [
     { watch: { ...watch, messageBytesMax: 32_768 } },
-    "a watch with all its targets is 54400, and a message of a socket holds 32768 at most",
+    "a watch with all its targets (54400) exceeds a message of a socket (32768)",
   ],
 ])("%j does not fit: %s", (changed, message) => {
   expect(() => assertLimitsFit({ ...testLimits, ...changed })).toThrow(message);

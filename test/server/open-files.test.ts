@@ -1,6 +1,3 @@
-/**
- * This file tests how the files that a process may have open are divided.
- */
 import { spawnSync } from "node:child_process";
 import { expect, test } from "vitest";
 import { clientConnections, reservedFiles } from "../../src/server/open-files.ts";

@@ -59,7 +59,7 @@ const kinds: readonly { name: string; limit: string; ask: () => Promise<{ ok: bo
 
 describe("a node without a majority", () => {
   for (const { name, limit, ask } of kinds) {
-    test(`refuses a ${name} too many at once, and has room again when the others ended`, async () => {
+    test(`rejects an excess ${name} at once, and accepts more after the others end`, async () => {
       for (let lap = 0; lap < 2; lap++) {
         const errors: unknown[] = [];
         const all = Array.from({ length: 50 }, async () => {
@@ -84,7 +84,7 @@ describe("a node without a majority", () => {
     await Promise.all(all);
   });
 
-  test("has as much room again for renewals when other writes have taken all", async () => {
+  test("keeps separate capacity for renewals when other writes have used all of theirs", async () => {
     const puts = Array.from({ length: 50 }, () => write(put));
     const renewals = await Promise.all(Array.from({ length: 50 }, () => write({ kind: "leaseRenew", leaseIds: [leaseId] })));
     expect(renewals.map((end) => !end.ok && end.error.kind)).toEqual([
@@ -124,7 +124,7 @@ test("a write is counted until it is answered", async () => {
   }
 });
 
-test("a principal that floods a node with urgent writes leaves room for the puts and renewals of others, and for its own end", () => {
+test("a principal that floods a node with urgent writes leaves room for the puts and renewals of others, and for its own deletion", () => {
   const writes = new PendingWrites({ pendingProposalsMax: 8, pendingBytesMax: 1_000_000, pendingReadsMax: 1 });
   const enter = (name: string, body: CommandBody) =>
     Array.from({ length: 20 }, () => writes.tryAcquire(body, { kind: "principal", name, credential: { kind: "jwt" } })).filter(
