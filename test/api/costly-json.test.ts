@@ -1,6 +1,3 @@
-/**
- * This file tests the requests that make a node parse large values: they take turns with batches, so that peers are served in between.
- */
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import * as jsonText from "../../api/contract/json-text.ts";
 import { exactJson, jsonAsWritten } from "../../src/base/exact-json.ts";
@@ -19,7 +16,7 @@ const { get, put } = callsOf(() => api);
 const patch = (key: string, body: string) =>
   send(api, "PATCH", `/v1/config/${key}`, { body, headers: { "content-type": "application/json" } });
 
-test("of references and patches that come together, one large value is parsed in a turn of the event loop", async () => {
+test("concurrent resolves and patches parse one large value per task", async () => {
   const keys = ["a", "b", "c", "d"];
   for (const key of keys) await put(key, { text: "x".repeat(20_000) });
   await put("all", [{ $ref: "keyhold:a" }, { $ref: "keyhold:b" }]);
@@ -27,7 +24,7 @@ test("of references and patches that come together, one large value is parsed in
   let turn = 0;
   const parsedIn: number[] = [];
   const spy = vi.spyOn(JSON, "parse").mockImplementation((text) => {
-    if (text.startsWith('{"text":') && !text.endsWith('"n":1}')) {
+    if (text.startsWith('{"text":')) {
       parsedIn.push(turn);
       process.nextTick(() => void turn++);
     }
@@ -36,46 +33,47 @@ test("of references and patches that come together, one large value is parsed in
   const asked = keys.flatMap((key) => [get("resolve/all"), patch(key, '{"n":1}')]);
   const outcomes = await Promise.all(asked.map(outcomeOf)).finally(() => spy.mockRestore());
   expect(outcomes).toEqual(Array(8).fill(200));
-  expect([parsedIn.length, new Set(parsedIn).size]).toEqual([12, 12]);
+  // Each resolve parses two values. Each patch parses the old value and checks the new one.
+  expect([parsedIn.length, new Set(parsedIn).size]).toEqual([16, 16]);
 });
 
 /** Starts another API, and counts the bulk tasks that have started on it. */
-async function startCounting(): Promise<{ readonly counting: TestApi; readonly turnsEnded: () => number }> {
+async function startCounting(): Promise<{ readonly counting: TestApi; readonly bulkTasks: () => number }> {
   const counting = await startEtcdApi();
   const acquire = vi.spyOn(Semaphore.prototype, "acquire");
   onTestFinished(() => {
     acquire.mockRestore();
     return counting.stop();
   });
-  return { counting, turnsEnded: () => acquire.mock.calls.filter(([{ key }]) => key === undefined).length };
+  return { counting, bulkTasks: () => acquire.mock.calls.filter(([{ key }]) => key === undefined).length };
 }
 
-test("a large put of JSON takes a turn, by either face; a small one does not, nor one of bytes", async () => {
-  const { counting, turnsEnded } = await startCounting();
-  const turnsOf = async (call: () => Promise<{ readonly status: number }>) => {
-    const before = turnsEnded();
+test("a large put of JSON is bulk work in both APIs, and a small or binary one is not", async () => {
+  const { counting, bulkTasks } = await startCounting();
+  const tasksOf = async (call: () => Promise<{ readonly status: number }>) => {
+    const before = bulkTasks();
     expect((await call()).status).toBeLessThan(300);
-    return turnsEnded() - before;
+    return bulkTasks() - before;
   };
   const putAs = (type: string, length: number) => () =>
     send(counting, "PUT", "/v1/config/k", { body: `"${"x".repeat(length)}"`, headers: { "content-type": type } });
   expect({
-    small: await turnsOf(putAs("application/json", 60_000)),
-    bytes: await turnsOf(putAs("application/octet-stream", 70_000)),
-    large: await turnsOf(putAs("application/json", 70_000)),
-    etcd: await turnsOf(() => callEtcd(counting, "/kv/put", { key: "<k>", value: `<${"x".repeat(70_000)}>` })),
+    small: await tasksOf(putAs("application/json", 60_000)),
+    bytes: await tasksOf(putAs("application/octet-stream", 70_000)),
+    large: await tasksOf(putAs("application/json", 70_000)),
+    etcd: await tasksOf(() => callEtcd(counting, "/kv/put", { key: "<k>", value: `<${"x".repeat(70_000)}>` })),
   }).toEqual({ small: 0, bytes: 0, large: 1, etcd: 1 });
 });
 
-test("a large patch parses the value, parses itself and writes the result, each in a turn of its own", async () => {
-  const { counting, turnsEnded } = await startCounting();
+test("a large patch parses the value, parses itself and writes the result, each as a separate bulk task", async () => {
+  const { counting, bulkTasks } = await startCounting();
   const large = "x".repeat(40_000);
   await send(counting, "PUT", "/v1/config/k", { body: { a: large } });
   const { parse, stringify } = exactJson;
   const parseParts = jsonText.parseParts;
   const doneIn: number[] = [];
   const noted = (text: string) => {
-    if (text.length > 40_000) doneIn.push(turnsEnded());
+    if (text.length > 40_000) doneIn.push(bulkTasks());
     return text;
   };
   using _parses = vi.spyOn(exactJson, "parse").mockImplementation((text) => parse(noted(text)));
