@@ -1,6 +1,5 @@
 import { readFileSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
-import { at } from "../../src/base/at.ts";
 import { injectIntoLeader, untilLivenessConnected, withFault } from "../cluster/stalls.ts";
 import { TestCluster } from "../cluster/test-cluster.ts";
 import { runFailover } from "./failover.ts";
@@ -34,9 +33,12 @@ async function printCost({ rounds, seconds }: LivenessOptions): Promise<void> {
   // The same preloaded module, with a fault that is never injected.
   await using withWorker = await TestCluster.start({ environment: withFault("block:0") });
   await untilLivenessConnected(withWorker);
-  await delay(10_000);
-  const extraMb = (field: string) => (residentMb(withWorker, field) - residentMb(without, field)).toFixed(1);
-  print(`memory of an idle node: ${extraMb("VmRSS")} MB more resident, ${extraMb("RssAnon")} MB more anonymous`);
+  // V8 returns the garbage of the start only after some 20 s of idleness, so the lowest reading of each cluster counts.
+  const readings: { off: number; on: number }[] = [];
+  while (readings.length < 45)
+    readings.push(await delay(1000).then(() => ({ off: residentMb(without), on: residentMb(withWorker) })));
+  const lowest = (of: "on" | "off") => Math.min(...readings.map((reading) => reading[of]));
+  print(`resident memory of an idle node: ${lowest("on").toFixed(1)} MB with the worker, ${lowest("off").toFixed(1)} MB without`);
   const ratios: Cost[] = [];
   for (let round = 0; round < rounds; round++) {
     const run = (cluster) =>
@@ -53,7 +55,7 @@ async function printCost({ rounds, seconds }: LivenessOptions): Promise<void> {
 }
 
 /** The median of the nodes (Linux). */
-function residentMb({ nodes }: TestCluster, field: string): number {
-  const pattern = new RegExp(`^${field}:\\s+(\\d+) kB$`, "m");
-  return median(nodes.map(({ pid }) => (Number(at(pattern.exec(readFileSync(`/proc/${pid}/status`, "utf8")), 1)) * 1024) / 1e6));
+function residentMb({ nodes }: TestCluster): number {
+  const kibOf = (pid: number) => Number(/^VmRSS:\s+(\d+) kB$/m.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1]);
+  return median(nodes.map(({ pid }) => (kibOf(pid) * 1024) / 1e6));
 }

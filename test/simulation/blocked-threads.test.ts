@@ -86,7 +86,7 @@ test.each([false, true])("a deposed leader that still receives signals serves no
   signalForever(followers);
   await runUntil(() => false, 300);
   expect(leader.role).toBe("leader");
-  let result;
+  let result: { ok: boolean } | undefined;
   const options = { caller: anyone, consistency: "linearizable", minRevision: null, timeoutMs: 1000 };
   leader.call(
     { what: "a read", withinMs: 1000 },

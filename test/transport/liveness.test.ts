@@ -127,7 +127,7 @@ test("signals keep a silent stream open for 2.5 s longer, and no more", () => {
 });
 
 test.each(["handshake", "report"])("messages wait, in order, until the record that a %s changed is durable", async (cause) => {
-  let finishWrite;
+  let finishWrite: (value?: unknown) => void;
   const written = new Promise((resolve) => {
     finishWrite = resolve;
   });
