@@ -3,7 +3,7 @@
 //
 //   layout | tag | [principal] | fields | [optional fields] | request or 0 | [credential] | [checked] | [origin]
 //
-// The layout is `firstLayout` plus one bit each for a caller, a schema validation and optional fields. The request holds
+// The layout is `commandLayout` plus one bit each for a caller, a schema validation and optional fields. The request holds
 // a fingerprint of all the bytes before it. That includes the principal, so a remembered outcome belongs to the principal
 // that sent the request first. It excludes the result of schema validation, which may differ in a retry.
 //
@@ -32,11 +32,11 @@ import { definitionOf, kindsByTag } from "../machine/commands/table.ts";
 import { addressBytesMax, batchCommandsMax, requestIdBytesMax } from "../machine/limits.ts";
 
 /** A new layout requires a new cluster version, which stops an older release before it meets such a command. */
-const firstLayout = 2;
+const commandLayout = 2;
 const callerBit = 1;
 const checkedBit = 2;
 const optionalBit = 4;
-const lastLayout = firstLayout + callerBit + checkedBit + optionalBit;
+const lastLayout = commandLayout + callerBit + checkedBit + optionalBit;
 const batchLayout = lastLayout + 1;
 
 const requestId = field.identifier(requestIdBytesMax);
@@ -75,7 +75,7 @@ export function encodeCommand({ caller, request, origin, checked, body }: NewCom
   kindField.write(writer, body.kind);
   const { fields, optionalFields, audited } = definitionOf(body);
   const hasOptional = optionalFields?.arePresent(body) === true;
-  const layout = firstLayout + (caller === null ? 0 : callerBit) + (hasOptional ? optionalBit : 0);
+  const layout = commandLayout + (caller === null ? 0 : callerBit) + (hasOptional ? optionalBit : 0);
   writer.bytes[0] = layout;
   if (caller !== null) principalField.write(writer, caller.name);
   try {
@@ -145,9 +145,9 @@ function readBatch(reader: ByteReader): readonly Command[] {
 
 function readCommand(reader: ByteReader): Command {
   const layout = takeByte(reader);
-  if (layout < firstLayout || layout > lastLayout)
-    throw new MalformedCommand("the layout of a command", `${firstLayout} to ${lastLayout}, which this software reads`);
-  const bits = layout - firstLayout;
+  if (layout < commandLayout || layout > lastLayout)
+    throw new MalformedCommand("the layout of a command", `${commandLayout} to ${lastLayout}, which this software reads`);
+  const bits = layout - commandLayout;
   const body = { kind: kindField.read(reader) } as CommandBody;
   const { fields, optionalFields, audited } = definitionOf(body);
   const principal = bits & callerBit ? principalField.read(reader) : null;

@@ -1,9 +1,6 @@
-/**
- * This file writes and reads the lists in messages: log entries, proposals, and the membership inside an entry.
- * A list of entries is checked as a piece of a log on both sides, because the follower's core asserts what is checked
- * here: a peer that sends nonsense must lose its stream, not stop our node. Entries have no index of their own: they follow
- * the place after which they stand.
- */
+// Encodes log entries, proposals and memberships. Both sides check that a list of entries is a valid part of a log, because
+// the follower's core asserts it: a faulty peer must lose its connection, and must not stop this node. Entries store no index,
+// because they follow a known position.
 import { InvariantViolation, unreachable } from "../base/assert.ts";
 import {
   type ByteReader,
@@ -41,7 +38,7 @@ import {
   toTerm,
 } from "../raft/types.ts";
 
-// These numbers are the wire: never reused, never changed.
+// These numbers are on the wire and on disk. Never change or reuse one.
 const payloadCodes = {
   noop: 0,
   clock: 1,
@@ -52,7 +49,7 @@ const payloadCodes = {
 /** Precedes the payload of a migrated entry, and is followed by its rows. */
 const migratedCode = 5;
 
-/** Items in one list: more than a batch of one MiB can hold of the smallest entries or commands. */
+/** The limit on a list. One MiB holds fewer of the smallest entries or commands. */
 export const itemsMax = 65_536;
 /** A cluster version is a small number that developers choose. */
 const clusterVersionMax = 2 ** 31;
@@ -60,13 +57,13 @@ const clusterVersionMax = 2 ** 31;
 /** Term, cluster time, wall time and kind. */
 const entryBytesMin = 1 + 1 + 8 + 1;
 const entryHeadRoom = 2 * integerBytesMax + 8 + 1;
-/** The length of a run id, a number, the length of a command. */
+/** The length of the incarnation id, the sequence number, and the length of the command. */
 const proposalBytesMin = 3;
 
-/** What surrounds a list of entries, and so bounds it: the position before it, and the sender's term. */
+/** The position before a list of entries, and the sender's term. */
 export type EntriesPlace = { readonly prevLogIndex: LogIndex; readonly prevLogTerm: Term; readonly term: Term };
 
-/** At least the bytes that `putEntries` writes. */
+/** An upper limit on the encoded size. */
 export function entriesRoom(entries: readonly Entry[]): number {
   let room = integerBytesMax;
   for (const { payload } of entries) {
@@ -79,27 +76,26 @@ export function entriesRoom(entries: readonly Entry[]): number {
   return room;
 }
 
-/** Writes entries; throws InvariantViolation when they are no piece of a log at `place`. */
+/** Throws InvariantViolation unless the entries are a valid part of a log at `place`. */
 export function putEntries(writer: ByteWriter, entries: readonly Entry[], place: EntriesPlace): void {
-  const fault = findFault(entries, place);
+  const fault = validateEntries(entries, place);
   if (fault !== null) throw new InvariantViolation(`entries to send: ${fault}`);
   putInteger(writer, entries.length);
   for (const entry of entries) putEntry(writer, entry);
 }
 
-/** Reads entries; throws MalformedBytes when they are malformed or no piece of a log at `place`. */
+/** Throws MalformedBytes unless the entries are a valid part of a log at `place`. */
 export function takeEntries(reader: ByteReader, place: EntriesPlace): readonly Entry[] {
   const count = takeItemCount(reader, entryBytesMin);
   if (place.prevLogIndex + count > receivedIndexMax) throw new MalformedBytes(`${count} entries after ${place.prevLogIndex}`);
   const entries: Entry[] = [];
   for (let taken = 1; taken <= count; taken += 1) entries.push(takeEntry(reader, toLogIndex(place.prevLogIndex + taken)));
-  const fault = findFault(entries, place);
+  const fault = validateEntries(entries, place);
   if (fault !== null) throw new MalformedBytes(`entries: ${fault}`);
   return entries;
 }
 
-/** Why `entries` cannot stand in a log at `place`, or null. */
-function findFault(entries: readonly Entry[], place: EntriesPlace): string | null {
+function validateEntries(entries: readonly Entry[], place: EntriesPlace): string | null {
   let index: number = place.prevLogIndex;
   let term = place.prevLogTerm;
   let clusterTimeMs = 0;
@@ -180,7 +176,7 @@ function takeMigrated(reader: ByteReader): Payload {
   throw new MalformedBytes(`migrated payload kind ${code}`);
 }
 
-/** At least the bytes that `putProposals` writes. */
+/** An upper limit on the encoded size. */
 export function proposalsRoom(proposals: readonly Proposal[]): number {
   let room = integerBytesMax;
   for (const proposal of proposals) room += proposalRoom(proposal);
@@ -191,18 +187,18 @@ function proposalRoom({ id, command }: Proposal): number {
   return textRoom(id.runId) + 2 * integerBytesMax + command.byteLength;
 }
 
-/** Writes proposals, which must all be of one run. */
+/** The proposals must all be from one incarnation. */
 export function putProposals(writer: ByteWriter, proposals: readonly Proposal[]): void {
   putInteger(writer, proposals.length);
   for (const proposal of proposals) putProposal(writer, proposal);
 }
 
-/** Reads proposals; throws MalformedBytes when they are malformed or of several runs. */
+/** Throws MalformedBytes unless the proposals are all from one incarnation. */
 export function takeProposals(reader: ByteReader): readonly Proposal[] {
   const count = takeItemCount(reader, proposalBytesMin);
   const proposals: Proposal[] = [];
   for (let taken = 0; taken < count; taken += 1) proposals.push(takeProposal(reader));
-  // One message is of one run of its sender, to which the end of its proposals is reported.
+  // A rejection is reported to a single incarnation of the sender.
   if (proposals.some(({ id }) => id.runId !== proposals[0]?.id.runId)) throw new MalformedBytes("proposals of several runs");
   return proposals;
 }
@@ -214,7 +210,7 @@ export function takeItemCount(reader: ByteReader, itemBytesMin: number): number 
   return count;
 }
 
-/** A term that leaves room for later ones. */
+/** A term that is small enough to be incremented. */
 export function takeTerm(reader: ByteReader): Term {
   return toTerm(takeIntegerUpTo(reader, termMax));
 }
@@ -239,19 +235,17 @@ function takeProposalId(reader: ByteReader): ProposalId {
   return { runId, sequence: takeInteger(reader) };
 }
 
-/** Writes a node id, as text. */
 export function putNodeId(writer: ByteWriter, id: NodeId): void {
   putText(writer, id);
 }
 
-/** Reads a node id; throws MalformedBytes when the text is none. */
 export function takeNodeId(reader: ByteReader): NodeId {
   const text = takeText(reader);
   if (!isNodeId(text)) throw new MalformedBytes(`${JSON.stringify(text.slice(0, 80))} is not a node id`);
   return text;
 }
 
-/** At least the bytes that `putMembership` writes. */
+/** An upper limit on the encoded size. */
 export function membershipRoom(membership: Membership): number {
   let room = 6 * integerBytesMax;
   for (const ids of idLists(membership)) for (const id of ids) room += textRoom(id);
@@ -265,7 +259,6 @@ function idLists(membership: Membership): readonly (readonly NodeId[])[] {
   return [membership.voters, membership.votersOutgoing, membership.learners, membership.learnersNext, membership.removed];
 }
 
-/** Writes a membership. */
 export function putMembership(writer: ByteWriter, membership: Membership): void {
   for (const ids of idLists(membership)) {
     putInteger(writer, ids.length);
@@ -280,7 +273,7 @@ export function putMembership(writer: ByteWriter, membership: Membership): void 
   }
 }
 
-/** Reads a membership; throws MalformedBytes when it is none that may be in force. */
+/** Throws MalformedBytes unless the membership is valid. */
 export function takeMembership(reader: ByteReader): Membership {
   const voters = takeNodeIds(reader);
   const votersOutgoing = takeNodeIds(reader);

@@ -1,20 +1,18 @@
-/**
- * This file lists the commands that the log can carry, and what each one answers.
- */
+// The types of the commands in the log, and of their results. Their definitions are in commands/.
 import type { Result } from "../base/result.ts";
 import type { LogIndex, NodeId } from "../raft/types.ts";
 import type { Origin } from "./audit.ts";
 import type { AccessRefusal, Grant, PrincipalCaller, TokenRecord } from "./caller.ts";
 import type { Fence, HoldTerms, LeaseChoice, LeaseId, LockHold, ReleaseAsked, Revision, RolloutPlan, Ticket } from "./types.ts";
 
-/** What must hold for the key at the moment of apply; the comparison happens nowhere else. */
+/** A condition on a key. Only apply evaluates it. */
 export type Precondition =
   | { readonly kind: "none" }
   | { readonly kind: "absent" }
   | { readonly kind: "exists" }
   | { readonly kind: "modRevision"; readonly revision: Revision };
 
-/** What a transaction asks of the state that it meets: a hold counts while its lease lives, and a key while the lease that it is tied to does. */
+/** A condition of a transaction. A hold or a key whose lease has expired does not exist, even if its row still does. */
 export type Condition =
   | { readonly kind: "key"; readonly key: string; readonly precondition: Precondition }
   | ({ readonly kind: "fence" } & Guard)
@@ -52,10 +50,7 @@ export type RangeDelete = {
   readonly guard: Guard | null;
 };
 
-/**
- * What a command asks for. Durations are milliseconds of cluster time. Apply believes these values: they were
- * checked when they were read (`codec/command-codec.ts`).
- */
+/** Durations are milliseconds of cluster time. Apply trusts these values, because the codec has validated them. */
 export type CommandBody =
   | {
       readonly kind: "configPut";
@@ -70,7 +65,7 @@ export type CommandBody =
     }
   | { readonly kind: "configDelete"; readonly key: string; readonly precondition: Precondition; readonly guard?: Guard }
   | RangeDelete
-  /** Writes a version with the value that the key has, and a rollout beside it, in place of one that is under way. */
+  /** Writes a version with the key's current value and a rollout. It replaces a rollout that is in progress. */
   | {
       readonly kind: "rolloutStart";
       readonly key: string;
@@ -87,9 +82,9 @@ export type CommandBody =
     }
   /** Makes `revision` the oldest one that can be read, over as many entries as that takes. */
   | { readonly kind: "historyCompact"; readonly revision: Revision }
-  /** A member says that one of its watchers has read up to `revision` only. */
+  /** Reports that a watcher on this member has only read up to `revision`. */
   | { readonly kind: "historyPin"; readonly member: NodeId; readonly revision: Revision }
-  /** Adds to the number that a key has, which is 0 when there is no such key. The sum must be from `min` to `max`; all are safe integers. */
+  /** Adds to a counter. A missing key counts as 0. The sum must be from `min` to `max`. All numbers are safe integers. */
   | {
       readonly kind: "configAdd";
       readonly key: string;
@@ -97,11 +92,11 @@ export type CommandBody =
       readonly min: number;
       readonly max: number;
       readonly precondition: Precondition;
-      /** Null: the key stays on the lease that it is on. */
+      /** Null keeps the key's current lease. */
       readonly leaseId: LeaseId | null;
       readonly comment: string | null;
     }
-  /** Makes all `writes` in one revision when every condition holds, and all of `otherwise` when one does not. Each has a key once. */
+  /** Executes `writes` in one revision if every condition holds, and `otherwise` if not. A key occurs once in each list. */
   | {
       readonly kind: "transaction";
       readonly conditions: readonly Condition[];
@@ -110,26 +105,28 @@ export type CommandBody =
     }
   | { readonly kind: "leaseGrant"; readonly ttlMs: number; readonly owner: string | null }
   | { readonly kind: "leaseRevoke"; readonly leaseId: LeaseId }
-  /** Many renewals in one entry: those that one turn of a node collected. */
+  /** The renewals that a node collected in one step. */
   | { readonly kind: "leaseRenew"; readonly leaseIds: readonly LeaseId[] }
   | (HoldTerms & {
       readonly kind: "lockAcquire";
       readonly name: string;
       readonly lease: LeaseChoice;
-      /** 0 tries once; otherwise the longest stay in the queue, in cluster time. */
+      /** The maximum time in the queue. 0 tries once. */
       readonly waitMs: number;
       readonly owner: string | null;
-      /** How many may hold the lock at once, this one included: 1 is alone. It is granted when every holder allows one more. */
+      /**
+       * The maximum number of holders, including this one. The lock is granted only if every holder's limit allows one more.
+       */
       readonly limit: number;
     })
-  /** Tries once, and grants all of these different locks or none. The first one owns a lease that begins with them. */
+  /** Tries once, and grants all of these distinct locks or none. If a new lease is requested, the first lock owns it. */
   | {
       readonly kind: "lockAcquireAll";
       readonly names: readonly string[];
       readonly lease: LeaseChoice;
       readonly owner: string | null;
     }
-  /** Gives a hold another owner: what a leader tells those who observe it. */
+  /** Changes the owner label of a hold. An elected leader uses it to publish a value to its observers. */
   | {
       readonly kind: "lockProclaim";
       readonly name: string;
@@ -141,10 +138,10 @@ export type CommandBody =
   | { readonly kind: "lockCancel"; readonly name: string; readonly ticket: Ticket }
   /** Ends the hold without its holder's consent, for operators. */
   | { readonly kind: "lockBreak"; readonly name: string; readonly reason?: string }
-  /** Asks whoever holds the lock to let go of it. They are told, and that is all that happens. `by` counts where nobody is asked who calls. */
+  /** Asks the holders to release the lock, and only notifies them. `by` is used when authentication is off. */
   | { readonly kind: "lockAsk"; readonly name: string; readonly by: string | null; readonly reason: string | null }
   /**
-   * A member publishes its data folder, the newest cluster version it supports, and how many bytes of state it can hold.
+   * A member publishes its instance id, the newest cluster version that it supports, and how many bytes of state it can store.
    */
   | {
       readonly kind: "memberHello";
@@ -153,27 +150,27 @@ export type CommandBody =
       readonly version: number;
       readonly stateBytesMax: number;
     }
-  /** Says who asks for a change of these members, before a leader makes it: the change itself is of the algorithm, which knows no callers. */
+  /** Records who requests a change to these members. The change itself is a Raft entry, which has no caller. */
   | { readonly kind: "membershipAsk"; readonly ids: readonly NodeId[] }
   | { readonly kind: "rolePut"; readonly name: string; readonly grants: readonly Grant[] }
   | { readonly kind: "roleDelete"; readonly name: string }
-  /** The roles replace those that it had. */
+  /** Replaces the principal's roles. */
   | { readonly kind: "principalPut"; readonly name: string; readonly roles: readonly string[] }
-  /** How many leases it may have; null: as many as there can be. Those that it has stay. */
+  /** Limits the number of the principal's leases, or removes the limit if null. Existing leases stay. */
   | { readonly kind: "principalLimit"; readonly name: string; readonly leasesMax: number | null }
-  /** With its tokens. What it holds stays until its leases end. */
+  /** Also deletes its tokens. Its locks stay held until their leases end. */
   | { readonly kind: "principalDelete"; readonly name: string }
   | ({ readonly kind: "tokenCreate"; readonly id: string } & Omit<TokenRecord, "createdAtMs">)
   | { readonly kind: "tokenRevoke"; readonly id: string }
-  /** Makes the first admin, with this token; nothing where one can come in already. Nodes propose it. */
+  /** Creates the first admin with this token, unless a valid admin token exists. Nodes propose it. */
   | { readonly kind: "identityBegin"; readonly id: string; readonly digest: string; readonly label: string }
-  /** A member says that whoever has its disk wants this token to be one of an admin. It becomes one when most voters have said so. */
+  /** A member approves a recovery token. The token becomes valid when a majority of the voters has approved it. */
   | ({ readonly kind: "identityRecover" } & RecoveryApproval);
 
 export type CommandKind = CommandBody["kind"];
 export type BodyOf<Kind extends CommandKind> = Extract<CommandBody, { readonly kind: Kind }>;
 
-/** What a member approves: a token with which `principal` is to be an admin. */
+/** A member's approval of a token that makes `principal` an admin. */
 export type RecoveryApproval = {
   readonly member: NodeId;
   readonly principal: string;
@@ -181,34 +178,34 @@ export type RecoveryApproval = {
   readonly digest: string;
 };
 
-/** A place in the log of one store, up to which a client has seen the state. */
+/** The position in one store's log up to which a client has seen the state. */
 export type StorePosition = { readonly storeId: string; readonly index: LogIndex };
 
-/** A body and, when the client named its request, that name: the first outcome under an id is what every repeat is answered. */
+/** If the client sent a request id, every retry returns the first outcome under that id. */
 export type Command = {
   readonly request: {
     readonly id: string;
     /** A digest of the body. */
     readonly fingerprint: string;
-    /** What its sender had seen before the first attempt, null if unknown: by it a forgotten request is recognized. */
+    /** What the client had seen before its first attempt, if known. It tells a forgotten request from a new one. */
     readonly since: StorePosition | null;
   } | null;
-  /** Whose rights it takes; null when identity is off, and for the commands of nodes. */
+  /** Null when authentication is off, and for a node's own commands. */
   readonly caller: PrincipalCaller | null;
-  /** What came out when its values were checked against their schemas; absent where there was nothing to look at. */
+  /** The result of schema validation, if the command needed it. */
   readonly checked?: Checked;
-  /** From where it was sent. Only commands for the audit trail say so, where that is known. */
+  /** Only audited commands carry it. */
   readonly origin?: Origin;
   readonly body: CommandBody;
 };
 
 /**
- * What the node that proposes a write found out, by the state of `revision`, because apply does not read schemas: `kept` when no value breaks one,
- * `forced` when what is there already was not looked at.
+ * The result of the proposer's schema validation against the state at `revision`. `kept` means that no value violates a
+ * schema, and `forced` that the existing values were not validated.
  */
 export type Checked = { readonly revision: Revision; readonly finding: "kept" | "broken" | "forced" };
 
-/** A value that is not what the schema for all keys under `prefix` takes. `path` leads to the place in it, as a JSON pointer. */
+/** A value that violates the schema for `prefix`. `path` is a JSON pointer into the value. */
 export type SchemaViolation = {
   readonly key: string;
   readonly prefix: string;
@@ -216,53 +213,50 @@ export type SchemaViolation = {
   readonly message: string;
 };
 
-/** What keeps a lock or gives it back. */
+/** The commands that keep or give up a lease, a hold or a queue position. */
 export type HolderCommand = BodyOf<"leaseRenew" | "leaseRevoke" | "lockRelease" | "lockCancel">;
 
-/** What a command is made of before it is written: its fingerprint comes with the bytes. */
+/** A command before encoding, which computes the fingerprint. */
 export type NewCommand = Pick<Command, "caller" | "checked" | "origin" | "body"> & { readonly request: CommandName | null };
 
-/** What a client names a command by; its fingerprint is made of its body. */
 export type CommandName = Omit<NonNullable<Command["request"]>, "fingerprint">;
 
-/** The answer to a put. `version` counts the puts since the key was created; `modRevision` is its ETag. */
+/** `version` counts the puts since the key was created. `modRevision` is its ETag. */
 export type ConfigWritten = {
   readonly created: boolean;
   readonly version: number;
   readonly createRevision: Revision;
   readonly modRevision: Revision;
 };
-/** The answer to an addition: the put that it was, and the sum. */
 export type ConfigAdded = ConfigWritten & { readonly value: number };
 /**
- * The answer to a transaction. `unmet` is the first condition that did not hold, counted from 0, null when all did. `revision` is that of the
- * writes, and of every key that they put; the newest one when there was nothing to write.
+ * `unmet` is the index of the first condition that failed, or null. `revision` is the revision of the writes, or the newest
+ * one if there were none.
  */
 export type Transacted = { readonly unmet: number | null; readonly revision: Revision };
-/** The answer to a grant; the lease is named by the revision of its grant. */
 export type LeaseGranted = { readonly leaseId: LeaseId; readonly ttlMs: number; readonly revision: Revision };
-/** `ttlMs` is null for a lease that does not exist (any more). */
+/** `ttlMs` is null if the lease does not exist. */
 export type LeaseRenewal = {
   readonly leaseId: LeaseId;
   readonly ttlMs: number | null;
-  /** The last time that somebody asked for a lock of this lease; the hold may have ended since. */
+  /** The latest request to release a lock of this lease. The hold may have ended since. */
   readonly releaseAsked?: ReleaseAsked;
 };
 /** In the order of the command's `leaseIds`. */
 export type LeasesRenewed = { readonly renewals: readonly LeaseRenewal[] };
-/** The answer to an acquire that was not refused: the hold, or a place in the queue. */
+/** The result of a successful acquire: a hold or a queue position. */
 export type LockAcquired =
   | {
       readonly kind: "granted";
       readonly fence: Fence;
       readonly leaseId: LeaseId;
       readonly ttlMs: number;
-      /** The ticket it waited under, null when the lock was free. */
+      /** The waiter's ticket, or null if the lock was free. */
       readonly ticket: Ticket | null;
-      /** How often the hold is acquired now; absent: once. */
+      /** The reentry count. Absent means 1. */
       readonly count?: number;
     }
-  /** `position` counts from 1, and may count waiters whose end is due. The lease runs from now on. */
+  /** `position` starts at 1, and may count expired waiters. The lease's TTL starts now. */
   | {
       readonly kind: "queued";
       readonly ticket: Ticket;
@@ -271,17 +265,17 @@ export type LockAcquired =
       readonly ttlMs: number;
     };
 
-/** What is stored for the node id now. The instance differs from the command's when the id already belongs to another folder. */
+/** What is now stored for the node id. `instanceId` differs from the command's if the id belongs to another data directory. */
 export type MemberKnown = { readonly instanceId: string; readonly version: number; readonly stateBytesMax: number };
 
-/** Whether there was none of that name before. */
+/** `created` is false if the name existed already. */
 export type IdentityWritten = { readonly created: boolean };
-/** The token by which an admin can come in: the one of the command when that made the first admin. */
+/** A valid admin token. It is the command's own if the command created the first admin. */
 export type IdentityBegun = { readonly id: string; readonly label: string | null };
-/** Which voters want the token, and whether it counts. */
+/** The voters that have approved the token, and whether it is valid now. */
 export type IdentityRecovered = { readonly approvedBy: readonly NodeId[]; readonly recovered: boolean };
 
-/** What each command answers when it succeeds. */
+/** The result of each command when it succeeds. */
 export type Answers = {
   readonly configPut: ConfigWritten;
   readonly configDelete: { readonly revision: Revision };
@@ -300,7 +294,7 @@ export type Answers = {
   /** `fences` are in the order of the names. */
   readonly lockAcquireAll: { readonly fences: readonly Fence[]; readonly leaseId: LeaseId; readonly ttlMs: number };
   readonly lockProclaim: { readonly revision: Revision };
-  /** `count` says how often the hold is still acquired; absent when it has ended. */
+  /** `count` is the remaining reentry count. It is absent if the hold has ended. */
   readonly lockRelease: { readonly revision: Revision; readonly count?: number };
   readonly lockCancel: { readonly revision: Revision };
   readonly lockBreak: { readonly revision: Revision; readonly fence: Fence };
@@ -326,11 +320,11 @@ export type Refusal =
   | { readonly kind: "keyNotFound" }
   /** The range has more keys, or more bytes of values or of keys, than one entry may delete. */
   | { readonly kind: "rangeTooLarge"; readonly keysMax: number; readonly bytesMax: number; readonly keyBytesMax: number }
-  /** Nothing can be added to the value of the key. */
+  /** The key's value is not a safe integer. */
   | { readonly kind: "notANumber" }
-  /** `value` is there, and the sum would not be from `min` to `max`. */
+  /** The sum would be outside `min` to `max`. `value` is the current value. */
   | { readonly kind: "outOfRange"; readonly value: number; readonly min: number; readonly max: number }
-  /** What is remembered of it, and answered to a repeat, names no violations. */
+  /** The remembered outcome, which a retry receives, lists no violations. */
   | { readonly kind: "schemaViolation"; readonly violations: readonly SchemaViolation[] }
   | { readonly kind: "leaseNotFound"; readonly leaseId: LeaseId }
   | { readonly kind: "rolloutNotFound" }
@@ -338,15 +332,15 @@ export type Refusal =
   | { readonly kind: "rolloutUnhealthy"; readonly healthKey: string }
   /** `revision` is the newest. */
   | { readonly kind: "futureRevision"; readonly revision: Revision }
-  /** Tried once and taken. */
+  /** The lock is held, and the acquire did not wait. */
   | {
       readonly kind: "lockHeld";
       readonly holder: LockHold;
       readonly remainingMs: number;
       readonly queueLength: number;
-      /** The hold has ended, and `remainingMs` are those of its lock-delay. */
+      /** The hold has ended, and `remainingMs` is the rest of its lock-delay. */
       readonly delayed?: true;
-      /** Which lock, when several were asked for. */
+      /** The lock that is held, if several were requested. */
       readonly name?: string;
     }
   /** This lease already holds the lock, or waits for it. */
@@ -361,10 +355,10 @@ export type Refusal =
   | { readonly kind: "ticketNotFound"; readonly ticket: Ticket }
   /** The request id was used before with another body. */
   | { readonly kind: "requestMismatch"; readonly requestId: string }
-  /** Nothing was done now. An earlier attempt may have been carried out: memory does not reach back to when the sender began. */
+  /** This attempt did nothing. An earlier one may have been executed, but requests that old are no longer remembered. */
   | { readonly kind: "requestForgotten"; readonly requestId: string }
   | { readonly kind: "limitReached"; readonly limit: LimitName; readonly max: number }
-  /** There is no room for it: `used` bytes of state of `limit`. Deleting makes room. */
+  /** The state takes `used` of `limit` bytes. Deleting frees space. */
   | { readonly kind: "quotaExceeded"; readonly used: number; readonly limit: number }
   /** The policy of `prefix` limits its keys, or the bytes of their values. */
   | {
@@ -374,7 +368,7 @@ export type Refusal =
       readonly used: number;
       readonly limit: number;
     }
-  /** The policy of `prefix` wants it of each write. */
+  /** The policy of `prefix` requires this of every write. */
   | { readonly kind: "preconditionRequired" | "commentRequired" | "approvalRequired"; readonly prefix: string }
   | { readonly kind: "roleNotFound"; readonly role: string }
   | { readonly kind: "principalNotFound"; readonly principal: string }
@@ -383,10 +377,10 @@ export type Refusal =
   | { readonly kind: "roleInUse"; readonly role: string; readonly principal: string }
   /** The role is built in. */
   | { readonly kind: "roleFixed"; readonly role: string }
-  /** Nobody could change identity any more. */
+  /** The change would leave no valid admin token. */
   | { readonly kind: "lastAdmin" };
 
-/** The replicated bounds that a command can run into; their values are in `limits.ts`. */
+/** The replicated limits that a command can reach. Their values are in `limits.ts`. */
 export type LimitName =
   | "leases"
   | "leasesPerPrincipal"
@@ -398,10 +392,8 @@ export type LimitName =
   | "principals"
   | "tokens";
 
-/** Schemas or values have changed since a write was checked: its node checks it again, and nothing is remembered. */
+/** A schema or a value changed after the write was validated. The proposer validates it again, and nothing is remembered. */
 export type CheckOutdated = { readonly kind: "checkOutdated" };
 
-/** What apply found out about one command. */
 export type Outcome = Result<Answers[keyof Answers], Refusal | CheckOutdated>;
-/** The outcome of a command of one kind. */
 export type OutcomeOf<Kind extends keyof Answers> = Result<Answers[Kind], Refusal>;

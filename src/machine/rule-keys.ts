@@ -1,28 +1,23 @@
-/**
- * This file says where the rules for config are, which are values themselves: the JSON Schema for all keys that begin with `payments/` is the value of
- * `_schemas/payments/`, and their policy that of `_policies/payments/`. So they have versions, a history, rights and watches, as every value has.
- */
+// Schemas and policies are ordinary values: the JSON Schema for the prefix `payments/` is the value of `_schemas/payments/`,
+// and its policy is the value of `_policies/payments/`. They therefore have versions, history, permissions and watches.
 
-/** What the keys of schemas begin with; the rest of such a key is what the keys begin with that the schema is for. */
 export const schemaRoot = "_schemas/";
-/** The same for policies. */
 export const policyRoot = "_policies/";
-/** What the keys of changes begin with that wait for an approval; the rest of such a key is the key that is to change. */
+/** A change that waits for approval is stored under this prefix, followed by its key. */
 export const stagedRoot = "_staged/";
 /** The content type of a staged change that deletes its key. */
 export const deletionType = "application/vnd.keyhold.deletion+json";
 
-/** Whether the value of a key means something to the store itself, and so must be the same for all clients. */
+/** Whether the store itself interprets the key's value, which must then be the same for all clients. */
 export function isReserved(key: string): boolean {
   return isRule(key) || key.startsWith(stagedRoot);
 }
 
-/** What the keys begin with for which the value of `key` is the schema; undefined when it is none. */
+/** The prefix to which the schema in `key` applies, or undefined if `key` holds no schema. */
 export function schemaScope(key: string): string | undefined {
   return key.startsWith(schemaRoot) ? key.slice(schemaRoot.length) : undefined;
 }
 
-/** The same for policies. */
 export function policyScope(key: string): string | undefined {
   return key.startsWith(policyRoot) ? key.slice(policyRoot.length) : undefined;
 }
@@ -31,12 +26,12 @@ export function isRule(key: string): boolean {
   return key.startsWith(schemaRoot) || key.startsWith(policyRoot);
 }
 
-/** Whether the rules for `prefix` are for the value of `key`. None are for rules. */
+/** Whether the rules for `prefix` apply to `key`. No rule applies to another rule. */
 export function isUnder(key: string, prefix: string): boolean {
   return key.startsWith(prefix) && !isRule(key);
 }
 
-/** Whether the value of `key` must fit the schema for `prefix`. A staged one meets that of its key when it is approved. */
+/** Whether the value of `key` must satisfy the schema for `prefix`. A staged value is validated when it is approved. */
 export function mustFit(key: string, prefix: string): boolean {
   return isUnder(key, prefix) && isReserved(key) === isReserved(prefix);
 }

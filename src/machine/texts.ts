@@ -1,46 +1,41 @@
-/**
- * This file says which texts the state machine takes: names of keys, locks and requests, and labels that people read. The command
- * parser and the API, which refuses a text before it is proposed, both ask here.
- */
+// Validates names and labels. The API uses the same rules as the command codec, to reject a text before it is proposed.
 import { commentBytesMax, labelBytesMax, nameBytesMax } from "./limits.ts";
 
-/** Bounds of a text in bytes of UTF-8. */
+/** Length limits in UTF-8 bytes. */
 export type TextBytes = { readonly min: number; readonly max: number };
 
-/** What is wrong with a text. */
 export type TextFault =
-  /** It holds half a surrogate pair, which has no UTF-8. */
+  /** It contains an unpaired surrogate, which UTF-8 cannot encode. */
   | { readonly kind: "notUnicode" }
   /** It has too few or too many bytes of UTF-8. */
   | { readonly kind: "length"; readonly bytes: number; readonly min: number; readonly max: number }
-  /** It holds a control character: these separate the parts of table keys. */
+  /** It contains a control character. Those separate the parts of table keys. */
   | { readonly kind: "control" };
 
-/** What is wrong with `text`; null when it is well-formed and within `bounds`. */
+/** Returns the validation error, or null if `text` is well-formed and within the limits. */
 export function textFault(text: string, { min, max }: TextBytes): TextFault | null {
   const bytes = utf8Bytes(text);
   if (bytes === -1) return { kind: "notUnicode" };
   return bytes < min || bytes > max ? { kind: "length", bytes, min, max } : null;
 }
 
-/** What is wrong with `name`, which must not be empty and must hold no control characters; null when it is a name. */
+/** A name must not be empty or contain control characters. */
 export function nameFault(name: string, bytesMax = nameBytesMax): TextFault | null {
   return textFault(name, { min: 1, max: bytesMax }) ?? (hasControl(name) ? { kind: "control" } : null);
 }
 
-/** What is wrong with `label`, the name of an owner or an author; null when it can be stored. */
+/** A label is the name of an owner or an author. */
 export function labelFault(label: string): TextFault | null {
   return textFault(label, { min: 0, max: labelBytesMax });
 }
 
-/** What is wrong with the comment of a change; null when it can be stored. */
 export function commentFault(comment: string): TextFault | null {
   return textFault(comment, { min: 0, max: commentBytesMax });
 }
 
 /**
- * `text` in memory of its own, to be kept for long. A key is cut out of a URL, a header or a value, and V8 keeps all of
- * that for as long as the part. Cutting a text that was just joined makes a copy first.
+ * Copies a string that will be kept for a long time. V8 keeps a whole URL or header alive for as long as a slice of it exists.
+ * Slicing a string that was just concatenated forces a copy.
  */
 export function detached(text: string): string {
   return ` ${text}`.slice(1);

@@ -1,31 +1,25 @@
-/**
- * This file names the things the store keeps: revisions, fences, leases, config entries, locks.
- */
 import { type Brand, toCount } from "../base/brand.ts";
 import type { ClusterTimeMs, LogIndex } from "../raft/types.ts";
 
 /** The store's own counter: one per committed change transaction, dense, never reused; 0 is the empty store. */
 export type Revision = Brand<number, "Revision">;
-/** The revision at which a hold was granted. Strictly increasing for one lock name, for ever. */
+/** A fencing token: the revision at which a hold was granted. For one lock name, it always increases. */
 export type Fence = Brand<number, "Fence">;
 /** The revision at which a waiter joined a lock's queue; it names the waiter. */
 export type Ticket = Brand<number, "Ticket">;
 /** `l` and the decimal revision at which the lease was granted; never reused. */
 export type LeaseId = Brand<string, "LeaseId">;
 
-/** Makes a Revision; throws InvariantViolation unless it is a safe integer >= 0. */
+/** This and the next two throw InvariantViolation unless the value is a safe integer >= 0. */
 export function toRevision(value: number): Revision {
   return toCount(value, "revision") as Revision;
 }
-/** Makes a Fence; throws InvariantViolation unless it is a safe integer >= 0. */
 export function toFence(value: number): Fence {
   return toCount(value, "fence") as Fence;
 }
-/** Makes a Ticket; throws InvariantViolation unless it is a safe integer >= 0. */
 export function toTicket(value: number): Ticket {
   return toCount(value, "ticket") as Ticket;
 }
-/** The id of the lease granted at `revision`. */
 export function leaseIdAt(revision: Revision): LeaseId {
   return `l${revision}` as LeaseId;
 }
@@ -47,16 +41,18 @@ export type ConfigRecord = {
   readonly leaseId: LeaseId | null;
   readonly author: string | null;
   readonly comment: string | null;
-  /** Unix time of the writing leader, for people; no rule reads it. */
+  /** The leader's Unix time, for display only. */
   readonly wallTimeMs: number;
-  /** Another value that some clients are to use already; absent for most versions. */
+  /** A new value that some clients already use. */
   readonly rollout?: Rollout;
 };
 
-/** For `forMs` of cluster time, `percent` of all clients use the new value; null: until somebody decides. */
+/**
+ * For `forMs` of cluster time, `percent` of the clients use the new value. If `forMs` is null, the step waits for an operator.
+ */
 export type RolloutStep = { readonly percent: number; readonly forMs: number | null };
 
-/** How a new value, which is JSON, is to reach clients. When the last step is over, it becomes the value of the key. */
+/** How a new JSON value reaches clients. After the last step, it becomes the key's value. */
 export type RolloutPlan = {
   readonly value: Uint8Array;
   /** At least one. */
@@ -67,7 +63,7 @@ export type RolloutPlan = {
   readonly healthKey: string | null;
 };
 
-/** A plan, and the index of its present step. */
+/** A plan, and the index of its current step. */
 export type Rollout = RolloutPlan & { readonly step: number };
 
 /** Bytes of the values in a version: its own, and that of its rollout. */
@@ -81,26 +77,28 @@ export type LeaseRecord = {
   readonly deadlineMs: ClusterTimeMs;
   readonly owner: string | null;
   /**
-   * Who began it; to other principals it does not exist. Null when the cluster did not ask who called then: whoever has `manage:lease` can
-   * renew it, and it is theirs from then on.
+   * The principal that created it. To other principals, the lease does not exist. Null if authentication was off: the first
+   * principal with `manage:lease` that renews it becomes its owner.
    */
   readonly principal: string | null;
   readonly grantRevision: Revision;
-  /** The lock whose hold, or wait, owns this lease; it ends with that, which is not among the holdings. */
+  /** The lock whose hold or waiter owns this lease and ends together with it. That hold or waiter is not in `holdings`. */
   readonly ownedByLock: string | null;
-  /** Why it ends, while its end is under way; null: when it is due, it has expired. */
+  /**
+   * Why the lease ended, while its cleanup is in progress. If it is null and the deadline has passed, the lease has expired.
+   */
   readonly ending: LeaseEnding | null;
-  /** Rows in `holdings`, for the bound on them. */
+  /** The number of its rows in `holdings`, which is limited. */
   readonly holdingCount: number;
-  /** The count of its principal that it is part of (`leases/allowance.ts`); absent: none. */
+  /** Identifies the principal's lease count that includes this lease, if any (`leases/allowance.ts`). */
   readonly countedSince?: LogIndex;
-  /** The last time that somebody asked for a lock of this lease; absent while nobody has. The hold may have ended since. */
+  /** The latest request to release a lock of this lease. The hold may have ended since. */
   readonly releaseAsked?: ReleaseAsked;
   /** It was created for a waiter from storage format 2 and outlasts the wait, so its first renewal may shorten it. */
   readonly migratedWait?: true;
 };
 
-/** That somebody asked the holder with this fence to let go of the lock, at a revision. */
+/** A request to the holder of this fencing token to release the lock. */
 export type ReleaseAsked = {
   readonly name: string;
   readonly fence: Fence;
@@ -118,40 +116,40 @@ export type HoldingRecord =
   | { readonly kind: "lock" }
   | { readonly kind: "waiter"; readonly ticket: Ticket };
 
-/** What an acquire may ask for besides the lock; absent unless it does. */
+/** The optional terms of an acquire. */
 export type HoldTerms = {
-  /** An acquire with the key of a present hold enters that hold once more. */
+  /** An acquire with the key of a current hold reenters that hold. */
   readonly reentryKey?: string;
-  /** When the hold ends without a release, nobody gets the lock for so many ms. */
+  /** If the hold ends without a release, the lock is not granted for this many milliseconds. */
   readonly lockDelayMs?: number;
 };
 
-/** A hold as it is stored. `grantedAtWallMs` is the Unix time of the granting leader, for people. */
+/** A hold as it is stored. `grantedAtWallMs` is the leader's Unix time, for display only. */
 export type LockHold = HoldTerms & {
   readonly fence: Fence;
   readonly leaseId: LeaseId;
-  /** The ticket it waited under, null when the lock was free. */
+  /** The waiter's ticket, or null if the lock was free. */
   readonly ticket: Ticket | null;
   readonly owner: string | null;
   readonly grantedAtWallMs: number;
-  /** How many may hold the lock at once, for all that this holder knows; absent when it is alone. */
+  /** The number of concurrent holders that this one allows. Absent for an exclusive hold. */
   readonly limit?: number;
-  /** How often it was acquired and not released; absent: once. */
+  /** The reentry count. Absent means 1. */
   readonly count?: number;
   /** It was acquired together with the lock that owns its lease, so its end is the end of that lease. */
   readonly together?: true;
 };
 
 /**
- * A lock that is held, waited for or delayed; a free lock has no record. Holders are in grant order, and never more than any of them allows. Without a
- * holder and a delay, every waiter in the queue is due.
+ * A lock that is held, waited for or delayed. A free lock has no record. Holders are in grant order, and never more than any
+ * of them allows. If there is no holder and no delay, every waiter in the queue has expired.
  */
 export type LockRecord = { readonly holders: readonly LockHold[]; readonly queueLength: number; readonly delay?: LockDelay };
 
-/** Nobody is granted the lock before `deadlineMs`, because `hold` was lost and its holder may still be at work. */
+/** The lock is not granted before `deadlineMs`, because `hold` was lost and its holder may still be working. */
 export type LockDelay = { readonly deadlineMs: ClusterTimeMs; readonly hold: LockHold };
 
-/** A place in a lock's queue. `deadlineMs` (cluster time) ends the wait, not the lease. */
+/** A position in a lock's queue. `deadlineMs` (cluster time) ends the wait, not the lease. */
 export type WaiterRecord = HoldTerms & {
   readonly ticket: Ticket;
   /** Its TTL runs during the wait: without a renewal the wait ends with the lease. */
@@ -162,7 +160,6 @@ export type WaiterRecord = HoldTerms & {
   readonly owner: string | null;
   /** The stored outcome of this request is replaced when the wait ends. */
   readonly requestId: string | null;
-  /** As in `LockHold`. */
   readonly limit?: number;
 };
 

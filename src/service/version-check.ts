@@ -1,7 +1,5 @@
-/**
- * This file keeps new commands out of the log until every member can read them, and raises the cluster's version when they
- * all can (a member publishes what it supports with `memberHello`).
- */
+// Keeps a command out of the log until every member can read it, and raises the cluster version when they all can. Members
+// publish their supported version with `memberHello`.
 
 import type { CommandBody, NewCommand } from "../machine/command.ts";
 import { commandSinceVersion, contentSinceVersion } from "../machine/commands/table.ts";
@@ -11,28 +9,25 @@ import { auditSinceVersion, callerSinceVersion, clusterVersionSupported } from "
 import { membersOf, type RaftStatus } from "../raft/index.ts";
 import type { Entry, NodeId, Term } from "../raft/types.ts";
 
-/** The newest cluster version that a software supports, and for each command the version from which on it may be proposed. */
+/** The newest cluster version that a release supports, and the first version of each command. */
 export type SoftwareVersion = {
   readonly supported: number;
   readonly commandSince: Readonly<Record<CommandBody["kind"], number>>;
 };
 
-/** The version of this software. */
 export const softwareVersion: SoftwareVersion = { supported: clusterVersionSupported, commandSince: commandSinceVersion };
 
-/** The cluster has a version that this software does not know. The node stops: it must not guess what entries mean. */
+/** The cluster's version is newer than this release supports. The node must stop, because it cannot interpret the entries. */
 export class UnsupportedClusterVersion extends Error {
   override readonly name = "UnsupportedClusterVersion";
   readonly code = "unsupportedClusterVersion";
 }
 
-/** What a node knows of its cluster. */
 type NodeState = {
   readonly raft: { readonly status: Pick<RaftStatus, "role" | "currentTerm" | "membership"> };
   readonly tables: TableReader;
 };
 
-/** Compares this software's version with the cluster's. */
 export class VersionGate {
   readonly #self: NodeId;
   readonly #software: SoftwareVersion;
@@ -44,7 +39,7 @@ export class VersionGate {
     this.#software = software;
   }
 
-  /** Why a command may not be proposed yet; undefined when it may. */
+  /** Returns an error if the command may not be proposed yet. */
   refusal(
     { caller, body }: Pick<NewCommand, "caller" | "body">,
     { raft, tables }: NodeState,
@@ -56,17 +51,17 @@ export class VersionGate {
       contentSinceVersion(body),
     );
     if (needs <= clusterVersion) return undefined;
-    // Alone, this node raises the version before it writes anything else: a new cluster of one takes every command from the beginning.
+    // A single node raises the version before it writes anything else, so it can accept every command from the start.
     const isAlone = membersOf(raft.status.membership).length === 1 && needs <= this.#software.supported;
     return isAlone ? undefined : { kind: "upgradeInProgress", needs, clusterVersion };
   }
 
-  /** From where a command was sent, as far as it may say so yet. */
+  /** The command's origin, once all members can read it. */
   originOf({ origin }: Pick<NewCommand, "origin">, tables: TableReader): Pick<NewCommand, "origin"> {
     return origin === undefined || readMeta(tables).clusterVersion < auditSinceVersion ? {} : { origin };
   }
 
-  /** Throws UnsupportedClusterVersion when the state is of a version that this software does not know. */
+  /** Throws UnsupportedClusterVersion if the state is newer than this release. */
   checkState(tables: TableReader): void {
     this.#check(readMeta(tables).clusterVersion);
   }
@@ -77,13 +72,12 @@ export class VersionGate {
   }
 
   /**
-   * The version that this node, a leader, should propose now; undefined when there is none. To be proposed before any command of the same turn:
-   * those of a node that is alone may need it.
+   * The version that this node should propose now, if it is the leader. It must be proposed before the commands of the same
+   * step, which may depend on it in a single-node cluster.
    */
   wanted({ raft: { status }, tables }: NodeState): number | undefined {
     if (status.role !== "leader") return undefined;
     const { clusterVersion } = readMeta(tables);
-    // This software supports no newer version, so there is nothing to raise.
     if (clusterVersion >= this.#software.supported) return undefined;
     const others = membersOf(status.membership).filter((id) => id !== this.#self);
     const supported = others.map((id) => tables.get("nodes", id)?.version ?? 0);

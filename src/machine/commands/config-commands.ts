@@ -69,7 +69,7 @@ export const configCommands: Definitions<"configPut" | "configDelete" | "configA
   },
 };
 
-/** Writes a version, tied to the given lease only: a put without one unties the key. */
+/** Writes a version. A put without a lease detaches the key from its lease. */
 function configPut(draft: Draft, asked: BodyOf<"configPut">): OutcomeOf<"configPut"> {
   const { principal } = draft.rights;
   // An authenticated caller is the author, whatever the command says.
@@ -80,7 +80,7 @@ function configPut(draft: Draft, asked: BodyOf<"configPut">): OutcomeOf<"configP
   return putVersion(draft, { key: asked.key, previous, version }, { isConditional: hasCondition(asked) });
 }
 
-/** Adds to the number that a key has, and tells the sum. The content type stays, and the lease as well unless another one is given. */
+/** Adds to a counter and returns the sum. The key keeps its content type, and its lease unless another one is given. */
 function configAdd(draft: Draft, asked: BodyOf<"configAdd">): OutcomeOf<"configAdd"> {
   const { key, precondition, comment } = asked;
   const previous = currentVersion(draft, key);
@@ -93,12 +93,12 @@ function configAdd(draft: Draft, asked: BodyOf<"configAdd">): OutcomeOf<"configA
     ...{ value: numberValue(sum.value), contentType, comment },
     ...{ leaseId: asked.leaseId ?? leaseId, author: draft.rights.principal },
   };
-  // It adds to whatever is there, so it overwrites nothing that its author has not seen.
+  // An addition cannot overwrite a change that its author has not seen.
   const written = putVersion(draft, { key, previous, version }, { isConditional: true });
   return written.ok ? ok({ ...written.value, value: sum.value }) : written;
 }
 
-/** Writes a version, unless a policy, its lease or the quota refuses it. */
+/** Writes a version, unless a policy, its lease or the quota rejects it. */
 export function putVersion(
   draft: Draft,
   put: Put,
@@ -134,18 +134,17 @@ function configDelete(draft: Draft, command: BodyOf<"configDelete">): OutcomeOf<
 /** A version that is about to be written, and the one before it. */
 export type Put = { readonly key: string; readonly previous: ConfigRecord | undefined; readonly version: ConfigVersion };
 
-/** Bytes by which the state grows at most. None when the key becomes no larger: that passes a full quota, as a delete does. */
+/** The most bytes by which a put grows the state. It is 0 if the key gets no larger, so such a put passes a full quota. */
 export function growthOf({ key, previous, version }: Put): number {
   const grows = previous === undefined || presentBytes(key, version) > presentBytes(key, previous);
   return grows ? putGrowth(key, version) : 0;
 }
 
-/** Why the state has no room for so many bytes more, or undefined. */
 export function checkGrowth(draft: Draft, bytes: number): Refusal | undefined {
   return bytes === 0 ? undefined : checkQuota(draft, bytes);
 }
 
-/** Writes the version, and ties the key to its lease in place of that of the version before. */
+/** Writes the version, and moves the key from its previous lease to the new one. */
 export function writePut(draft: Draft, transaction: Transaction, put: Put): ConfigRecord {
   const { key, previous, version } = put;
   const record = putKey(draft, transaction, put);
@@ -158,7 +157,6 @@ export function writePut(draft: Draft, transaction: Transaction, put: Put): Conf
   return record;
 }
 
-/** Deletes a key that is there. */
 export function writeDelete(
   draft: Draft,
   transaction: Transaction,
@@ -168,7 +166,7 @@ export function writeDelete(
   if (previous.leaseId !== null) untie(draft, { key, leaseId: previous.leaseId });
 }
 
-/** The key's newest version; a key on a lease that is due is deleted first. */
+/** The key's newest version. If the key's lease has expired, the key is deleted first. */
 export function currentVersion(draft: Draft, key: string): ConfigRecord | undefined {
   const record = draft.tables.get("config", key);
   if (record === undefined || record.leaseId === null) return record;
@@ -190,12 +188,10 @@ function checkGuard(draft: Draft, guard: Guard | undefined): Refusal | undefined
   return holders.some(({ fence }) => fence === guard.fence) ? undefined : { kind: "notHolder", fence: holders[0]?.fence ?? null };
 }
 
-/** Why a precondition does not hold for a key with this newest version, or undefined. */
 export function checkPrecondition(precondition: Precondition, record: ConfigRecord | undefined): Refusal | undefined {
   return holds(precondition, record) ? undefined : { kind: "revisionMismatch", actual: record?.modRevision ?? null };
 }
 
-/** Whether a precondition holds for a key with this newest version. */
 export function holds(precondition: Precondition, record: ConfigRecord | undefined): boolean {
   switch (precondition.kind) {
     case "none":
@@ -212,8 +208,8 @@ export function holds(precondition: Precondition, record: ConfigRecord | undefin
 }
 
 /**
- * Why a key cannot be on its lease, on which the same transaction puts `others` before it; undefined when it can. A key may stay on the lease that
- * it is on, whoever has that: else nobody but the owner could change its value and leave it as lasting as it was.
+ * Checks that the key can be attached to its lease, to which the same transaction attaches `others` keys first. A key may stay
+ * on its current lease, whoever owns that. Otherwise only the owner could change the value without detaching it.
  */
 export function checkTie(draft: Draft, put: Put, others = 0): Refusal | undefined {
   const { leaseId } = put.version;
@@ -221,12 +217,12 @@ export function checkTie(draft: Draft, put: Put, others = 0): Refusal | undefine
   return checkHoldable(draft, leaseId, others) ?? checkMayEnd(draft, put);
 }
 
-/** A key ends with its lease, so to tie one that is there takes the right to delete it, unless the caller could end it already. */
+/** A key ends with its lease, so attaching an existing key requires `delete`, unless the caller could already end it. */
 function checkMayEnd(draft: Draft, { key, previous }: Put): Refusal | undefined {
   if (previous === undefined) return undefined;
   if (previous.leaseId !== null && namedLease(draft, previous.leaseId) !== undefined) return undefined;
-  const touch = { kind: "config", verb: "delete", exact: key } as const;
-  return covers(draft.rights, touch) ? undefined : denied(touch);
+  const permission = { kind: "config", verb: "delete", exact: key } as const;
+  return covers(draft.rights, permission) ? undefined : denied(permission);
 }
 
 function untie(draft: Draft, tie: { readonly key: string; readonly leaseId: LeaseId }): void {

@@ -1,7 +1,5 @@
-/**
- * This file ends what is due at an entry's cluster time, before the entry's own command runs: a bounded share of it, by
- * deadline and then by id. Later entries end the rest; until then `due.ts` lets nothing treat it as alive.
- */
+// Expiry runs before an entry's command, in the order of deadline and then id. Each entry does a limited share. Until a later
+// entry has done the rest, the checks in `due.ts` treat it as expired.
 
 import { assert, unreachable } from "../../base/assert.ts";
 import { type ClusterTimeMs, toClusterTimeMs } from "../../raft/types.ts";
@@ -13,31 +11,31 @@ import { type DeadlineOwner, deadlinesAfter, keyAfter, leaseKey, parseDeadlineKe
 import type { TableReader } from "../state/tables.ts";
 import { handOverBoundsSinceVersion, restsFoundSinceVersion } from "../versions.ts";
 
-/** Ends leases and waits that are due, until none is left or the bounds of one entry are reached. */
+/** Ends expired leases, waits and lock-delays, until none is left or the limits of one entry are reached. */
 export function expire(draft: Draft): void {
   const { meta, tables } = draft;
   const below = deadlinesAfter(meta.clusterTimeMs);
   if (meta.dueFrom >= below) return;
   if (!hasDeadlines(meta)) {
-    // To look for nothing on disk would cost each entry more than its own work.
+    // A range read of the empty table would cost more than most commands.
     meta.dueFrom = below;
     return;
   }
   const bytesEnd = meta.historyBytes + endedBytesMax;
-  for (let room = endedPerEntryMax; room > 0; ) {
-    const due = [...tables.range("deadlines", { from: meta.dueFrom, below, limit: room })];
+  for (let budget = endedPerEntryMax; budget > 0; ) {
+    const due = [...tables.range("deadlines", { from: meta.dueFrom, below, limit: budget })];
     if (due.length === 0) {
       meta.dueFrom = nextFrom(tables, meta.clusterTimeMs);
       return;
     }
     for (const [key] of due) {
       const { deadlineMs, owner } = parseDeadlineKey(key);
-      // A lease with much on it ends in portions; an earlier ending may have ended this one as well.
-      while (room > 0 && meta.historyBytes < bytesEnd && tables.get("deadlines", key) !== undefined) {
+      // A lease with many holdings ends in several parts. An earlier ending may also have removed this deadline.
+      while (budget > 0 && meta.historyBytes < bytesEnd && tables.get("deadlines", key) !== undefined) {
         const before = meta.revision;
         const ended = endOwner(draft, owner);
-        // The ending is one revision, and each waiter that it lets in is another: a writer may make way for a hundred readers.
-        room -= meta.clusterVersion < handOverBoundsSinceVersion ? ended : Math.max(ended, meta.revision - before - 1);
+        // The ending is one revision, and each grant is another: an exclusive hold may make way for a hundred shared ones.
+        budget -= meta.clusterVersion < handOverBoundsSinceVersion ? ended : Math.max(ended, meta.revision - before - 1);
       }
       if (tables.get("deadlines", key) !== undefined) return;
       // The rest of a lease that ends with its wait is due now, and its row may come before others of this millisecond.
@@ -46,17 +44,17 @@ export function expire(draft: Draft): void {
   }
 }
 
-/** How far ahead a look for deadlines goes: far enough to be rare, and past few rows that renewals have moved since. */
+/** How far ahead to search for the next deadline: far enough to be rare, but past few rows that renewals have deleted. */
 const lookAheadMs = 1000;
 
-/** Where the next look begins when nothing is due at `now`; until that time no entry has to look on disk. */
+/** Where the next search starts if nothing is due at `now`. Until that time, no entry has to read the table. */
 function nextFrom(tables: TableReader, now: ClusterTimeMs): string {
   const below = deadlinesAfter(toClusterTimeMs(now + lookAheadMs));
   for (const [key] of tables.range("deadlines", { from: deadlinesAfter(now), below, limit: 1 })) return key;
   return below;
 }
 
-/** Ends one lock-delay, lease or wait that is due, or the next portion of it; returns how many things ended. */
+/** Ends one expired lock-delay, lease or wait, or its next part. Returns how many things ended. */
 function endOwner(draft: Draft, owner: DeadlineOwner): number {
   switch (owner.kind) {
     case "delay":

@@ -107,7 +107,7 @@ type Written = OutcomeOf<"rolePut">;
 /** The principal that the first token belongs to. */
 const firstAdmin = "admin";
 
-/** Makes a role, or replaces what it grants: that counts at once, for everybody who has it. */
+/** New grants take effect at once for every principal with the role. */
 function rolePut(draft: Draft, { name, grants }: BodyOf<"rolePut">): Written {
   if (name === adminRole) return err({ kind: "roleFixed", role: name });
   const created = draft.tables.get("roles", name) === undefined;
@@ -117,7 +117,7 @@ function rolePut(draft: Draft, { name, grants }: BodyOf<"rolePut">): Written {
   return changed(draft, { created }, { action: "rolePut", target: name, about: [] });
 }
 
-/** Deletes a role that nobody has. */
+/** Fails while a principal has the role. */
 function roleDelete(draft: Draft, { name }: BodyOf<"roleDelete">): Written {
   if (name === adminRole) return err({ kind: "roleFixed", role: name });
   if (draft.tables.get("roles", name) === undefined) return err({ kind: "roleNotFound", role: name });
@@ -127,7 +127,6 @@ function roleDelete(draft: Draft, { name }: BodyOf<"roleDelete">): Written {
   return changed(draft, { created: false }, { action: "roleDeleted", target: name, about: [] });
 }
 
-/** Makes a principal, or replaces its roles. */
 function principalPut(draft: Draft, { name, roles }: BodyOf<"principalPut">): Written {
   const { tables } = draft;
   const missing = roles.find((role) => role !== adminRole && tables.get("roles", role) === undefined);
@@ -141,7 +140,6 @@ function principalPut(draft: Draft, { name, roles }: BodyOf<"principalPut">): Wr
   return changed(draft, { created }, { action: "principalPut", target: name, about: roles });
 }
 
-/** Limits the leases of a principal, or does so no longer. */
 function principalLimit(draft: Draft, { name, leasesMax: max }: BodyOf<"principalLimit">): Written {
   const { tables, meta } = draft;
   const principal = tables.get("principals", name);
@@ -152,7 +150,7 @@ function principalLimit(draft: Draft, { name, leasesMax: max }: BodyOf<"principa
   return changed(draft, { created: false }, { action: "principalLimited", target: name, about });
 }
 
-/** Deletes a principal with its tokens: from now on nobody is it. */
+/** Also deletes the principal's tokens. */
 function principalDelete(draft: Draft, { name }: BodyOf<"principalDelete">): Written {
   const { tables } = draft;
   if (tables.get("principals", name) === undefined) return err({ kind: "principalNotFound", principal: name });
@@ -162,12 +160,12 @@ function principalDelete(draft: Draft, { name }: BodyOf<"principalDelete">): Wri
   return changed(draft, { created: false }, { action: "principalDeleted", target: name, about: [] });
 }
 
-/** Adds a token to a principal; those that it has go on to count, so that one can take the place of another without a gap. */
+/** The principal's other tokens stay valid, so a token can be rotated without a gap. */
 function tokenCreate(draft: Draft, command: BodyOf<"tokenCreate">): Written {
   const { id, principal, digest, expiresAtMs, label } = command;
   const { tables, wallTimeMs } = draft;
   if (tables.get("principals", principal) === undefined) return err({ kind: "principalNotFound", principal });
-  // Another one was given the id by chance: it stays, and nothing was created.
+  // The id collides with an existing token, which stays.
   if (tables.get("tokens", id) !== undefined) return ok({ created: false });
   if (checkCount(draft, "tokens", tokensMax) !== undefined) dropTokens(draft, (token) => isExpired(token, wallTimeMs));
   const full = checkCount(draft, "tokens", tokensMax);
@@ -176,7 +174,6 @@ function tokenCreate(draft: Draft, command: BodyOf<"tokenCreate">): Written {
   return changed(draft, { created: true }, { action: "tokenCreated", target: id, about: [principal] });
 }
 
-/** From now on the token is not known any more. */
 function tokenRevoke(draft: Draft, { id }: BodyOf<"tokenRevoke">): Written {
   const token = draft.tables.get("tokens", id);
   if (token === undefined) return err({ kind: "tokenNotFound", tokenId: id });
@@ -185,13 +182,13 @@ function tokenRevoke(draft: Draft, { id }: BodyOf<"tokenRevoke">): Written {
   return changed(draft, { created: false }, { action: "tokenRevoked", target: id, about: [token.principal] });
 }
 
-/** Of all nodes that propose a first admin one wins; the others are told whose token counts. */
+/** If several nodes propose a first admin, the first wins, and the others learn which token is valid. */
 function identityBegin(draft: Draft, command: BodyOf<"identityBegin">): OutcomeOf<"identityBegin"> {
   const { id, digest, label } = command;
   const { tables, wallTimeMs } = draft;
   const found = findAdminToken(tables, { wallTimeMs });
   if (found !== undefined) return ok(found);
-  // There may be a principal of that name which is no admin: its tokens must not become those of an admin.
+  // A principal with this name may exist without being an admin. Its tokens must not become admin tokens.
   dropTokens(draft, (token) => token.principal === firstAdmin);
   tables.put("principals", firstAdmin, { roles: [adminRole] });
   tables.put("tokens", id, { principal: firstAdmin, digest, expiresAtMs: null, label, createdAtMs: wallTimeMs });
@@ -199,13 +196,13 @@ function identityBegin(draft: Draft, command: BodyOf<"identityBegin">): OutcomeO
   return ok({ id, label });
 }
 
-function changed(draft: Draft, written: IdentityWritten, deed: AuditEvent): Written {
-  audit(draft, deed);
+function changed(draft: Draft, written: IdentityWritten, event: AuditEvent): Written {
+  audit(draft, event);
   draft.meta.identityIndex = draft.meta.appliedIndex;
   return ok(written);
 }
 
-/** Whether an admin could come in, and could not any more without these. */
+/** Whether a valid admin token exists, and none would remain without this principal or token. */
 function removesLastAdmin({ tables, wallTimeMs }: Draft, without: Without): boolean {
   return findAdminToken(tables, { wallTimeMs, without }) === undefined && findAdminToken(tables, { wallTimeMs }) !== undefined;
 }

@@ -60,7 +60,7 @@ function leaseGrant(draft: Draft, command: BodyOf<"leaseGrant">): OutcomeOf<"lea
   return ok({ leaseId, ttlMs, revision: transaction.revision });
 }
 
-/** Ends a lease now. A lease with much on it ends over several entries, beginning with this one. */
+/** A lease with many holdings ends over several entries, starting with this one. */
 function leaseRevoke(draft: Draft, command: BodyOf<"leaseRevoke">): OutcomeOf<"leaseRevoke"> {
   const { leaseId } = command;
   const lease = namedLease(draft, leaseId);
@@ -69,21 +69,21 @@ function leaseRevoke(draft: Draft, command: BodyOf<"leaseRevoke">): OutcomeOf<"l
   return ok({ revision: endLease(draft, { leaseId, lease, reason: "revoked", ownReason: "leaseEnded" }).revision });
 }
 
-/** Renews many leases. A renewal is no change: the revision stays, and watchers receive nothing. */
+/** A renewal creates no revision, and watchers receive nothing. */
 function leaseRenew(draft: Draft, command: BodyOf<"leaseRenew">): OutcomeOf<"leaseRenew"> {
   const renew = (leaseId: LeaseId): LeaseRenewal => {
     const lease = namedLease(draft, leaseId);
     if (lease === undefined) return { leaseId, ttlMs: null };
-    // A lease from before identity was on: only a caller with `manage:lease` gets here, and owns it from now on. So holders that have
-    // that right for a while keep what they hold.
+    // Only a caller with `manage:lease` can reach a lease from before authentication was on, and becomes its owner. Holders
+    // that are given this permission temporarily therefore keep their locks.
     const { principal } = draft.rights;
     const owned = lease.principal === null && principal !== null ? { ...lease, principal } : lease;
     if (owned !== lease) draft.tables.put("leases", leaseKey(leaseId), owned);
     const ttlMs = renewLease(draft, leaseId, owned) ?? null;
     const { releaseAsked } = lease;
-    const isTold =
+    const isVisible =
       releaseAsked !== undefined && (owned.principal === principal || mayKnow(draft.rights, "lock", releaseAsked.name));
-    return isTold ? { leaseId, ttlMs, releaseAsked } : { leaseId, ttlMs };
+    return isVisible ? { leaseId, ttlMs, releaseAsked } : { leaseId, ttlMs };
   };
   return ok({ renewals: command.leaseIds.map(renew) });
 }

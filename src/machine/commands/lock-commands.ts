@@ -136,7 +136,7 @@ export const lockCommands: Definitions<Extract<CommandKind, `lock${string}`>> = 
   },
 };
 
-/** Grants a free lock, joins the queue of a taken one, or refuses. When the wait ends, the outcome stored under `requestId` is replaced. */
+/** Grants the lock, queues the caller, or fails. When the wait ends, the outcome remembered under `requestId` is replaced. */
 function lockAcquire(draft: Draft, command: Acquire, requestId: string | null): OutcomeOf<"lockAcquire"> {
   const { name, lease, waitMs, owner, limit } = command;
   if (lease.kind === "own") expireIfAtLeaseLimit(draft);
@@ -146,7 +146,7 @@ function lockAcquire(draft: Draft, command: Acquire, requestId: string | null): 
   const entered = holdToEnter(draft, lock, command);
   if (entered !== undefined) return reenter(draft, entered, command);
   const newest = lock.holders.at(-1);
-  // A shared acquire does not overtake waiters, even if the present holders would admit it.
+  // A shared acquire does not overtake waiters, even if the current holders would allow it.
   const isGranted = canGrant(lock, limit) && (newest === undefined || !isAwaited(draft, name, newest));
   const refusal =
     checkNotHeldBy(draft, { name, lease }) ??
@@ -166,17 +166,17 @@ function lockAcquire(draft: Draft, command: Acquire, requestId: string | null): 
   return ok(granted);
 }
 
-/** The hold of the same caller with the reentry key of an acquire. */
+/** The caller's hold with the same reentry key, if any. */
 function holdToEnter(draft: Draft, { holders }: LockRecord, { reentryKey }: Acquire): LockHold | undefined {
   if (reentryKey === undefined) return undefined;
   const { principal } = draft.rights;
   return holders.find((hold) => hold.reentryKey === reentryKey && leaseOf(draft, hold.leaseId).principal === principal);
 }
 
-/** Counts one more acquire of a hold. Its lease is renewed, because whoever is granted a lock counts the TTL from the request. */
+/** Increments the reentry count. The lease is renewed, because a client counts the TTL from its request. */
 function reenter(draft: Draft, hold: LockHold, { name, lease, limit, lockDelayMs = 0 }: Acquire): OutcomeOf<"lockAcquire"> {
   const { fence, leaseId } = hold;
-  // A reentry is refused when it allows fewer holders than the hold does, or names another lease.
+  // A reentry must not allow fewer holders than the hold does, or name another lease.
   if (limit < (hold.limit ?? 1) || (lease.kind === "existing" && lease.leaseId !== leaseId))
     return err({ kind: "alreadyHeld", leaseId });
   const count = (hold.count ?? 1) + 1;
@@ -186,12 +186,12 @@ function reenter(draft: Draft, hold: LockHold, { name, lease, limit, lockDelayMs
   return ok({ kind: "granted", fence, leaseId, ttlMs: leaseOf(draft, leaseId).ttlMs, ticket: null, count });
 }
 
-/** Grants all locks, each with a fence of its own, or none; it waits for none of them, so it cannot deadlock. */
+/** Grants all the locks, each with its own fencing token, or none. It never waits, so it cannot deadlock. */
 function lockAcquireAll(draft: Draft, { names, lease, owner }: BodyOf<"lockAcquireAll">): OutcomeOf<"lockAcquireAll"> {
   if (lease.kind === "own") expireIfAtLeaseLimit(draft);
   const firstBatch = draft.batches.length;
   for (const name of names) {
-    // Beyond the bound an expired hold keeps its lock until a later entry has ended it.
+    // Past the limit, an expired hold keeps its lock until a later entry ends it.
     if (maySettleMore(draft, firstBatch)) settleHolders(draft, name);
     if (lease.kind === "existing") settleWaitOf(draft, name, lease.leaseId);
     const taken =
@@ -220,7 +220,6 @@ function maySettleMore({ batches }: Draft, firstBatch: number): boolean {
   return batches.slice(firstBatch).reduce((sum, { changes }) => sum + changes.length, 0) < settledPerAcquireMax;
 }
 
-/** Gives the hold with this lease and fence another owner. */
 function lockProclaim(draft: Draft, command: BodyOf<"lockProclaim">): OutcomeOf<"lockProclaim"> {
   const { name, owner } = command;
   const found = namedHold(draft, command);
@@ -229,7 +228,7 @@ function lockProclaim(draft: Draft, command: BodyOf<"lockProclaim">): OutcomeOf<
   return full === undefined ? ok({ revision: updateHold(draft, name, { ...found.value.hold, owner }) }) : err(full);
 }
 
-/** Ends the hold with this lease and fence, once it was released as often as acquired; refused with the fence that holds now when it is another one. */
+/** Decrements the reentry count, and ends the hold at zero. */
 function lockRelease(draft: Draft, command: BodyOf<"lockRelease">): OutcomeOf<"lockRelease"> {
   const { name } = command;
   const found = namedHold(draft, command);
@@ -243,7 +242,7 @@ function lockRelease(draft: Draft, command: BodyOf<"lockRelease">): OutcomeOf<"l
 
 type NamedHold = { readonly hold: LockHold; readonly lease: LeaseRecord };
 
-/** The hold that a command names, if it has the lock and is the caller's. */
+/** The caller's hold with this lease and fencing token. The error has the fencing token of the current holder. */
 function namedHold(draft: Draft, { name, leaseId, fence }: Guard & { readonly leaseId: LeaseId }): Result<NamedHold, Refusal> {
   settleHolders(draft, name);
   const { holders } = readLock(draft.tables, name);
@@ -253,7 +252,6 @@ function namedHold(draft: Draft, { name, leaseId, fence }: Guard & { readonly le
   return ok({ hold, lease });
 }
 
-/** Takes a waiter out of the queue. */
 function lockCancel(draft: Draft, command: BodyOf<"lockCancel">): OutcomeOf<"lockCancel"> {
   const { name, ticket } = command;
   const record = draft.tables.get("waiters", waiterKey(name, ticket));
@@ -264,7 +262,7 @@ function lockCancel(draft: Draft, command: BodyOf<"lockCancel">): OutcomeOf<"loc
   return ok({ revision: endWait(draft, { name, record, reason: "cancelled" }) });
 }
 
-/** Ends the hold that was granted first, whoever has it; refused when the lock is free. */
+/** Ends the oldest hold, whichever principal has it. */
 function lockBreak(draft: Draft, command: BodyOf<"lockBreak">): OutcomeOf<"lockBreak"> {
   const { name, reason: comment } = command;
   settleHolders(draft, name);
@@ -274,7 +272,7 @@ function lockBreak(draft: Draft, command: BodyOf<"lockBreak">): OutcomeOf<"lockB
   return ok({ revision: endHold(draft, { name, hold, reason: "broken", comment }), fence: hold.fence });
 }
 
-/** Asks all who hold the lock to let go of it. They are told with the next renewal of their lease; refused when the lock is free. */
+/** The holders are notified with the next renewal of their lease. */
 function lockAsk(draft: Draft, { name, by: label, reason }: BodyOf<"lockAsk">): OutcomeOf<"lockAsk"> {
   settleHolders(draft, name);
   const { holders } = readLock(draft.tables, name);
@@ -293,7 +291,7 @@ function lockAsk(draft: Draft, { name, by: label, reason }: BodyOf<"lockAsk">): 
   return ok({ revision, fences: holders.map(({ fence }) => fence) });
 }
 
-/** A repeated acquire that was queued as `ticket`: its client is alive, so a lease that the wait owns is renewed. */
+/** Handles a retry of the acquire that was queued as `ticket`. Its client is alive, so the waiter's own lease is renewed. */
 export function waitOn(draft: Draft, name: string, ticket: Ticket): void {
   settleHolders(draft, name);
   const record = draft.tables.get("waiters", waiterKey(name, ticket));
@@ -302,7 +300,7 @@ export function waitOn(draft: Draft, name: string, ticket: Ticket): void {
   else if (record.ownsLease) renewLease(draft, record.leaseId);
 }
 
-/** Ends the holds and the lock-delay that are due and hands the lock over, so that the command sees the present holders. */
+/** Ends expired holds and an expired lock-delay, and hands the lock over, so that the command sees the current holders. */
 function settleHolders(draft: Draft, name: string): void {
   let leavesHoldings = false;
   for (const hold of readLock(draft.tables, name).holders) {
@@ -334,13 +332,13 @@ function checkNotHeldBy(draft: Draft, acquire: { readonly name: string; readonly
   return { kind: "alreadyHeld", leaseId };
 }
 
-function checkCanQueue(draft: Draft, place: { readonly lock: LockRecord; readonly waitMs: number }): Refusal | undefined {
-  const { holders, queueLength, delay } = place.lock;
+function checkCanQueue(draft: Draft, acquire: { readonly lock: LockRecord; readonly waitMs: number }): Refusal | undefined {
+  const { holders, queueLength, delay } = acquire.lock;
   const holder = delay?.hold ?? holders[0];
   if (holder === undefined) return undefined;
-  if (place.waitMs === 0 && delay !== undefined)
+  if (acquire.waitMs === 0 && delay !== undefined)
     return { kind: "lockHeld", holder, remainingMs: delay.deadlineMs - draft.meta.clusterTimeMs, queueLength, delayed: true };
-  if (place.waitMs === 0) return { kind: "lockHeld", holder, remainingMs: remainingOf(draft, holder.leaseId), queueLength };
+  if (acquire.waitMs === 0) return { kind: "lockHeld", holder, remainingMs: remainingOf(draft, holder.leaseId), queueLength };
   if (queueLength < queueLengthMax) return undefined;
   return { kind: "limitReached", limit: "queueLength", max: queueLengthMax };
 }

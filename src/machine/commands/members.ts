@@ -42,14 +42,14 @@ type MemberChange = Extract<Change, { readonly kind: "memberAdded" | "memberProm
 type Member = { readonly id: NodeId; readonly address: MemberAddress; readonly learner: boolean };
 
 /**
- * Stores the membership. Its changes are one revision; without a change there is none. The data folder of a member that
- * was removed stays known, because a node that joins later begins with the first members' folders.
+ * Stores the membership, and reports its changes in one revision, if there are any. The instance id of a removed member is
+ * kept, because a node that joins later starts from the instance ids of the initial members.
  */
 export function changeMembership(draft: Draft, membership: Membership): void {
   const before = membersOf(draft.tables.get("members", membersKey));
   const after = membersOf(membership);
   draft.tables.put("members", membersKey, membership);
-  // Their data folders stay known; their published version and disk size do not count any more.
+  // The published version and disk size of a removed member no longer apply.
   for (const id of before.keys()) {
     const node = draft.tables.get("nodes", id);
     if (!after.has(id) && node !== undefined) draft.tables.put("nodes", id, beforeHello(node.instanceId));
@@ -65,24 +65,23 @@ export function changeMembership(draft: Draft, membership: Membership): void {
   commit(draft, transaction);
 }
 
-/** Remembers who asks for a change, for the audit trail. */
 function membershipAsk(draft: Draft, { ids }: BodyOf<"membershipAsk">): OutcomeOf<"membershipAsk"> {
   recordMembershipRequest(draft, ids);
   return ok({ noted: true });
 }
 
-/** Notes what a member publishes of itself. An id belongs for ever to the first instance that publishes it. Watchers receive nothing. */
+/** A node id belongs permanently to the first instance that publishes it. Watchers receive nothing. */
 function memberHello(draft: Draft, { id, instanceId, version, stateBytesMax }: BodyOf<"memberHello">): OutcomeOf<"memberHello"> {
   const published = draft.tables.get("nodes", id);
   if (published !== undefined && published.instanceId !== instanceId) return ok(published);
   const record = { instanceId, version, stateBytesMax };
-  // It may have been removed while its command was on its way.
+  // The member may have been removed while its command was in flight.
   if (membersOf(draft.tables.get("members", membersKey)).has(id)) draft.tables.put("nodes", id, record);
   draft.meta.quotaBytes = agreedQuota(draft.tables);
   return ok(record);
 }
 
-/** In the order of ids. A changed address, and a change of role that is no promotion, is reported as another `added`. */
+/** In the order of ids. A new address, or a change of role other than a promotion, is reported as `memberAdded`. */
 function differences(before: ReadonlyMap<NodeId, Member>, after: ReadonlyMap<NodeId, Member>): MemberChange[] {
   const ids = [...new Set([...before.keys(), ...after.keys()])].sort();
   const changes: MemberChange[] = [];

@@ -24,7 +24,7 @@ export const identityRecover: CommandDefinition<"identityRecover"> = {
 
 type Body = BodyOf<"identityRecover">;
 
-/** Notes what a member approves; the token counts from the approval on that makes a majority. An approval is used up by that. */
+/** Records a member's approval. The approval that completes a majority makes the token valid, and consumes all approvals. */
 function approve(draft: Draft, { member, principal, id, digest }: Body): OutcomeOf<"identityRecover"> {
   const { tables, meta, wallTimeMs } = draft;
   const membership = tables.get("members", membersKey);
@@ -53,7 +53,7 @@ function approve(draft: Draft, { member, principal, id, digest }: Body): Outcome
   return ok({ approvedBy, recovered: true });
 }
 
-/** While members change there are two lists, and a majority is one of both (§4.3). */
+/** A joint membership requires a majority of both lists (§4.3). */
 function votersIn({ voters, votersOutgoing }: Membership): readonly (readonly NodeId[])[] {
   return votersOutgoing.length === 0 ? [voters] : [voters, votersOutgoing];
 }

@@ -78,7 +78,7 @@ function rolloutStart(draft: Draft, { key, plan, precondition, comment }: BodyOf
   return putVersion(draft, { key, previous, version }, { isConditional: precondition.kind !== "none" });
 }
 
-/** Promotes or aborts a rollout. Neither takes room, and nothing forbids an abort. */
+/** Promotes or aborts a rollout. Neither needs quota, and no policy forbids an abort. */
 function rolloutEnd(draft: Draft, { key, outcome, precondition }: BodyOf<"rolloutEnd">): OutcomeOf<"rolloutEnd"> {
   const previous = settledKey(draft, key);
   const mismatch = checkPrecondition(precondition, previous);
@@ -90,7 +90,7 @@ function rolloutEnd(draft: Draft, { key, outcome, precondition }: BodyOf<"rollou
   return refusal === undefined ? ok(commitPut(draft, put)) : err(refusal);
 }
 
-/** Moves on a bounded share of the rollouts that are due: those that failed first. */
+/** Advances a limited number of the rollouts that are due, failed ones first. */
 export function advanceRollouts(draft: Draft): void {
   const { meta } = draft;
   for (let done = 0; done < rolloutsPerEntryMax && meta.rollouts !== undefined; done++) {
@@ -111,7 +111,7 @@ function settledKey(draft: Draft, key: string): ConfigRecord | undefined {
   const previous = currentVersion(draft, key);
   const healthKey = previous?.rollout?.healthKey ?? null;
   if (previous === undefined || healthKey === null) return previous;
-  // A health key whose lease is due goes now, and fails the rollout.
+  // A health key whose lease has expired is deleted now, which fails the rollout.
   currentVersion(draft, healthKey);
   if (draft.meta.rollouts?.find((running) => running.key === key)?.failed !== true) return previous;
   commitPut(draft, { key, previous, version: aborted(previous, "rollout aborted by its health key") });

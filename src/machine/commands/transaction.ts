@@ -93,13 +93,13 @@ function writePermissions({ kind, key }: Write): readonly Permission[] {
   return kind === "put" ? putPermissions(key) : one("config", "delete", key);
 }
 
-/** Carries out one of the two lists of writes, in one revision; a write that is refused refuses them all. */
+/** Executes one of the two lists of writes in one revision. If one write is rejected, all are. */
 function transact(draft: Draft, { conditions, writes, otherwise }: Body): OutcomeOf<"transaction"> {
   const first = conditions.findIndex((condition) => !isMet(draft, condition));
   const unmet = first === -1 ? null : first;
   const changes = (unmet === null ? writes : otherwise).flatMap((write) => changeOf(draft, write) ?? []);
   const puts = changes.filter((change) => "version" in change);
-  // What is written because a condition did not hold is not guarded by any.
+  // No condition guards the writes in `otherwise`.
   const isConditional = (key: string) => unmet === null && conditions.some((one) => one.kind === "fence" || one.key === key);
   const refusal =
     policyRefusal(draft, changes, isConditional) ?? checkTies(draft, puts) ?? checkGrowth(draft, sum(puts.map(growthOf)));
@@ -114,7 +114,7 @@ function transact(draft: Draft, { conditions, writes, otherwise }: Body): Outcom
   return ok({ unmet, revision: open.revision });
 }
 
-/** What is due counts as ended, and stays where it is. */
+/** Treats an expired key or hold as absent, without removing it. */
 function isMet(draft: Draft, condition: Condition): boolean {
   const { tables, meta } = draft;
   const lives = (leaseId: LeaseId) => liveLease(tables, leaseId, meta.clusterTimeMs) !== undefined;
@@ -142,7 +142,7 @@ function isMet(draft: Draft, condition: Condition): boolean {
 
 type Change = Put | { readonly key: string; readonly previous: ConfigRecord };
 
-/** Undefined for a deletion of what is not there. */
+/** Undefined for the deletion of a missing key. */
 function changeOf(draft: Draft, write: Write): Change | undefined {
   const { key } = write;
   const previous = currentVersion(draft, key);
@@ -158,7 +158,7 @@ function checkTies(draft: Draft, puts: readonly Put[]): Refusal | undefined {
     const others = counts.get(leaseId) ?? 0;
     const refusal = checkTie(draft, put, others);
     if (refusal !== undefined) return refusal;
-    // One that is on it already takes no more room.
+    // A key that is already on the lease adds no holding.
     if (leaseId !== put.previous?.leaseId) counts.set(leaseId, others + 1);
   }
   return undefined;

@@ -1,14 +1,11 @@
-/**
- * This file finds out whether anybody can administer identity: by a token that is valid, of a principal with the role `admin`.
- */
 import { adminRole } from "../caller.ts";
 import type { TableReader } from "../state/tables.ts";
 import { isExpired } from "./authorize.ts";
 
-/** A principal or a token that is about to go. */
+/** A principal or a token that is about to be deleted. */
 export type Without = { readonly principal?: string; readonly token?: string };
 
-/** A token by which an admin can come in at a Unix time, other than by what is about to go. */
+/** Finds a token that is valid at `wallTimeMs` and whose principal has the role `admin`, ignoring `without`. */
 export function findAdminToken(
   tables: TableReader,
   { wallTimeMs, without = {} }: { readonly wallTimeMs: number; readonly without?: Without },

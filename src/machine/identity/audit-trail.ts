@@ -1,6 +1,4 @@
-/**
- * This file keeps the audit trail. What was refused changed nothing, and is logged where it was asked for.
- */
+// Writes the audit log. A rejected command changed nothing, so it is only logged by the node that received it.
 import { type Actor, type AuditAction, type AuditEvent, type AuditRing, auditRings, ringOf, unknownActor } from "../audit.ts";
 import type { Command } from "../command.ts";
 import { auditRecordsMax } from "../limits.ts";
@@ -10,12 +8,12 @@ import type { TableReader } from "../state/tables.ts";
 import type { LeaseRecord } from "../types.ts";
 import { auditSinceVersion } from "../versions.ts";
 
-/** Adds what the present command has done. Beyond `auditRecordsMax` the oldest record of the same ring goes. */
-export function audit(draft: Draft, deed: AuditEvent): void {
-  note(draft, deed, actorOf(draft.asked));
+/** Records an action of the current command. Past `auditRecordsMax`, the oldest record of the same ring is dropped. */
+export function audit(draft: Draft, event: AuditEvent): void {
+  append(draft, event, actorOf(draft.asked));
 }
 
-/** Adds that the present command ends a lease, or a hold or wait on it, unless the lease is its caller's own. */
+/** Records that the current command ends a lease, a hold or a wait, unless the lease belongs to the caller. */
 export function auditForeignEnding(draft: Draft, lease: LeaseRecord, { action, target }: Omit<AuditEvent, "about">): void {
   const { principal } = draft.rights;
   if (principal === null || principal === lease.principal) return;
@@ -23,25 +21,25 @@ export function auditForeignEnding(draft: Draft, lease: LeaseRecord, { action, t
   audit(draft, { action, target, about: about.filter((name) => name !== null) });
 }
 
-/** Notes who asks for a change of these members: the entry that makes it knows no callers. */
+/** Remembers who requests a change to these members, because the membership entry has no caller. */
 export function recordMembershipRequest(draft: Draft, ids: readonly string[]): void {
   const record = { ...actorOf(draft.asked), action: "asked", target: "", about: ids, wallTimeMs: draft.wallTimeMs } as const;
   draft.tables.put("audit", askedKey, record);
 }
 
-/** Adds a change of a member, as done by whoever asked for one last. */
+/** Records a membership change, and attributes it to the caller that last requested one for this member. */
 export function auditMemberChange(draft: Draft, action: AuditAction, id: string): void {
   const asked = draft.tables.get("audit", askedKey);
   const { principal, tokenId, address, requestId } = asked?.about.includes(id) === true ? asked : unknownActor;
-  note(draft, { action, target: id, about: [] }, { principal, tokenId, address, requestId });
+  append(draft, { action, target: id, about: [] }, { principal, tokenId, address, requestId });
 }
 
-function note({ tables, meta, wallTimeMs }: Draft, deed: AuditEvent, actor: Actor): void {
+function append({ tables, meta, wallTimeMs }: Draft, event: AuditEvent, actor: Actor): void {
   if (meta.clusterVersion < auditSinceVersion) return;
-  const ring = ringOf(deed.action);
+  const ring = ringOf(event.action);
   const number = Math.max(...auditRings.map((each) => newestIn(tables, each).number)) + 1;
   const place = newestIn(tables, ring).place + 1;
-  tables.put("audit", auditKey(ring, { number, place }), { ...deed, ...actor, wallTimeMs });
+  tables.put("audit", auditKey(ring, { number, place }), { ...event, ...actor, wallTimeMs });
   if (place <= auditRecordsMax) return;
   for (const [oldest] of [...tables.range("audit", { ...auditRange(ring), limit: 1 })]) tables.delete("audit", oldest);
 }

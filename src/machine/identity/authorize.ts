@@ -1,7 +1,4 @@
-/**
- * This file decides who may do what. There is one function, `authorize`: for a request at the door, for a command that is applied, for a read,
- * and for a watch. Everything is refused that is not granted.
- */
+// Requests, applied commands, reads and watches are all authorized here. Everything that is not granted is denied.
 import { at } from "../../base/at.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import {
@@ -24,42 +21,41 @@ import type { WatchTarget } from "../change.ts";
 import { compareKeys, type TableReader } from "../state/tables.ts";
 import type { LeaseRecord } from "../types.ts";
 
-/** What the role `admin` grants. */
 export const adminGrants: readonly Grant[] = resourceKinds.map((kind) => ({ kind, verbs, prefix: "" }));
 
-/** What is about to happen: who does it, when (Unix time, for tokens that expire), and all that it touches. */
+/** A caller, the Unix time at which its token must be valid, and the permissions that its operation requires. */
 export type AccessRequest = { readonly caller: Caller; readonly wallTimeMs: number; readonly required: readonly Permission[] };
 
-/** The rights of the caller by these tables, if they cover everything that it touches. */
+/** Loads the caller's grants, and returns them if they cover every required permission. */
 export function authorize(
   tables: TableReader,
-  { caller, wallTimeMs, required: touches }: AccessRequest,
+  { caller, wallTimeMs, required }: AccessRequest,
 ): Result<Rights, AccessRefusal> {
   if (isTrusted(caller)) return ok(allRights);
   const rights = caller.kind === "nobody" ? undefined : rightsOf(tables, caller, wallTimeMs);
-  return rights === undefined ? err({ kind: "unauthenticated" }) : checkPermissions(rights, touches);
-}
-
-/** The rights themselves, if they cover all touches: for code that has read them already. */
-export function checkPermissions(rights: Rights, touches: readonly Permission[]): Result<Rights, AccessRefusal> {
-  for (const touch of touches) if (!covers(rights, touch)) return err(denied(touch));
-  return ok(rights);
-}
-
-/** Whether the rights cover one touch. */
-export function covers({ principal, grants }: Rights, touch: Permission): boolean {
-  return principal === null || grants.some((grant) => allows(grant, touch));
-}
-
-/** What a touch that is not covered is refused with. */
-export function denied(touch: Permission): AccessRefusal {
-  const { kind, verb } = touch;
-  return { kind: "permissionDenied", verb, resource: kind, name: nameOfScope(touch) };
+  return rights === undefined ? err({ kind: "unauthenticated" }) : checkPermissions(rights, required);
 }
 
 /**
- * The names that may be read among those that begin with `prefix`: in the order of keys, none of them twice. A list walks these and nothing
- * else, so it neither shows nor looks at a name that is hidden. Refused when there can be none.
+ * Checks that the caller has every required permission. Use this instead of `authorize` when the grants are already loaded.
+ */
+export function checkPermissions(rights: Rights, required: readonly Permission[]): Result<Rights, AccessRefusal> {
+  for (const permission of required) if (!covers(rights, permission)) return err(denied(permission));
+  return ok(rights);
+}
+
+export function covers({ principal, grants }: Rights, permission: Permission): boolean {
+  return principal === null || grants.some((grant) => allows(grant, permission));
+}
+
+export function denied(permission: Permission): AccessRefusal {
+  const { kind, verb } = permission;
+  return { kind: "permissionDenied", verb, resource: kind, name: nameOfScope(permission) };
+}
+
+/**
+ * The disjoint scopes under `prefix` that the caller may read, in key order. A list scans only these, so it neither returns
+ * nor reads a hidden name. Fails if there are none.
  */
 export function readable(
   { principal, grants }: Rights,
@@ -78,9 +74,9 @@ export function readable(
 }
 
 /**
- * What of some targets may be read: prefixes are narrowed to what the caller is granted in them. Refused when a target leaves nothing. Equal
- * targets of callers with other rights may differ here, so what is sent is shared by these and not by what was asked for. It stops
- * once there are more than `targetsMax`: such a result is incomplete.
+ * Narrows prefix targets to what the caller may read, and fails if nothing of a target remains. Callers with the same targets
+ * can get different results, so events must be shared by the narrowed targets. It stops, with an incomplete result, once there
+ * are more than `targetsMax`.
  */
 export function visibleTargets(
   rights: Rights,
@@ -104,17 +100,17 @@ export function visibleTargets(
   return ok(visible);
 }
 
-/** Whether a name may be told: to whoever may do anything to what has it. */
+/** A name may be revealed to a caller that has any permission on it. */
 export function mayKnow({ principal, grants }: Rights, kind: ResourceKind, name: string): boolean {
   return principal === null || grants.some((grant) => grant.kind === kind && includes(grant, { exact: name }));
 }
 
-/** Whether the caller may use a lease: its own, or any with the right to manage them. To others it does not exist. */
+/** A caller may use its own leases, or all of them with `manage:lease`. Other leases do not exist for it. */
 export function mayUseLease(rights: Rights, lease: Pick<LeaseRecord, "principal">): boolean {
   return isOwn(rights, lease) || covers(rights, { kind: "lease", verb: "manage", prefix: "" });
 }
 
-/** Whether the caller may see a lease: its own, or any with the right to read them. */
+/** A caller may see its own leases, or all of them with `read:lease`. */
 export function maySeeLease(rights: Rights, lease: Pick<LeaseRecord, "principal">): boolean {
   return isOwn(rights, lease) || covers(rights, { kind: "lease", verb: "read", prefix: "" });
 }
@@ -123,7 +119,7 @@ function isOwn({ principal }: Rights, lease: Pick<LeaseRecord, "principal">): bo
   return principal === null || lease.principal === principal;
 }
 
-/** What the principal is granted; undefined when it is gone, or its credential does not count any more. */
+/** The principal's grants, or undefined if it was deleted or its credential is no longer valid. */
 function rightsOf(tables: TableReader, caller: PrincipalCaller, wallTimeMs: number): Rights | undefined {
   const { name, credential } = caller;
   if (credential.kind === "token") {
@@ -134,35 +130,33 @@ function rightsOf(tables: TableReader, caller: PrincipalCaller, wallTimeMs: numb
   const principal = tables.get("principals", name);
   if (principal === undefined) return undefined;
   const { roles } = principal;
-  // Most have one. This is asked for each command that is applied, on every node.
+  // Most principals have one role, and this runs on every node for every command.
   const grants = roles.length === 1 ? grantsOf(tables, at(roles, 0)) : roles.flatMap((role) => grantsOf(tables, role));
   return { principal: name, grants };
 }
 
-/** Whether a token has ended at a Unix time. */
 export function isExpired({ expiresAtMs }: { readonly expiresAtMs: number | null }, wallTimeMs: number): boolean {
   return expiresAtMs !== null && expiresAtMs <= wallTimeMs;
 }
 
-/** What a role grants; nothing when there is none of that name. */
 function grantsOf(tables: TableReader, role: string): readonly Grant[] {
   return role === adminRole ? adminGrants : (tables.get("roles", role)?.grants ?? []);
 }
 
-function allows(grant: Grant, touch: Permission): boolean {
-  return grant.kind === touch.kind && grant.verbs.includes(touch.verb) && includes(grant, touch);
+function allows(grant: Grant, permission: Permission): boolean {
+  return grant.kind === permission.kind && grant.verbs.includes(permission.verb) && includes(grant, permission);
 }
 
-/** Whether all of `inner` is in `outer`. No name is the only one that begins with a prefix. */
+/** Whether `outer` contains all of `inner`. An exact name never contains a prefix. */
 function includes(outer: Scope, inner: Scope): boolean {
   if ("exact" in outer) return "exact" in inner && inner.exact === outer.exact;
   return nameOfScope(inner).startsWith(outer.prefix);
 }
 
-/** Without those that are in others, in the order of keys. */
+/** Sorts the scopes in key order, and drops those that another one contains. */
 function disjoint(scopes: readonly Scope[]): readonly Scope[] {
   const kept: Scope[] = [];
-  // A prefix comes before all that begins with it, and before a single name that is equal to it.
+  // A prefix sorts before every name that starts with it, including an equal one.
   const sorted = [...scopes].sort((a, b) => compareKeys(nameOfScope(a), nameOfScope(b)) || ("prefix" in a ? -1 : 1));
   for (const scope of sorted) {
     const last = kept.at(-1);

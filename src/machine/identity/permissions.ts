@@ -10,7 +10,7 @@ import { schemaScope } from "../rule-keys.ts";
 
 const nothing: readonly Permission[] = [];
 
-/** What a query reads. Lists of keys and locks read what `readable` leaves of them. */
+/** Lists of keys and locks require nothing here, because `readable` filters them. */
 export function queryPermissions(query: Query): readonly Permission[] {
   switch (query.kind) {
     case "config":
@@ -46,7 +46,7 @@ export function queryPermissions(query: Query): readonly Permission[] {
   }
 }
 
-/** What a watch, or a snapshot, of a target shows. */
+/** The permissions for a watch or a snapshot of the target. */
 export function watchPermissions(target: WatchTarget): readonly Permission[] {
   switch (target.kind) {
     case "config":
@@ -54,7 +54,7 @@ export function watchPermissions(target: WatchTarget): readonly Permission[] {
       return "key" in target
         ? one(target.kind, "read", target.key)
         : [{ kind: target.kind, verb: "read", prefix: target.prefix }];
-    // The changes of a lease do not say whose it is.
+    // Lease events do not name their principal, so they cannot be filtered.
     case "lease":
       return all("lease", "read");
     case "member":
@@ -64,7 +64,6 @@ export function watchPermissions(target: WatchTarget): readonly Permission[] {
   }
 }
 
-/** What an operation on the cluster itself takes. */
 export function clusterPermissions(operation: "look" | "change"): readonly Permission[] {
   switch (operation) {
     case "look":

@@ -1,17 +1,15 @@
-/**
- * This file counts the leases of principals that may have only so many. A lease says which count it is part of: one from before the limit joins it
- * when it is renewed, so that nobody has to look at all leases.
- */
+// Counts the leases of principals that have a lease limit. A lease records which count includes it. A lease from before the
+// limit joins the count at its next renewal, so setting a limit needs no scan.
 import type { LeaseAllowance } from "../caller.ts";
 import type { TableReader, TableWriter } from "../state/tables.ts";
 import type { LeaseRecord } from "../types.ts";
 
-/** How many leases a principal may have, and has; undefined when nobody limits them. */
+/** The principal's lease limit and count, or undefined if it has no limit. */
 export function allowanceOf(tables: TableReader, principal: string | null): LeaseAllowance | undefined {
   return principal === null ? undefined : tables.get("principals", principal)?.leases;
 }
 
-/** The lease as it is to be stored: part of the count of its principal, if there is one. */
+/** Adds the lease to its principal's count, if needed, and returns the record to store. */
 export function counted(tables: TableWriter, lease: LeaseRecord): LeaseRecord {
   const allowance = allowanceOf(tables, lease.principal);
   if (allowance === undefined || lease.countedSince === allowance.since) return lease;
@@ -19,10 +17,10 @@ export function counted(tables: TableWriter, lease: LeaseRecord): LeaseRecord {
   return { ...lease, countedSince: allowance.since };
 }
 
-/** To be called with each lease that is gone. */
+/** Must be called for every lease that is deleted. */
 export function uncount(tables: TableWriter, lease: LeaseRecord): void {
   const { countedSince } = lease;
-  // The limit may have been lifted since, or the principal been deleted.
+  // The limit or the principal may have been removed since.
   if (countedSince !== undefined && allowanceOf(tables, lease.principal)?.since === countedSince) add(tables, lease, -1);
 }
 

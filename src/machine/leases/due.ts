@@ -1,7 +1,5 @@
-/**
- * This file decides what counts as ended at a cluster time. Ends are carried out a few at a time, so a lease or wait
- * that is due may still have its rows. Every command and every query asks here, so none treats it as alive.
- */
+// Expiry is incremental, so a lease or a wait whose deadline has passed may still have its rows. Every command and query uses
+// these checks, so that none treats it as alive.
 
 import type { ClusterTimeMs } from "../../raft/types.ts";
 import type { Expiry } from "../change.ts";
@@ -13,7 +11,6 @@ import type { TableReader } from "../state/tables.ts";
 import type { LeaseId, LeaseRecord, WaiterRecord } from "../types.ts";
 import { expirySinceVersion } from "../versions.ts";
 
-/** Whether something with this deadline has ended at `now`. */
 export function isDue(record: { readonly deadlineMs: ClusterTimeMs }, now: ClusterTimeMs): boolean {
   return record.deadlineMs <= now;
 }
@@ -24,7 +21,7 @@ export function liveLease(tables: TableReader, leaseId: LeaseId, now: ClusterTim
   return lease === undefined || isDue(lease, now) ? undefined : lease;
 }
 
-/** The lease that a command names. Undefined as well when it belongs to another principal: nobody learns which leases others have. */
+/** The live lease that a command names. It is also undefined if the caller may not use it, which hides its existence. */
 export function namedLease({ tables, meta, rights }: Draft, leaseId: LeaseId): LeaseRecord | undefined {
   const lease = liveLease(tables, leaseId, meta.clusterTimeMs);
   return lease === undefined || !mayUseLease(rights, lease) ? undefined : lease;
@@ -35,7 +32,7 @@ export function waits(tables: TableReader, waiter: WaiterRecord, now: ClusterTim
   return !isDue(waiter, now) && liveLease(tables, waiter.leaseId, now) !== undefined;
 }
 
-/** Writes a new row of `deadlines`. One that comes before all others is where expiry begins to look from now on. */
+/** Inserts a deadline, and moves the start of expiry's search back if needed. */
 export function putDeadline(draft: Draft, key: string): void {
   draft.tables.insert("deadlines", key, true);
   if (key < draft.meta.dueFrom) draft.meta.dueFrom = key;
@@ -46,7 +43,7 @@ export function hasDeadlines({ leaseCount, delayCount = 0 }: MetaRecord): boolea
   return leaseCount + delayCount > 0;
 }
 
-/** What a change says of the lease with which something ends now. */
+/** Marks a change as caused by expiry, if this lease is ending because it expired. */
 export function expiryOf({ tables, meta }: Draft, leaseId: LeaseId): Expiry {
   if (meta.clusterVersion < expirySinceVersion) return {};
   const lease = tables.get("leases", leaseKey(leaseId));

@@ -1,7 +1,5 @@
-/**
- * This file ends leases, holds and waits. An ending is one transaction with all that ends together; each lock that became
- * free is then handed over in a transaction of its own, because the revision of a grant is its fence.
- */
+// Ends leases, holds and waits. Everything that ends together shares one revision. Each freed lock is then granted in a
+// revision of its own, because that revision is the fencing token.
 
 import { assert, unreachable } from "../../base/assert.ts";
 import { extended } from "../../base/extended.ts";
@@ -30,24 +28,24 @@ import { uncount } from "./allowance.ts";
 import { isDue, liveLease, putDeadline } from "./due.ts";
 import { removeHolding } from "./holdings.ts";
 
-/** A hold or a wait that ended: others may have the lock now. */
+/** A hold or a wait that has ended, so that its lock may be granted now. */
 type Freed = { readonly name: string } & ({ readonly hold: LockHold } | { readonly ticket: Ticket });
 
 type LeaseEnd = {
   readonly leaseId: LeaseId;
   readonly lease: LeaseRecord;
   readonly reason: LeaseEndReason;
-  /** Of the hold or wait that owns the lease. */
+  /** The reason for the hold or wait that owns the lease. */
   readonly ownReason: HoldEndReason | WaitEndReason;
   /** Why that hold is broken. */
   readonly comment?: string | undefined;
-  /** Only that hold or wait ends now; whatever else is on the lease is due, and is left to `expiry.ts`. */
+  /** Only that hold or wait ends now. The lease's other holdings are left to expiry. */
   readonly leavesHoldings?: boolean | undefined;
 };
 
 /**
- * Ends a lease with its holds, waits and keys, and hands the locks over. A lease with more on it than may end in one revision is
- * due from now on, and `expiry.ts` ends the rest. Returns the revision of the end, and how many things ended.
+ * Ends a lease with its holds, waits and keys, and hands the locks over. If it has more holdings than one revision may end,
+ * the lease becomes due now, and expiry ends the rest. Returns the revision, and how many things ended.
  */
 export function endLease(draft: Draft, end: LeaseEnd): { readonly revision: Revision; readonly ended: number } {
   const { leaseId, lease } = end;
@@ -99,7 +97,7 @@ export function endHold(
   removeHolding(draft, leaseId, lockHoldingKey(leaseId, name));
   commit(draft, transaction);
   handOver(draft, name, end.hold);
-  // Its holder learns of a loss by the lease alone, so locks that were acquired together end together.
+  // The holder notices a loss only through its lease, so locks that were acquired together must end together.
   const shared = end.hold.together === true ? liveLease(draft.tables, leaseId, draft.meta.clusterTimeMs) : undefined;
   if (shared !== undefined) endLease(draft, { leaseId, lease: shared, reason: "holdEnded", ownReason: "leaseEnded" });
   return transaction.revision;
@@ -143,7 +141,7 @@ function endOwn(
   end: LeaseEnd & { readonly name: string; readonly freed: Freed[] },
 ): void {
   const { name, leaseId, lease, ownReason, freed } = end;
-  // A lease that began with a wait is named by the ticket.
+  // If the lease started with a wait, its revision is the ticket.
   const isHeld = readLock(draft.tables, name).holders.some((holder) => holder.leaseId === leaseId);
   const record = isHeld ? undefined : draft.tables.get("waiters", waiterKey(name, toTicket(lease.grantRevision)));
   if (record === undefined) {
@@ -156,7 +154,7 @@ function endOwn(
   freed.push({ name, ticket: record.ticket });
 }
 
-/** Ends what is attached to an ending lease, up to the bounds, and returns how many things that was. */
+/** Ends the holdings of a lease, up to the limits of one revision, and returns their number. */
 function endHoldings(
   draft: Draft,
   transaction: Transaction,

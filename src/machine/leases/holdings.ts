@@ -1,6 +1,4 @@
-/**
- * This file keeps what is attached to a lease (holds, waits, keys) and the lease's count of it.
- */
+// Holdings are the holds, waits and keys that are attached to a lease.
 import { assert } from "../../base/assert.ts";
 import type { Refusal } from "../command.ts";
 import { holdingsPerLeaseMax } from "../limits.ts";
@@ -9,10 +7,7 @@ import { leaseKey } from "../state/keys.ts";
 import type { HoldingRecord, LeaseId, LeaseRecord } from "../types.ts";
 import { namedLease } from "./due.ts";
 
-/**
- * Why nothing more can be attached to a lease, or undefined: it does not exist, or has `holdingsPerLeaseMax`, with `others` that come before
- * in the same transaction.
- */
+/** Checks that the lease exists and can take another holding, after `others` that the same transaction adds first. */
 export function checkHoldable(draft: Draft, leaseId: LeaseId, others = 0): Refusal | undefined {
   const lease = namedLease(draft, leaseId);
   if (lease === undefined) return { kind: "leaseNotFound", leaseId };
@@ -20,7 +15,7 @@ export function checkHoldable(draft: Draft, leaseId: LeaseId, others = 0): Refus
   return { kind: "limitReached", limit: "holdingsPerLease", max: holdingsPerLeaseMax };
 }
 
-/** Adds a row under a key that has none. The caller has asked `checkHoldable`. */
+/** The row must not exist, and `checkHoldable` must have passed. */
 export function addHolding(
   draft: Draft,
   leaseId: LeaseId,
@@ -30,7 +25,7 @@ export function addHolding(
   recount(draft, leaseId, 1);
 }
 
-/** Removes the row under a key that has one, and counts it off the lease. */
+/** The row must exist. */
 export function removeHolding(draft: Draft, leaseId: LeaseId, key: string): void {
   draft.tables.delete("holdings", key);
   recount(draft, leaseId, -1);

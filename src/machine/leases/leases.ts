@@ -1,7 +1,3 @@
-/**
- * This file starts and renews leases. How they end, and what ends with them, is in `endings.ts`.
- */
-
 import { assert } from "../../base/assert.ts";
 import { extended } from "../../base/extended.ts";
 import { type ClusterTimeMs, toClusterTimeMs } from "../../raft/types.ts";
@@ -11,7 +7,7 @@ import { type LeaseId, type LeaseRecord, leaseIdAt } from "../types.ts";
 import { counted } from "./allowance.ts";
 import { liveLease, putDeadline } from "./due.ts";
 
-/** What a lease is granted with; `ownedByLock` names the lock whose wait or hold owns it, and with which it ends. */
+/** `ownedByLock` names the lock whose waiter or hold owns the lease and ends together with it. */
 export type LeaseTerms = { readonly ttlMs: number; readonly owner: string | null; readonly ownedByLock: string | null };
 
 /** Grants a lease, whose TTL starts now. A transaction grants one at most, because its revision names the lease. */
@@ -54,8 +50,8 @@ export function remainingMs(lease: LeaseRecord, now: ClusterTimeMs): number {
 }
 
 /**
- * When a lease whose time starts at `now` is due. The extra millisecond is for stamps being whole milliseconds, rounded
- * down: 100.9 and 1,100.1 are stamped 1,000 apart and lie 999.2 apart. Two stamps that differ by more than the TTL cannot.
+ * The extra millisecond keeps a lease from ending early, because timestamps are rounded down: 100.9 and 1,100.1 are stamped
+ * 1,000 ms apart, although only 999.2 ms have passed.
  */
 function deadlineFrom(now: ClusterTimeMs, ttlMs: number): ClusterTimeMs {
   return toClusterTimeMs(now + ttlMs + 1);

@@ -1,7 +1,5 @@
-/**
- * This file keeps the holds of locks. A free lock has no record, and a lock without a holder and a lock-delay has
- * no waiter that is not due: whatever frees a lock hands it over in the same apply.
- */
+// Invariant: a lock without a holder and without a lock-delay has no live waiter. Whatever frees a lock therefore hands it
+// over in the same entry.
 
 import { assert } from "../../base/assert.ts";
 import { toClusterTimeMs } from "../../raft/types.ts";
@@ -26,14 +24,12 @@ import {
   toFence,
 } from "../types.ts";
 
-/** Why a hold ended. */
 export type HoldEndReason = Extract<Change, { readonly kind: "lockReleased" }>["reason"];
-/** The granted half of what an acquire answers. */
 export type Granted = Extract<LockAcquired, { readonly kind: "granted" }>;
 
 const freeLock: LockRecord = { holders: [], queueLength: 0 };
 
-/** The record of a lock; that of a free one when there is none. */
+/** A free lock has no row, and reads as an empty record. */
 export function readLock(tables: TableReader, name: string): LockRecord {
   return tables.get("locks", name) ?? freeLock;
 }
@@ -44,13 +40,13 @@ export function writeLock(draft: Draft, name: string, lock: LockRecord): void {
   else draft.tables.put("locks", name, lock);
 }
 
-/** Whether a lock may have one more holder, who allows `limit`: all that it has must allow it as well. */
+/** Whether the lock can take another holder with this `limit`. The limit of every current holder must allow it too. */
 export function canGrant({ holders, delay }: LockRecord, limit = holdersMax): boolean {
   if (delay !== undefined) return false;
   return holders.length < holders.reduce((least, holder) => Math.min(least, holder.limit ?? 1), limit);
 }
 
-/** Grants a lock that admits one more holder. The revision of the transaction is the fence, so it grants nothing else. */
+/** Requires `canGrant`. The transaction's revision is the fencing token, so it must grant nothing else. */
 export function grant(
   draft: Draft,
   transaction: Transaction,
@@ -74,7 +70,7 @@ export function grant(
   return { kind: "granted", fence, leaseId, ttlMs, ticket };
 }
 
-/** The limit as it is stored: one who is alone has none. */
+/** The limit as it is stored. An exclusive hold stores none. */
 export function sharing(limit: number): { readonly limit?: number } {
   return limit === 1 ? alone : { limit };
 }
@@ -119,7 +115,7 @@ export function dropHold(
   return hold;
 }
 
-/** Closes a lock for as long as a lost hold asked for, unless it is closed for longer already. */
+/** Starts the lock-delay of a lost hold, unless a longer one is already running. */
 function delayAfter(draft: Draft, name: string, hold: LockHold): void {
   if (hold.lockDelayMs === undefined) return;
   const { tables, meta } = draft;

@@ -1,7 +1,5 @@
-/**
- * This file keeps the queues of locks: first in, first out, in the order of tickets. Finding the head costs one ordered read,
- * however long the queue is; waiters that are due are skipped once.
- */
+// Lock queues are FIFO, in ticket order. Finding the head costs one range read, however long the queue is. Expired waiters are
+// skipped only once.
 
 import { assert } from "../../base/assert.ts";
 import { extended } from "../../base/extended.ts";
@@ -26,9 +24,7 @@ import {
 } from "../types.ts";
 import { canGrant, grant, readLock, sharing, writeLock } from "./locks.ts";
 
-/** Why a wait ended without a grant. */
 export type WaitEndReason = Extract<Change, { readonly kind: "lockDequeued" }>["reason"];
-/** One waiter and the lock it waits for. */
 export type Waiter = { readonly name: string; readonly record: WaiterRecord };
 
 /** Puts a waiter at the end of the queue of a lock that is held, and returns its ticket. */
@@ -67,41 +63,41 @@ export function dropWaiter(draft: Draft, transaction: Transaction, end: Waiter &
   addChange(transaction, { kind: "lockDequeued", name: end.name, ticket: end.record.ticket, reason: end.reason });
 }
 
-/** Grants a lock of which a hold ended to the first waiters that are not due, as far as it admits them; each in a transaction of its own. */
+/** After a hold has ended, grants the lock to as many of the first live waiters as the limits allow, in a revision each. */
 export function handOver(draft: Draft, name: string, ended: LockHold): void {
-  let place = queueStartOf(ended);
+  let start = queueStartOf(ended);
   while (canGrant(readLock(draft.tables, name))) {
-    const record = headOf(draft, name, place);
+    const record = headOf(draft, name, start);
     if (record === undefined || !grantNext(draft, { name, record })) return;
-    place = record.ticket;
+    start = record.ticket;
   }
 }
 
 /**
- * After a wait ended: the waiters after it may be admitted now, beside the present holders. A waiter that is due holds up the others until its
- * own end, which comes here again; so each end looks at one row, however many are due.
+ * After a wait has ended, the next waiters may be able to share the lock with its holders. An expired waiter blocks them until
+ * its own ending calls this again, so each ending reads one row, however many waiters have expired.
  */
 export function grantAfterDequeue(draft: Draft, name: string, ended: Ticket): void {
   for (let after = ended; ; ) {
     const lock = readLock(draft.tables, name);
     const newest = lock.holders.at(-1);
-    // Without a holder, whoever waits is due or waits for the end of a lock-delay.
+    // Without a holder, every waiter has expired or waits for the end of a lock-delay.
     if (newest === undefined || !canGrant(lock)) return;
     const [first] = draft.tables.range("waiters", { ...waitersOf(name, queueStartOf(newest)), limit: 1 });
     const record = first?.[1];
-    // An earlier one was there before, and was not admitted.
+    // A waiter ahead of the one that left was blocked before, and still is.
     if (record === undefined || record.ticket < after || !waits(draft.tables, record, draft.meta.clusterTimeMs)) return;
     if (!grantNext(draft, { name, record })) return;
     after = record.ticket;
   }
 }
 
-/** Whether somebody waits for a lock that has a holder. */
+/** Whether a held lock has a live waiter. */
 export function isAwaited(draft: Draft, name: string, newest: LockHold): boolean {
   return headOf(draft, name, queueStartOf(newest)) !== undefined;
 }
 
-/** Grants the lock to a waiter if it admits it; returns whether it did. */
+/** Grants the lock to the waiter if the limits allow it, and returns whether they did. */
 function grantNext(draft: Draft, { name, record }: Waiter): boolean {
   const { leaseId, ticket, owner, requestId, limit = 1 } = record;
   if (!canGrant(readLock(draft.tables, name), limit)) return false;
@@ -122,7 +118,7 @@ function grantNext(draft: Draft, { name, record }: Waiter): boolean {
   return true;
 }
 
-/** Waiters before this ticket are gone or due: that of the hold, or its fence when it met no queue. */
+/** Every waiter before the returned ticket has left or expired. */
 function queueStartOf(hold: LockHold): Ticket {
   return hold.ticket ?? toTicket(hold.fence);
 }
@@ -130,11 +126,11 @@ function queueStartOf(hold: LockHold): Ticket {
 /** Rows read at a time after a first one that is due. */
 const waitersPerRead = 64;
 
-/** The first waiter after a place that is not due. */
-function headOf(draft: Draft, name: string, place: Ticket): WaiterRecord | undefined {
+/** The first live waiter from `start` on. */
+function headOf(draft: Draft, name: string, start: Ticket): WaiterRecord | undefined {
   const { tables, meta } = draft;
   if (readLock(tables, name).queueLength === 0) return undefined;
-  let range = waitersOf(name, place);
+  let range = waitersOf(name, start);
   for (let limit = 1; ; limit = waitersPerRead) {
     let last: string | undefined;
     let count = 0;
