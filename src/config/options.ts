@@ -355,7 +355,8 @@ export const options = {
     max: 1_000_000_000,
     unit: "entries",
     default: 100_000,
-    description: "A longer log is compacted to half of this. A follower that is further behind receives a snapshot.",
+    description:
+      "A longer log is compacted to half of this. One entry holds up to 32 concurrent writes. A follower that is further behind receives a snapshot.",
   },
   logBytesMax: {
     kind: "integer",

@@ -21,8 +21,6 @@ export const handOverBoundsSinceVersion = 5;
 export const restsFoundSinceVersion = 5;
 /** A change reports that the lease with which something ended has expired. */
 export const expirySinceVersion = 5;
-/** Each principal has its own request ids. */
-export const ownRequestsSinceVersion = 5;
 
 /** A requested compaction keeps the changes of its own revision. */
 export const oldestChangesSinceVersion = 6;

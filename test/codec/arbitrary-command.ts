@@ -1,6 +1,3 @@
-/**
- * This file makes random commands of every kind, within the bounds that a command has.
- */
 import fc from "fast-check";
 import type { Origin } from "../../src/machine/audit.ts";
 import { type Grant, type PrincipalCaller, resourceKinds, verbs } from "../../src/machine/caller.ts";

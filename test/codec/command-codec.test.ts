@@ -1,7 +1,3 @@
-/**
- * This file proves that commands survive being written, that there is one way to write each, and that bytes which hold none are refused
- * with the field that is wrong.
- */
 import fc from "fast-check";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { createWriter, putByte, putBytes, putInteger, putText, writtenBytes } from "../../src/base/byte-cursor.ts";
@@ -35,8 +31,8 @@ function bodyBytes(body: CommandBody): Uint8Array {
   return encodeCommand({ caller: null, request: null, body }).subarray(0, -1);
 }
 
-describe("a command is read as it was written", () => {
-  test("whatever it carries", () => {
+describe("encoding and decoding", () => {
+  test("every command survives a round trip", () => {
     fc.assert(
       fc.property(
         fc.option(arbitraryName),
@@ -57,7 +53,7 @@ describe("a command is read as it was written", () => {
     );
   });
 
-  test("and equal bodies have equal fingerprints, others have others", () => {
+  test("only equal bodies have equal fingerprints", () => {
     const fingerprintOf = (by: CommandName, body: CommandBody) =>
       decodeCommand(encodeCommand({ caller: null, request: by, body })).request?.fingerprint;
     expect(fingerprintOf(name, put)).toMatch(/^[\w-]{22}$/);
@@ -65,7 +61,7 @@ describe("a command is read as it was written", () => {
     expect(fingerprintOf(name, make.put("k", "2"))).not.toBe(fingerprintOf(name, put));
   });
 
-  test("and the fingerprint is of the principal as well, whatever token it has used", () => {
+  test("the fingerprint covers the principal, but not its token", () => {
     const fingerprintOf = (principal: string, id: string) => {
       const caller = { kind: "principal", name: principal, credential: { kind: "token", id } } as const;
       return decodeCommand(encodeCommand({ caller, request: name, body: put })).request?.fingerprint;
@@ -74,13 +70,13 @@ describe("a command is read as it was written", () => {
     expect(fingerprintOf("ann", "t1")).not.toBe(fingerprintOf("bob", "t1"));
   });
 
-  test("and the fingerprint is the same whatever came out of a check", () => {
+  test("the fingerprint ignores the result of schema validation", () => {
     const fingerprintOf = (check: Pick<NewCommand, "checked">) =>
       decodeCommand(encodeCommand({ caller: null, request: name, ...check, body: put })).request?.fingerprint;
     expect(fingerprintOf({ checked: { revision: toRevision(7), finding: "broken" } })).toBe(fingerprintOf({}));
   });
 
-  test("a value is the reader's own, unless it is most of what it was read from", () => {
+  test("a value is copied unless it fills most of its buffer", () => {
     for (const [length, isView] of [
       [100, false],
       [100_000, true],
@@ -91,7 +87,7 @@ describe("a command is read as it was written", () => {
     }
   });
 
-  test("what is written shares nothing with what it was written from", () => {
+  test("the encoded bytes share no memory with the command", () => {
     for (const length of [10, 100_000]) {
       const value = new Uint8Array(length).fill(1);
       const written = encodeCommand({ caller: null, request: null, body: { ...put, value } });
@@ -101,7 +97,7 @@ describe("a command is read as it was written", () => {
     }
   });
 
-  test("a zero below zero is a zero", () => {
+  test("negative zero becomes zero", () => {
     const { body } = decodeCommand(encodeCommand({ caller: null, request: null, body: make.cancel("n", -0) }));
     expect(Object.is(body.kind === "lockCancel" && body.ticket, 0)).toBe(true);
   });
@@ -146,7 +142,7 @@ const wrong: readonly { readonly name: string; readonly body: object; readonly f
   { name: "too many renewals", body: { kind: "leaseRenew", leaseIds: Array(1001).fill("l1") }, field: "body.leaseIds.length" },
 ];
 
-describe("no bytes are made of", () => {
+describe("the encoder rejects", () => {
   for (const { name: what, body, field } of wrong) {
     test(what, () => {
       const encode = () => encodeCommand({ caller: null, request: null, body: body as CommandBody });
@@ -223,7 +219,7 @@ const hostile: readonly { readonly name: string; readonly bytes: Uint8Array; rea
   { name: "an empty fingerprint", bytes: raw(lockBreak, "a", 1, "r", "", 0), message: "request.fingerprint is not" },
 ];
 
-describe("no command is found in", () => {
+describe("the decoder rejects", () => {
   for (const { name: what, bytes: written, message } of hostile) {
     test(what, () => {
       expect(() => decodeCommand(written)).toThrow(MalformedCommand);
@@ -231,7 +227,7 @@ describe("no command is found in", () => {
     });
   }
 
-  test("random bytes, or it is one that is written like that", () => {
+  test("random bytes that are not a canonical encoding", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), fc.nat(9), (random, kind) => {
         const written = Uint8Array.of(2, kind, ...random);
@@ -241,7 +237,7 @@ describe("no command is found in", () => {
     );
   });
 
-  test("a hundred thousand commands with a few bytes changed, or it is one that is written like that", {
+  test("mutated commands that are not a canonical encoding", {
     timeout: 120_000,
   }, () => {
     // Most of the time would be spent on stacks of errors that nobody reads.

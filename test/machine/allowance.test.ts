@@ -1,6 +1,3 @@
-/**
- * This file tests the bound on the leases of one principal: that it counts what there is, and refuses no renewal and no release.
- */
 import { expect, test } from "vitest";
 import type { PrincipalCaller } from "../../src/machine/caller.ts";
 import type { CommandBody } from "../../src/machine/command.ts";

@@ -1,6 +1,3 @@
-/**
- * This file tests what entries do apart from their commands: counters, membership, cluster version, order.
- */
 import { describe, expect, test } from "vitest";
 import { applyEntries } from "../../src/machine/apply.ts";
 import { readMeta, writeInitialState } from "../../src/machine/state/meta.ts";

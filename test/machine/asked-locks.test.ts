@@ -1,6 +1,3 @@
-/**
- * This file tests asking for a lock that somebody holds: the holder is told, and nothing else happens to the hold.
- */
 import { expect, test } from "vitest";
 import { leaseId, MachineFixture, make } from "./machine-fixture.ts";
 

@@ -1,6 +1,3 @@
-/**
- * This file tests the audit trail: what is told of, by whom, and for how long.
- */
 import { expect, test, vi } from "vitest";
 import type { PrincipalCaller } from "../../src/machine/caller.ts";
 import type { CommandBody } from "../../src/machine/command.ts";

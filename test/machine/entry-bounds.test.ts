@@ -1,7 +1,3 @@
-/**
- * This file tests that no entry does unbounded work where one ending leads to many others, and that walks over whole tables count as work.
- */
-
 import { expect, test } from "vitest";
 import { applyEntries } from "../../src/machine/apply.ts";
 import type { Change } from "../../src/machine/change.ts";

@@ -1,6 +1,3 @@
-/**
- * This file tests how a cluster without a valid token of an admin gets one, on the machine and on the naive model.
- */
 import { expect, test } from "vitest";
 import type { CommandBody } from "../../src/machine/command.ts";
 import { MachineFixture } from "./machine-fixture.ts";

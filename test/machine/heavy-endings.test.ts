@@ -1,6 +1,3 @@
-/**
- * This file tests that leases with large values on them end, and are compacted, a bounded weight with each entry, and all in the end.
- */
 import { expect, test } from "vitest";
 import { readMeta } from "../../src/machine/state/meta.ts";
 import { clusterVersionSupported } from "../../src/machine/versions.ts";

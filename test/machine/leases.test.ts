@@ -1,6 +1,3 @@
-/**
- * This file tests the rules of leases: when they end, and that nothing revives them.
- */
 import { describe, expect, test, vi } from "vitest";
 import { nextDeadline } from "../../src/machine/reads/lookups.ts";
 import { leaseId, MachineFixture, make } from "./machine-fixture.ts";

@@ -1,6 +1,3 @@
-/**
- * This file tests the rules of locks: who gets them, in which order, under which fence, and how a hold ends.
- */
 import { describe, expect, test } from "vitest";
 import { nextDeadline } from "../../src/machine/reads/lookups.ts";
 import { toFence, toTicket } from "../../src/machine/types.ts";

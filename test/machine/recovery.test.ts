@@ -1,6 +1,3 @@
-/**
- * This file tests which approvals give a cluster another admin.
- */
 import { expect, test } from "vitest";
 import type { CommandBody } from "../../src/machine/command.ts";
 import { readMeta } from "../../src/machine/state/meta.ts";

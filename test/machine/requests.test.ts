@@ -193,14 +193,6 @@ describe("a request id that two principals use", () => {
     expect(wait("bob")).toMatchObject({ value: { kind: "granted", ticket: 3 } });
   });
 
-  test("is one request before cluster version 5, and its repeat after the upgrade does nothing", () => {
-    const { fixture, add } = machineAt(4);
-    const first = add("ann");
-    expect(add("bob")).toMatchObject(mismatch);
-    fixture.apply({ kind: "clusterVersion", version: 5 });
-    expect([add("ann"), fixture.revision]).toEqual([first, 1]);
-  });
-
   test.each([
     ["ann", null],
     [null, "ann"],

@@ -1,6 +1,3 @@
-/**
- * This file tests locks with several holders: readers beside each other, writers alone, and semaphores. All of it is one number.
- */
 import { describe, expect, test } from "vitest";
 import { toTicket } from "../../src/machine/types.ts";
 import { MachineFixture, make } from "./machine-fixture.ts";

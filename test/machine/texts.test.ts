@@ -1,6 +1,3 @@
-/**
- * This file tests which texts are names and labels, at the edges of every rule.
- */
 import { describe, expect, test } from "vitest";
 import { labelFault, nameFault, type TextFault } from "../../src/machine/texts.ts";
 

@@ -1,6 +1,3 @@
-/**
- * This file tests which keys a principal that may write, and not delete, can put on a lease of its own.
- */
 import { expect, test } from "vitest";
 import type { PrincipalCaller, Verb } from "../../src/machine/caller.ts";
 import type { CommandBody } from "../../src/machine/command.ts";

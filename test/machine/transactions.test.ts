@@ -1,6 +1,3 @@
-/**
- * This file tests transactions: all writes at one revision or none, and writes that count only while their author holds a lock.
- */
 import { describe, expect, test, vi } from "vitest";
 import type { Condition, LockAcquired } from "../../src/machine/command.ts";
 import { toFence } from "../../src/machine/types.ts";

@@ -1,7 +1,3 @@
-/**
- * This file proves that no bytes of another node reach the log, or apply, that apply could not read; and that what stands in
- * a log all the same stops nobody.
- */
 import { describe, expect, test } from "vitest";
 import { encodeCommand } from "../../src/codec/command-codec.ts";
 import type { CommandBody } from "../../src/machine/command.ts";
@@ -47,27 +43,27 @@ const append = (entries: readonly Entry[], leaderCommit: number): Message => ({
   entries,
 });
 
-describe("bytes that hold no command", () => {
+describe("malformed commands", () => {
   const cases = {
     "no bytes": new Uint8Array(0),
     garbage: Buffer.from("garbage"),
     "a later layout": Uint8Array.of(6, 8, 1, 97, 0),
   };
   for (const [name, bytes] of Object.entries(cases)) {
-    test(`${name} are refused, whatever message they come in`, () => {
+    test(`${name} are rejected in a proposal and in an entry`, () => {
       expect(commands().faultIn(propose([encode(put), bytes]))).toMatch(/^proposeRequest: /);
       expect(commands().faultIn(append([entry(5, encode(put)), entry(6, bytes)], 5))).toMatch(/^appendEntries: /);
     });
   }
 });
 
-describe("what another node sends", () => {
-  test("is taken when all of it are commands", () => {
+describe("a peer's message", () => {
+  test("is accepted if all its commands are valid", () => {
     expect(commands().faultIn(propose(samples.map(encode)))).toBe(null);
     expect(commands().faultIn(append([entry(5, encode(put))], 4))).toBe(null);
   });
 
-  test("speaks of the data folder of its sender only", () => {
+  test("may publish or approve only for its sender", () => {
     expect(commands().faultIn(propose([encode(hello("n2"))]))).toBe(null);
     expect(commands().faultIn(propose([encode(hello("n3"))]))).toBe("proposeRequest: body.id is not the sender's own id");
     const approval = {
@@ -80,26 +76,26 @@ describe("what another node sends", () => {
     expect(commands().faultIn(propose([encode(approval)]))).toBe("proposeRequest: body.member is not the sender's own id");
   });
 
-  test("is refused by its layout in clear words", () => {
+  test("with an unknown layout gets a clear error", () => {
     expect(commands().faultIn(propose([Uint8Array.of(10, 8, 1, 97, 0)]))).toBe(
       "proposeRequest: the layout of a command is not 2 to 9, which this software reads",
     );
   });
 
-  test("is bounded in number", () => {
+  test("has a limited number of proposals", () => {
     const one = encode(acquire);
     expect(commands().faultIn(propose(Array(proposalsPerMessageMax).fill(one)))).toBe(null);
     expect(commands().faultIn(propose(Array(proposalsPerMessageMax + 1).fill(one)))).toMatch("proposals");
   });
 
-  test("is refused in words that hold none of its values", () => {
+  test("gets an error that contains none of its values", () => {
     const fault = commands().faultIn(propose([Buffer.from("\u0002\u0008\u000bsecret\u0001name\u0000")]));
     expect(fault).toBe("proposeRequest: body.name is not free of control characters");
   });
 });
 
 describe("an entry that is applied", () => {
-  test("is decoded once: what was checked is what is applied", () => {
+  test("reuses the command that validation decoded", () => {
     const known = commands();
     const sent = encode(acquire);
     expect(known.faultIn(append([entry(6, sent)], 5))).toBe(null);
@@ -112,7 +108,7 @@ describe("an entry that is applied", () => {
     expect(known.open(entry(6, sent)).payload).toEqual({ kind: "noop" });
   });
 
-  test("and holds no command is passed over and counted, and committed ones are taken from a leader", () => {
+  test("is skipped and counted if malformed, and is accepted from a leader once committed", () => {
     const node = commands();
     const garbage = entry(6, Buffer.from("garbage"));
     expect(node.faultIn(append([garbage], 6))).toBe(null);

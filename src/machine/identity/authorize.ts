@@ -27,10 +27,7 @@ export const adminGrants: readonly Grant[] = resourceKinds.map((kind) => ({ kind
 export type AccessRequest = { readonly caller: Caller; readonly wallTimeMs: number; readonly required: readonly Permission[] };
 
 /** Loads the caller's grants, and returns them if they cover every required permission. */
-export function authorize(
-  tables: TableReader,
-  { caller, wallTimeMs, required }: AccessRequest,
-): Result<Rights, AccessRefusal> {
+export function authorize(tables: TableReader, { caller, wallTimeMs, required }: AccessRequest): Result<Rights, AccessRefusal> {
   if (isTrusted(caller)) return ok(allRights);
   const rights = caller.kind === "nobody" ? undefined : rightsOf(tables, caller, wallTimeMs);
   return rights === undefined ? err({ kind: "unauthenticated" }) : checkPermissions(rights, required);

@@ -6,7 +6,6 @@ import { err } from "../../base/result.ts";
 import type { Command, CommandBody, Outcome } from "../command.ts";
 import { forgottenPerEntryMax, numbersPerRow, requestAgeMsMax, requestsMax } from "../limits.ts";
 import type { Ticket } from "../types.ts";
-import { ownRequestsSinceVersion } from "../versions.ts";
 import { ChunkAppender, type ChunkReader } from "./chunks.ts";
 import type { Draft } from "./draft.ts";
 import { requestsKey } from "./keys.ts";
@@ -26,17 +25,13 @@ const principalEnd = "\u0002";
  * own principal comes before the id.
  */
 export function ownRequest(draft: Draft, request: Request): Request {
-  const principal = askerOf(draft);
+  const principal = draft.asked.caller?.name;
   if (principal === undefined) return request;
   const { tables } = draft;
   const id = principal + principalEnd + request.id;
   const first = rememberedRequest(tables, request.id)?.principal ?? principal;
   // The request of the first principal may have been forgotten since.
   return first !== principal || rememberedRequest(tables, id) !== undefined ? { ...request, id } : request;
-}
-
-function askerOf({ meta, asked }: Draft): string | undefined {
-  return meta.clusterVersion < ownRequestsSinceVersion ? undefined : asked.caller?.name;
 }
 
 /**
@@ -83,7 +78,7 @@ function mayBeForgotten({ meta }: Draft, { since }: Request): boolean {
 
 /** Remembers the outcome, also a refusal: the same request must not succeed later. */
 export function rememberRequest(draft: Draft, request: Request, outcome: Outcome): void {
-  append(draft, { id: request.id, fingerprint: request.fingerprint, outcome }, askerOf(draft));
+  append(draft, { id: request.id, fingerprint: request.fingerprint, outcome }, draft.asked.caller?.name);
 }
 
 /** Replaces "queued" by how the wait ended. Its time in memory starts again, for the client may ask only now. */
