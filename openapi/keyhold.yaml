@@ -1194,6 +1194,53 @@ paths:
         "503": { $ref: "#/components/responses/Unavailable" }
         "504": { $ref: "#/components/responses/RevisionNotReached" }
 
+  /v1/changes:
+    get:
+      operationId: listConfigChanges
+      x-permission: config:read
+      tags: [config]
+      summary: List what changed under a prefix
+      description: |
+        Returns the puts and deletes after `sinceRevision` and `sinceMs`, with their times and authors. They are sorted by key, and
+        each key's newest change comes first. The list is made from the history of each key, so it reaches further back than a
+        watch. Its cost grows with the keys under the prefix and with the changes found. Each page is read at the latest revision.
+      parameters:
+        - $ref: "#/components/parameters/Prefix"
+        - name: sinceRevision
+          in: query
+          description: Only changes after this revision.
+          schema: { $ref: "#/components/schemas/Revision" }
+        - name: sinceMs
+          in: query
+          description: Only changes after this Unix time in milliseconds, by the leader's clock.
+          schema: &unixTimeMs { type: integer, format: int64, minimum: 0, maximum: 8640000000000000 }
+        - $ref: "#/components/parameters/Limit"
+        - $ref: "#/components/parameters/Cursor"
+        - $ref: "#/components/parameters/Consistency"
+        - $ref: "#/components/parameters/MinRevision"
+        - $ref: "#/components/parameters/Timeout"
+      x-codeSamples:
+        - { lang: curl, source: "curl \"$KEYHOLD/v1/changes?prefix=payments/&sinceMs=1795248000000\"" }
+      responses:
+        "200":
+          description: One page of results.
+          headers: *readHeaders
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/ConfigChangePage" }
+              example:
+                revision: 42
+                cursor: null
+                complete: true
+                items:
+                  - { kind: configDeleted, key: payments/db/pool, reason: deleted, author: ann, revision: 42, at: "2026-11-21T09:10:00.000Z" }
+        "400": { $ref: "#/components/responses/InvalidRequest" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/PermissionDenied" }
+        "500": { $ref: "#/components/responses/Internal" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+        "504": { $ref: "#/components/responses/RevisionNotReached" }
+
   /v1/watch:
     get:
       operationId: streamChanges
@@ -1886,6 +1933,9 @@ paths:
         them. If one of them has changed since `fromRevision`, nothing is written (412). The rollback skips keys with a lease,
         staged changes, and keys that the caller may not read. As in any transaction, it can change at most 64 keys and 1 MiB
         (413).
+
+        Instead of `toRevision`, pass `toTimeMs`, a Unix time in milliseconds by the leader's clock. If the history of a key under
+        the prefix does not reach back to the target, nothing is written (410).
 
         `dryRun` returns the plan without writing. An `Idempotency-Key` requires `fromRevision`, for example from a dry run, so
         that a retry is the same transaction.
@@ -3679,6 +3729,23 @@ components:
         items: { type: array, maxItems: 1000, items: { $ref: "#/components/schemas/ConfigVersion" } }
         cursor: *cursor
         revision: { $ref: "#/components/schemas/Revision" }
+    ConfigChange:
+      allOf:
+        - oneOf: [{ $ref: "#/components/schemas/ConfigPutEvent" }, { $ref: "#/components/schemas/ConfigDeletedEvent" }]
+        - type: object
+          required: [revision, at, author]
+          properties:
+            revision: { $ref: "#/components/schemas/Revision" }
+            at: { type: string, format: date-time }
+            author: { type: [string, "null"], description: "For a delete, the authenticated principal." }
+    ConfigChangePage:
+      type: object
+      required: [items, cursor, revision, complete]
+      properties:
+        items: { type: array, maxItems: 1000, items: { $ref: "#/components/schemas/ConfigChange" } }
+        cursor: *cursor
+        revision: { $ref: "#/components/schemas/Revision" }
+        complete: { type: boolean, description: "False if changes that belong on this page may have been dropped from history. Keys with a lease do not count." }
     ConfigWritten:
       type: object
       required: [key, created, version, createRevision, modRevision]
@@ -4370,9 +4437,10 @@ components:
     PrefixRollbackRequest:
       type: object
       additionalProperties: false
-      required: [prefix, toRevision]
+      required: [prefix]
       properties:
         prefix: { type: string, maxLength: 480 }
+        toTimeMs: *unixTimeMs
         toRevision: { $ref: "#/components/schemas/Revision" }
         fromRevision: { $ref: "#/components/schemas/Revision" }
         dryRun: { type: boolean }
@@ -4381,6 +4449,7 @@ components:
       type: object
       required: [fromRevision, revision, restored, deleted]
       properties:
+        toRevision: { description: "Only for a request with `toTimeMs`: the revision that stands for that time.", allOf: [{ $ref: "#/components/schemas/Revision" }] }
         fromRevision: { $ref: "#/components/schemas/Revision" }
         revision: { oneOf: [{ $ref: "#/components/schemas/Revision" }, { type: "null" }] }
         restored: { type: array, items: { $ref: "#/components/schemas/Key" } }

@@ -37,7 +37,8 @@ const groups: Record<string, Record<string, string>> = {
   },
   Cluster: {
     Members: count(membersMax),
-    History: `${count(machine.revisionsKeptMax)} revisions, ${bytes(machine.historyBytesMax)} of superseded values`,
+    "History of each key": `${count(machine.versionsKeptDefault)} versions; ${machine.deletedKeptMs / 86_400_000} days after a delete`,
+    "Window for watches and reads at a revision": `${count(machine.revisionsKeptMax)} revisions, ${bytes(machine.historyBytesMax)} of superseded values`,
     "Requests remembered for idempotency": `${count(machine.requestsMax)}, for ${duration(machine.requestAgeMsMax)}`,
     Schemas: `${machine.schemasMax}, ${bytes(machine.schemaBytesMax)} each`,
     Policies: count(machine.policiesMax),

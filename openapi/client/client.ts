@@ -138,6 +138,7 @@ const optionRules: OptionRules<KeyholdClient> = {
     deletePrefix: write(1, "dryRun", "unchangedSince", "guard"),
     list,
     history: read(1),
+    changes: read(1),
     diff: read(1),
     patch: write(2, "expect"),
     rollback: write(1, "expect"),

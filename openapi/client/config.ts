@@ -1,5 +1,14 @@
 import type * as wire from "../generated/types.ts";
-import { createHistory, createRollbacks, type Diff, type ReadHistory, type Rollback, type RollbackPrefix } from "./history.ts";
+import {
+  createChanges,
+  createHistory,
+  createRollbacks,
+  type Diff,
+  type ReadChanges,
+  type ReadHistory,
+  type Rollback,
+  type RollbackPrefix,
+} from "./history.ts";
 import {
   type Add,
   createAdd,
@@ -145,6 +154,17 @@ export type ConfigClient = {
    */
   readonly history: ReadHistory;
   /**
+   * Lists one page of the puts and deletes under a prefix, with their times and authors. They are sorted by key, and each key's
+   * newest change comes first. Use `pagesOf` to read every page.
+   *
+   * @example
+   * ```ts
+   * const page = await client.config.changes("payments/", { sinceMs: Date.now() - 3_600_000 });
+   * if (page.ok) for (const { at, kind, key, author } of page.value.items) console.log(at, kind, key, author);
+   * ```
+   */
+  readonly changes: ReadChanges;
+  /**
    * Compares a key at two revisions (`to` defaults to the latest). Returns a JSON Patch whose operations also have the previous
    * value. Fails with `key_not_found` if the key existed at neither revision.
    *
@@ -176,8 +196,9 @@ export type ConfigClient = {
    */
   readonly rollback: Rollback;
   /**
-   * Restores all keys under a prefix to `toRevision`, in one transaction. Keys with a lease are skipped. Fails with `too_large`
-   * if more than 64 keys differ, and with `revision_mismatch` if one of them changes concurrently.
+   * Restores all keys under a prefix to `toRevision`, or to the Unix time `toTimeMs`, in one transaction. Keys with a lease are
+   * skipped. Fails with `too_large` if more than 64 keys differ, with `compacted` if the history of one does not reach back that
+   * far, and with `revision_mismatch` if one of them changes concurrently.
    *
    * @example
    * ```ts
@@ -282,6 +303,7 @@ export function createConfigClient(transport: Transport): ConfigClient {
     deletePrefix: createDeletePrefix(transport),
     resolve: createResolve(transport),
     history: createHistory(transport),
+    changes: createChanges(transport),
     add: createAdd(transport),
     ...createRollbacks(transport),
     rollouts: createRollouts(transport),

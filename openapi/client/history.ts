@@ -49,6 +49,55 @@ export function createHistory(transport: Transport): ReadHistory {
   };
 }
 
+/** Options of `config.changes`. */
+export type ChangesOptions = HistoryOptions & {
+  /** Only changes after this revision. */
+  readonly sinceRevision?: number;
+  /** Only changes after this Unix time in milliseconds, by the leader's clock. */
+  readonly sinceMs?: number;
+};
+
+/** A put or a delete in the history of a key. `at` is an ISO 8601 time. */
+export type ConfigChange = { readonly revision: number; readonly at: string; readonly author: string | null } & (
+  | (ConfigEntry & { readonly kind: "configPut" })
+  | {
+      readonly kind: "configDeleted";
+      readonly key: string;
+      readonly reason: "deleted" | "leaseEnded";
+      readonly expired?: boolean;
+    }
+);
+
+/** One page of changes. `complete` is false if changes that belong on it may have been dropped from history. */
+export type ChangesPage = Omit<HistoryPage, "items"> & { readonly items: readonly ConfigChange[]; readonly complete: boolean };
+
+/** The signature of `config.changes`. */
+export type ReadChanges = (
+  prefix: string,
+  options?: ChangesOptions,
+) => Promise<Result<ChangesPage, ProblemOf<"listConfigChanges"> | ClientError>>;
+
+export function createChanges(transport: Transport): ReadChanges {
+  return async (prefix, options = {}) => {
+    const { timeoutMs, signal, ...query } = options;
+    const params = { query: { prefix, ...defined(query) } };
+    const reply = await transport.call({
+      operation: "listConfigChanges",
+      send: (target) => transport.rest.GET("/v1/changes", { ...target, params }),
+      mutates: false,
+      timeoutMs,
+      signal,
+    });
+    if (!reply.ok) return reply;
+    const { items, ...page } = reply.value.data;
+    const decoded = items.map(
+      (item): ConfigChange =>
+        item.kind === "configPut" ? { ...decodeEntry(item), kind: item.kind, revision: item.revision, at: item.at } : item,
+    );
+    return ok({ ...page, items: decoded });
+  };
+}
+
 /** Options of `config.rollback` and `config.rollbackPrefix`. */
 export type RollbackOptions = WriteOptions & {
   readonly toRevision: number;
@@ -72,7 +121,10 @@ export type Rollback = (
  */
 export type RollbackPrefix = (
   prefix: string,
-  options: RollbackOptions & { readonly dryRun?: boolean; readonly fromRevision?: number },
+  options: (
+    | (RollbackOptions & { readonly toTimeMs?: never })
+    | (Omit<RollbackOptions, "toRevision"> & { readonly toTimeMs: number; readonly toRevision?: never })
+  ) & { readonly dryRun?: boolean; readonly fromRevision?: number },
 ) => CallResult<"rollbackPrefix">;
 
 export function createRollbacks(transport: Transport): { diff: Diff; rollback: Rollback; rollbackPrefix: RollbackPrefix } {
@@ -90,8 +142,8 @@ export function createRollbacks(transport: Transport): { diff: Diff; rollback: R
         send: (target) => rest.POST("/v1/rollback/{key}", { ...target, params: { path: { key } }, body }),
       });
     },
-    rollbackPrefix: async (prefix, { toRevision, fromRevision, comment, dryRun = false, ...options }) => {
-      const request = { prefix, toRevision, ...defined({ comment, fromRevision }) };
+    rollbackPrefix: async (prefix, { toRevision, toTimeMs, fromRevision, comment, dryRun = false, ...options }) => {
+      const request = { prefix, ...defined({ toRevision, toTimeMs, comment, fromRevision }) };
       // With both revisions fixed, every retry is the same transaction.
       const execute = (body: typeof request) =>
         mutate(transport, options, {

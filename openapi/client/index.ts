@@ -40,10 +40,14 @@ export {
 } from "./errors.ts";
 export type { GroupClient, GroupItem, GroupMember, JoinOptions } from "./groups.ts";
 export type {
+  ChangesOptions,
+  ChangesPage,
+  ConfigChange,
   ConfigVersion,
   Diff,
   HistoryOptions,
   HistoryPage,
+  ReadChanges,
   ReadHistory,
   Rollback,
   RollbackOptions,

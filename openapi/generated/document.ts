@@ -3278,6 +3278,133 @@ export const document: Record<string, unknown> = {
         }
       }
     },
+    "/v1/changes": {
+      "get": {
+        "operationId": "listConfigChanges",
+        "x-permission": "config:read",
+        "tags": [
+          "config"
+        ],
+        "summary": "List what changed under a prefix",
+        "description": "Returns the puts and deletes after `sinceRevision` and `sinceMs`, with their times and authors. They are sorted by key, and\neach key's newest change comes first. The list is made from the history of each key, so it reaches further back than a\nwatch. Its cost grows with the keys under the prefix and with the changes found. Each page is read at the latest revision.\n",
+        "parameters": [
+          {
+            "$ref": "#/components/parameters/Prefix"
+          },
+          {
+            "name": "sinceRevision",
+            "in": "query",
+            "description": "Only changes after this revision.",
+            "schema": {
+              "$ref": "#/components/schemas/Revision"
+            }
+          },
+          {
+            "name": "sinceMs",
+            "in": "query",
+            "description": "Only changes after this Unix time in milliseconds, by the leader's clock.",
+            "schema": {
+              "type": "integer",
+              "format": "int64",
+              "minimum": 0,
+              "maximum": 8640000000000000
+            }
+          },
+          {
+            "$ref": "#/components/parameters/Limit"
+          },
+          {
+            "$ref": "#/components/parameters/Cursor"
+          },
+          {
+            "$ref": "#/components/parameters/Consistency"
+          },
+          {
+            "$ref": "#/components/parameters/MinRevision"
+          },
+          {
+            "$ref": "#/components/parameters/Timeout"
+          }
+        ],
+        "x-codeSamples": [
+          {
+            "lang": "curl",
+            "source": "curl \"$KEYHOLD/v1/changes?prefix=payments/&sinceMs=1795248000000\""
+          }
+        ],
+        "responses": {
+          "200": {
+            "description": "One page of results.",
+            "headers": {
+              "Keyhold-Revision": {
+                "$ref": "#/components/headers/Keyhold-Revision"
+              },
+              "Keyhold-Term": {
+                "$ref": "#/components/headers/Keyhold-Term"
+              },
+              "Keyhold-Served-By": {
+                "$ref": "#/components/headers/Keyhold-Served-By"
+              },
+              "Keyhold-Leader": {
+                "$ref": "#/components/headers/Keyhold-Leader"
+              },
+              "Keyhold-Store": {
+                "$ref": "#/components/headers/Keyhold-Store"
+              },
+              "Keyhold-Position": {
+                "$ref": "#/components/headers/Keyhold-Position"
+              },
+              "Keyhold-Consistency": {
+                "$ref": "#/components/headers/Keyhold-Consistency"
+              },
+              "Keyhold-Staleness-Ms": {
+                "$ref": "#/components/headers/Keyhold-Staleness-Ms"
+              }
+            },
+            "content": {
+              "application/json": {
+                "schema": {
+                  "$ref": "#/components/schemas/ConfigChangePage"
+                },
+                "example": {
+                  "revision": 42,
+                  "cursor": null,
+                  "complete": true,
+                  "items": [
+                    {
+                      "kind": "configDeleted",
+                      "key": "payments/db/pool",
+                      "reason": "deleted",
+                      "author": "ann",
+                      "revision": 42,
+                      "at": "2026-11-21T09:10:00.000Z"
+                    }
+                  ]
+                }
+              }
+            }
+          },
+          "400": {
+            "$ref": "#/components/responses/InvalidRequest"
+          },
+          "401": {
+            "$ref": "#/components/responses/Unauthenticated"
+          },
+          "403": {
+            "$ref": "#/components/responses/PermissionDenied"
+          },
+          "500": {
+            "$ref": "#/components/responses/Internal"
+          },
+          "503": {
+            "$ref": "#/components/responses/Unavailable"
+          },
+          "504": {
+            "$ref": "#/components/responses/RevisionNotReached"
+          }
+        }
+      }
+    },
     "/v1/watch": {
       "get": {
         "operationId": "streamChanges",
@@ -5197,7 +5324,7 @@ export const document: Record<string, unknown> = {
           "config"
         ],
         "summary": "Roll back all keys under a prefix",
-        "description": "Undoes the changes between `toRevision` and `fromRevision` (the latest by default) in one transaction. Changed and deleted\nkeys get their old values back, and created keys are deleted. This requires `config:write` and `config:delete` on each of\nthem. If one of them has changed since `fromRevision`, nothing is written (412). The rollback skips keys with a lease,\nstaged changes, and keys that the caller may not read. As in any transaction, it can change at most 64 keys and 1 MiB\n(413).\n\n`dryRun` returns the plan without writing. An `Idempotency-Key` requires `fromRevision`, for example from a dry run, so\nthat a retry is the same transaction.\n",
+        "description": "Undoes the changes between `toRevision` and `fromRevision` (the latest by default) in one transaction. Changed and deleted\nkeys get their old values back, and created keys are deleted. This requires `config:write` and `config:delete` on each of\nthem. If one of them has changed since `fromRevision`, nothing is written (412). The rollback skips keys with a lease,\nstaged changes, and keys that the caller may not read. As in any transaction, it can change at most 64 keys and 1 MiB\n(413).\n\nInstead of `toRevision`, pass `toTimeMs`, a Unix time in milliseconds by the leader's clock. If the history of a key under\nthe prefix does not reach back to the target, nothing is written (410).\n\n`dryRun` returns the plan without writing. An `Idempotency-Key` requires `fromRevision`, for example from a dry run, so\nthat a retry is the same transaction.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/IdempotencyKey"
@@ -11009,6 +11136,76 @@ export const document: Record<string, unknown> = {
           }
         }
       },
+      "ConfigChange": {
+        "allOf": [
+          {
+            "oneOf": [
+              {
+                "$ref": "#/components/schemas/ConfigPutEvent"
+              },
+              {
+                "$ref": "#/components/schemas/ConfigDeletedEvent"
+              }
+            ]
+          },
+          {
+            "type": "object",
+            "required": [
+              "revision",
+              "at",
+              "author"
+            ],
+            "properties": {
+              "revision": {
+                "$ref": "#/components/schemas/Revision"
+              },
+              "at": {
+                "type": "string",
+                "format": "date-time"
+              },
+              "author": {
+                "type": [
+                  "string",
+                  "null"
+                ],
+                "description": "For a delete, the authenticated principal."
+              }
+            }
+          }
+        ]
+      },
+      "ConfigChangePage": {
+        "type": "object",
+        "required": [
+          "items",
+          "cursor",
+          "revision",
+          "complete"
+        ],
+        "properties": {
+          "items": {
+            "type": "array",
+            "maxItems": 1000,
+            "items": {
+              "$ref": "#/components/schemas/ConfigChange"
+            }
+          },
+          "cursor": {
+            "type": [
+              "string",
+              "null"
+            ],
+            "description": "The cursor for the next page, or null on the last page. A short or empty page can still have a cursor."
+          },
+          "revision": {
+            "$ref": "#/components/schemas/Revision"
+          },
+          "complete": {
+            "type": "boolean",
+            "description": "False if changes that belong on this page may have been dropped from history. Keys with a lease do not count."
+          }
+        }
+      },
       "ConfigWritten": {
         "type": "object",
         "required": [
@@ -13117,13 +13314,18 @@ export const document: Record<string, unknown> = {
         "type": "object",
         "additionalProperties": false,
         "required": [
-          "prefix",
-          "toRevision"
+          "prefix"
         ],
         "properties": {
           "prefix": {
             "type": "string",
             "maxLength": 480
+          },
+          "toTimeMs": {
+            "type": "integer",
+            "format": "int64",
+            "minimum": 0,
+            "maximum": 8640000000000000
           },
           "toRevision": {
             "$ref": "#/components/schemas/Revision"
@@ -13149,6 +13351,14 @@ export const document: Record<string, unknown> = {
           "deleted"
         ],
         "properties": {
+          "toRevision": {
+            "description": "Only for a request with `toTimeMs`: the revision that stands for that time.",
+            "allOf": [
+              {
+                "$ref": "#/components/schemas/Revision"
+              }
+            ]
+          },
           "fromRevision": {
             "$ref": "#/components/schemas/Revision"
           },

@@ -582,6 +582,28 @@ export interface paths {
         readonly patch?: never;
         readonly trace?: never;
     };
+    readonly "/v1/changes": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        /**
+         * List what changed under a prefix
+         * @description Returns the puts and deletes after `sinceRevision` and `sinceMs`, with their times and authors. They are sorted by key, and
+         *     each key's newest change comes first. The list is made from the history of each key, so it reaches further back than a
+         *     watch. Its cost grows with the keys under the prefix and with the changes found. Each page is read at the latest revision.
+         */
+        readonly get: operations["listConfigChanges"];
+        readonly put?: never;
+        readonly post?: never;
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
     readonly "/v1/watch": {
         readonly parameters: {
             readonly query?: never;
@@ -1012,6 +1034,9 @@ export interface paths {
          *     them. If one of them has changed since `fromRevision`, nothing is written (412). The rollback skips keys with a lease,
          *     staged changes, and keys that the caller may not read. As in any transaction, it can change at most 64 keys and 1 MiB
          *     (413).
+         *
+         *     Instead of `toRevision`, pass `toTimeMs`, a Unix time in milliseconds by the leader's clock. If the history of a key under
+         *     the prefix does not reach back to the target, nothing is written (410).
          *
          *     `dryRun` returns the plan without writing. An `Idempotency-Key` requires `fromRevision`, for example from a dry run, so
          *     that a retry is the same transaction.
@@ -1802,6 +1827,21 @@ export interface components {
             readonly cursor: string | null;
             readonly revision: components["schemas"]["Revision"];
         };
+        readonly ConfigChange: (components["schemas"]["ConfigPutEvent"] | components["schemas"]["ConfigDeletedEvent"]) & {
+            readonly revision: components["schemas"]["Revision"];
+            /** Format: date-time */
+            readonly at: string;
+            /** @description For a delete, the authenticated principal. */
+            readonly author: string | null;
+        };
+        readonly ConfigChangePage: {
+            readonly items: readonly components["schemas"]["ConfigChange"][];
+            /** @description The cursor for the next page, or null on the last page. A short or empty page can still have a cursor. */
+            readonly cursor: string | null;
+            readonly revision: components["schemas"]["Revision"];
+            /** @description False if changes that belong on this page may have been dropped from history. Keys with a lease do not count. */
+            readonly complete: boolean;
+        };
         readonly ConfigWritten: {
             readonly key: components["schemas"]["Key"];
             readonly created: boolean;
@@ -2444,12 +2484,16 @@ export interface components {
         };
         readonly PrefixRollbackRequest: {
             readonly prefix: string;
-            readonly toRevision: components["schemas"]["Revision"];
+            /** Format: int64 */
+            readonly toTimeMs?: number;
+            readonly toRevision?: components["schemas"]["Revision"];
             readonly fromRevision?: components["schemas"]["Revision"];
             readonly dryRun?: boolean;
             readonly comment?: string;
         };
         readonly PrefixRolledBack: {
+            /** @description Only for a request with `toTimeMs`: the revision that stands for that time. */
+            readonly toRevision?: components["schemas"]["Revision"];
             readonly fromRevision: components["schemas"]["Revision"];
             readonly revision: components["schemas"]["Revision"] | null;
             readonly restored: readonly components["schemas"]["Key"][];
@@ -5161,6 +5205,8 @@ export type ConfigEntry = components['schemas']['ConfigEntry'];
 export type ConfigPage = components['schemas']['ConfigPage'];
 export type ConfigVersion = components['schemas']['ConfigVersion'];
 export type ConfigHistoryPage = components['schemas']['ConfigHistoryPage'];
+export type ConfigChange = components['schemas']['ConfigChange'];
+export type ConfigChangePage = components['schemas']['ConfigChangePage'];
 export type ConfigWritten = components['schemas']['ConfigWritten'];
 export type AddRequest = components['schemas']['AddRequest'];
 export type ConfigAdded = components['schemas']['ConfigAdded'];
@@ -7674,6 +7720,85 @@ export interface operations {
                      *     }
                      */
                     readonly "application/json": components["schemas"]["ConfigHistoryPage"];
+                };
+            };
+            readonly 400: components["responses"]["InvalidRequest"];
+            readonly 401: components["responses"]["Unauthenticated"];
+            readonly 403: components["responses"]["PermissionDenied"];
+            readonly 500: components["responses"]["Internal"];
+            readonly 503: components["responses"]["Unavailable"];
+            readonly 504: components["responses"]["RevisionNotReached"];
+        };
+    };
+    readonly listConfigChanges: {
+        readonly parameters: {
+            readonly query?: {
+                /** @description Only names with this prefix. An empty prefix selects all names. */
+                readonly prefix?: components["parameters"]["Prefix"];
+                /** @description Only changes after this revision. */
+                readonly sinceRevision?: components["schemas"]["Revision"];
+                /** @description Only changes after this Unix time in milliseconds, by the leader's clock. */
+                readonly sinceMs?: number;
+                /**
+                 * @description The maximum number of items in a page. The rows scanned and the page size (about 1 MiB of keys and values) are limited
+                 *     too, so a page may be short or empty even though more follow. Only a null cursor marks the end of the list.
+                 */
+                readonly limit?: components["parameters"]["Limit"];
+                /** @description The opaque pagination cursor from the previous page. */
+                readonly cursor?: components["parameters"]["Cursor"];
+                /**
+                 * @description A `linearizable` read sees every write that was acknowledged before the request was sent. A `stale` read sees what this
+                 *     node has applied.
+                 */
+                readonly consistency?: components["parameters"]["Consistency"];
+                /** @description Wait until this node has reached this revision, for example to read your own writes with `stale`. */
+                readonly minRevision?: components["parameters"]["MinRevision"];
+            };
+            readonly header?: {
+                /**
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
+                 */
+                readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
+            };
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly requestBody?: never;
+        readonly responses: {
+            /** @description One page of results. */
+            readonly 200: {
+                headers: {
+                    readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
+                    readonly "Keyhold-Term": components["headers"]["Keyhold-Term"];
+                    readonly "Keyhold-Served-By": components["headers"]["Keyhold-Served-By"];
+                    readonly "Keyhold-Leader": components["headers"]["Keyhold-Leader"];
+                    readonly "Keyhold-Store": components["headers"]["Keyhold-Store"];
+                    readonly "Keyhold-Position": components["headers"]["Keyhold-Position"];
+                    readonly "Keyhold-Consistency": components["headers"]["Keyhold-Consistency"];
+                    readonly "Keyhold-Staleness-Ms": components["headers"]["Keyhold-Staleness-Ms"];
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    /**
+                     * @example {
+                     *       "revision": 42,
+                     *       "cursor": null,
+                     *       "complete": true,
+                     *       "items": [
+                     *         {
+                     *           "kind": "configDeleted",
+                     *           "key": "payments/db/pool",
+                     *           "reason": "deleted",
+                     *           "author": "ann",
+                     *           "revision": 42,
+                     *           "at": "2026-11-21T09:10:00.000Z"
+                     *         }
+                     *       ]
+                     *     }
+                     */
+                    readonly "application/json": components["schemas"]["ConfigChangePage"];
                 };
             };
             readonly 400: components["responses"]["InvalidRequest"];

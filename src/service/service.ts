@@ -36,6 +36,7 @@ export {
 export type {
   AuditView,
   ConfigEntry,
+  KeyEvent,
   LeaseView,
   LockView,
   Page,
@@ -60,7 +61,7 @@ export { digestOf, partsOfToken, tokenText } from "./authorization.ts";
 export { readinessOf } from "./cluster/readiness.ts";
 export { approveChange } from "./config/approval.ts";
 export { type CompoundCall, checkBlindWrites } from "./config/compound-call.ts";
-export { rollbackPrefix, versionToRestore } from "./config/rollback.ts";
+export { revisionAtTime, rollbackPrefix, versionToRestore } from "./config/rollback.ts";
 export { updateValue } from "./config/update.ts";
 export type * from "./types.ts";
 export { bytesOfChange } from "./watches/batch-bytes.ts";

@@ -17,6 +17,7 @@ const reads = of(
   "getElection",
   "listGroup",
   "getConfigHistory",
+  "listConfigChanges",
   "getPolicies",
   "listLeases",
   "getLease",

@@ -5,6 +5,30 @@ import { sendRaw, startApi, type TestApi, until } from "./harness.ts";
 export function describePast(api: () => TestApi): void {
   const { get, post, put, remove, written } = callsOf(api);
 
+  test("the changes under a prefix are listed in pages, by key and newest first", async () => {
+    const since = await written("listed/a", 1);
+    await put("listed/b", 1);
+    await put("listed/a", 2);
+    await remove("config/listed/a");
+    await put("listedElsewhere", 1);
+    const first = (await get(`changes?prefix=listed/&sinceRevision=${since}&limit=2`)).body;
+    expect(first).toMatchObject({ complete: true });
+    expect(first["items"]).toMatchObject([
+      { kind: "configDeleted", key: "listed/a", revision: since + 3, reason: "deleted", author: null },
+      { kind: "configPut", key: "listed/a", revision: since + 2, value: 2 },
+    ]);
+    const second = (await get(`changes?prefix=listed/&sinceRevision=${since}&cursor=${first["cursor"]}`)).body;
+    expect(second).toMatchObject({ items: [{ key: "listed/b", revision: since + 1 }], cursor: null });
+  });
+
+  test("a prefix rollback takes exactly one of a revision and a time", async () => {
+    const created = await written("timed/a", 1);
+    for (const target of [{}, { toRevision: 0, toTimeMs: 0 }])
+      expect(await outcomeOf(post("rollback", { prefix: "timed/", ...target }))).toBe("invalid_request");
+    const { body } = await post("rollback", { prefix: "timed/", toTimeMs: 0, dryRun: true });
+    expect(body).toMatchObject({ toRevision: created - 1, deleted: ["timed/a"] });
+  });
+
   test("a diff is a JSON Patch with the previous values", async () => {
     const from = await written("diffed", { a: { "x/y": 1, same: [1] }, gone: null });
     const to = await written("diffed", { a: { "x/y": 2, same: [1] }, constructor: 3 });

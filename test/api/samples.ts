@@ -12,6 +12,7 @@ const learner = { id: "n9", peerUrl: "http://127.0.0.1:9", apiUrl: "http://127.0
 export const samples: Readonly<Record<OperationId, Sample>> = {
   listConfig: { method: "GET", path: "/v1/config" },
   getConfig: { method: "GET", path: "/v1/config/k" },
+  listConfigChanges: { method: "GET", path: "/v1/changes" },
   getConfigHistory: { method: "GET", path: "/v1/history/k" },
   putConfig: { method: "PUT", path: "/v1/config/k", body: {} },
   addConfig: { method: "POST", path: "/v1/add/k", body: {} },

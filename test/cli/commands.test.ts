@@ -150,6 +150,8 @@ test("the history of a prefix includes deletions, and a rollback to a time undoe
   expect(changes.map(({ kind, key }) => `${kind} ${key}`)).toEqual([
     ...["configPut past/c", "configDeleted past/a", "configPut past/b", "configPut past/a"],
   ]);
+  const recent = JSON.parse((await keyhold("history", "past/", "--since", good, "-o", "json")).stdout);
+  expect(recent).toEqual(changes.slice(0, 2));
   expect(await keyhold("rollback", "past/", "--to", good)).toMatchObject({ status: 0 });
   expect(await valuesUnder("past/")).toEqual({ "past/a": 1, "past/b": 1 });
 });
@@ -159,6 +161,7 @@ test.each(["2026-02-30", "yesterday", "9999-01-01", "2020-01-01T25:00"])("rollba
 });
 
 test("after a compaction, rollback accepts only times that the history still covers", async () => {
+  await must(client.config.put("_policies/old/", { keptVersionsMax: 0 }));
   await must(client.config.put("old/a", 1));
   const lost = await instant();
   const { modRevision } = await must(client.config.put("old/a", 2));

@@ -2,6 +2,7 @@ import fc from "fast-check";
 import { beforeEach, describe, expect, test, vi } from "vitest";
 import { readChanges } from "../../src/machine/config/change-log.ts";
 import { deletedKeptMs, reviewIntervalMs } from "../../src/machine/limits.ts";
+import { hasBacklog } from "../../src/machine/reads/lookups.ts";
 import { readMeta } from "../../src/machine/state/meta.ts";
 import { MachineFixture, make } from "./machine-fixture.ts";
 import { answer, countState, storedVersions } from "./questions.ts";
@@ -161,6 +162,19 @@ test("a policy raises or lowers what its keys keep, and what it forgets does not
   settle();
   expect(historyOf("many/k")).toHaveLength(10);
   expect([listAt("none/", first), listAt("other/", first)]).toEqual(["compacted", { "other/k": "1" }]);
+});
+
+test("a policy and a compaction purge the old versions of a key, without further writes", () => {
+  for (const key of upTo(300)) write(`z${key}`, 1, 2);
+  write("leaked", "secret", "rotated");
+  settle();
+  write("_policies/leaked", '{"keptVersionsMax":0}');
+  machine.do({ kind: "historyCompact", revision: machine.revision });
+  for (let entries = 0; hasBacklog(machine.tables); entries++) {
+    expect(entries).toBeLessThan(5);
+    machine.tick();
+  }
+  expect([historyOf("leaked"), historyOf("z1")]).toEqual([["rotated"], ["2", "1"]]);
 });
 
 describe("when the quota is short", () => {

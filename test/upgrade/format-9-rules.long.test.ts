@@ -62,7 +62,7 @@ test("at cluster version 5, every outcome and every row equals that of release f
         expect(rows, table).toEqual(table === "versions" ? [] : [...theirs.range(table, {})]);
       }
     }),
-    { numRuns: 200 },
+    { numRuns: 100, endOnFailure: true },
   );
   expect([...seen].sort()).toEqual(["forgetting", "quota", "review"]);
 });

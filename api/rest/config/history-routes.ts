@@ -1,13 +1,30 @@
 import { ok, type Result } from "../../../src/base/result.ts";
-import { type ConfigRecord, type ReadOptions, toRevision, versionToRestore } from "../../../src/service/service.ts";
+import {
+  type ConfigRecord,
+  type KeyEvent,
+  type ReadOptions,
+  toRevision,
+  versionToRestore,
+} from "../../../src/service/service.ts";
 import type { RouteContext } from "../../context.ts";
 import type { BodyOf } from "../../contract/contract.ts";
+import { decodeCursor, encodeCursor } from "../../contract/cursor.ts";
 import { commentOf } from "../../contract/fields.ts";
 import { patchJson } from "../../contract/json-patches.ts";
 import type { Problem } from "../../contract/problem.ts";
-import { shownJson } from "../../contract/wire-format.ts";
+import { configEntryJson, isoTime, shownJson } from "../../contract/wire-format.ts";
 import type { FlowControl } from "../../limits/flow-control.ts";
-import { compoundCallOf, fail, json, jsonText, limitConcurrency, readHeaders, readOptionsOf, timeLeft } from "../handler.ts";
+import {
+  compoundCallOf,
+  fail,
+  json,
+  jsonText,
+  limitConcurrency,
+  pageLimitOf,
+  readHeaders,
+  readOptionsOf,
+  timeLeft,
+} from "../handler.ts";
 import { writeConditionally } from "../preconditions.ts";
 import type { Exchange, RouteResult, Router } from "../router.ts";
 import { writeEntry } from "./config-routes.ts";
@@ -27,12 +44,51 @@ export function bindHistoryRoutes(router: Router, context: Context): void {
     },
     { backpressure: "beforeHandler" },
   );
+  router.bind("listConfigChanges", (exchange) => listChanges(exchange, context), { backpressure: "beforeHandler" });
   router.bind("rollbackConfig", limitConcurrency(rollback, context));
   router.bind("compactHistory", async ({ body, caller, timeoutMs }) => {
     const command = { kind: "historyCompact", revision: toRevision(body.revision) } as const;
     const begun = await context.service.execute<"historyCompact">(command, { caller, requestId: null, timeoutMs });
     return begun.ok ? json(begun.value) : fail(begun.error, context);
   });
+}
+
+/** As JSON, a value may take this many times its bytes. */
+const escapedBytesPerByte = 6;
+
+async function listChanges(exchange: Exchange<"listConfigChanges">, context: Context): Promise<RouteResult> {
+  const { query } = exchange;
+  const cursor = decodeCursor("changes", query.cursor);
+  if (!cursor.ok) return cursor;
+  const options = readOptionsOf(exchange);
+  const page = await context.service.read(
+    {
+      kind: "configChanges",
+      prefix: query.prefix ?? "",
+      since: { revision: toRevision(query.sinceRevision ?? 0), wallTimeMs: query.sinceMs ?? -1 },
+      after: cursor.value && { key: cursor.value.after, revision: cursor.value.revision },
+      limit: pageLimitOf(query),
+      bytesMax: context.limits.pageBytesMax / escapedBytesPerByte,
+    },
+    options,
+  );
+  if (!page.ok) return fail(page.error, context);
+  const { items, next, revision, isComplete: complete } = page.value;
+  const rest = JSON.stringify({
+    cursor: next && encodeCursor("changes", { after: next.key, revision: next.revision }),
+    revision,
+    complete,
+  });
+  return jsonText(`{"items":[${items.map(changeJson).join()}],${rest.slice(1)}`, { headers: readHeaders(options, context) });
+}
+
+function changeJson(event: KeyEvent): string {
+  if (event.kind === "configDeleted") {
+    const { wallTimeMs, ...deletion } = event;
+    return JSON.stringify({ ...deletion, at: isoTime(wallTimeMs) });
+  }
+  const { modRevision, wallTimeMs } = event.record;
+  return `{"kind":"configPut","revision":${modRevision},"at":"${isoTime(wallTimeMs)}",${configEntryJson(event).slice(1)}`;
 }
 
 /** The version that a key had at a revision, from its history. Returns undefined if the key did not exist then. */

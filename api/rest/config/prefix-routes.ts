@@ -1,5 +1,11 @@
 import { err, ok } from "../../../src/base/result.ts";
-import { type RangeDelete, rollbackPrefix, toRevision, transactionWritesMax } from "../../../src/service/service.ts";
+import {
+  type RangeDelete,
+  revisionAtTime,
+  rollbackPrefix,
+  toRevision,
+  transactionWritesMax,
+} from "../../../src/service/service.ts";
 import type { RouteContext } from "../../context.ts";
 import { keyOf } from "../../contract/fields.ts";
 import { invalidRequest, tooLarge } from "../../contract/problem.ts";
@@ -13,6 +19,7 @@ const missingFromRevision = invalidRequest(
   "A prefix rollback with an Idempotency-Key requires `fromRevision`. Take it from a dry run.",
   "body/fromRevision",
 );
+const noSingleTarget = invalidRequest("A prefix rollback requires either `toRevision` or `toTimeMs`.", "body/toRevision");
 const rollbackTooLarge = tooLarge({
   what: `The rollback changes more than ${transactionWritesMax} keys or`,
   bytesMax: batchBytesMax,
@@ -26,21 +33,29 @@ export function bindPrefixRoutes(router: Router, context: RouteContext): void {
 
 async function rollback(exchange: Exchange<"rollbackPrefix">, context: RouteContext): Promise<RouteResult> {
   const { body, headers } = exchange;
-  const { prefix, fromRevision, dryRun = false } = body;
-  if (headers["Idempotency-Key"] !== undefined && fromRevision === undefined && !dryRun) return err(missingFromRevision);
-  const comment = rollbackComment(body);
-  if (!comment.ok) return comment;
+  const { prefix, toTimeMs, dryRun = false } = body;
+  if ((body.toRevision === undefined) === (toTimeMs === undefined)) return err(noSingleTarget);
+  const fromRevision = body.fromRevision === undefined ? null : toRevision(body.fromRevision);
+  if (headers["Idempotency-Key"] !== undefined && fromRevision === null && !dryRun) return err(missingFromRevision);
   const validPrefix = prefix === "" ? ok(prefix) : keyOf(prefix, "body/prefix");
   if (!validPrefix.ok) return validPrefix;
-  const result = await rollbackPrefix(compoundCallOf(exchange, context), {
+  const call = compoundCallOf(exchange, context);
+  const target =
+    toTimeMs === undefined
+      ? ok(toRevision(body.toRevision ?? 0))
+      : await revisionAtTime(call, { prefix, wallTimeMs: toTimeMs, latest: fromRevision });
+  if (!target.ok) return fail(target.error, context);
+  const comment = rollbackComment({ ...body, toRevision: target.value });
+  if (!comment.ok) return comment;
+  const result = await rollbackPrefix(call, {
     prefix,
-    toRevision: toRevision(body.toRevision),
-    fromRevision: fromRevision === undefined ? null : toRevision(fromRevision),
+    toRevision: target.value,
+    fromRevision,
     comment: comment.value,
     dryRun,
     bytesMax: batchBytesMax,
   });
-  if (result.ok) return json(result.value);
+  if (result.ok) return json(toTimeMs === undefined ? result.value : { toRevision: target.value, ...result.value });
   return result.error.kind === "rollbackTooLarge" ? err(rollbackTooLarge) : fail(result.error, context);
 }
 

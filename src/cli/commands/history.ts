@@ -1,11 +1,11 @@
 import { type Command, Option } from "commander";
-import type { ConfigVersion, KeyholdClient, WatchEvent } from "../../../openapi/client/index.ts";
+import { type ConfigChange, type ConfigVersion, type KeyholdClient, pagesOf } from "../../../openapi/client/index.ts";
 import { allItems } from "../cluster/pagination.ts";
-import { replayChanges } from "../cluster/past-changes.ts";
 import { onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { revision } from "../terminal/flag-values.ts";
 import { examples, fail, failWith, say } from "../terminal/messages.ts";
+import { type Moment, moment } from "../terminal/moment.ts";
 import { formatValue } from "../terminal/output.ts";
 import { truncateLine } from "../terminal/text.ts";
 
@@ -14,7 +14,7 @@ type Flags = {
   readonly diff?: number;
   readonly comment?: string;
   readonly prefix?: true;
-  readonly timeout: number;
+  readonly since?: Moment;
 };
 
 const displayLengthMax = 60;
@@ -25,6 +25,14 @@ export function define(command: Command): void {
   withClusterFlags(command, "table")
     .argument("<key>", "key whose versions to show, or a prefix that ends with /")
     .addOption(new Option("--prefix", "show the changes of all keys that start with <key>").conflicts(["restore", "diff"]))
+    .addOption(
+      new Option(
+        "--since <when>",
+        "show the changes under the prefix after a revision, an age such as 15m, or a time such as 9:00",
+      )
+        .argParser(moment)
+        .conflicts(["restore", "diff"]),
+    )
     .option("--restore <revision>", "write the key's value at this revision as a new version", revision)
     .option("--diff <revision>", "show how the value has changed since this revision", revision)
     .option("-m, --comment <text>", "comment to record with --restore")
@@ -32,13 +40,13 @@ export function define(command: Command): void {
       "after",
       examples(
         "keyhold history payments/pool",
-        "keyhold history payments/",
+        "keyhold history payments/ --since 9:00",
         "keyhold history payments/pool --restore 41 -m 'the new size was too small'",
       ),
     )
     .action(
       onCluster<Flags, [string]>(async ({ client, flags, print }, key) => {
-        if (flags.prefix === true || key === "") return showPrefix({ client, flags, print }, key);
+        if (flags.prefix === true || flags.since !== undefined || key === "") return showPrefix({ client, flags, print }, key);
         if (flags.diff !== undefined) return showDiff({ client, print }, { key, from: flags.diff });
         const read = await allItems((next) => client.config.history(key, { limit: 1000, ...next }));
         if (!read.ok) return failWith(key, read.error);
@@ -81,35 +89,35 @@ export function define(command: Command): void {
     );
 }
 
-type Change = Extract<WatchEvent, { readonly kind: "configPut" | "configDeleted" }> & {
-  readonly revision: number;
-  readonly at: string;
-};
-
 async function showPrefix(
   { client, flags, print }: Pick<Session<Flags>, "client" | "flags" | "print">,
   prefix: string,
 ): Promise<Exit> {
-  const changes: Change[] = [];
+  const { since = { revision: 0 } } = flags;
+  const options = { limit: 1000, ...("revision" in since ? { sinceRevision: since.revision } : { sinceMs: since.timeMs }) };
+  let items: ConfigChange[] = [];
   let count = 0;
-  const replayed = await replayChanges(client, { prefix, timeoutMs: flags.timeout }, ({ revision: at, wallTimeMs, events }) => {
-    for (const event of events) {
-      if (event.kind !== "configPut" && event.kind !== "configDeleted") continue;
-      changes[count++ % changesMax] = { revision: at, at: new Date(wallTimeMs).toISOString(), ...event };
-    }
-    return true;
-  });
-  if (!replayed.ok) return failWith(prefix, replayed.error);
-  const items = changes.sort((a, b) => b.revision - a.revision);
-  const { first } = replayed.value;
-  if (count > changesMax)
-    say(`Showing the last ${changesMax} of ${count} changes. For all, use \`keyhold watch --from ${first}\`.`);
-  else if (first > 1) say(`Changes before revision ${first} were compacted. The history of a single key may reach further back.`);
-  else if (count === 0) say(`No key under ${prefix} has ever existed.`);
+  let isComplete = true;
+  for await (const page of pagesOf((next) => client.config.changes(prefix, { ...options, ...next }))) {
+    if (!page.ok) return failWith(prefix, page.error);
+    items = [...items, ...page.value.items].sort((a, b) => b.revision - a.revision).slice(0, changesMax);
+    count += page.value.items.length;
+    isComplete &&= page.value.complete;
+  }
+  if (count > changesMax) say(`Showing the last ${changesMax} of ${count} changes. Use a longer prefix to see the others.`);
+  if (!isComplete) say("Some older changes were compacted, and are missing here.");
+  else if (count === 0) say(`No changes under ${prefix}.`);
   const rows = items.map((item) =>
     item.kind === "configPut"
       ? [item.revision, item.key, valuesOf(item), item.at, item.author, item.comment]
-      : [item.revision, item.key, item.reason === "leaseEnded" ? "(deleted with its lease)" : "(deleted)", item.at, null, null],
+      : [
+          item.revision,
+          item.key,
+          item.reason === "leaseEnded" ? "(deleted with its lease)" : "(deleted)",
+          item.at,
+          item.author,
+          null,
+        ],
   );
   const human = { headers: ["REVISION", "KEY", "VALUE", "UPDATED", "AUTHOR", "COMMENT"], rows };
   await print({ data: items, items, raw: items.map((item) => item.revision).join("\n"), human });

@@ -1,6 +1,7 @@
 import { err, ok } from "../../base/result.ts";
 import { toClusterTimeMs } from "../../raft/types.ts";
 import type { BodyOf, OutcomeOf } from "../command.ts";
+import { requestReview } from "../config/kept-versions.ts";
 import { all } from "../identity/permissions.ts";
 import { pinMs } from "../limits.ts";
 import type { Draft } from "../state/draft.ts";
@@ -26,9 +27,11 @@ export const historyCommands: Definitions<"historyCompact" | "historyPin"> = {
 };
 
 /** Notes up to where compaction is to go; this entry and the next ones do the work. */
-function historyCompact({ meta }: Draft, { revision }: BodyOf<"historyCompact">): OutcomeOf<"historyCompact"> {
+function historyCompact(draft: Draft, { revision }: BodyOf<"historyCompact">): OutcomeOf<"historyCompact"> {
+  const { meta } = draft;
   if (revision > meta.revision) return err({ kind: "futureRevision", revision: meta.revision });
   if (revision > (meta.compactTo ?? 0)) meta.compactTo = revision;
+  requestReview(draft);
   return ok({ revision });
 }
 

@@ -45,12 +45,16 @@ function compactNext(draft: Draft): Dropped | undefined {
   if (isShort(meta)) return dropOldest(draft);
   const { packedBytes = 0, keptBytes = 0 } = meta;
   const hasTooMany = packedBytes > packedBytesMax + packedBytesPerKeptByte * keptBytes;
-  return hasTooMany || isCompactionPending(meta) ? cleanNextChunk(draft) : undefined;
+  return hasTooMany || isCleaningRequested(meta) ? cleanNextChunk(draft) : undefined;
 }
 
 /** Whether a requested compaction has work left. */
-export function isCompactionPending({ compactTo, compactRevision, cleanedRevision, packedBytes = 0 }: MetaRecord): boolean {
-  return compactTo !== undefined && (compactTo > compactRevision || (compactTo > (cleanedRevision ?? 0) && packedBytes > 0));
+export function isCompactionPending(meta: MetaRecord): boolean {
+  return (meta.compactTo ?? 0) > meta.compactRevision || isCleaningRequested(meta) || meta.isReviewRequested === true;
+}
+
+function isCleaningRequested({ compactTo, cleanedRevision, packedBytes = 0 }: MetaRecord): boolean {
+  return packedBytes > 0 && (compactTo ?? 0) > (cleanedRevision ?? 0);
 }
 
 /** Whether the oldest change stays: it is in the window, or a watcher needs it and the hard cap allows that. */

@@ -5,7 +5,14 @@
  *
  * Before `longHistorySinceVersion`, only policies keep versions, and every entry reviews some.
  */
-import { deletedKeptMs, keptLookedAtBytesMin, reviewedTogether, reviewIntervalMs, versionsKeptDefault } from "../limits.ts";
+import {
+  compactedPerEntryMax,
+  deletedKeptMs,
+  keptLookedAtBytesMin,
+  reviewedTogether,
+  reviewIntervalMs,
+  versionsKeptDefault,
+} from "../limits.ts";
 import { keepsVersion, retentionPolicyOf } from "../policies.ts";
 import { type Draft, hasLongHistory, valueBytesPerRow } from "../state/draft.ts";
 import { historyFrom, keptArea, keptKey, keptRows, parseHistoryEnd, parseHistoryName, parseKeptSince } from "../state/keys.ts";
@@ -83,13 +90,22 @@ export function evictKept(draft: Draft): number | undefined {
   return undefined;
 }
 
+/** Starts a cycle that runs without pauses, so that a compaction applies a changed policy on an idle cluster too. */
+export function requestReview(draft: Draft): void {
+  const { meta } = draft;
+  if (!hasLongHistory(draft) || !meta.kept) return;
+  meta.kept = { row: null, found: 0 };
+  meta.isReviewRequested = true;
+}
+
 /** Reviews the next kept rows, if that is due. `passed` is what this entry has compacted. */
 export function reviewKept(draft: Draft, passed: { readonly rows: number; readonly bytes: number }): void {
   const { meta } = draft;
   if (!meta.kept) return;
   let rows = 1 + 2 * passed.rows;
   if (hasLongHistory(draft)) {
-    const { reviewsDue = 0, reviewedMs = 0 } = meta;
+    const { reviewedMs = 0 } = meta;
+    const reviewsDue = Math.max(meta.reviewsDue ?? 0, meta.isReviewRequested === true ? compactedPerEntryMax : 0);
     if (reviewsDue < reviewedTogether && meta.clusterTimeMs - reviewedMs < reviewIntervalMs) return;
     rows = Math.max(reviewsDue, reviewedTogether);
     meta.reviewsDue = 0;
@@ -126,6 +142,9 @@ function review(draft: Draft, left: { rows: number; bytes: number }): void {
     // The cycle has ended. One that found nothing was the last.
     meta.kept = start.row === null ? null : { row: null, found: 0 };
     left.rows -= 1;
+    if (meta.isReviewRequested === true) meta.isReviewRequested = false;
+    // One cycle is enough for a few rows.
+    if (hasLongHistory(draft)) return;
   }
 }
 

@@ -11,7 +11,8 @@ const slabBytesMin = 128 * 1024;
 
 /** Appends to the chunks of one table. The newest chunk grows in place: its earlier views end before the new bytes. */
 export class ChunkAppender {
-  #slab = new Uint8Array(0);
+  #buffer = new ArrayBuffer(0);
+  #slab = new Uint8Array(this.#buffer);
   #used = 0;
   #newest: Chunk | undefined;
 
@@ -28,14 +29,15 @@ export class ChunkAppender {
     slab[end + 2] = record.length >> 16;
     slab.set(record, end + lengthBytes);
     this.#used = end + added;
-    this.#newest = slab.subarray(end - before, this.#used);
+    this.#newest = new Uint8Array(this.#buffer, end - before, before + added);
     return this.#newest;
   }
 
   #begin(chunk: Chunk | undefined, added: number): void {
     const needed = (chunk?.length ?? 0) + added;
     if (this.#used + needed > this.#slab.length) {
-      this.#slab = new Uint8Array(Math.max(slabBytesMin, 2 * needed));
+      this.#buffer = new ArrayBuffer(Math.max(slabBytesMin, 2 * needed));
+      this.#slab = new Uint8Array(this.#buffer);
       this.#used = 0;
     }
     if (chunk === undefined) return;

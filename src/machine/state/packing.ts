@@ -35,12 +35,13 @@ const floatBytes = new Uint8Array(float.buffer);
 
 /** Encodes one record at a time into a buffer that it reuses. */
 export class Packer {
-  #bytes = new Uint8Array(4096);
+  #buffer = new ArrayBuffer(4096);
+  #bytes = new Uint8Array(this.#buffer);
   #length = 0;
 
   /** Returns what was written and starts over. The bytes are valid until the next write. */
   take(): Uint8Array {
-    const written = this.#bytes.subarray(0, this.#length);
+    const written = new Uint8Array(this.#buffer, 0, this.#length);
     this.#length = 0;
     return written;
   }
@@ -129,6 +130,7 @@ export class Packer {
       const larger = new Uint8Array(2 * (this.#length + count));
       larger.set(this.#bytes);
       this.#bytes = larger;
+      this.#buffer = larger.buffer;
     }
     return this.#bytes;
   }

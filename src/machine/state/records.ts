@@ -75,6 +75,8 @@ export type MetaRecord = {
   /** Kept rows that the next review examines, and when the last one ran. */
   readonly reviewsDue?: number;
   readonly reviewedMs?: ClusterTimeMs;
+  /** A compaction was requested, and the review has not reached the end of its cycle since. */
+  readonly isReviewRequested?: boolean;
   /** The key that last lost a kept version to the quota. */
   readonly evictedKey?: string;
   readonly horizons?: readonly Horizon[];

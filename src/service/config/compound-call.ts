@@ -10,7 +10,7 @@ import type { KeyholdService, ReadOptions, ServiceError, WriteOptions } from "..
 
 /** One client request that takes several calls to the service. */
 export type CompoundCall = {
-  readonly service: Pick<KeyholdService, "read" | "execute">;
+  readonly service: Pick<KeyholdService, "read" | "execute" | "status">;
   /** The timeout of the whole request. */
   readonly timeoutMs: number;
   /** At least 1. */

@@ -2,10 +2,10 @@ import { err, ok, type Result } from "../../base/result.ts";
 import type { Precondition, Write } from "../../machine/command.ts";
 import { isRolledBack } from "../../machine/config/rollbacks.ts";
 import { commentBytesMax, labelBytesMax, nameBytesMax, transactionWritesMax } from "../../machine/limits.ts";
-import type { ConfigEntry } from "../../machine/query.ts";
+import type { ChangesPlace, ConfigEntry, QueryAnswers } from "../../machine/query.ts";
 import { compareKeys } from "../../machine/state/tables.ts";
-import type { ConfigRecord, Revision } from "../../machine/types.ts";
-import type { ServiceError } from "../types.ts";
+import { type ConfigRecord, type Revision, toRevision } from "../../machine/types.ts";
+import type { ReadOptions, ServiceError } from "../types.ts";
 import { type CompoundCall, checkBlindWrites, checkWritePermission, commitIfUnchanged } from "./compound-call.ts";
 
 /** Reads the version to which a rollback of one key returns. */
@@ -19,6 +19,35 @@ export async function versionToRestore(
   const found = await call.service.read({ kind: "configVersion", key, revision }, call.reads());
   if (!found.ok) return found;
   return found.value === null ? err({ kind: "keyNotFound" }) : ok(found.value.record);
+}
+
+/**
+ * The last revision at which the keys under `prefix` were as they were at `wallTimeMs`, by the leader's clock. It is at most `latest`, so
+ * a retry that fixes `latest` finds the same revision.
+ */
+export async function revisionAtTime(
+  call: CompoundCall,
+  { prefix, wallTimeMs, latest }: { readonly prefix: string; readonly wallTimeMs: number; readonly latest: Revision | null },
+): Promise<Result<Revision, ServiceError>> {
+  const query = { kind: "configChanges", prefix, since: { revision: toRevision(0), wallTimeMs }, ...pageLimits } as const;
+  let found = latest ?? Number.POSITIVE_INFINITY;
+  let after: ChangesPlace | null = null;
+  do {
+    const options: ReadOptions = after === null ? call.reads() : { ...call.reads(), consistency: "stale" };
+    if (after !== null && options.timeoutMs <= 1)
+      return err({ kind: "overloaded", limit: "requestTimeoutMs", max: call.timeoutMs });
+    const page: Result<QueryAnswers["configChanges"], ServiceError> = await call.service.read({ ...query, after }, options);
+    if (!page.ok) return page;
+    const { items, revision, isComplete } = page.value;
+    if (!isComplete) return err({ kind: "compacted", compactRevision: call.service.status().compactRevision });
+    found = Math.min(
+      found,
+      revision,
+      ...items.map((item) => (item.kind === "configPut" ? item.record.modRevision : item.revision) - 1),
+    );
+    after = page.value.next;
+  } while (after !== null);
+  return ok(toRevision(found));
 }
 
 type PrefixRollback = {
@@ -107,7 +136,7 @@ async function differences(
 }
 
 function scan(call: CompoundCall, prefix: string, revision: Revision): Scan {
-  const query = { kind: "configList", prefix, revision, ...pageLimits } as const;
+  const query = { kind: "configList", prefix, revision, fromHistory: true, ...pageLimits } as const;
   let entries: ConfigEntry[] = [];
   let next: string | null | undefined;
   return async () => {
