@@ -81,9 +81,6 @@ export async function acquireHold(
   }
 }
 
-/** A waiter that is behind another call of this client starts its long poll after this many milliseconds at the latest. */
-const longPollDelayMsMax = 1_000;
-
 async function requestUntilGranted(
   parts: { readonly transport: Transport; readonly contended: ContendedLocks; readonly contender: Contender | undefined },
   name: string,
@@ -125,19 +122,26 @@ async function requestUntilGranted(
       ? send(false)
       : contender.sendWithRelease(send, clock, deferMs, [options.signal, transport.closed]));
     deferMs = undefined;
-    contender?.standsAt(reply.ok ? positionOf(reply.value.data) : Number.POSITIVE_INFINITY);
-    if (reply.ok && "fence" in reply.value.data) {
-      if (reply.value.data.ticket === null) contended.delete(name);
-      notGrantedAt ??= reply.value.firstSentAt;
-      const limits = { notGrantedAt, deadlineMs, renewForMs, signal: options.signal, onEnd: contender?.leave };
-      return confirmHold(transport, reply.value.data, limits);
-    }
     if (reply.ok) {
+      const { data } = reply.value;
+      if ("fence" in data) {
+        if (data.ticket === null) contended.delete(name);
+        contender?.holdsAt(data.ticket ?? data.fence);
+        notGrantedAt ??= reply.value.firstSentAt;
+        return confirmHold(transport, data, {
+          notGrantedAt,
+          deadlineMs,
+          renewForMs,
+          signal: options.signal,
+          onEnd: contender?.leave,
+        });
+      }
+      contender?.standsAt(data.ticket);
       const isFirst = notGrantedAt === undefined;
       notGrantedAt = reply.value.sentAt;
       // Nothing renews the lease until the next request.
       if (isFirst && pollMs === 0 && contender?.isBehindAnother === true)
-        deferMs = Math.max(0, Math.min(longPollDelayMsMax, options.ttlMs / 4, waitMs) - elapsedMs(clock, notGrantedAt));
+        deferMs = Math.max(0, Math.min(options.ttlMs / 4, waitMs) - elapsedMs(clock, notGrantedAt));
       contended.add(name);
       longPolls = true;
       // A node may end a long poll early. Each request renews the lease, so the backoff must stay well below the TTL.
@@ -147,6 +151,7 @@ async function requestUntilGranted(
         await pause(clock, Math.min(transport.backoffMs(earlyResponses++), pauseMsMax), options.signal, transport.closed);
       continue;
     }
+    contender?.standsAt(Number.POSITIVE_INFINITY);
     if (reply.error.code === "lease_gone") {
       await pause(clock, transport.backoffMs(positionsLost++), options.signal, transport.closed);
       const leftMs = Math.floor(waitMs - elapsedMs(clock, beganAt));
@@ -210,10 +215,6 @@ export async function confirmHold(
     fence,
     detail: `the lock was granted, but its lease could not be renewed in time: ${renewal.error.detail}`,
   });
-}
-
-function positionOf(response: wire.LockGranted | wire.LockQueued): number {
-  return "fence" in response ? (response.ticket ?? response.fence) : response.ticket;
 }
 
 /** A function, because the compiler would narrow `signal.aborted` to false across an `await`. */

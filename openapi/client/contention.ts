@@ -2,11 +2,19 @@ import { type Clock, onAbort } from "./environment.ts";
 
 /** A forgotten name costs one extra request. */
 const namesMax = 1_000;
+/**
+ * A deferred request is sent once no call has left during a whole interval. The hold ahead may have been broken, which this client
+ * would otherwise notice only at its next renewal.
+ */
+const stallIntervalMs = 500;
+
+/** The calls of one client on one lock, and how many have left. */
+type Group = { readonly calls: Set<Contender>; departures: number };
 
 /** What one client knows about the contention for locks. It affects only when requests are sent, never who is granted a lock. */
 export class ContendedLocks {
   readonly #names = new Set<string>();
-  readonly #contenders = new Map<string, Set<Contender>>();
+  readonly #contenders = new Map<string, Group>();
 
   /** Whether the lock had a queue at its last acquire. It probably has one again, so the first request is a long poll. */
   has(name: string): boolean {
@@ -25,9 +33,9 @@ export class ContendedLocks {
 
   /** Registers an exclusive acquire. It must call `leave` when it fails or its hold ends. */
   join(name: string): Contender {
-    const all = this.#contenders.get(name) ?? new Set();
-    this.#contenders.set(name, all);
-    return new Contender(all, () => this.#contenders.delete(name));
+    const group = this.#contenders.get(name) ?? { calls: new Set(), departures: 0 };
+    this.#contenders.set(name, group);
+    return new Contender(group, () => this.#contenders.delete(name));
   }
 }
 
@@ -39,14 +47,15 @@ export class ContendedLocks {
  * too. A handoff then takes one HTTP request and one commit.
  */
 export class Contender {
-  readonly #all: Set<Contender>;
+  readonly #group: Group;
   readonly #onEmpty: () => void;
   /** The ticket, or the fencing token of a hold that did not wait. Both are revisions, so they order the queue. */
   #position = Number.POSITIVE_INFINITY;
   #sendNow: (() => void) | undefined;
 
-  constructor(all: Set<Contender>, onEmpty: () => void) {
-    this.#all = all.add(this);
+  constructor(group: Group, onEmpty: () => void) {
+    this.#group = group;
+    group.calls.add(this);
     this.#onEmpty = onEmpty;
   }
 
@@ -55,13 +64,19 @@ export class Contender {
     this.#position = position;
   }
 
+  /** Records the grant. Any call that was ahead has lost its hold or its position, even if it does not know that yet. */
+  holdsAt(position: number): void {
+    this.#position = position;
+    for (const other of this.#group.calls) if (other.#position < position) this.#group.calls.delete(other);
+  }
+
   get isBehindAnother(): boolean {
-    for (const other of this.#all) if (other.#position < this.#position) return true;
+    for (const other of this.#group.calls) if (other.#position < this.#position) return true;
     return false;
   }
 
   /**
-   * Calls `send(true)` as soon as the call ahead of this one leaves, or `send(false)` after `delayMs` or an abort. The call is
+   * Calls `send(true)` as soon as the call ahead of this one leaves, or `send(false)` after `delayMs`, a stall or an abort. The call is
    * synchronous, so that its request is batched right behind the release.
    */
   sendWithRelease<Value>(
@@ -83,7 +98,17 @@ export class Contender {
           reject(error);
         }
       };
-      const cancel = clock.setTimer(delayMs, () => finish(false));
+      let cancel: () => void;
+      const wait = (leftMs: number) => {
+        const { departures } = this.#group;
+        cancel = clock.setTimer(Math.min(leftMs, stallIntervalMs), () => {
+          const remainingMs = endMs - clock.monotonicMs();
+          if (remainingMs > 0 && this.#group.departures > departures) wait(remainingMs);
+          else finish(false);
+        });
+      };
+      const endMs = clock.monotonicMs() + delayMs;
+      wait(delayMs);
       const unlinks = given.map((signal) => onAbort(signal, () => finish(false)));
       this.#sendNow = () => finish(true);
     });
@@ -91,10 +116,12 @@ export class Contender {
 
   /** Sends the deferred requests of the first waiter and of the calls that are not queued yet. */
   readonly leave = (): void => {
-    if (!this.#all.delete(this)) return;
-    if (this.#all.size === 0) this.#onEmpty();
+    if (!this.#group.calls.delete(this)) return;
+    this.#group.departures += 1;
+    if (this.#group.calls.size === 0) this.#onEmpty();
     let first: Contender | undefined;
-    for (const other of this.#all) if (first === undefined || other.#position < first.#position) first = other;
-    for (const other of this.#all) if (other === first || other.#position === Number.POSITIVE_INFINITY) other.#sendNow?.();
+    for (const other of this.#group.calls) if (first === undefined || other.#position < first.#position) first = other;
+    for (const other of this.#group.calls)
+      if (other === first || other.#position === Number.POSITIVE_INFINITY) other.#sendNow?.();
   };
 }

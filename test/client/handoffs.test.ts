@@ -80,6 +80,32 @@ test("a waiter learns within a second that the hold ahead of it was broken", asy
   expect((await must(second.acquired)).fence).toBeGreaterThan(first.fence);
 });
 
+test("waiters do not poll for as long as the calls ahead of them keep releasing", async () => {
+  const local = observed();
+  let hold = await must(local.client.locks.acquire("moving", terms));
+  const waiters = [];
+  for (let i = 0; i < 4; i++) waiters.push(await enqueue(local, "moving"));
+  local.requests.length = 0;
+  for (const { acquired } of waiters) {
+    await must(hold.release());
+    hold = await must(acquired);
+    local.clock.advance(500);
+  }
+  expect(local.requests).toEqual(Array(4).fill("releaseLock acquireLock"));
+});
+
+test("a hold that was broken does not delay the handoffs behind it", async () => {
+  const local = observed();
+  await must(local.client.locks.acquire("stale", terms));
+  const second = await enqueue(local, "stale");
+  await must(connect().locks.break("stale"));
+  local.clock.advance(500);
+  const hold = await must(second.acquired);
+  const third = await enqueue(local, "stale");
+  await must(hold.release());
+  expect((await must(third.acquired)).fence).toBeGreaterThan(hold.fence);
+});
+
 test("a waiter that aborts before its long poll leaves the queue", async () => {
   const local = observed();
   const controller = new AbortController();
