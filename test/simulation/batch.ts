@@ -1,29 +1,24 @@
-/**
- * This file plays many seeds one after the other and adds up what came of them.
- */
 import type { Finding } from "./checks/finding.ts";
 import { drawPlan, type PlanLimits } from "./faults/plan.ts";
 import { play, type RunReport } from "./run.ts";
 
-/** Which seeds are played, and when to stop. */
 export type BatchOptions = {
   readonly from: number;
-  /** Every `step`th seed, so that workers can share a range. */
+  /** Runs every `step`th seed, so that workers can share a range. */
   readonly step: number;
   readonly seedsMax: number;
-  /** Real time; no seed is begun after it, once `seedsMin` were played. */
+  /** No seed is started after this much real time, once `seedsMin` have run. */
   readonly wallMsMax: number;
   readonly seedsMin: number;
   readonly limits: PlanLimits;
-  /** Plays every so many seeds twice and compares the hashes; 0 never. */
+  /** Runs every Nth seed twice and compares the hashes. 0 disables this. */
   readonly twiceEvery: number;
   readonly untilFailure: boolean;
 };
 
-/** A seed with what the checks found in it. */
+/** A seed and its findings. */
 export type Failure = { readonly seed: number; readonly findings: readonly Finding[] };
 
-/** What a batch came to. */
 export type BatchTotals = {
   seeds: number;
   playedTwice: number;
@@ -32,16 +27,15 @@ export type BatchTotals = {
   wallMs: number;
   readonly failures: Failure[];
   readonly counts: Record<string, number>;
-  /** Of the seeds that were played twice, each counted once. */
+  /** The counts of the seeds that ran twice, each counted once. */
   readonly countsTwice: Record<string, number>;
 };
 
-/** The totals before the first seed. */
 export function emptyTotals(): BatchTotals {
   return { seeds: 0, playedTwice: 0, virtualMs: 0, events: 0, wallMs: 0, failures: [], counts: {}, countsTwice: {} };
 }
 
-/** Plays seeds until a limit is met; `progress` is called after each of them. */
+/** Runs seeds until a limit is reached. Calls `progress` after each. */
 export async function playBatch(options: BatchOptions, progress: (totals: BatchTotals) => void): Promise<BatchTotals> {
   const { from, step, seedsMax, seedsMin, wallMsMax, limits, twiceEvery } = options;
   const startMs = performance.now();
@@ -64,7 +58,7 @@ export async function playBatch(options: BatchOptions, progress: (totals: BatchT
   return totals;
 }
 
-/** Adds `more`, the totals of another worker. Real time is that of the slowest. */
+/** Adds another worker's totals. The wall time is that of the slowest worker. */
 export function addTotals(totals: BatchTotals, more: BatchTotals): void {
   totals.seeds += more.seeds;
   totals.playedTwice += more.playedTwice;
@@ -80,7 +74,7 @@ async function playSeed(seed: number, options: { readonly limits: PlanLimits; re
   const plan = drawPlan(seed, options.limits);
   const report = await play(plan, { wholeStory: false });
   if (!options.twice) return report;
-  // The second time with the whole story: asking for it must not change anything.
+  // The second run keeps the full trace, which must not change the hash.
   const again = await play(plan, { wholeStory: true });
   if (again.hash === report.hash) return report;
   const finding: Finding = {

@@ -1,33 +1,35 @@
 /**
- * This file makes one script of the simulator and all that it plays. A process that starts from it begins to play at once,
- * instead of after seconds of loading six hundred files; hunts start hundreds of processes.
+ * Bundles the simulator and the product into one script. A process starts from it at once instead of loading six hundred files
+ * for seconds, which matters because mutation tests start hundreds of processes.
  */
 import { rmSync } from "node:fs";
 import { join, relative } from "node:path";
 import { build, type Plugin } from "esbuild";
 
-/** The texts that stand for some source files, by their paths from the top of the project. */
+/** Replacement contents for source files, by path from the project root. */
 export type Replaced = ReadonlyMap<string, string>;
 
-/** The sources as they are. */
+/** The unmodified source. */
 export const noneReplaced: Replaced = new Map();
 
 const root = join(import.meta.dirname, "../..");
-/** The scripts that this process made. */
+/** The bundles that this process has built. */
 const scripts = new Map<Replaced, Promise<string>>();
-// One listener for all of them: a hunt makes dozens.
+// One listener for all bundles, because mutation tests build dozens.
 process.on("exit", () => {
   for (let number = 0; number < scripts.size; number++) rmSync(pathOf(number), { force: true });
 });
 
-/** The path of a script that is `test/simulation/main.ts` with `replaced`, as the sources were when this was first called with that map. */
+/**
+ * Returns the path of a bundle of `test/simulation/main.ts` with `replaced`. The bundle is built on the first call for each map.
+ */
 export function simulatorScript(replaced: Replaced): Promise<string> {
   const made = scripts.get(replaced) ?? makeScript(pathOf(scripts.size), replaced);
   scripts.set(replaced, made);
   return made;
 }
 
-/** In the folder of the file that it stands for, so that paths relative to that are right. */
+/** The bundle is next to `main.ts`, so that relative paths resolve. */
 const pathOf = (number: number) => join(root, `test/simulation/.simulator-${process.pid}-${number}.mjs`);
 
 async function makeScript(script: string, replaced: Replaced): Promise<string> {

@@ -1,19 +1,21 @@
 /**
- * This file is the command line of the simulator: one seed with its whole story, or many with a line of progress.
- *   --seed N             play one seed and print its story (hexadecimal with 0x)
- *   --tape FILE          play a kept plan and print its story
- *   --seeds N --from S   play N seeds from S on; --minutes M plays for M minutes of real time instead
- *   --seeds-min N        with --minutes: N seeds at least
- *   --workers N          processes that share the seeds (1)
- *   --virtual-seconds N  faults and load in each run (60)
- *   --sdk                programs with the SDK in every run (a quarter of them)
- *   --service-only       neither the API nor the SDK in any run: the same faults in less time
+ * The simulator's command line. Runs one seed with its full trace, or many seeds with progress lines.
+ *
+ *   --seed N             run one seed and print its trace (0x for hexadecimal)
+ *   --tape FILE          run a recorded fault schedule and print its trace
+ *   --seeds N --from S   run N seeds, starting at S; --minutes M runs for M minutes of real time instead
+ *   --seeds-min N        with --minutes: run at least N seeds
+ *   --workers N          processes that share the seeds (default: 1)
+ *   --virtual-seconds N  duration of faults and load in each run (default: 60)
+ *   --sdk                use SDK programs in every run (default: in a quarter of them)
+ *   --service-only       use neither the API nor the SDK: the same faults in less time
  *   --churn              frequent membership changes and restarts under a light load: the best test of liveness
- *   --twice-every N      play every Nth seed twice and compare the hashes
- *   --until-failure      end with the first failing seed
- *   --shrink             when seeds fail, find the part of the first one's tape that is needed, and save it
- *   --json, --report     print the totals as JSON: at the end, or a line after every seed (for a parent process)
- * Exit code 1 when a run has findings.
+ *   --twice-every N      run every Nth seed twice and compare the hashes
+ *   --until-failure      stop at the first failing seed
+ *   --shrink             shrink the first failing seed's fault schedule and save it
+ *   --json, --report     print the totals as JSON: at the end, or after every seed (for a parent process)
+ *
+ * Exits with 1 if a run has findings.
  */
 import { parseArgs } from "node:util";
 import { type BatchTotals, playBatch } from "./batch.ts";
@@ -51,7 +53,7 @@ const limits = {
   serviceOnly: values["service-only"],
   churn: values.churn,
 };
-/** What a seed must be played with to be the same run. */
+/** The flags that are needed to replay a seed. */
 const modeFlags = (["sdk", "service-only", "churn"] as const).filter((name) => values[name]).map((name) => `--${name}`);
 const progressEveryMs = 5000;
 const parent = process.ppid;
@@ -111,7 +113,7 @@ async function playHere(): Promise<BatchTotals> {
   );
 }
 
-/** Tells the totals so far; ends when nobody is there to hear them. */
+/** Prints the totals so far. Exits if the parent process is gone. */
 function tellParent(sofar: BatchTotals): void {
   if (process.ppid !== parent) process.exit(1);
   write(JSON.stringify(sofar));
@@ -131,7 +133,7 @@ async function playInWorkers(): Promise<BatchTotals> {
     workers,
     from: Number(values.from),
     arguments: arguments_,
-    // Longer than the longest soak: a day.
+    // One day, which is longer than any soak.
     timeoutMs: 86_400_000,
     progress: (sofar) => tellProgress(sofar, told),
   });

@@ -1,7 +1,3 @@
-/**
- * This file adds up what happened in a run, for the totals of a batch.
- */
-
 import { type CommittedFact, countFacts } from "./checks/committed-log.ts";
 import type { Records } from "./clients/records.ts";
 import type { WatchClient } from "./clients/watcher.ts";
@@ -9,9 +5,9 @@ import type { Cluster } from "./world/cluster.ts";
 
 type Counts = Readonly<Record<string, number>>;
 
-/** The counts of one run, by name. */
+/** Sums a run's counters by name, for the totals of a batch. */
 export function countsOf(run: {
-  /** One, and another for each time that it was made again; they share the way of clients. */
+  /** The original cluster and each re-created one. They share the client port. */
   readonly clusters: readonly Cluster[];
   readonly watchers: readonly WatchClient[];
   readonly records: Records;

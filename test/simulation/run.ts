@@ -1,6 +1,6 @@
 /**
- * This file plays one plan from beginning to end and judges it: faults and load; then a random majority without faults,
- * which must serve again soon; then everybody, who must agree; then all the checks that look at the whole run.
+ * Runs and checks one plan in four phases: faults and load; a fault-free random majority, which must serve again soon; all nodes
+ * healed, which must converge; and the checks of the whole history.
  */
 
 import { at } from "../../src/base/at.ts";
@@ -34,10 +34,9 @@ import { Cluster } from "./world/cluster.ts";
 import { slowestElections } from "./world/node-world.ts";
 import { Trace } from "./world/trace.ts";
 
-/** The result of one run. */
 export type RunReport = {
   readonly seed: number;
-  /** Empty when the run is as it should be. */
+  /** Empty if the run passed. */
   readonly findings: readonly Finding[];
   readonly hash: string;
   readonly events: number;
@@ -47,16 +46,16 @@ export type RunReport = {
 };
 
 const findingsMax = 5;
-/** By then every client of the SDK has found who serves; and by then those that are closed have left their nodes. */
+/** The time in which every SDK client must reach a serving node, and the time in which a closed client must disconnect. */
 const sdkProbeMs = 120_000;
 const sdkClosedMs = 500;
-/** Things that may happen at one moment; more is a loop that feeds itself. */
+/** More events than this at one virtual instant indicate a livelock. */
 const eventsAtOnceMax = 20_000;
-/** In which a node learns that a client is gone, and whatever keeps a lease alive by a connection has ended. */
+/** The time in which a node detects a vanished client and stops renewing the leases tied to its connection. */
 const connectionsEndMs = 25_000;
 const checkerStepsMax = 100_000_000;
 
-/** Plays `plan`; settles when it is judged. `wholeStory` keeps every line, and changes nothing else. */
+/** Runs and checks `plan`. `fullTrace` keeps every trace line and changes nothing else. */
 export function play(plan: Plan, options: { readonly wholeStory: boolean }): Promise<RunReport> {
   return new Run(plan, options).play();
 }
@@ -65,7 +64,7 @@ class Run {
   readonly #plan: Plan;
   readonly #trace: Trace;
   readonly #findings: Finding[] = [];
-  /** The present one last. */
+  /** The current cluster is last. */
   readonly #clusters: Cluster[] = [];
   readonly #records: Records;
   readonly #clients: readonly Client[];
@@ -73,10 +72,10 @@ class Run {
   readonly #watchers: readonly WatchClient[];
   readonly #sdk: SdkClients | null;
   readonly #marks = new Marks();
-  /** Of all clusters. */
+  /** The committed entries of all clusters. */
   readonly #facts: CommittedFact[] = [];
   readonly #remade = { clustersRemade: 0, oldRequestsRepeated: 0, oldLeasesRefused: 0 };
-  /** What was counted of the room in each of their states. */
+  /** The audit counters of each cluster. */
   readonly #room: Readonly<Record<string, number>>[] = [];
 
   constructor(plan: Plan, options: { readonly wholeStory: boolean }) {
@@ -125,7 +124,7 @@ class Run {
       if (this.#findings.length === 0) this.#judge();
       if (this.#findings.length === 0 && this.#plan.options.remadeForMs > 0) await this.#remake();
     } catch (error) {
-      // An assertion outside of a node: of the models, or of the log applied anew.
+      // An assertion failed outside a node: in a model, or in the log replay.
       this.#report(
         "assertion in the sources",
         `the run broke: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`,
@@ -134,7 +133,7 @@ class Run {
     return this.#reportOfRun();
   }
 
-  /** Runs until `done`, a finding, or for `forMs`; says whether `done`. */
+  /** Runs until `done`, a finding, or `forMs` have passed. Returns whether `done` became true. */
   async #runUntil(done: () => boolean, forMs: number): Promise<boolean> {
     const { scheduler } = this.#cluster;
     const untilMs = scheduler.nowMs + forMs;
@@ -151,7 +150,7 @@ class Run {
     return false;
   }
 
-  /** All folders are wiped, and a cluster is formed anew at the same addresses, while clients and watches are what they were. */
+  /** Wipes all data directories and forms a new cluster at the same addresses. Clients and watches keep their state. */
   async #remake(): Promise<void> {
     const { options } = this.#plan;
     if (this.#clients.some((client) => client.busy) || this.#sdk?.idle === false) return;
@@ -177,7 +176,7 @@ class Run {
   async #recover(): Promise<void> {
     const { scheduler } = this.#cluster;
     const { options } = this.#plan;
-    // The slowest clock of the unbounded regime runs at half the speed.
+    // The slowest clock in the unbounded regime runs at half speed.
     const slowest = (options.readLeases ? slowestElections : 1) * (options.clockRegime === "bounded" ? 1 : 2);
     const electionMs = options.tickMs * options.electionTicks * 2 * slowest;
     // Only formation needs all initial members. Once one of them takes part, a majority is enough.
@@ -186,7 +185,7 @@ class Run {
     this.#trace.tell(scheduler.nowMs, `faults end; the core is ${[...core].join(",")}`);
     this.#cluster.calmDown(core);
     this.#sdk?.calmDown();
-    // Liveness signals from outside the core may postpone its election, by a clock that may run at half the speed.
+    // Liveness signals from outside the core may postpone its election, on a clock that may run at half speed.
     const withinMs = 10 * electionMs + 2 * stallMsMax;
     if (!(await this.#runUntil(this.#marks.write(this.#cluster, core), withinMs))) {
       this.#report(
@@ -201,12 +200,12 @@ class Run {
     this.#cluster.operators.retireRemoved();
     for (const watcher of this.#watchers) watcher.hurry();
     this.#sdk?.rest();
-    // Clients finish what they are at; leases run out.
+    // Clients finish their operations, and leases expire.
     await this.#runUntil(
       () => !this.#scouts.busy && this.#sdk?.idle !== false && this.#clients.every(({ busy }) => !busy),
       120_000,
     );
-    // Leases end within their TTL of at most 5 s, by a clock at half the speed; the last waiter of a queue goes with its lease.
+    // Leases expire within their TTL of at most 5 s, on a clock at half speed. The last waiter leaves its queue with its lease.
     if (!(await this.#runUntil(() => !this.#isSomebodyQueued(), 25_000))) {
       this.#report("waits end with their lease", "waiters are left in a queue with nobody behind them");
       return;
@@ -221,11 +220,11 @@ class Run {
     else await this.#endWatches();
   }
 
-  /** A cluster that has not begun needs all of its first members for that. */
+  /** Waits for cluster formation, which needs all initial members. */
   async #form(): Promise<boolean> {
     const cluster = this.#cluster;
     if (cluster.formed) return true;
-    // Those that gave up for good live again on their new folders.
+    // Restarts a stuck formation, including permanently rejected nodes, on new data directories.
     cluster.folderKeepers.beginAnew();
     cluster.calmDown(new Set(cluster.living.map((node) => node.index)));
     if (await this.#runUntil(() => cluster.formed, 20_000)) return true;
@@ -238,8 +237,8 @@ class Run {
   }
 
   /**
-   * A random set of nodes with a majority of intact voters. Mostly it is minimal, so that each of its nodes is needed. Otherwise it may also
-   * hold learners and nodes that were removed and do not know it.
+   * A random set of nodes with a majority of intact voters. It is usually minimal, so that each of its nodes is needed. Otherwise
+   * it may also hold learners and nodes that were removed and do not know it.
    */
   #drawCore(): ReadonlySet<number> {
     const { living, operators, streams } = this.#cluster;
@@ -262,7 +261,7 @@ class Run {
   }
 
   #agreeAmongMembers(): boolean {
-    // A change of members may have ended only now.
+    // A membership change may have completed only now.
     this.#cluster.operators.retireStrangers();
     return this.#agree();
   }
@@ -270,24 +269,24 @@ class Run {
   #agree(): boolean {
     const leader = this.#cluster.leader();
     if (leader === null) return false;
-    // This is asked after every event, and most of the time the state waits for its next write.
+    // A fast path: this runs after every event, and the state is usually waiting for its next checkpoint.
     if (leader.durableAppliedIndex !== leader.appliedIndex) return false;
     const members = membersOf(leader.membership);
     const nodes = this.#cluster.nodes.filter((node) => members.includes(node.id) && !node.gone);
     const first = leader;
     const { revision } = first;
-    // A removed node that has not heard of it yet ends when it does.
+    // A removed node exits when it learns of its removal.
     return (
       nodes.every(
         (node) =>
           node.alive && node.appliedIndex === first.appliedIndex && node.lastIndex === node.appliedIndex && !node.disk.isWriting,
       ) &&
       nodes.every((node) => node.durableAppliedIndex === first.appliedIndex && node.disk.log.lastIndex === first.appliedIndex) &&
-      // A state that was received is installed, or given up.
+      // Every received snapshot is installed or discarded.
       nodes.every((node) => node.disk.received === null) &&
       this.#watchers.every((watcher) => watcher.covered === revision) &&
       this.#sdk?.covered.every((covered) => covered === revision) !== false &&
-      // Last, because this is asked after every event and takes the longest.
+      // Last, because it is the most expensive comparison.
       nodes.every((node) => JSON.stringify(node.membership) === JSON.stringify(first.membership) && !node.quarantined) &&
       isLimitAgreed(leader, nodes)
     );
@@ -295,12 +294,12 @@ class Run {
 
   async #endWatches(): Promise<void> {
     this.#trace.tell(this.#cluster.scheduler.nowMs, "all agree");
-    // Who lives to see the cluster made again does not know yet that this one ends.
+    // Clients that will see the cluster re-created keep running.
     if (this.#plan.options.remadeForMs > 0 && this.#clusters.length === 1) return;
     this.#sdk?.end();
     if (this.#sdk !== null) await this.#runUntil(() => false, sdkClosedMs);
     for (const watcher of this.#watchers) watcher.end();
-    // What goes by a connection takes its time, and so does the end of one that nobody answers any more.
+    // Closing a watch over a connection takes time, and so does detecting a dead connection.
     if (this.#plan.options.wire) await this.#runUntil(() => leftOpen(this.#cluster.living).length === 0, connectionsEndMs);
     this.#reportAll(leftOpen(this.#cluster.living));
   }
@@ -329,7 +328,7 @@ class Run {
         this.#report("state machine safety", `${node.id} differs from the log applied anew`);
     }
     const { operations, locks, answers, reads } = this.#records;
-    // In every other run the search does not believe revisions, so that a lying one cannot hide a bug.
+    // Every other run ignores the revisions in responses, so that a wrong revision cannot hide a bug.
     const mode = options.seed % 2 === 0 ? "revisions" : "values";
     const verdict = checkLinearizable(operations, { mode, stepsMax: checkerStepsMax, committed });
     if (verdict.kind !== "ok") this.#report("linearizability", describeVerdict(verdict));

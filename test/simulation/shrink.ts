@@ -1,24 +1,21 @@
-/**
- * This file makes a failing run small. A run can be played from a tape, the list of what chance did to it (faults and
- * client operations with their times); whatever can be left out while the run still fails, is left out (Zeller's ddmin).
- */
-
-/** How a list is tried, and how often. */
 export type ShrinkOptions<Item> = {
-  /** Whether a run of these items, in their order, still fails in the way that is looked for. */
+  /** Whether a run of these items, in order, still fails. */
   readonly fails: (items: readonly Item[]) => Promise<boolean>;
-  /** Runs at most; the smallest failing list so far is returned then. */
+  /** After this many runs, the smallest failing list so far is returned. */
   readonly runsMax: number;
 };
 
-/** The smallest failing list that was found. */
 export type Shrunk<Item> = {
   readonly items: readonly Item[];
-  readonly runs: number /** No single item can be left out. */;
+  readonly runs: number;
+  /** True if no single item can be removed. */
   readonly minimal: boolean;
 };
 
-/** The smallest failing part of `items` that can be found. `items` themselves must fail. */
+/**
+ * Shrinks a failing list, such as a fault schedule, by removing items for as long as it still fails (Zeller's ddmin). `items`
+ * itself must fail.
+ */
 export async function shrink<Item>(items: readonly Item[], options: ShrinkOptions<Item>): Promise<Shrunk<Item>> {
   let current = items;
   let parts = 2;

@@ -1,6 +1,4 @@
-/**
- * This file keeps plans as files: a failing run, made small, stays as a regression for ever (`tapes/`, `tapes.test.ts`).
- */
+/** Saves and loads plans as JSON. A shrunk failing run stays in `schedules/` as a regression test (`schedules.test.ts`). */
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -8,12 +6,11 @@ import type { Plan } from "./faults/plan.ts";
 
 const folder = fileURLToPath(new URL("./tapes", import.meta.url));
 
-/** The plan in a file. */
 export function loadTape(path: string): Plan {
   return JSON.parse(readFileSync(path, "utf8")) as Plan;
 }
 
-/** Writes the plan to the folder of tapes and returns its path. */
+/** Writes the plan to `schedules/` and returns its path. */
 export function saveTape(plan: Plan): string {
   const path = join(folder, `seed-${plan.options.seed}.json`);
   const items = plan.tape.map((item) => JSON.stringify(item)).join(",\n");
@@ -21,7 +18,7 @@ export function saveTape(plan: Plan): string {
   return path;
 }
 
-/** The paths of all kept tapes. */
+/** The paths of all recorded fault schedules. */
 export function keptTapes(): readonly string[] {
   return readdirSync(folder)
     .filter((name) => name.endsWith(".json"))

@@ -1,7 +1,4 @@
-/**
- * This file spreads seeds over processes of the simulator: each is `main.ts` (as one script), told by its arguments which seeds are its
- * share, and tells its totals as lines of JSON.
- */
+/** Distributes seeds over worker processes. Each runs the bundled `main.ts` on its share and prints its totals as JSON lines. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { createInterface } from "node:readline";
@@ -9,29 +6,28 @@ import { fileURLToPath } from "node:url";
 import { addTotals, type BatchTotals, emptyTotals } from "./batch.ts";
 import { noneReplaced, type Replaced, simulatorScript } from "./bundle.ts";
 
-/** A run makes much that is garbage soon: with room for it, collecting takes a twentieth of the time instead of a tenth. */
+/** A run creates much short-lived garbage. With this young generation, collection takes 5 % of the time instead of 10 %. */
 const semiSpaceMib = 64;
 
 /**
- * The newest of the versions of Node.js that the tests install, if they did: a run takes a quarter less processor time on it. `make simulate`
- * takes the same one, because runs with the SDK differ a little between versions, where fetch and streams take other turns.
+ * The newest Node.js that the tests install, if present: it needs a quarter less CPU time. `make simulate` uses the same one,
+ * because `fetch` and streams schedule work differently across versions, which slightly changes runs with the SDK.
  */
 const newestNode = fileURLToPath(new URL(`../versions/node_modules/node-24-${process.arch}/bin/node`, import.meta.url));
 
-/** How many processes play which seeds. */
 export type WorkerOptions = {
   readonly workers: number;
   readonly from: number;
-  /** What every worker is told besides its share of the seeds. */
+  /** Arguments for every worker, in addition to its seed range. */
   readonly arguments: readonly string[];
-  /** Sources that are played in place of those of the project; default: none. */
+  /** Replacement source files. Default: none. */
   readonly replaced?: Replaced;
-  /** Ends workers that take longer. */
+  /** Workers that take longer are killed. */
   readonly timeoutMs: number;
   readonly progress: (totals: BatchTotals) => void;
 };
 
-/** Runs the workers to their end and adds up what they did; rejects when one of them breaks. */
+/** Runs the workers to completion and sums their totals. Rejects if a worker crashes. */
 export async function playWithWorkers(options: WorkerOptions): Promise<BatchTotals> {
   const newest = new Map<number, BatchTotals>();
   const sum = (): BatchTotals => {
@@ -77,7 +73,7 @@ async function runWorker(options: WorkerOptions, worker: number, told: (totals: 
     child.on("error", reject);
     child.on("close", (code) => {
       clearTimeout(timer);
-      // 1 says that there are failures, which the totals name; without totals it did not even start.
+      // Exit code 1 with totals means failing seeds. Without totals, the worker failed to start.
       if (code === 0 || (code === 1 && hasTold)) resolve();
       else reject(new Error(`worker ${worker} ended with ${code}: ${complaints}`));
     });

@@ -1,7 +1,3 @@
-/**
- * This file tries the checks at the end of a run on records made by hand: good ones pass, and each thing that can go wrong
- * is found.
- */
 import { describe, expect, test } from "vitest";
 import type { Change, ChangeBatch } from "../../../src/machine/change.ts";
 import {
@@ -51,7 +47,7 @@ const queued = (n: number, name = "a"): Change => ({
 });
 
 let nextIndex = 0;
-/** One entry at `timeMs` of cluster time, which is also the real time of its commit unless told otherwise. */
+/** An entry at cluster time `timeMs`, which by default is also the real time of its commit. */
 function fact(
   timeMs: number,
   batches: readonly (readonly [revision: number, ...changes: Change[]])[],
@@ -97,15 +93,15 @@ describe("locks", () => {
     fact(1600, [[5, released(4, 4), leaseEnded(4, "holdEnded")]]),
   ];
 
-  test("a hold, a renewal, an expiry that hands over and a release are as they should be", () => {
+  test("accepts a grant, a renewal, an expiry that grants to a waiter, and a release", () => {
     expect(locks(good)).toEqual([]);
   });
-  test("two holders at once are found", () => {
+  test("detects two holders at once", () => {
     expect(locks([fact(0, [[1, leaseGranted(1), granted(1, 1)]]), fact(1, [[2, leaseGranted(2), granted(2, 2)]])])).toEqual([
       "locks and fences: a granted as 2 while 1 holds it",
     ]);
   });
-  test("a fence that does not rise is found", () => {
+  test("detects a fencing token that does not increase", () => {
     const facts = [
       fact(0, [[5, leaseGranted(5), granted(5, 5)]]),
       fact(1, [[6, released(5, 5), leaseEnded(5, "holdEnded")]]),
@@ -116,11 +112,11 @@ describe("locks", () => {
       "locks and fences: fence 4 of a after 5",
     ]);
   });
-  test("a release of a fence that does not hold is found", () => {
+  test("detects a release with the wrong fencing token", () => {
     const facts = [fact(0, [[1, leaseGranted(1), granted(1, 1)]]), fact(1, [[2, released(9, 1), leaseEnded(1, "holdEnded")]])];
     expect(locks(facts)).toEqual(["locks and fences: a released as 9, held as 1"]);
   });
-  test("a grant past a waiter is found", () => {
+  test("detects a grant that overtakes a waiter", () => {
     const facts = [
       ...good.slice(0, 2),
       fact(20, [[3, released(1, 1), leaseEnded(1, "holdEnded")]]),
@@ -128,7 +124,7 @@ describe("locks", () => {
     ];
     expect(locks(facts)).toEqual(["locks and fences: a granted as 4 past the waiter 2"]);
   });
-  test("who is passed over may end with the next entry when many end at once, and is not granted any more", () => {
+  test("allows a skipped waiter to time out in the next entry only during a mass expiry", () => {
     const crowd = Array.from({ length: 60 }, (_, i) => queued(1000 + i, "b"));
     const before = [...good.slice(0, 2), fact(20, [[3, released(1, 1), leaseEnded(1, "holdEnded")]])];
     const past = fact(21, [
@@ -139,11 +135,11 @@ describe("locks", () => {
     expect(locks([...before, past, fact(22, [[6, dequeued]])])).toEqual([]);
     expect(locks([...before, past, fact(22, [])])).toEqual(["locks and fences: a granted as 4 past the waiter 2"]);
   });
-  test("a lease that ends before its TTL in cluster time is found", () => {
+  test("detects a lease that expires before its TTL in cluster time", () => {
     const facts = [fact(0, [[1, leaseGranted(1)]]), renewal(500, 1), fact(1499, [[2, leaseEnded(1, "expired")]])];
     expect(locks(facts)).toEqual(["leases: lease l1 ended early: 1000 ms from 500, expired at 1499 (cluster time)"]);
   });
-  test("a renewal of a dead lease is found", () => {
+  test("detects the renewal of an expired lease", () => {
     const facts = [
       fact(0, [[1, leaseGranted(1)]]),
       fact(1000, [[2, leaseEnded(1, "expired")]]),
@@ -151,16 +147,16 @@ describe("locks", () => {
     ];
     expect(locks(facts)).toEqual(["leases: lease l1 was renewed at 77 after its end"]);
   });
-  test("a hold that outlives its lease is found", () => {
+  test("detects a hold that outlives its lease", () => {
     const facts = [fact(0, [[1, leaseGranted(1), granted(1, 1)]]), fact(1000, [[2, leaseEnded(1, "expired")]])];
     expect(locks(facts)).toEqual(["locks and fences: a held as 1 at revision 2 by a dead lease l1"]);
   });
-  test("a hold that a client was told of and the log does not hold is found", () => {
+  test("detects an acknowledged grant that is not in the log", () => {
     expect(locks(good, [told(3, 3, 7, 0, 1)])).toEqual([
       "locks and fences: client 7 was told of a hold 3 of a that is not in the log",
     ]);
   });
-  test("a lease that ends before its TTL of real time is found, though cluster time says otherwise", () => {
+  test("detects a lease that expires before its TTL in real time, although not in cluster time", () => {
     const facts = [
       fact(0, [[1, leaseGranted(1), granted(1, 1)]]),
       fact(1000, [[2, leaseEnded(1, "expired"), released(1, 1, "leaseEnded")]], 900),
@@ -169,14 +165,14 @@ describe("locks", () => {
       "leases: lease l1 ended early: promised until 1049.0, expired at 900.0 (real time)",
     ]);
   });
-  test("a clock that is too fast by less than it may be is allowed for", () => {
+  test("allows clock drift within the limit", () => {
     const facts = [
       fact(0, [[1, leaseGranted(1), granted(1, 1)]]),
       fact(1000, [[2, leaseEnded(1, "expired"), released(1, 1, "leaseEnded")]], 999.5),
     ];
     expect(locks(facts, [told(1, 1, 7, 0, 60)])).toEqual([]);
   });
-  test("two clients that believe to hold one lock at once are found", () => {
+  test("detects two clients that both believe they hold a lock", () => {
     const facts = [
       fact(0, [[1, leaseGranted(1), granted(1, 1)]]),
       fact(100, [[2, released(1, 1), leaseEnded(1, "holdEnded")]]),
@@ -187,13 +183,13 @@ describe("locks", () => {
     const release: LockEvent = { kind: "release", client: 7, name: "a", fence: 1, sentAtMs: 95, released: false };
     expect(locks(facts, [told(1, 1, 7, 0, 10), release, told(3, 3, 8, 90, 110)])).toEqual([]);
   });
-  test("a confirmed release that the log does not hold is found", () => {
+  test("detects an acknowledged release that is not in the log", () => {
     const release: LockEvent = { kind: "release", client: 7, name: "a", fence: 1, sentAtMs: 95, released: true };
     expect(locks([fact(0, [[1, leaseGranted(1), granted(1, 1)]])], [told(1, 1, 7, 0, 10), release])).toEqual([
       "locks and fences: client 7 was told that 1 of a is released; the log holds no release",
     ]);
   });
-  test("a resource that takes an older fence after a newer one is found", () => {
+  test("detects a resource that accepts an older fencing token after a newer one", () => {
     const write = (client: number, n: number): LockEvent => ({
       kind: "resourceWrite",
       client,
@@ -243,25 +239,25 @@ describe("watches", () => {
     ).map(({ detail }) => detail.slice(detail.indexOf(": ") + 2));
   const prefix = 'watch 0 [{"kind":"lock","key":"a"}] from 1: ';
 
-  test("all that matches, once, in order, is as it should be", () => {
+  test("accepts every matching change delivered once and in order", () => {
     expect(watch({})).toEqual([]);
     expect(watch({ fromRevision: 3, batches: all.slice(2) })).toEqual([]);
     expect(watch({ batches: all.slice(0, 2), coveredRevision: 2 })).toEqual([]);
     expect(watch({ targets: [{ kind: "config", prefix: "" }], batches: [] })).toEqual([]);
   });
-  test("a gap is found", () => {
+  test("detects a gap", () => {
     expect(watch({ batches: all.filter((_, i) => i !== 1) })[0]).toContain("a gap: revision 3 came instead of 2");
   });
-  test("a repeat is found", () => {
+  test("detects a duplicate", () => {
     expect(watch({ batches: [...all.slice(0, 2), ...all.slice(1)] })[0]).toContain("revision 2 came again or too late");
   });
-  test("two revisions in the wrong order are found", () => {
+  test("detects two revisions in the wrong order", () => {
     expect(watch({ batches: [all[1], all[0], all[2], all[3]].flatMap((one) => one ?? []) })[0]).toContain("a gap");
   });
-  test("a missing end is found when it was said to be covered", () => {
+  test("detects missing changes below the covered revision", () => {
     expect(watch({ batches: all.slice(0, 3) })[0]).toContain("nothing came of revision 4, though 4 was covered");
   });
-  test("a revision that came in part is found", () => {
+  test("detects a partly delivered revision", () => {
     const part = checkWatches(
       truth,
       [
@@ -281,18 +277,18 @@ describe("watches", () => {
     );
     expect(part[0]?.detail).toContain("revision 2 came with 1 of 2 changes");
   });
-  test("other content than the log's is found", () => {
+  test("detects content that differs from the log", () => {
     expect(watch({ batches: [batch(toRevision(1), queued(9)), ...all.slice(1)] })[0]).toContain(
       "revision 1 came with other changes than the log's",
     );
   });
-  test("a change before the first revision of interest is found", () => {
+  test("detects a change before the start revision", () => {
     expect(watch({ fromRevision: 2 })[0]).toContain("revision 1 came though it should not");
   });
-  test("progress beyond the log is found", () => {
+  test("detects progress beyond the log", () => {
     expect(watch({ coveredRevision: 5 })[0]).toContain("covered up to 5, but the log ends at 4");
   });
-  test("a refusal as compacted above the floor is found, at the floor it is right", () => {
+  test("detects a compacted error above the compaction floor, and accepts one at the floor", () => {
     expect(watch({ compacted: { nextRevision: 3, compactRevision: 2 } })[0]).toContain(
       "refused as compacted at 3, above the floor 2",
     );
@@ -325,27 +321,27 @@ describe("request ids", () => {
       answersAfterWait: new Map([["r", "granted"]]),
     }).map(findingText);
 
-  test("once carried out and twice answered is as it should be", () => {
+  test("accepts a request that is executed once and gets two responses", () => {
     expect(check([request("r", true, "ok"), request("r", false, "ok")], "ok")).toEqual([]);
     expect(check([request("r", true, "queued")], "granted")).toEqual([]);
   });
-  test("carried out twice is found", () => {
+  test("detects a request that is executed twice", () => {
     expect(check([request("r", true, "ok"), { ...request("r", true, "ok"), index: 9 }], "ok")).toEqual([
       "each request once: request r was carried out at 5 and again at 9",
     ]);
   });
-  test("another answer than the log's is found", () => {
+  test("detects a response that differs from the log", () => {
     expect(check([request("r", true, "ok")], "other")).toEqual([
       "each request once: client 1 was answered other to r, the log says ok",
     ]);
   });
-  test("an answer to what is not in the log is found", () => {
+  test("detects a response to a request that is not in the log", () => {
     expect(check([], "ok")).toEqual(["each request once: client 1 was answered ok to r, which is not in the log"]);
   });
-  test("a refusal because it may have been forgotten is neither carried out nor remembered", () => {
+  test("treats a requestForgotten error as neither executed nor remembered", () => {
     expect(check([request("other", false, "requestForgotten 1"), request("r", true, "ok")], "ok")).toEqual([]);
   });
-  test("what was named at another store and carried out is found", () => {
+  test("detects an executed request that was first sent to another store", () => {
     const foreign = (since: string | null): CommittedFact => ({
       ...fact(0, []),
       index: 5,
@@ -358,18 +354,18 @@ describe("request ids", () => {
   });
 });
 
-describe("the work of an entry", () => {
+describe("work per entry", () => {
   const ending = (leases: number, rowsWritten = 0) => {
     const changes = Array.from({ length: leases }, (_, n) => leaseEnded(n, "expired"));
     return { index: 5, batches: [{ revision: 1, changes }], rowsWritten };
   };
-  test("a share of the leases that are due is as it should be, more is found", () => {
+  test("accepts the per-entry limit of lease expiries, and detects more", () => {
     expect(checkWork([ending(128)], { findingsMax: 10 })).toEqual([]);
     expect(checkWork([ending(131)], { findingsMax: 10 }).map(findingText)).toEqual([
       "bounded work an entry: entry 5 ended 131 leases, at most 128 are its share",
     ]);
   });
-  test("rows without end are found", () => {
+  test("detects an entry that writes too many rows", () => {
     expect(checkWork([ending(0, 7120)], { findingsMax: 10 })).toEqual([]);
     expect(checkWork([ending(0, 7121)], { findingsMax: 10 }).map(findingText)).toEqual([
       "bounded work an entry: entry 5 touched 7121 rows",
@@ -377,7 +373,7 @@ describe("the work of an entry", () => {
   });
 });
 
-test("a second leader of a term is found, whoever hears it", () => {
+test("a second leader in a term is detected, whichever node reports it", () => {
   const findings: string[] = [];
   const leaders = new TermLeaders((check, detail) => findings.push(findingText({ check, detail })));
   const told = (leaderId: string | null, term: number) =>

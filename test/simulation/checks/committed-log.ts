@@ -1,6 +1,6 @@
 /**
- * This file is the truth that the checks at the end of a run measure clients against: what each committed entry did,
- * found by applying the log once more from its beginning, away from every node.
+ * The ground truth for the end-of-run checks: the effect of each committed entry, found by replaying the log from the start,
+ * independently of every node.
  */
 
 import { at } from "../../../src/base/at.ts";
@@ -31,44 +31,43 @@ export type CommittedFact = {
   readonly clusterTimeMs: number;
   /** The first virtual time at which a node knew it to be committed. */
   readonly committedAtMs: number;
-  /** What it changed, a revision each. */
+  /** Its changes, one batch per revision. */
   readonly batches: readonly { readonly revision: number; readonly changes: readonly Change[] }[];
-  /** The request that it carried out, or repeated the answer of; null without a request id. */
+  /** The request that it executed or deduplicated. Null without a request id. */
   readonly request: FactRequest | null;
-  /** Leases that it prolonged, with their TTL. */
+  /** The leases that it renewed, with their TTLs. */
   readonly renewed: readonly { readonly leaseId: string; readonly ttlMs: number }[];
-  /** Rows that were put or deleted. */
+  /** The number of rows put or deleted. */
   readonly rowsWritten: number;
 };
 
-/** The request that a committed entry carried. */
 export type FactRequest = {
   readonly id: string;
-  /** False when the answer came from memory. */
+  /** False if the result came from the deduplication table. */
   readonly executed: boolean;
-  /** The store that its sender had seen before; null when it does not say. */
+  /** The store id that the client had seen before the first attempt, or null if it sent none. */
   readonly since: string | null;
-  /** The answer, as `outcomeText` writes it. */
+  /** The result, as formatted by `outcomeText`. */
   readonly outcome: string;
 };
 
-/** All facts, the final answers of requests that had waited, and the number that every node's state must have in the end. */
+/** The effects of all entries, the final results of queued requests, and the state hash that every node must reach. */
 export type Replay = {
   readonly facts: readonly CommittedFact[];
   readonly answersAfterWait: ReadonlyMap<string, string>;
   readonly stateHash: number;
-  /** What has judged each entry. */
+  /** The audits that checked each entry. */
   readonly audits: readonly { readonly findings: readonly Finding[]; readonly counts: Readonly<Record<string, number>> }[];
   readonly snapshotFindings: readonly Finding[];
 };
 
-/** An answer in a form that can be compared. */
+/** Formats a command's result for comparison. */
 export function outcomeText(outcome: Outcome): string {
   const kind = outcome.ok ? "ok" : outcome.error.kind;
   return `${kind} ${(hashValue(1, outcome) >>> 0).toString(16)}`;
 }
 
-/** Applies `entries`, all committed ones from index 1 on, to the state of a new cluster. */
+/** Applies `entries`, all committed entries from index 1 on, to a new cluster's state. */
 export function replay(
   entries: readonly Entry[],
   start: {
@@ -76,7 +75,7 @@ export function replay(
     readonly membership: Membership;
     readonly instances: Readonly<Record<string, string>>;
     readonly committedAtMs: readonly number[];
-    /** To be compared with the state that they were opened at. */
+    /** Watch snapshots, to be compared with the state at which they were opened. */
     readonly snapshots: readonly SnapshotRecord[];
   },
 ): Replay {
@@ -153,12 +152,12 @@ export function replay(
   return { facts, answersAfterWait, stateHash: tables.hash(), audits: [batching, quota, meaning, rules], snapshotFindings };
 }
 
-/** Neither carried out nor remembered: the request may come again, and be carried out then. */
+/** Whether the request was neither executed nor remembered, so that a retry may still execute it. */
 function isPassedOver(outcome: Outcome | undefined): boolean {
   return outcome?.ok === false && ["requestForgotten", "checkOutdated"].includes(outcome.error.kind);
 }
 
-/** The writes of config keys among `facts`, in revision order. */
+/** The config writes in `facts`, in revision order. */
 export function committedWrites(facts: readonly CommittedFact[]): readonly CommittedWrite[] {
   const writes: CommittedWrite[] = [];
   for (const { batches, request } of facts) {
@@ -174,7 +173,7 @@ export function committedWrites(facts: readonly CommittedFact[]): readonly Commi
   return writes;
 }
 
-/** What happened in the log that is worth to be counted. */
+/** Counts notable events in the log, for coverage. */
 export function countFacts(facts: readonly CommittedFact[]): Readonly<Record<string, number>> {
   const counts = { leasesExpired: 0, waitsTimedOut: 0, holdsBroken: 0, keysEndedWithLease: 0, requestsRepeated: 0 };
   for (const { batches, request } of facts) {
@@ -191,12 +190,12 @@ export function countFacts(facts: readonly CommittedFact[]): Readonly<Record<str
 
 const decoder = new TextDecoder();
 
-/** A config value as histories name it. */
+/** A config value as histories record it. */
 export function valueText(value: Uint8Array): string {
   return decoder.decode(value);
 }
 
-/** The lease that begins with a wait is named by its ticket. */
+/** The id of the lease that is created with a wait. It derives from the ticket. */
 export function ownLeaseOf(ticket: number): string {
   return `l${ticket}`;
 }
@@ -204,17 +203,17 @@ export function ownLeaseOf(ticket: number): string {
 function renewedBy(outcome: Outcome, isNew: boolean): CommittedFact["renewed"] {
   if (!outcome.ok) return [];
   if ("kind" in outcome.value && outcome.value.kind === "queued") {
-    // Whoever asks again renews the lease that began with its wait; at the first time it begins.
+    // A retried acquire renews the lease that the first attempt created with the wait.
     const { leaseId, ticket, ttlMs } = outcome.value;
     return leaseId === ownLeaseOf(ticket) ? [{ leaseId, ttlMs }] : [];
   }
-  // So does whoever enters a hold once more.
+  // A reentrant acquire renews the lease too.
   if (isNew && "kind" in outcome.value && outcome.value.count !== undefined) return [outcome.value];
   if (!("renewals" in outcome.value)) return [];
   return outcome.value.renewals.flatMap(({ leaseId, ttlMs }) => (ttlMs === null ? [] : [{ leaseId, ttlMs }]));
 }
 
-/** Tables that tell the hash of all their rows, and count what is done to them. */
+/** In-memory tables that can hash their rows, and that count writes. */
 class HashedTables implements TableWriter {
   readonly requestIds = new RequestIds();
   written = 0;

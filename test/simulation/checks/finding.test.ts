@@ -1,6 +1,3 @@
-/**
- * This file holds the list of checks to what the simulator reports: a name that nothing reports is a check that is gone.
- */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -9,7 +6,7 @@ import { checkNames } from "./finding.ts";
 
 const simulator = fileURLToPath(new URL("..", import.meta.url));
 
-test("every name of a check is one that something reports", () => {
+test("every check name is reported somewhere in the simulator", () => {
   const files = readdirSync(simulator, { recursive: true, encoding: "utf8" }).filter(
     (path) => path.endsWith(".ts") && !path.endsWith(".test.ts") && path !== join("checks", "finding.ts"),
   );

@@ -1,10 +1,6 @@
-/**
- * This file is what a check says when something is wrong: which check it was, and what it saw.
- */
-
-/** Every check of the simulator, in the words of its tables; `finding.test.ts` holds that each of them is in use. */
+/** The names of all checks. `finding.test.ts` verifies that each is in use. */
 export const checkNames = [
-  // The sources, and the simulator itself.
+  // The product's assertions, and the simulator itself.
   "assertion in the sources",
   "one seed is one run",
   "the codec keeps messages",
@@ -24,13 +20,13 @@ export const checkNames = [
   "reads are confirmed",
   "quarantine",
   "liveness",
-  // Folders and members.
+  // Data directories and membership.
   "one cluster formed",
   "copies kept out",
   "the log goes on from the tables",
   "one store an id",
   "changes of members",
-  // What clients were told.
+  // Responses to clients.
   "linearizability",
   "revision order",
   "stale reads",
@@ -49,7 +45,7 @@ export const checkNames = [
   "policies",
   "retention",
   "composed routes",
-  // What the SDK told its callers.
+  // The SDK's results.
   "signal before the lock is free",
   "what the SDK says of a mutation",
   "SDK promises settle",
@@ -57,21 +53,20 @@ export const checkNames = [
   "SDK watches",
   "SDK copies",
   "nothing left of a closed client",
-  // Bounds.
+  // Limits.
   "bounded work an entry",
   "room in the state",
 ] as const;
 
-/** The name of a check. */
 export type CheckName = (typeof checkNames)[number];
 
-/** Something that must not be. `detail` names nodes, indexes and times, for people. */
+/** A violated check. `detail` is readable text with the nodes, indexes and times involved. */
 export type Finding = { readonly check: CheckName; readonly detail: string };
 
-/** Takes a finding, which ends the run. */
+/** Records a finding, which ends the run. */
 export type Report = (check: CheckName, detail: string) => void;
 
-/** A finding in one line, as stories and tables show it. */
+/** Formats a finding as one line. */
 export function findingText({ check, detail }: Finding): string {
   return `${check}: ${detail}`;
 }

@@ -1,6 +1,3 @@
-/**
- * This file holds each check of `grounds.ts` to an act without its ground, and to the same act with it.
- */
 import { expect, test } from "vitest";
 import { at } from "../../../src/base/at.ts";
 import {
@@ -29,7 +26,7 @@ function entry(index: number, payload: Payload, timeMs = 0): Entry {
 
 type Known = { readonly lostLog: LostLog | null; readonly committedTerms: number[]; readonly memberships: readonly Membership[] };
 
-/** The checks that find something in `acts` of a node with an empty log: messages, writes, and so many milliseconds. */
+/** The checks that fail for `acts` on a node with an empty log. An act is a message, a log write, or a delay in milliseconds. */
 function findingsOf(
   acts: readonly (Message | readonly Entry[] | number)[],
   { lostLog = null, committedTerms = [0], memberships = [membership] }: Partial<Known> = {},
@@ -53,27 +50,27 @@ const asked: Message = { ...up, kind: "readIndexRequest", readId: 7 };
 const answered: Message = { ...down, kind: "readIndexResponse", readId: 7, index: none };
 const heard = (promiseMs: number): Message => ({ ...up, kind: "heartbeatResponse", round: 1, promiseMs });
 
-test("a read needs an answer of a majority that came after it, and an id of its own", () => {
+test("a read needs a unique id and responses from a quorum that follow its request", () => {
   expect(findingsOf([asked, heard(0), answered])).toEqual([]);
   expect(findingsOf([heard(0), asked, answered])).toEqual(["reads are confirmed"]);
   expect(findingsOf([asked, { ...heard(0), term: toTerm(1) }, answered])).toEqual(["reads are confirmed"]);
   expect(findingsOf([asked, asked])).toEqual(["reads are confirmed"]);
 });
 
-test("a majority of the members that there were before a change confirms no read after it", () => {
+test("a quorum of the previous membership does not confirm a read", () => {
   const five = { ...membership, voters: [...voters, ...["n3", "n4"].map(toNodeId)] };
   const memberships = [membership, { ...five, votersOutgoing: voters }, five];
   expect(findingsOf([asked, heard(0), answered], { memberships })).toEqual(["reads are confirmed"]);
   expect(findingsOf([asked, heard(0), { ...heard(0), from: at(voters, 2) }, answered], { memberships })).toEqual([]);
 });
 
-test("a promise stands for that answer until it ends, or the leader hands over", () => {
+test("a read lease promise replaces those responses until it expires or leadership is transferred", () => {
   expect(findingsOf([heard(100), 99, asked, answered])).toEqual([]);
   expect(findingsOf([heard(100), 100, asked, answered])).toEqual(["reads are confirmed"]);
   expect(findingsOf([heard(100), { ...down, kind: "timeoutNow" }, asked, answered])).toEqual(["reads are confirmed"]);
 });
 
-test("a node that lost entries gives no vote, and takes part again only with those that were committed", () => {
+test("a quarantined node does not vote, and leaves quarantine only with all committed entries", () => {
   const lost = { lostLog: { lastIndex: toLogIndex(3), term }, committedTerms: [0, 2, 2] };
   const vote: Message = { ...down, kind: "voteResponse", voteGranted: true };
   const entries = [1, 2].map((index) => entry(index, { kind: "noop" }));
@@ -81,7 +78,7 @@ test("a node that lost entries gives no vote, and takes part again only with tho
   expect([findingsOf([entries], lost), findingsOf([entries.slice(0, 1)], lost)]).toEqual([[], ["quarantine"]]);
 });
 
-test("a change of members waits for the one before it", () => {
+test("a membership change waits until the previous one is committed", () => {
   const entries = [1, 2].map((index) => entry(index, { kind: "membership", membership }));
   const sent: Message = { ...down, kind: "appendEntries", prevLogIndex: none, prevLogTerm: term, entries, leaderCommit: none };
   expect([findingsOf([sent], { committedTerms: [0, 2] }), findingsOf([sent])]).toEqual([[], ["changes of members"]]);
@@ -95,6 +92,6 @@ test("a proposal is appended in the term in which it was forwarded", () => {
   expect(findingsOf([{ ...forwarded, term: toTerm(1) }, written])).toEqual(["each request once"]);
 });
 
-test("a term begins at the time at which the log ended", () => {
+test("a term starts at the cluster time of the previous entry", () => {
   expect([0, 1].map((timeMs) => findingsOf([[entry(1, { kind: "noop" }, timeMs)]]))).toEqual([[], ["leases"]]);
 });

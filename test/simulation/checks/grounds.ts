@@ -1,9 +1,3 @@
-/**
- * This file holds what a node does to the grounds that it must have for it. Some wrong acts do harm only if a rare fault follows at
- * once: a read that nobody confirmed is stale only when another leader has just committed. Here the act alone is a finding.
- * Not seen are the reads of a leader itself, which are no messages, and a quarantine that a snapshot ends.
- */
-
 import { type Entry, type LostLog, type Message, toLogIndex } from "../../../src/raft/types.ts";
 import type { LogWrite } from "../../../src/replica/ports.ts";
 import type { NodeView } from "../world/node-view.ts";
@@ -11,7 +5,6 @@ import type { CheckName, Report } from "./finding.ts";
 
 type Actor = Pick<NodeView, "id" | "commitIndex" | "memberships" | "termAt" | "disk">;
 
-/** What is known of the cluster as a whole. */
 type GroundsWorld = {
   readonly report: Report;
   readonly nowMs: () => number;
@@ -20,20 +13,26 @@ type GroundsWorld = {
 };
 
 type Said<Kind extends Message["kind"]> = Extract<Message, { readonly kind: Kind }>;
-/** What a member has said to the leader of a term: when it last answered a heartbeat, counted in messages, and how long it promised. */
+/** A member's last heartbeat response in a term, as a message count, and when its read lease promise expires. */
 type Allegiance = { readonly answered: number; readonly promisedUntilMs: number };
 
-/** Sees every message that is sent and every write of a log. */
+/**
+ * Checks the protocol's preconditions on every sent message and log write. Some violations cause harm only if a rare fault
+ * follows at once: an unconfirmed read is stale only if another leader has just committed. Here the violation itself is a
+ * finding.
+ *
+ * Not covered: the leader's own reads, which send no message, and a quarantine that a snapshot ends.
+ */
 export class Grounds {
   readonly #world: GroundsWorld;
   #messages = 0;
-  /** When each read was asked for, counted in messages; by node and id. */
+  /** When each read was requested, as a message count, by node and read id. */
   readonly #reads = new Map<string, number>();
   /** By member and term. */
   readonly #allegiances = new Map<string, Allegiance>();
-  /** Terms whose leader has asked another node to campaign. */
+  /** Terms whose leader has sent TimeoutNow. */
   readonly #handedOver = new Set<number>();
-  /** The term in which each proposal was forwarded, by run and sequence. */
+  /** The term in which each proposal was forwarded, by incarnation and sequence number. */
   readonly #forwardedIn = new Map<string, number>();
   readonly #changes: Entry[] = [];
 
@@ -41,7 +40,7 @@ export class Grounds {
     this.#world = world;
   }
 
-  /** As `node` hands `message` to the network. */
+  /** Called when `node` sends `message`. */
   onSend(node: Actor, message: Message): void {
     this.#messages++;
     const { kind, from, term } = message;
@@ -56,7 +55,7 @@ export class Grounds {
       this.#report(node, "quarantine", `votes for ${message.to} in term ${term} without what it lost`);
   }
 
-  /** Before `write` goes into the log on the disk of `node`. */
+  /** Called before `write` reaches the node's log. */
   beforeLogWrite(node: Actor, { entries, hardState }: LogWrite): void {
     const { bare: log, hardState: before } = node.disk;
     if (before.lostLog !== null && hardState?.lostLog === null)
@@ -77,13 +76,15 @@ export class Grounds {
     this.#allegiances.set(key, { answered: this.#messages, promisedUntilMs });
   }
 
-  /** The answer to an earlier request with this id may still be on its way, also from before a restart. */
+  /** Read ids must be unique, because the response to an earlier request may still be in flight, even across a restart. */
   #checkReadId(node: Actor, key: string): void {
     if (this.#reads.has(key)) this.#report(node, "reads are confirmed", `asks for read ${key} a second time`);
     this.#reads.set(key, this.#messages);
   }
 
-  /** §6.4: a majority has answered this leader since the read was asked for, or (§6.4.1) still keeps a promise to it. */
+  /**
+   * A quorum has responded to this leader since the read was requested (§6.4), or its read lease promises still hold (§6.4.1).
+   */
   #checkRead(node: Actor, { to, term, readId }: Said<"readIndexResponse">): void {
     const asked = this.#reads.get(`${to}/${readId}`) ?? 0;
     const confirms = (id: string): boolean => {
@@ -92,12 +93,12 @@ export class Grounds {
       return said.answered > asked || (this.#world.nowMs() < said.promisedUntilMs && !this.#handedOver.has(term));
     };
     const isMajority = (half: readonly string[]): boolean => half.length === 0 || half.filter(confirms).length * 2 > half.length;
-    // One turn may answer under one membership, and append the next.
+    // One step may respond under one membership and append the next.
     if (!node.memberships.slice(-2).some(({ voters, votersOutgoing }) => isMajority(voters) && isMajority(votersOutgoing)))
       this.#report(node, "reads are confirmed", `answers read ${readId} of ${to} in term ${term} without a majority`);
   }
 
-  /** §4.1: a change of members is appended when the one before it is committed. */
+  /** A membership change is appended only after the previous one is committed (§4.1). */
   #checkChange(node: Actor, entry: Entry): void {
     if (entry.payload.kind !== "membership") return;
     if (this.#changes.some(({ index, term }) => index === entry.index && term === entry.term)) return;
@@ -107,13 +108,13 @@ export class Grounds {
     this.#changes.push(entry);
   }
 
-  /** A quarantine ends with a log that reaches as far as all that may have been committed by counting this node. */
+  /** A node leaves quarantine only with every entry that may have been committed with its acknowledgement. */
   #checkRecovered(node: Actor, lost: LostLog, lastIndex: number): void {
     const needed = this.#world.committedTerms.findLastIndex((term, index) => index <= lost.lastIndex && term <= lost.term);
     if (lastIndex < needed) this.#report(node, "quarantine", `takes part again with ${lastIndex} of ${needed} entries`);
   }
 
-  /** Cluster time stands still between two terms: the first entry of a leader has the time of the one before it. */
+  /** Cluster time does not advance between terms: a leader's first entry has the time of the previous entry. */
   #checkClock(node: Actor, first: Entry, before: Entry | undefined): void {
     const { bare: log } = node.disk;
     const index = toLogIndex(first.index - 1);

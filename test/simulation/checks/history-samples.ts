@@ -1,11 +1,8 @@
-/**
- * This file makes recorded operations by hand, in one line each, for the tests of the checkers.
- */
+/** One-line constructors of recorded operations, for the checkers' tests. */
 import type { Expectation, KeyInput, KeyOperation, KeyOutput } from "../clients/history.ts";
 
-/** No demand. */
 export const none: Expectation = { kind: "none" };
-/** Who called, and when. */
+/** The client, and the operation's call and return times. */
 export type Call = readonly [client: number, calledAt: number, returnedAt: number];
 
 /** A read of key `k`. */
@@ -17,7 +14,7 @@ export function put([client, calledAt, returnedAt]: Call, value: string, revisio
   const input: KeyInput = { kind: "put", value, expectation: none };
   return { client, key: "k", calledAt, returnedAt, input, output: { kind: "written", revision } };
 }
-/** A write without an answer. */
+/** A write with an unknown outcome. */
 export function maybePut([client, calledAt]: readonly [number, number], value: string): KeyOperation {
   const input: KeyInput = { kind: "put", value, expectation: none };
   return { client, key: "k", calledAt, returnedAt: Number.POSITIVE_INFINITY, input, output: { kind: "unknown" } };
@@ -27,7 +24,7 @@ export function remove([client, calledAt, returnedAt]: Call, revision: number): 
   const input: KeyInput = { kind: "delete", expectation: none };
   return { client, key: "k", calledAt, returnedAt, input, output: { kind: "written", revision } };
 }
-/** A delete without an answer, sent under the name `requestId`. */
+/** A delete with an unknown outcome and a request id. */
 export function maybeRemove([client, calledAt]: readonly [number, number], requestId: string): KeyOperation {
   const input: KeyInput = { kind: "delete", expectation: none };
   return { client, key: "k", calledAt, returnedAt: Number.POSITIVE_INFINITY, input, output: { kind: "unknown" }, requestId };
@@ -42,7 +39,6 @@ export function cas(
   const expectation: Expectation = { kind: "matches", value: seen[0], revision: seen[1] };
   return { client, key: "k", calledAt, returnedAt, input: { kind: "put", value, expectation }, output };
 }
-/** Success. */
 export const written = (revision: number): KeyOutput => ({ kind: "written", revision });
-/** The expectation failed. */
+/** A failed precondition. */
 export const mismatch = (actual: number | null): KeyOutput => ({ kind: "mismatch", actual });

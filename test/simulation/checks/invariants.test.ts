@@ -1,6 +1,3 @@
-/**
- * This file holds each check of `invariants.ts` to a cluster of fakes that breaks it, and to one that does not.
- */
 import { describe, expect, test } from "vitest";
 import { at } from "../../../src/base/at.ts";
 import type { TableWrite } from "../../../src/machine/state/tables.ts";
@@ -86,7 +83,7 @@ function setUp() {
     if (whole.hardState !== undefined) node.hardState = whole.hardState;
     invariants.afterLogWrite(node, whole);
   };
-  /** The state on disk is of this entry from now on. */
+  /** Checkpoints the node's state at this entry. */
   const apply = (node: FakeNode, appliedIndex: number, appliedTerm = 1): void => {
     const meta = { table: "meta", key: "state", record: { appliedIndex, appliedTerm } };
     invariants.afterTablesWrite(node, [meta as unknown as TableWrite]);
@@ -117,8 +114,8 @@ const hardState = (term: number, votedFor: string | null): HardState => ({
 });
 const header = (term: number, to = "n1") => ({ from: at(ids, 0), to: toNodeId(to), term: toTerm(term) });
 
-describe("a run without mistakes", () => {
-  test("an election, an entry, its commit and its apply are no finding", () => {
+describe("a correct run", () => {
+  test("an election, an append, its commit and its apply produce no finding", () => {
     const { findings, invariants, a, b, c, write, apply, lead } = setUp();
     lead(a, 1);
     for (const node of [a, b, c]) write(node, { entries: [entry(1, 1)], hardState: hardState(1, "n0") });
@@ -148,7 +145,7 @@ const mistakes: readonly { readonly name: string; readonly make: (world: World) 
     finding: "election safety: node 1: leads term 1, which node 0 led",
   },
   {
-    name: "a term that nobody campaigned in",
+    name: "a term without a candidate",
     make: ({ a, invariants }) => {
       a.term = 3;
       invariants.afterEvent(a);
@@ -156,7 +153,7 @@ const mistakes: readonly { readonly name: string; readonly make: (world: World) 
     finding: "terms begin with a candidate: node 0: term 3 was begun by nobody",
   },
   {
-    name: "a term that falls",
+    name: "a term that decreases",
     make: ({ a, lead, invariants }) => {
       lead(a, 2);
       Object.assign(a, { role: "follower", term: 1 });
@@ -214,7 +211,7 @@ const mistakes: readonly { readonly name: string; readonly make: (world: World) 
     finding: "own term by counting: node 0: the leader of term 2 committed 1 of term 1 by counting",
   },
   {
-    name: "a commit index that falls",
+    name: "a commit index that decreases",
     make: (world) => {
       committed(world);
       world.a.commitIndex = 0;
@@ -285,7 +282,7 @@ const mistakes: readonly { readonly name: string; readonly make: (world: World) 
     finding: "commit and apply: node 0: its state on disk has entry 2 of term 1, its log has not",
   },
   {
-    name: "a log that is cut ahead of the durable state",
+    name: "a log that is compacted ahead of the durable state",
     make: (world) => {
       committed(world);
       world.write(world.a, { compactTo: { ...base, lastIncludedIndex: toLogIndex(1) } });
@@ -293,7 +290,7 @@ const mistakes: readonly { readonly name: string; readonly make: (world: World) 
     finding: "commit and apply: node 0: cut at 1, its state is of 0",
   },
   {
-    name: "a second vote in a term, over a crash",
+    name: "a second vote in a term, across a crash",
     make: ({ a, write, invariants }) => {
       write(a, { hardState: hardState(1, "n1") });
       invariants.afterCrash(a);
@@ -310,7 +307,7 @@ const mistakes: readonly { readonly name: string; readonly make: (world: World) 
     finding: "one durable vote a term: node 0: forgot its vote in term 1",
   },
   {
-    name: "a snapshot of what is not committed",
+    name: "a snapshot of an uncommitted index",
     make: ({ a, invariants }) =>
       invariants.afterInstall(
         a,
@@ -321,7 +318,7 @@ const mistakes: readonly { readonly name: string; readonly make: (world: World) 
   },
 ];
 
-describe("each mistake is found", () => {
+describe("each violation is detected", () => {
   for (const { name, make, finding } of mistakes) {
     test(name, () => {
       const world = setUp();
@@ -352,7 +349,7 @@ describe("each mistake is found", () => {
     },
   ];
   for (const { message, finding } of messages) {
-    test(`${message.kind} before what it relies on is on disk`, () => {
+    test(`${message.kind} sent before the state it relies on is durable`, () => {
       const { findings, invariants, a } = setUp();
       invariants.onSend(a, message);
       expect(findings).toEqual([finding]);

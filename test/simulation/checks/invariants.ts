@@ -1,9 +1,3 @@
-/**
- * This file holds what must be true after every event (dissertation, figure 3.2): election safety, leader append-only,
- * log matching, leader completeness, state machine safety; that terms, votes, commit and applied indexes never go back,
- * also not over crashes; and that nothing is said before it is on disk. Every check looks only at what has changed
- * since the one before, so that it can run after each event.
- */
 import { assert, unreachable } from "../../../src/base/assert.ts";
 import { at } from "../../../src/base/at.ts";
 import type { TableWrite } from "../../../src/machine/state/tables.ts";
@@ -17,10 +11,15 @@ import { type Memory, newMemory } from "./node-memory.ts";
 import { SeenEntries } from "./seen-entries.ts";
 import { StateHashes } from "./state-hashes.ts";
 
-/** The checks that run after every event of a run. */
+/**
+ * The invariants that are checked after every event: election safety, leader append-only, log matching, leader completeness and
+ * state machine safety (dissertation, figure 3.2). Terms, votes, commit indexes and applied indexes never regress, even across
+ * crashes, and no message is sent before the state it relies on is durable. Each check is incremental, so that it is cheap enough
+ * to run after every event.
+ */
 export class Invariants {
   readonly counts = { elections: 0, truncations: 0, entriesWritten: 0, hashesCompared: 0, installs: 0, quarantinesEnded: 0 };
-  /** The first virtual time at which each index was known to be committed, by index; 0 for index 0. */
+  /** The first virtual time at which each index was known to be committed. 0 for index 0. */
   readonly committedAtMs: number[] = [0];
   readonly #world: InvariantWorld;
   readonly #memories: Memory[] = [];
@@ -28,11 +27,11 @@ export class Invariants {
   readonly #entries = new SeenEntries();
   /** The term of each committed entry, by index. */
   readonly #committedTerms: number[] = [0];
-  /** The term of the node that first knew it to be committed, by index. */
+  /** The term of the node that first knew each index to be committed. */
   readonly #committedIn: number[] = [0];
-  /** Terms in which somebody was a candidate. */
+  /** Terms that had a candidate. */
   readonly #termsBegun = new Set<number>();
-  /** Since a disk lost acknowledged entries, what is durable cannot be counted any more. */
+  /** False once a disk has lost acknowledged entries, because durable replicas can then no longer be counted. */
   #countsDurable = true;
   readonly #hashes = new StateHashes(this.counts);
   readonly #grounds: Grounds;
@@ -47,7 +46,7 @@ export class Invariants {
     return this.#committedTerms.length - 1;
   }
 
-  /** After an event at `node`. */
+  /** Called after each event at `node`. */
   afterEvent(node: NodeView): void {
     if (!node.alive) return;
     const memory = this.#memoryOf(node.index);
@@ -61,7 +60,7 @@ export class Invariants {
       this.#report(node, "commit and apply", `applied ${node.appliedIndex} beyond commit ${node.commitIndex}`);
   }
 
-  /** The process of `node` is gone, and with it what only memory held. */
+  /** The node's process has crashed and lost its volatile state. */
   afterCrash(node: NodeView): void {
     const memory = this.#memoryOf(node.index);
     memory.commitIndex = 0;
@@ -71,7 +70,7 @@ export class Invariants {
     memory.wroteState = false;
   }
 
-  /** The disk of `node` lost its log and its state, and knows it. */
+  /** The node has detected corruption and discarded its log and state. */
   afterQuarantine(node: NodeView): void {
     const memory = this.#memoryOf(node.index);
     memory.durableApplied = 0;
@@ -79,7 +78,7 @@ export class Invariants {
     this.#countsDurable = false;
   }
 
-  /** Before `write` goes into the log on the disk of `node`. */
+  /** Called before `write` reaches the node's log. */
   beforeLogWrite(node: NodeView, write: LogWrite): void {
     this.#grounds.beforeLogWrite(node, write);
     const { entries } = write;
@@ -99,7 +98,7 @@ export class Invariants {
     }
   }
 
-  /** After `write` went into the log on the disk of `node`. */
+  /** Called after a write has reached the node's log. */
   afterLogWrite(node: NodeView, { hardState, compactTo }: LogWrite): void {
     const memory = this.#memoryOf(node.index);
     if (hardState !== undefined) this.#checkHardState(node, memory, hardState);
@@ -107,7 +106,7 @@ export class Invariants {
       this.#report(node, "commit and apply", `cut at ${compactTo.lastIncludedIndex}, its state is of ${memory.durableApplied}`);
   }
 
-  /** After a transaction of the tables became durable at `node`. */
+  /** Called after a table transaction has become durable at `node`. */
   afterTablesWrite(node: NodeView, writes: readonly TableWrite[]): void {
     const memory = this.#memoryOf(node.index);
     const meta = writes.findLast((write) => write.table === "meta");
@@ -119,7 +118,7 @@ export class Invariants {
         "commit and apply",
         `its state on disk has entry ${appliedIndex} of term ${appliedTerm}, its log has not`,
       );
-    // Over a crash the disk may lose the newest transaction of the tables.
+    // A crash may lose the newest table transaction.
     if (memory.wroteState && appliedIndex < memory.durableApplied)
       this.#report(node, "commit and apply", `durable applied index fell from ${memory.durableApplied} to ${appliedIndex}`);
     memory.durableApplied = appliedIndex;
@@ -129,7 +128,7 @@ export class Invariants {
     this.#checkState(node, appliedIndex);
   }
 
-  /** After a snapshot, with `entries` after it, became all that `node` has. */
+  /** Called after a snapshot and the entries that follow it have replaced the node's data. */
   afterInstall(
     node: NodeView,
     snapshot: SnapshotMeta,
@@ -161,7 +160,7 @@ export class Invariants {
     });
   }
 
-  /** As `node` hands `message` to the network. What it promises must be on its disk by now. */
+  /** Called when `node` sends `message`. The state that the message relies on must be durable by now. */
   onSend(node: NodeView, message: Message): void {
     this.#grounds.onSend(node, message);
     const { hardState, bare: log } = node.disk;
@@ -170,7 +169,7 @@ export class Invariants {
     const claim = claimOf(message);
     switch (claim) {
       case "vote":
-        // A later term on disk makes a second vote in this one as impossible as the vote itself.
+        // A later term on disk prevents a second vote in this term as well as the vote itself does.
         if (
           hardState.currentTerm < message.term ||
           (hardState.currentTerm === message.term && hardState.votedFor !== message.to)
@@ -196,7 +195,7 @@ export class Invariants {
     }
   }
 
-  /** Equal logs and states in the end: call it when nothing is under way any more. */
+  /** Checks that all nodes have the same applied index and state. Call it only when nothing is in flight. */
   atRest(nodes: readonly NodeView[]): void {
     const first = nodes[0];
     if (first === undefined) return;
@@ -234,7 +233,10 @@ export class Invariants {
     memory.leaderLastIndex = node.lastIndex;
   }
 
-  /** Only a candidate begins a term, not who asks (§9.6); or a quarantined node that its leader can no longer help. */
+  /**
+   * Only a candidate starts a term, never a pre-candidate (§9.6). The exception is a quarantined node that its leader can no
+   * longer repair.
+   */
   #checkBegun(node: NodeView): void {
     if (this.#termsBegun.has(node.term)) return;
     const { lostLog } = node.disk.hardState;
@@ -246,7 +248,7 @@ export class Invariants {
   #checkCompleteness(node: NodeView): void {
     const last = this.committedIndex;
     const term = at(this.#committedTerms, last);
-    // A deposed leader may learn late that it won an older term; it need not hold what was committed later.
+    // A deposed leader may learn late that it won an older term. It need not hold entries that were committed later.
     if (term > node.term) return;
     const held = node.termAt(last);
     if (held !== term && !(held === undefined && node.disk.bare.base.lastIncludedIndex > last)) {
@@ -259,7 +261,7 @@ export class Invariants {
     if (commitIndex === memory.commitIndex) return;
     if (commitIndex < memory.commitIndex)
       this.#report(node, "commit and apply", `commit index fell from ${memory.commitIndex} to ${commitIndex}`);
-    // §3.6.2: by counting, a leader commits entries of its own term only; older ones go along.
+    // A leader commits only entries of its own term by counting replicas. Older entries commit with them (§3.6.2).
     if (node.role === "leader" && memory.leads === node.term && memory.ledBefore && node.termAt(commitIndex) !== node.term)
       this.#report(
         node,
@@ -281,7 +283,7 @@ export class Invariants {
     memory.commitIndex = commitIndex;
   }
 
-  /** What is committed is on the disks of a majority; of both majorities while the membership is joint (§4.3). */
+  /** A committed entry is durable on a majority, and on both majorities of a joint membership (§4.3). */
   #checkDurable(node: NodeView, index: number, term: number): void {
     if (!this.#countsDurable) return;
     const { voters, votersOutgoing } = node.membership;
@@ -309,12 +311,12 @@ export class Invariants {
     this.committedAtMs.push(this.#world.nowMs());
   }
 
-  /** What was applied never changes on a disk that had it. */
+  /** An applied entry is never overwritten. */
   #checkOverwrite(node: NodeView, entries: readonly Entry[]): void {
     const { bare: log } = node.disk;
     const memory = this.#memoryOf(node.index);
     const first = at(entries, 0);
-    // The first index whose entry goes or changes.
+    // The first index whose entry is removed or changed.
     let changed: number = first.index;
     for (const entry of entries) {
       if (log.term(entry.index) !== entry.term) break;
@@ -326,8 +328,8 @@ export class Invariants {
   }
 
   /**
-   * A log that holds a committed entry keeps it. A node that has not heard of the term in which it was committed may still
-   * give it up for what an older leader says.
+   * A log that holds a committed entry keeps it. Only a node that has not seen the term of the commit may still replace the entry
+   * at an older leader's request.
    */
   #checkHeld(node: NodeView, memory: Memory): void {
     const first = node.disk.bare.base.lastIncludedIndex;

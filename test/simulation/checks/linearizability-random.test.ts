@@ -1,7 +1,4 @@
-/**
- * This file tries the checkers on histories made by a real register, on spoilt ones, and against a checker that simply
- * tries every order.
- */
+/** Tests the checkers on histories of a correct register, on mutated histories, and against a brute-force checker. */
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { at } from "../../../src/base/at.ts";
@@ -24,7 +21,7 @@ type MadeOptions = {
   readonly casRate: number;
 };
 
-/** A history of a real register: each operation takes effect at one instant, somewhere between its call and its return. */
+/** A history of a correct register: each operation takes effect at one instant between its call and its return. */
 function makeHistory({ random, operations, clients, unknownRate, casRate }: MadeOptions): KeyOperation[] {
   const free = new Array<number>(clients).fill(0);
   const planned = [];
@@ -64,7 +61,7 @@ function makeHistory({ random, operations, clients, unknownRate, casRate }: Made
   });
 }
 
-/** Tries every order, and every revision for an unknown write. Knows nothing of the model that the real checker uses. */
+/** Tries every order, and every revision for an unknown write. Shares no code with the real checker's model. */
 function bruteForce(history: readonly KeyOperation[], mode: RegisterMode): boolean {
   type State = { readonly value: string | null; readonly revision: number };
   const mentioned = history.flatMap(({ input, output }) => [
@@ -94,7 +91,7 @@ function bruteForce(history: readonly KeyOperation[], mode: RegisterMode): boole
     if (output.kind === "written") {
       return mode === "revisions" && output.revision <= state.revision ? [] : [{ value, revision: output.revision }];
     }
-    // Half a revision is one that nobody mentions.
+    // A fractional revision is one that no operation mentions.
     const candidates = [...new Set(mentioned), state.revision + 0.5];
     return candidates.filter((revision) => revision > state.revision).map((revision) => ({ value, revision }));
   };
@@ -136,7 +133,7 @@ describe("random histories", () => {
     { operations: 2000, clients: 8, unknownRate: 0.01, casRate: 0.3 },
   ];
   for (const shape of shapes) {
-    test(`${shape.operations} operations of ${shape.clients} clients on a real register are linearizable`, () => {
+    test(`${shape.operations} operations of ${shape.clients} clients on a correct register are linearizable`, () => {
       for (let seed = 1; seed <= 20; seed++) {
         const history = makeHistory({ ...shape, random: randomStreams(seed).workload });
         for (const mode of ["values", "revisions"] as const) {
@@ -148,7 +145,7 @@ describe("random histories", () => {
     });
   }
 
-  test("a read of an old value anywhere in a long history is found", () => {
+  test("a stale read in a long history is detected", () => {
     for (let seed = 1; seed <= 20; seed++) {
       const history = makeHistory({
         random: randomStreams(seed).workload,
@@ -167,7 +164,7 @@ describe("random histories", () => {
   });
 
   for (const mode of ["values", "revisions"] as const) {
-    test(`the search agrees with trying every order (${mode})`, () => {
+    test(`the search agrees with brute force (${mode})`, () => {
       const seen = { ok: 0, illegal: 0 };
       fc.assert(
         fc.property(
@@ -180,7 +177,7 @@ describe("random histories", () => {
             for (let i = 0; i < mutations && history.length > 0; i++) history = mutate(history, random);
             const verdict = verdictOf(history, mode);
             const legal = bruteForce(history, mode);
-            // The revision of an unknown write that nobody read may be anything; the real checker gives it the benefit of the doubt.
+            // An unknown write that was never read may have any revision, so the real checker is lenient there.
             const exact = mode === "values" || history.every(({ output }) => output.kind !== "unknown");
             if (legal || exact) expect(verdict, history.map(describeOperation).join("\n")).toBe(legal ? "ok" : "illegal");
             seen[legal ? "ok" : "illegal"]++;

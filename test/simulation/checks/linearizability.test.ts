@@ -1,6 +1,3 @@
-/**
- * This file tries the checkers of histories on those whose verdict is known: the classics of what goes wrong.
- */
 import { describe, expect, test } from "vitest";
 import type { CommittedWrite, KeyOperation } from "../clients/history.ts";
 import { cas, get, maybePut, maybeRemove, mismatch, put, remove, written } from "./history-samples.ts";
@@ -62,19 +59,19 @@ const classics: readonly Case[] = [
     revisions: "illegal",
   },
   {
-    name: "one of two compare-and-sets is refused with the revision of the other",
+    name: "one of two compare-and-sets is rejected with the revision of the other",
     history: [put([1, 0, 1], "a", 1), cas([1, 2, 5], ["a", 1], "b", written(2)), cas([2, 2, 5], ["a", 1], "c", mismatch(2))],
     values: "ok",
     revisions: "ok",
   },
   {
-    name: "a refusal that names a revision which never was is seen only by who believes revisions",
+    name: "a rejection with a revision that never existed is detected only in revisions mode",
     history: [put([1, 0, 1], "a", 1), cas([1, 2, 5], ["a", 1], "b", written(2)), cas([2, 2, 5], ["a", 1], "c", mismatch(7))],
     values: "ok",
     revisions: "illegal",
   },
   {
-    name: "a refused compare-and-set left its value behind",
+    name: "a rejected compare-and-set left its value behind",
     history: [put([1, 0, 1], "a", 1), put([1, 2, 3], "b", 2), cas([2, 4, 5], ["a", 1], "c", mismatch(2)), get([1, 6, 7], "c", 3)],
     values: "illegal",
     revisions: "illegal",
@@ -142,13 +139,13 @@ const classics: readonly Case[] = [
     revisions: "illegal",
   },
   {
-    name: "revisions that fall are seen only by who believes revisions",
+    name: "decreasing revisions are detected only in revisions mode",
     history: [put([1, 0, 1], "a", 5), put([1, 2, 3], "b", 4), get([2, 4, 5], "b", 4)],
     values: "ok",
     revisions: "illegal",
   },
   {
-    name: "a value read under a wrong revision is seen only by who believes revisions",
+    name: "a value read with a wrong revision is detected only in revisions mode",
     history: [put([1, 0, 1], "a", 1), get([2, 2, 3], "a", 2)],
     values: "ok",
     revisions: "illegal",
@@ -169,7 +166,7 @@ describe("classic histories", () => {
     });
   }
 
-  test("the log drops an unknown write that it does not hold", () => {
+  test("an unknown write that is not in the log is dropped", () => {
     const history = [put([1, 0, 1], "a", 1), maybePut([2, 2], "b"), get([3, 3, 4], "b", 2)];
     expect(verdictOf(history, "values", [{ revision: 1, key: "k", value: "a" }])).toBe("illegal");
   });
@@ -185,12 +182,12 @@ describe("classic histories", () => {
       expect(verdictOf(back, mode, [put1, removed])).toBe("illegal");
     });
 
-    test(`an unknown write that the log holds, called after everything else, is put where the log has it (${mode})`, () => {
+    test(`an unknown write that the log holds, called after everything else, takes its position in the log (${mode})`, () => {
       const history = [put([1, 0, 1], "a", 1), put([1, 2, 3], "b", 2), maybePut([2, 4], "c"), get([1, 5, 6], "b", 2)];
       expect(verdictOf(history, mode, [put1, { revision: 2, key: "k", value: "b" }, { revision: 3, key: "k", value: "c" }])).toBe(
         "ok",
       );
-      // The log has it between the two, before it was called.
+      // The log places the write between the other two, before it was called.
       const early = { revision: 2, key: "k", value: "c" };
       expect(verdictOf(history, "values", [put1, early, { revision: 3, key: "k", value: "b" }])).toBe("illegal");
     });
@@ -205,12 +202,12 @@ describe("classic histories", () => {
     });
   }
 
-  test("a search that runs out of steps says so", () => {
+  test("a search that exceeds its step limit is undecided", () => {
     const history = [put([1, 0, 1], "a", 1), put([2, 0, 1], "b", 2), get([3, 2, 3], "a", 1)];
     expect(checkLinearizable(history, { mode: "values", stepsMax: 1, committed: null }).kind).toBe("unknown");
   });
 
-  test("keys are judged apart, and the bad one is named with what could not come next", () => {
+  test("keys are checked separately, and a failure names the key and the operations that cannot follow", () => {
     const other = { ...put([1, 0, 1], "z", 9), key: "other" };
     const history = [other, put([1, 0, 1], "a", 1), put([1, 2, 3], "b", 2), get([2, 4, 5], "a", 1)];
     const verdict = checkLinearizable(history, { mode: "values", stepsMax: 1000, committed: null });
@@ -226,36 +223,36 @@ describe("classic histories", () => {
   });
 });
 
-describe("the order of revisions", () => {
+describe("revision order", () => {
   const check = (history: readonly KeyOperation[], committed: readonly CommittedWrite[] | null = null): number =>
     checkRevisionOrder(history, { committed, findingsMax: 100 }).length;
 
-  test("a good history has no findings", () => {
+  test("a correct history has no findings", () => {
     const log = [
       { revision: 1, key: "k", value: "a" },
       { revision: 2, key: "k", value: "b" },
     ];
     expect(check([put([1, 0, 1], "a", 1), put([1, 2, 3], "b", 2), get([2, 2, 5], "a", 1), get([2, 6, 7], "b", 2)], log)).toBe(0);
   });
-  test("one revision for two writes is found", () => {
+  test("detects two writes with one revision", () => {
     expect(check([put([1, 0, 1], "a", 1), put([2, 0, 1], "b", 1)])).toBe(1);
   });
-  test("a later write with a lower revision is found, also on another key", () => {
+  test("detects a later write with a lower revision, even on another key", () => {
     expect(check([put([1, 0, 1], "a", 2), { ...put([2, 2, 3], "b", 1), key: "other" }])).toBe(1);
   });
-  test("a stale read is found", () => {
+  test("detects a stale read", () => {
     expect(check([put([1, 0, 1], "a", 1), put([1, 2, 3], "b", 2), get([2, 4, 5], "a", 1)])).toBe(1);
   });
-  test("a read of what nobody wrote is found", () => {
+  test("detects a read of a value that was never written", () => {
     expect(check([get([2, 4, 5], "x", 1)])).toBe(1);
   });
-  test("a read under another revision than its write's is found", () => {
+  test("detects a read whose revision differs from its write's", () => {
     expect(check([put([1, 0, 1], "a", 1), get([2, 2, 5], "a", 2)])).toBe(1);
   });
-  test("an acknowledged write that the log lost is found", () => {
+  test("detects an acknowledged write that is not in the log", () => {
     expect(check([put([1, 0, 1], "a", 1)], [])).toBe(1);
   });
-  test("a value that stands in the log twice is found", () => {
+  test("detects a value that is in the log twice", () => {
     const log = [
       { revision: 1, key: "k", value: "a" },
       { revision: 2, key: "k", value: "a" },

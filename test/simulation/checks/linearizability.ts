@@ -1,8 +1,8 @@
 /**
- * This file decides whether what clients saw can be explained by one order of operations on each key, each taking
- * effect between its call and its return (Herlihy and Wing). The search is Wing and Gong's with Lowe's cache of visited
- * configurations, split by key, and with pure operations taken as soon as they fit: what never changes a state cannot
- * close a way. It gives up after a budget of steps, and giving up counts as a failure.
+ * Checks linearizability (Herlihy and Wing): each key's operations must have an order in which each takes effect between its call
+ * and its return. The search is Wing and Gong's, with Lowe's cache of visited configurations, partitioned by key. Read-only
+ * operations are placed as soon as they fit, because they cannot rule out any order. Exceeding the step limit counts as a
+ * failure.
  */
 import { unreachable } from "../../../src/base/assert.ts";
 import { at } from "../../../src/base/at.ts";
@@ -16,19 +16,18 @@ import {
   stepRegister,
 } from "./register-model.ts";
 
-/** How a history is judged. */
 export type LinearizabilityOptions = {
   readonly mode: RegisterMode;
-  /** Tried placements of one operation, per key. 5 million are some seconds. */
+  /** The limit of attempted placements per key. Five million take a few seconds. */
   readonly stepsMax: number;
-  /** Everything the log holds in the end, when the run knows it; null judges by the clients' word alone. */
+  /** All committed writes, if known. With null, only the clients' observations are used. */
   readonly committed: readonly CommittedWrite[] | null;
 };
 
-/** The result for a history: one order was found, none exists, or the search was given up. */
+/** A valid order exists, none exists, or the search exceeded its step limit. */
 export type Verdict =
   | { readonly kind: "ok"; readonly steps: number }
-  /** `order` is the longest order found; no operation of `stuck` can come next, though one of them had to. */
+  /** `order` is the longest order found. One operation in `stuck` must come next, but none can. */
   | {
       readonly kind: "illegal";
       readonly key: string;
@@ -37,7 +36,7 @@ export type Verdict =
     }
   | { readonly kind: "unknown"; readonly key: string; readonly steps: number };
 
-/** The first verdict that is not ok, keys in order of appearance; else ok with the steps of all keys. */
+/** Returns the first verdict that is not ok, with keys in order of appearance. Otherwise returns ok with the total steps. */
 export function checkLinearizable(history: readonly KeyOperation[], options: LinearizabilityOptions): Verdict {
   const byKey = new Map<string, KeyOperation[]>();
   for (const operation of history) {
@@ -69,7 +68,7 @@ export function checkLinearizable(history: readonly KeyOperation[], options: Lin
   return { kind: "ok", steps };
 }
 
-/** Writes a verdict for people: the end of the longest order, and what could not follow it. */
+/** Formats a verdict. A failure shows the end of the longest order and the operations that could not follow it. */
 export function describeVerdict(verdict: Verdict): string {
   switch (verdict.kind) {
     case "ok":
@@ -90,7 +89,7 @@ export function describeVerdict(verdict: Verdict): string {
 
 const NONE = -1;
 
-/** A configuration seen before: which operations were placed (whole words from `low` on), and the state they led to. */
+/** A visited configuration: the bit set of placed operations, from word `low` on, and the resulting state. */
 type Visited = {
   readonly low: number;
   readonly words: Uint32Array;
@@ -98,7 +97,7 @@ type Visited = {
   readonly next: Visited | null;
 };
 
-/** A placed operation, the state before it, and whether it was taken eagerly (then there is nothing to try instead). */
+/** A placed operation and the state before it. A `forced` placement was eager, so there is no alternative to try. */
 type Placed = { readonly operation: number; readonly before: RegisterState; readonly forced: boolean };
 
 /** The search over one key. Node `i` is the call of operation `i`, node `count + i` its return, node `2 * count` the head. */
@@ -111,7 +110,7 @@ class Search {
   readonly #head: number;
   readonly #placedWords: Uint32Array;
   readonly #keys: Int32Array;
-  /** Of a write whose place among all is known: how many of those come before it; else NONE. */
+  /** For each write with a known position, the number of such writes before it. Otherwise NONE. */
   readonly #ranks: Int32Array;
   readonly #visited = new Map<number, Visited>();
   readonly #stack: Placed[] = [];
@@ -141,7 +140,7 @@ class Search {
     this.#link();
   }
 
-  /** Orders calls and returns by time; at one time calls come first, so that touching intervals count as concurrent. */
+  /** Sorts calls and returns by time. Calls come first at equal times, so that touching intervals are concurrent. */
   #link(): void {
     const count = this.#operations.length;
     const nodes: number[] = [];
@@ -165,7 +164,7 @@ class Search {
     return this.#steps;
   }
 
-  /** The most operations that were ever placed when the way was found closed. */
+  /** The most operations that were placed at any dead end. */
   get deepest(): number {
     return this.#deepest;
   }
@@ -174,7 +173,7 @@ class Search {
     return this.#search(Number.POSITIVE_INFINITY);
   }
 
-  /** Repeats a search up to where it first was `depth` deep with the way closed, to tell what it looked like there. */
+  /** Repeats the search up to its first dead end at `depth`, to describe that configuration. */
   runTo(depth: number): { readonly order: readonly KeyOperation[]; readonly stuck: readonly KeyOperation[] } {
     this.#search(depth);
     const source = (i: number): KeyOperation => at(this.#operations, i).source;
@@ -215,7 +214,7 @@ class Search {
     return this.#next[node] ?? NONE;
   }
 
-  /** Takes every pure operation that may come next and fits, until none does. */
+  /** Places every read-only operation that may come next and fits, until none does. */
   #takePure(): void {
     const count = this.#operations.length;
     let node = this.#following(this.#head);
@@ -223,14 +222,14 @@ class Search {
       const operation = at(this.#operations, node);
       if (operation.pure && stepRegister(this.#state, operation, this.#mode) !== null) {
         this.#place(node, this.#state, true);
-        // Its return may have been the border after which more calls wait.
+        // Removing its return may have made more calls eligible.
         node = this.#following(this.#head);
       } else node = this.#following(node);
     }
   }
 
   #tryPlace(node: number): boolean {
-    // One that is passed over could never be placed any more.
+    // A ranked write that is skipped could never be placed later.
     const rank = this.#ranks[node] ?? NONE;
     if (rank !== NONE && rank !== this.#rankedPlaced) return false;
     const after = stepRegister(this.#state, at(this.#operations, node), this.#mode);
@@ -254,7 +253,7 @@ class Search {
     if (operation.returnedAt !== Number.POSITIVE_INFINITY) this.#unlink(node + this.#operations.length);
   }
 
-  /** Takes back placements up to and including the last one that was a choice; returns it, or NONE. */
+  /** Backtracks through the last placement that was a choice. Returns its operation, or NONE. */
   #undo(): number {
     for (;;) {
       const placed = this.#stack.pop();
@@ -277,7 +276,7 @@ class Search {
     if (after !== NONE) this.#previous[after] = before;
   }
 
-  /** Undoes the matching `#unlink`; calls must come in the exact reverse order. */
+  /** Undoes the matching `#unlink`. Calls must be in exactly the reverse order. */
   #relink(node: number): void {
     const before = this.#previous[node] ?? NONE;
     const after = this.#following(node);
@@ -291,7 +290,7 @@ class Search {
     this.#hash ^= this.#keys[operation] ?? 0;
   }
 
-  /** Remembers the present set of placed operations with `state`; false when they were met before. */
+  /** Records the current set of placed operations with `state`. Returns false if the configuration was visited before. */
   #visit(state: RegisterState): boolean {
     const words = this.#placedWords;
     let low = 0;
@@ -311,7 +310,7 @@ class Search {
   }
 }
 
-/** Required writes follow each other in the order of their revisions, by the answers or by the log. */
+/** Ranks the required writes by revision, as the responses or the log give it. */
 function ranksOf(operations: readonly CompiledOperation[], mode: RegisterMode): Int32Array {
   const placeOf = ({ rule, required }: CompiledOperation): number | null => {
     if (rule.kind !== "write" || !required) return null;

@@ -1,12 +1,12 @@
 /**
- * This file judges locks and leases at the end of a run: against the committed log (exclusion, fences, FIFO, leases in
- * cluster time), and against what clients were told and believed (in real time, which is the run's virtual time).
+ * End-of-run checks of locks and leases. The committed log must show mutual exclusion, increasing fencing tokens, FIFO grants and
+ * correct expiry in cluster time. The clients' observations must be consistent in real time, which is the run's virtual time.
  */
 import { unreachable } from "../../../src/base/assert.ts";
 import { type CommittedFact, ownLeaseOf } from "./committed-log.ts";
 import type { CheckName, Finding } from "./finding.ts";
 
-/** What a client saw. Times are virtual ms; `sentAtMs` is when the request left the client. */
+/** A client's observation. Times are virtual milliseconds, and `sentAtMs` is when the request left the client. */
 export type LockEvent =
   | {
       readonly kind: "granted";
@@ -17,7 +17,7 @@ export type LockEvent =
       readonly ttlMs: number;
       readonly sentAtMs: number;
       readonly receivedAtMs: number;
-      /** It waited in the queue: the lease began at some time between, so the client counts from a later renewal only. */
+      /** The request was queued. The lease started at an unknown time, so the client counts its TTL only from a later renewal. */
       readonly waited: boolean;
     }
   | {
@@ -27,7 +27,7 @@ export type LockEvent =
       readonly sentAtMs: number;
       readonly receivedAtMs: number;
     }
-  /** A release was asked for; `released` says that it was confirmed. From `sentAtMs` on the client no longer believes. */
+  /** A release was requested, and `released` is true if it was acknowledged. The client gives up the lock at `sentAtMs`. */
   | {
       readonly kind: "release";
       readonly client: number;
@@ -36,7 +36,7 @@ export type LockEvent =
       readonly sentAtMs: number;
       readonly released: boolean;
     }
-  /** A write to the fenced resource `name`, made while the client believed to hold the lock or after. */
+  /** A write to the fenced resource `name`, sent during or after the client's hold. */
   | {
       readonly kind: "resourceWrite";
       readonly client: number;
@@ -46,14 +46,12 @@ export type LockEvent =
       readonly accepted: boolean;
     };
 
-/** What the checks of locks may rely on. */
 export type LockCheckOptions = {
-  /** The most by which a clock's rate differs from 1; null in a regime where only fences are promised. */
+  /** The largest difference between a clock's rate and 1. Null if drift is unbounded and only fencing tokens are guaranteed. */
   readonly rateErrorMax: number | null;
   readonly findingsMax: number;
 };
 
-/** What is wrong, one line each; empty when nothing is. */
 export function checkLocks(
   facts: readonly CommittedFact[],
   events: readonly LockEvent[],
@@ -74,14 +72,14 @@ export function checkLocks(
 type Hold = { readonly fence: number; readonly leaseId: string };
 type Lease = { readonly ttlMs: number; sinceMs: number; endedAtMs: number | null; endReason: string | null };
 
-/** An entry that ended so much may have left the rest to the next. */
+/** An entry with this many changes may have deferred further expiries to the next entry. */
 const changesOfOneEntry = 60;
 
 function changesIn({ batches }: CommittedFact): number {
   return batches.reduce((sum, { changes }) => sum + changes.length, 0);
 }
 
-/** Follows locks, queues and leases through the log. */
+/** Tracks locks, queues and leases through the log. */
 class LockLog {
   readonly grants = new Map<number, { readonly name: string; readonly leaseId: string }>();
   readonly releases = new Map<number, string>();
@@ -103,7 +101,7 @@ class LockLog {
         switch (change.kind) {
           case "lockGranted":
             this.#grant(change, revision);
-            // The lease that began with the wait starts anew.
+            // The grant renews the lease that was created with the wait.
             if (change.ticket !== null && change.leaseId === ownLeaseOf(change.ticket)) this.#renew(change.leaseId, fact);
             break;
           case "lockReleased":
@@ -142,7 +140,7 @@ class LockLog {
       }
       this.#checkHoldersLive(revision);
     }
-    // Only who is due is passed over, and that ends with the same entry, or with the first one that does not end as much as it may.
+    // Only an expired waiter may be skipped. It is removed by the same entry, or by the first one below the expiry limit.
     if (changesIn(fact) < changesOfOneEntry) {
       for (const finding of this.#passedOver.values()) this.#find("locks and fences", finding);
       this.#passedOver.clear();
@@ -151,9 +149,9 @@ class LockLog {
     this.#checkOverdue(fact);
   }
 
-  /** What is due at an entry's time ends before its command runs; a time in whole ms may be one more than the truth. */
+  /** Leases that are due at an entry's time expire before its command runs. A time in whole milliseconds may be one too high. */
   #checkOverdue(fact: CommittedFact): void {
-    // What ends by the hundred takes several entries, so that none of them holds up the others.
+    // A mass expiry is spread over several entries, so that none of them delays the others.
     if (changesIn(fact) >= changesOfOneEntry) return;
     for (const leaseId of this.#live) {
       const lease = this.leases.get(leaseId);
@@ -246,7 +244,7 @@ class LockLog {
   }
 }
 
-/** What clients were told is in the log. */
+/** Every acknowledged grant, release and renewal is in the log. */
 function checkAnswers(log: LockLog, events: readonly LockEvent[], findings: Finding[]): void {
   for (const event of events) {
     if (event.kind === "granted") {
@@ -271,7 +269,7 @@ function checkAnswers(log: LockLog, events: readonly LockEvent[], findings: Find
   }
 }
 
-/** The fenced resource takes a write if it saw no higher fence before: what it accepts must be in fence order. */
+/** A fenced resource accepts a write unless it has seen a higher fencing token, so accepted writes must be in token order. */
 function checkResource(events: readonly LockEvent[], findings: Finding[]): void {
   const highest = new Map<string, number>();
   const owners = new Map<string, number>();
@@ -295,7 +293,7 @@ function checkResource(events: readonly LockEvent[], findings: Finding[]): void 
   }
 }
 
-/** A lease lives for its TTL of real time, at the least, from the moment its last acknowledged renewal was sent. */
+/** A lease lives for at least its TTL in real time after its last acknowledged renewal was sent. */
 function checkLeaseLengths(
   log: LockLog,
   events: readonly LockEvent[],
@@ -319,7 +317,7 @@ function checkLeaseLengths(
   }
 }
 
-/** Two clients that each count from the sending of their last acknowledged renewal never believe in one lock at once. */
+/** Two clients that count the TTL from the sending of their last acknowledged renewal never both believe they hold one lock. */
 function checkBeliefs(events: readonly LockEvent[], rateErrorMax: number, findings: Finding[]): void {
   type Belief = {
     readonly client: number;
@@ -340,7 +338,7 @@ function checkBeliefs(events: readonly LockEvent[], rateErrorMax: number, findin
     } else if (event.kind === "renewed") {
       const belief = byLease.get(event.leaseId);
       const untilMs = event.sentAtMs + event.ttlMs / (1 + rateErrorMax);
-      // An answer that comes after the client gave up does not bring the hold back.
+      // A response that arrives after the client's deadline does not restore the hold.
       if (belief !== undefined && (event.receivedAtMs <= belief.untilMs || belief.untilMs === belief.fromMs)) {
         belief.untilMs = Math.max(belief.untilMs, untilMs);
       }

@@ -1,13 +1,9 @@
-/**
- * This file judges, entry by entry while the log is applied anew, what is promised beyond plain locks and values: reentry, lock-delays, locks that
- * were acquired together, guards, comparisons and rollouts. It knows only the commands, their outcomes, and the changes that watchers get.
- */
 import type { Change } from "../../../src/machine/change.ts";
 import type { CommandBody, Condition, Outcome } from "../../../src/machine/command.ts";
 import type { ConfigRecord } from "../../../src/machine/types.ts";
 import type { CheckName, Finding } from "./finding.ts";
 
-/** One entry; `body` is null unless it carried out a command. */
+/** One replayed entry. `body` is null unless the entry executed a command. */
 export type JudgedEntry = {
   readonly nowMs: number;
   readonly body: CommandBody | null;
@@ -24,12 +20,15 @@ type Hold = {
 };
 type Version = ConfigRecord & { readonly sinceMs: number };
 
-/** Follows holds and keys through the log. */
+/**
+ * Checks reentrancy, lock-delays, multi-lock acquires, guards, transaction conditions and rollouts during the log replay. It uses
+ * only the commands, their results, and the changes that watches receive.
+ */
 export class MeaningAudit {
   readonly findings: Finding[] = [];
   readonly counts = { reentries: 0, lockDelays: 0, locksTogether: 0, guardsRefused: 0, rolloutSteps: 0, rolloutsFailed: 0 };
   readonly #holds = new Map<string, Hold>();
-  /** What each waiter asked for, by its ticket. */
+  /** Each waiter's command, by ticket. */
   readonly #asked = new Map<number, CommandBody | null>();
   readonly #closedUntilMs = new Map<string, number>();
   readonly #keys = new Map<string, Version>();
@@ -37,7 +36,7 @@ export class MeaningAudit {
 
   applied(entry: JudgedEntry): void {
     const { body, outcome, changes, nowMs } = entry;
-    // What is compared here is on no lease, so it is as the last entry left it.
+    // The compared keys have no lease, so they are as the previous entry left them.
     if (body?.kind === "transaction" && outcome?.ok === true && "unmet" in outcome.value)
       this.#compared(body.conditions, outcome.value.unmet);
     for (const change of changes) this.#take(change, entry);
@@ -86,7 +85,7 @@ export class MeaningAudit {
     if (reason === "broken" && body?.kind === "lockBreak")
       this.#check("terms of holds", comment === body.reason, `the break of ${name} lost its reason`);
     if (by?.kind !== "lockAcquire" || by.lockDelayMs === undefined || reason === "released") return;
-    // Nobody revokes the leases of these holds.
+    // The workload never revokes the leases of these holds.
     this.#check("terms of holds", reason === "broken" || expired === true, `${name} expired and does not say so`);
     this.#closedUntilMs.set(name, nowMs + Math.max(by.lockDelayMs, innerDelayMs));
     this.counts.lockDelays++;

@@ -1,11 +1,8 @@
-/**
- * This file checks what operators were told of the changes of members that they asked for.
- */
 import { isAlready } from "../../../src/raft/membership.ts";
 import type { Entry, Membership, MembershipChange } from "../../../src/raft/types.ts";
 import type { Finding } from "./finding.ts";
 
-/** For each of `agreed`, which were told as made: a committed membership must say so. `first` is the one before all entries. */
+/** Checks that a committed membership reflects each acknowledged change in `agreed`. `first` is the initial membership. */
 export function checkChanges(
   agreed: readonly MembershipChange[],
   { entries, first }: { readonly entries: readonly Entry[]; readonly first: Membership },

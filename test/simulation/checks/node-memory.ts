@@ -1,27 +1,22 @@
-/**
- * This file is what the invariants remember of one node from one event to the next.
- */
-
-/** What was seen of one node so far. */
+/** What the invariant checks remember about one node between events. */
 export type Memory = {
   term: number;
   durableTerm: number;
   votes: Map<number, string>;
   commitIndex: number;
-  /** Up to here it holds, in memory, what is committed. */
+  /** The node's in-memory log matches the committed entries up to this index. */
   heldTo: number;
   durableApplied: number;
-  /** Whether this run of its process has written its state. */
+  /** Whether the current process has written a checkpoint. */
   wroteState: boolean;
   quarantined: boolean;
-  /** The term it leads, and the end of its log then; -1 while it does not lead. */
+  /** The term in which it is leader, or -1. */
   leads: number;
-  /** It led this term before the present event, too. */
+  /** It was already the leader of this term before the current event. */
   ledBefore: boolean;
   leaderLastIndex: number;
 };
 
-/** Of a node that was not seen yet. */
 export function newMemory(): Memory {
   return {
     term: 0,

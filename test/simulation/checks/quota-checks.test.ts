@@ -1,7 +1,3 @@
-/**
- * This file tries the checks of room and of snapshots on states made by hand: good ones pass, and each thing that can go wrong
- * is found.
- */
 import { describe, expect, test } from "vitest";
 import type { Command, CommandBody, Outcome } from "../../../src/machine/command.ts";
 import { metaKey } from "../../../src/machine/state/keys.ts";
@@ -36,7 +32,7 @@ const deletion = make.remove("k");
 const done: Outcome = { ok: true, value: { revision: toRevision(1) } };
 const full = (used: number, limit: number): Outcome => ({ ok: false, error: { kind: "quotaExceeded", used, limit } });
 
-/** What is found when a command leaves the counters like that. */
+/** The findings for a command that leaves the counters as in `left`. */
 function audit(body: CommandBody, outcome: Outcome, left: Partial<MetaRecord>, puts = 0): readonly string[] {
   const tables = newTables();
   const checks = new QuotaAudit(tables, [n1]);
@@ -48,43 +44,43 @@ function audit(body: CommandBody, outcome: Outcome, left: Partial<MetaRecord>, p
 
 const limit = readMeta(newTables()).quotaBytes;
 
-describe("the checks of room", () => {
-  test("pass a write that fits, and a refusal of one that does not", () => {
+describe("the quota checks", () => {
+  test("accept a write that fits, and the rejection of one that does not", () => {
     expect(audit(put, done, { usedBytes: limit })).toEqual([]);
     expect(audit(put, full(limit, limit), { usedBytes: limit })).toEqual([]);
     expect(audit(deletion, done, {})).toEqual([]);
   });
 
-  test("find a write beyond the limit", () => {
+  test("detect a write beyond the quota", () => {
     expect(audit(put, done, { usedBytes: limit + 1000 }).join()).toMatch(/took the state to/);
   });
 
-  test("find a refusal where there is room, of a delete, and at another limit", () => {
+  test("detect a rejection below the quota, of a delete, or with the wrong limit", () => {
     expect(audit(put, full(0, limit), {}).join()).toMatch(/was refused at 0 of/);
     expect(audit(deletion, full(limit, limit), {}).join()).toMatch(/configDelete was refused for want of room/);
     expect(audit(put, full(limit, limit - 1), {}).join()).toMatch(/names the limit/);
   });
 
-  test("find a refusal that kept the past, and a past that keeps too much", () => {
+  test("detect a rejection that kept history, and history that takes too much space", () => {
     const kept = { usedBytes: limit, pastBytes: limit, revision: toRevision(5) };
     expect(audit(put, full(limit, limit), kept).join()).toMatch(/the past from 0 on was kept/);
     expect(audit(put, done, kept).join()).toMatch(/the past holds/);
   });
 
-  test("pass the step of a rollout after a refusal, and no older past", () => {
+  test("accept a rollout step after a rejection, but no older history", () => {
     expect(audit(put, full(limit, limit), { usedBytes: limit, revision: toRevision(1) }, 1)).toEqual([]);
     expect(audit(put, full(limit, limit), { usedBytes: limit, revision: toRevision(2) }, 1).join()).toMatch(/was kept/);
   });
 
-  test("find a limit that no member has said", () => {
+  test("detect a quota that no member has announced", () => {
     expect(audit(put, done, { quotaBytes: 7 }).join()).toMatch(/the limit is 7/);
   });
 
-  test("find what is present grow by what is no write", () => {
+  test("detect live data that grows without a write", () => {
     expect(audit(make.revoke("l1"), done, { usedBytes: 5000 }).join()).toMatch(/leaseRevoke took what is present/);
   });
 
-  test("find a count that is not that of the rows", () => {
+  test("detect a byte count that differs from the rows", () => {
     const tables = newTables();
     const checks = new QuotaAudit(tables, [n1]);
     checks.finish();
@@ -95,7 +91,7 @@ describe("the checks of room", () => {
   });
 });
 
-describe("the check of snapshots", () => {
+describe("the snapshot check", () => {
   const record = {
     value: new Uint8Array([1]),
     contentType: "text/plain",
@@ -122,11 +118,11 @@ describe("the check of snapshots", () => {
     return checkSnapshots(tables, [snapshot]).map(findingText).join();
   }
 
-  test("passes what its targets select", () => {
+  test("accepts the items that the targets select", () => {
     expect(find(shown)).toBe("");
   });
 
-  test("finds what is missing, comes twice, is another, or was otherwise", () => {
+  test("detects missing, duplicate, unexpected and changed items", () => {
     const config = (...entries: SnapshotRecord["items"]["config"]) => ({ ...shown, items: { ...shown.items, config: entries } });
     expect(find(config())).toMatch(/0 are shown, there are 1/);
     expect(find(config({ key: "a1", record }, { key: "a1", record }))).toMatch(/2 are shown/);

@@ -1,9 +1,3 @@
-/**
- * This file judges what is said of the room in the state, entry by entry while the log is applied anew: the limit in force is
- * the smallest that a member has named; a write is refused when it does not fit and only then; nothing else is ever refused for
- * want of room, nor makes the present larger; and the past gives way. It counts by rules of its own, not by those of the machine.
- */
-
 import type { Command, CommandBody, Outcome, Refusal } from "../../../src/machine/command.ts";
 import type { ConfigVersion } from "../../../src/machine/config/entries.ts";
 import { compactedPerEntryMax, compactedPerRefusalMax, quotaBytesDefault } from "../../../src/machine/limits.ts";
@@ -19,7 +13,7 @@ import { countState, storedVersions } from "../../machine/questions.ts";
 import type { SimNode } from "../world/sim-node.ts";
 import type { Finding } from "./finding.ts";
 
-/** What these add may be refused; everything else gives room, or keeps a promise. */
+/** Only these commands may be rejected by the quota. All others free space or keep a guarantee. */
 const growing: readonly CommandBody["kind"][] = [
   "configPut",
   "configAdd",
@@ -31,26 +25,32 @@ const growing: readonly CommandBody["kind"][] = [
   "lockProclaim",
   "rolloutStart",
 ];
-/** A principal and its row of the audit trail. Both are bounded by their number, so that a full store can still be administered. */
+/** A principal and its audit log row. Both are limited by count, so that a full store can still be administered. */
 const principalBytes = 500;
-/** More than anything weighs beside its value. */
+/** An upper bound on a write's size without its value. */
 const besideValueBytes = 10_000;
 
 type Applied = {
   readonly command: Command | null;
   readonly outcome: Outcome | undefined;
-  /** Its command was carried out now, and not answered from memory. */
+  /** The command was executed now, not deduplicated. */
   readonly executed: boolean;
-  /** Versions that the entry wrote. */
+  /** The number of key versions that the entry wrote. */
   readonly puts: number;
 };
 
-/** Judges each entry's effect on the quota while the log is applied again. */
+/**
+ * Checks the quota during the log replay, with rules that are independent of the state machine's:
+ * - The quota is the smallest limit that a member has announced.
+ * - A write is rejected if and only if it does not fit.
+ * - No other command is rejected by the quota or grows the live data.
+ * - History is compacted to make space.
+ */
 export class QuotaAudit {
   readonly findings: Finding[] = [];
   readonly counts = { quotaRefusals: 0, quotaMoves: 0, quotaShrunk: 0, overfull: 0, roomRegained: 0 };
   readonly #tables: TableReader;
-  /** What members have said that they can hold. */
+  /** The limit that each member has announced. */
   readonly #said = new Map<NodeId, number>();
   #members: readonly NodeId[];
   #before: MetaRecord;
@@ -62,7 +62,7 @@ export class QuotaAudit {
     this.#before = readMeta(tables);
   }
 
-  /** After each entry, in order. */
+  /** Must be called after each entry, in order. */
   applied(entry: Entry, { command, outcome, executed, puts }: Applied): void {
     const before = this.#before;
     const after = readMeta(this.#tables);
@@ -74,14 +74,14 @@ export class QuotaAudit {
     if (body !== null && refusal?.kind === "quotaExceeded") {
       this.#wasRefused = true;
       this.counts.quotaRefusals++;
-      // Versions beside a refusal are steps of rollouts, which come after it, a revision each.
+      // Versions written with a rejection are rollout steps. They follow it, one revision each.
       checkRefusal(refusal, { body, before, after: { ...after, revision: toRevision(after.revision - puts) }, tell });
       if (body.kind === "configPut" && isNoLarger(body, this.#tables.get("config", body.key)))
         tell(`a put was refused that makes ${JSON.stringify(body.key)} no larger`);
     } else if (body !== null && growing.includes(body.kind) && outcome?.ok === true) {
       if (this.#wasRefused) this.counts.roomRegained++;
       this.#wasRefused = false;
-      // Its answer is remembered whatever it is; and what leaves the present no larger passes.
+      // The result is always remembered for deduplication, and a write that does not grow the live data is always accepted.
       const grew = presentBytes(after) > presentBytes(before) + requestShareBytes;
       if (grew && after.usedBytes > Math.max(after.quotaBytes, 0) + requestShareBytes)
         tell(`${body.kind} took the state to ${after.usedBytes} of ${after.quotaBytes}`);
@@ -93,13 +93,13 @@ export class QuotaAudit {
     }
     const passed = after.compactRevision - before.compactRevision;
     const room = Math.max(0, after.quotaBytes - presentBytes(after));
-    // The answer that is remembered comes after the refusal, and before the past makes room.
+    // The result is remembered after the rejection and before history is compacted.
     if (after.pastBytes > room / 2 && passed < compactedPerEntryMax && after.compactRevision < after.revision)
       tell(`the past holds ${after.pastBytes}, where the present leaves ${room}`);
     if (after.usedBytes > after.quotaBytes) this.counts.overfull++;
   }
 
-  /** At the end: the count is that of the rows, and not less than what is in them. */
+  /** Checks at the end that the byte count matches the rows, and is at least the size of their values. */
   finish(): void {
     const { usedBytes, pastBytes, appliedIndex } = readMeta(this.#tables);
     const { used, past } = countState(this.#tables, tableNames);
@@ -141,7 +141,7 @@ export class QuotaAudit {
   }
 }
 
-/** Whether every node of `nodes`, members that run, is known with what it can hold as it runs now. */
+/** Whether the leader's state has the current announced limit of each of `nodes`, which are running members. */
 export function isLimitAgreed(leader: SimNode, nodes: readonly SimNode[]): boolean {
   const tables = leader.process?.service.inside.tables;
   return nodes.every(({ id, process }) => process?.stateBytesMax === tables?.get("nodes", id)?.stateBytesMax);
@@ -166,7 +166,7 @@ function valueBytesOf(body: CommandBody): number {
   return [...body.writes, ...body.otherwise].reduce((sum, write) => sum + (write.kind === "put" ? write.value.byteLength : 0), 0);
 }
 
-/** A put of the same but for its value, which is no longer. */
+/** Whether the put changes only the value, and does not make it longer. */
 function isNoLarger(put: Extract<CommandBody, { readonly kind: "configPut" }>, present: ConfigRecord | undefined): boolean {
   if (present === undefined || put.value.byteLength > present.value.byteLength) return false;
   const beside = (of: Omit<ConfigVersion, "value">) => [of.contentType, of.leaseId, of.author, of.comment].join();

@@ -1,10 +1,7 @@
-/**
- * This file judges the revision that comes with a read, recent or not: the read shows what the log held at it.
- */
 import type { KeyRead } from "../clients/records.ts";
 import type { Finding } from "./finding.ts";
 
-/** A read shows the key as it was at the revision that its answer names. */
+/** Checks that each read, stale or not, shows the key as it was at the revision in its response. */
 export function checkReads(
   reads: readonly KeyRead[],
   committed: readonly { revision: number; key: string; value: string | null }[],

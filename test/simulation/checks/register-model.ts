@@ -1,18 +1,20 @@
 /**
- * This file is the sequential meaning of one versioned key: given a state and a recorded operation, may the operation
- * have taken effect here, and what is the state then? Operations are compiled to numbers first, because the
- * linearizability search asks this question millions of times.
+ * The sequential specification of one versioned key: whether a recorded operation can take effect in a state, and the resulting
+ * state. Operations are compiled to numbers first, because the linearizability search evaluates them millions of times.
  */
 import { assert, unreachable } from "../../../src/base/assert.ts";
 import type { CommittedWrite, Expectation, KeyOperation } from "../clients/history.ts";
 
 /**
- * `revisions` believes the revisions in the answers, which makes the search nearly linear; `values` looks at values only,
- * so that a lying revision cannot hide a bug. There the log, where it is known, says in which order the values came.
+ * `revisions` trusts the revisions in responses, which makes the search nearly linear. `values` uses values only, so that a wrong
+ * revision cannot hide a bug. In that mode the log, if known, gives the order of writes.
  */
 export type RegisterMode = "revisions" | "values";
 
-/** Of the key: its value, and the revision of its last write or delete: by the answers, or in mode `values` by the log. */
+/**
+ * The key's value and the revision of its last write or delete. The revision comes from responses, or from the log in mode
+ * `values`.
+ */
 export type RegisterState = { readonly revision: number; readonly revisionKnown: boolean; readonly value: number };
 
 /** No value. Every other value has a number > 0. */
@@ -27,8 +29,8 @@ type Guard =
 type Rule =
   | { readonly kind: "read"; readonly value: number; readonly revision: number }
   /**
-   * `revision`, by the answer, and `order`, by the log, are null when nothing tells them. A delete writes ABSENT and needs a value to
-   * delete.
+   * `revision` comes from the response and `order` from the log. Each is null if unknown. A delete writes ABSENT and requires an
+   * existing value.
    */
   | {
       readonly kind: "write";
@@ -40,22 +42,22 @@ type Rule =
   | { readonly kind: "mismatch"; readonly guard: Guard; readonly actual: number | null }
   | { readonly kind: "notFound" };
 
-/** An operation ready for the search. Times keep their order; `returnedAt` is Infinity for one that may never happen. */
+/** An operation prepared for the search. `returnedAt` is Infinity for one that may never take effect. */
 export type CompiledOperation = {
   readonly source: KeyOperation;
   readonly rule: Rule;
   readonly calledAt: number;
   readonly returnedAt: number;
-  /** It never changes the state, wherever it is put. */
+  /** It never changes the state. */
   readonly pure: boolean;
-  /** It must be in every order; an unknown write need not. */
+  /** It must appear in every order. An unknown write need not. */
   readonly required: boolean;
 };
 
 /**
- * Compiles the operations of one key. What is unknown about a write is looked up first: with `committed` (everything
- * the log holds in the end) an unknown write with a name is either dropped or given its place; a read that saw its value gives it
- * its revision too, and the read's return is the latest moment at which it can have happened.
+ * Compiles one key's operations, and first resolves writes with an unknown outcome. With `committed`, the list of all committed
+ * writes, an identifiable write is either dropped or given its position. A read of its value also gives its revision, and the
+ * read's return is the latest time at which the write can have taken effect.
  */
 export function compileOperations(
   operations: readonly KeyOperation[],
@@ -101,7 +103,7 @@ export function compileOperations(
 
 type NumberOf = (value: string | null) => number;
 
-/** What the log, or a reader, says of the place of a write among all writes; null when it is not there. */
+/** A write's revision according to the log or a reader, or null if neither has it. */
 function orderOf(
   { input, requestId }: KeyOperation,
   found: { readonly revisionByValue: ReadonlyMap<string, number>; readonly revisionByRequest: ReadonlyMap<string, number> },
@@ -153,16 +155,16 @@ function compileUnknown(
   const isNamed = input.kind === "put" || requestId !== undefined;
   const { order: revision } = context;
   const seenAt = input.kind === "put" ? (context.seenAt.get(input.value) ?? null) : null;
-  // A write that the log does not hold never happened. If a reader saw it all the same, that read finds no legal place.
+  // A write that is not in the log never happened. A read that still saw it will have no legal position.
   if (isNamed && context.committed && revision === null) return undefined;
   return {
     source: operation,
     rule: { kind: "write", value, guard, revision, order: context.committed ? revision : null },
     calledAt,
-    // A read may have returned a value before the write was even called; that, too, must come out as illegal.
+    // A read may have returned the value before the write was called. That must be illegal too.
     returnedAt: seenAt === null ? Number.POSITIVE_INFINITY : Math.max(seenAt, calledAt),
     pure: false,
-    // What the log holds has happened; were it left open, the search would try every way without it.
+    // A committed write happened. If it were optional, the search would also try every order without it.
     required: seenAt !== null || (context.committed && revision !== null),
   };
 }
@@ -176,7 +178,7 @@ function compileGuard(expectation: Expectation, numberOf: NumberOf): Guard {
   return { kind: "matches", revision: expectation.revision, value: numberOf(expectation.value) };
 }
 
-/** The state after `operation` took effect in `state`, or null when it cannot have taken effect there. */
+/** The state after `operation` takes effect in `state`, or null if it cannot take effect there. */
 export function stepRegister(state: RegisterState, operation: CompiledOperation, mode: RegisterMode): RegisterState | null {
   const { rule } = operation;
   switch (rule.kind) {
@@ -227,13 +229,13 @@ function mayPass(state: RegisterState, guard: Guard, mode: RegisterMode): boolea
   }
 }
 
-/** Where the revision of an unknown write decides, and nothing tells it, both outcomes are possible. */
+/** If the result depends on an unknown write's revision, both outcomes are possible. */
 function mayFail(state: RegisterState, guard: Guard, mode: RegisterMode): boolean {
   if (guard.kind === "matches" && mode === "revisions" && !state.revisionKnown) return true;
   return !mayPass(state, guard, mode);
 }
 
-/** Where the state's own revision is not known, all that can be said is that it is newer than the one before. */
+/** An unknown revision is only known to be newer than the previous one. */
 function sameRevision(state: RegisterState, revision: number, mode: RegisterMode): boolean {
   if (mode === "values") return true;
   return state.revisionKnown ? state.revision === revision : revision > state.revision;

@@ -1,20 +1,18 @@
 /**
- * This file judges request ids at the end of a run: each was carried out at most once, and everybody who asked under it
- * got what came of that one time.
+ * End-of-run idempotency checks: each request id is executed at most once, and every attempt receives that execution's result.
  */
 import type { CommittedFact } from "./committed-log.ts";
 import type { Finding } from "./finding.ts";
 
-/** What a client was answered under a request id; answers that say nothing about the outcome are not recorded. */
+/** A client's response for a request id. Responses with an unknown outcome are not recorded. */
 export type RequestAnswer = { readonly client: number; readonly requestId: string; readonly outcome: string };
 
-/** What is wrong, one line each, at most `findingsMax`; empty when nothing is. */
 export function checkRequests(
   facts: readonly CommittedFact[],
   answers: readonly RequestAnswer[],
   options: {
     readonly findingsMax: number;
-    /** How requests that waited in a queue were answered in the end. */
+    /** The final results of requests that waited in a queue. */
     readonly answersAfterWait: ReadonlyMap<string, string>;
   },
 ): readonly Finding[] {
@@ -23,7 +21,7 @@ export function checkRequests(
   const executed = new Map<string, number>();
   const outcomes = new Map<string, Set<string>>();
   for (const { index, request } of facts) {
-    // Refused because nobody knows any more what came of it, or because a schema has changed: neither carried out nor remembered.
+    // The request id may have been forgotten, or a schema has changed. The request was neither executed nor remembered.
     if (request === null || /^(requestForgotten|checkOutdated) /.test(request.outcome)) continue;
     const before = executed.get(request.id);
     if (request.executed && before !== undefined)
@@ -44,7 +42,7 @@ export function checkRequests(
   return findings.slice(0, options.findingsMax);
 }
 
-/** What was named at another store may have been carried out there: nobody may carry it out here. */
+/** A request that was first sent to another store may have been executed there, so this store must not execute it. */
 export function checkForeignRequests(
   facts: readonly CommittedFact[],
   storeId: string,

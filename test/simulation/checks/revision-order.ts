@@ -1,13 +1,12 @@
 /**
- * This file checks histories by their revisions alone, in O(n log n): revisions are unique, later writes have higher
- * ones, a read shows what its revision wrote, and nobody reads what was already known to be superseded. It is
- * independent of the linearizability search, covers all keys together, and takes any length.
+ * Checks histories by revision alone, in O(n log n): revisions are unique, later writes have higher ones, a read shows what its
+ * revision wrote, and no read returns a value already known to be superseded. This is independent of the linearizability search,
+ * covers all keys together, and handles histories of any length.
  */
 import { unreachable } from "../../../src/base/assert.ts";
 import { type CommittedWrite, describeOperation, type KeyOperation } from "../clients/history.ts";
 import type { Finding } from "./finding.ts";
 
-/** What is wrong, one line each, at most `findingsMax`; empty when nothing is. */
 export function checkRevisionOrder(
   history: readonly KeyOperation[],
   options: { readonly committed: readonly CommittedWrite[] | null; readonly findingsMax: number },
@@ -21,7 +20,7 @@ export function checkRevisionOrder(
   return findings.slice(0, options.findingsMax).map((detail) => ({ check: "revision order", detail }));
 }
 
-/** Acknowledged writes by revision: no two alike, and none returned before one with a lower revision was called. */
+/** Acknowledged writes have distinct revisions, and none returned before one with a lower revision was called. */
 function checkWrites(history: readonly KeyOperation[]): readonly string[] {
   const writes = history.flatMap((operation) =>
     operation.output.kind === "written" ? [{ operation, revision: operation.output.revision }] : [],
@@ -45,17 +44,17 @@ function checkWrites(history: readonly KeyOperation[]): readonly string[] {
   return findings;
 }
 
-/** Two writes of one transaction. */
+/** Whether two writes belong to one transaction. */
 function areTogether(a: KeyOperation, b: KeyOperation): boolean {
   return a.key !== b.key && a.client === b.client && a.calledAt === b.calledAt;
 }
 
-/** A key at a revision. */
+/** Identifies a key at a revision. */
 function placeOf({ revision, key }: { readonly revision: number; readonly key: string }): string {
   return `${revision} ${key}`;
 }
 
-/** Every value read was written under that revision, to that key. */
+/** Every value that was read was written to that key at that revision. */
 function checkReads(history: readonly KeyOperation[], committed: readonly CommittedWrite[] | null): readonly string[] {
   const writers = new Map<string, KeyOperation>();
   for (const operation of history) if (operation.input.kind === "put") writers.set(operation.input.value, operation);
@@ -79,7 +78,7 @@ function checkReads(history: readonly KeyOperation[], committed: readonly Commit
   return findings;
 }
 
-/** No operation shows an older revision of a key than one that was known to somebody before the operation was called. */
+/** No operation shows an older revision of a key than one that any client knew before the operation was called. */
 function checkFreshness(history: readonly KeyOperation[]): readonly string[] {
   const byReturn = history.filter((operation) => shownRevision(operation) !== null).sort((a, b) => a.returnedAt - b.returnedAt);
   const byCall = byReturn.slice().sort((a, b) => a.calledAt - b.calledAt);
@@ -100,7 +99,7 @@ function checkFreshness(history: readonly KeyOperation[]): readonly string[] {
   return findings;
 }
 
-/** The revision of the key that an answer proves to have been reached, or null. */
+/** The key revision that a response proves to have been reached, or null. */
 function shownRevision({ output }: KeyOperation): number | null {
   switch (output.kind) {
     case "read":
@@ -117,7 +116,7 @@ function shownRevision({ output }: KeyOperation): number | null {
   }
 }
 
-/** Every acknowledged write is in the log as it was acknowledged; log revisions rise; no value stands in it twice. */
+/** Every acknowledged write is in the log as acknowledged, log revisions increase, and no value appears twice. */
 function checkCommitted(history: readonly KeyOperation[], committed: readonly CommittedWrite[]): readonly string[] {
   const findings: string[] = [];
   const log = new Map<string, CommittedWrite>();

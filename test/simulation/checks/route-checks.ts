@@ -1,5 +1,5 @@
 /**
- * This file holds the answers of composed routes against the naive meaning of each: what the keys were at a revision is looked up in the list of all
+ * Checks the responses of composite routes against a naive model, which looks up a key's value at a revision in the list of all
  * committed writes.
  */
 import { isDeepStrictEqual } from "node:util";
@@ -8,19 +8,16 @@ import { positionIn, type RestAnswer } from "../clients/rest-form.ts";
 import { type CommittedFact, committedWrites } from "./committed-log.ts";
 import type { Finding } from "./finding.ts";
 
-/** Of the keys that these routes are used on. */
+/** The prefix of the keys that these routes are used on. */
 export const routedPrefix = "routed/";
-/** These keys, in order. */
+/** In sorted order. */
 export const routedKeys = ["a", "b"].map((name) => routedPrefix + name);
-/** The one barrier of a run. */
+/** Each run has one barrier, one election and one group. */
 export const barrier = { key: "barrier", parties: 3 };
 
-/** Its one election. */
 export const election = "election";
-/** Its one group. */
 export const group = "group";
 
-/** What a client asks for. */
 export type RouteAsk =
   | { readonly kind: "put" | "patch"; readonly key: string; readonly value: object }
   | {
@@ -34,12 +31,15 @@ export type RouteAsk =
   | { readonly kind: "campaign" | "join"; readonly who: string }
   | { readonly kind: "arrive"; readonly ticket?: string };
 
-/** A request with its answer, which may be a refusal. */
+/** A request and its response, which may be an error. */
 export type RouteRecord = RestAnswer & { readonly ask: RouteAsk; readonly calledAtMs: number; readonly lastSentAtMs: number };
 
-/** A key at a revision; both fields are null where it did not exist. */
+/** A key at a revision. Both fields are null if it did not exist. */
 type Lookup = (key: string, revision: unknown) => { readonly modRevision: number | null; readonly value: object | number | null };
-/** `before` was committed when the request was first sent, `beforeLast` at its last attempt; at `after` its node stood when it answered. */
+/**
+ * `before` and `beforeLast` are the committed revisions at the first and the last attempt. `after` is the node's revision when it
+ * responded.
+ */
 type Truth = {
   readonly at: Lookup;
   readonly fencesAt: (prefix: string, revision: number) => readonly number[];
@@ -47,10 +47,10 @@ type Truth = {
   readonly beforeLast: number;
   readonly after: number;
 };
-/** By name: what is so, and what it should be. */
+/** Named pairs of actual and expected values. */
 type Claims = Readonly<Record<string, readonly [found: unknown, expected: unknown]>>;
 
-/** What is wrong with the answers that are no refusals. */
+/** Checks the successful responses. */
 export function checkRoutes(facts: readonly CommittedFact[], records: readonly RouteRecord[]): readonly Finding[] {
   if (records.length === 0) return [];
   const writes = committedWrites(facts);
@@ -132,7 +132,7 @@ function claimsOf({ ask, body, status }: RouteRecord, truth: Truth): Claims {
     }
     case "transact": {
       const found = (body["reads"] as RestAnswer[]).map((read) => (read.status === 404 ? null : read.body["modRevision"]));
-      // Each read may fail alone.
+      // Each read may fail on its own.
       const reads = [
         found,
         routedKeys.map((key, i) => (found[i] === undefined ? undefined : at(key, revision).modRevision)),
@@ -169,7 +169,7 @@ function holdClaims(kind: "campaign" | "join" | "leader" | "members", body: Rest
   const states = during(truth).map((when) => truth.fencesAt(prefix, when));
   if (kind === "campaign" || kind === "join") {
     const fence = Number(body["fence"]);
-    // What had ended before the last attempt was sent has no time left.
+    // A hold that ended before the last attempt was sent has no time left.
     const mayLast = truth.fencesAt(prefix, Math.max(fence, truth.beforeLast)).includes(fence);
     return {
       granted: [truth.fencesAt(prefix, fence).includes(fence), true],
@@ -177,7 +177,7 @@ function holdClaims(kind: "campaign" | "join" | "leader" | "members", body: Rest
     };
   }
   const shown = ([body["items"] ?? body["leader"] ?? []].flat() as RestAnswer["body"][]).map(({ fence }) => Number(fence));
-  // Holds that are due are hidden before an entry has ended them, so fewer may be shown.
+  // Expired holds are hidden before an entry removes them, so the response may show fewer.
   return { held: [states.some((fences) => shown.every((fence) => fences.includes(fence))), true] };
 }
 
@@ -206,7 +206,7 @@ function arrivalClaims(ticket: string | undefined, body: RestAnswer["body"], { a
   const count = (revision: unknown) => Number(at(barrier.key, revision).value);
   const place = count(String(body["ticket"]).split(".")[1]);
   const goal = Number(body["round"]) * barrier.parties;
-  // The first answer may be "not yet" for want of a leader: the arrival is written, and must not be refused.
+  // Without a leader, the first response may be "not yet": the arrival is already written, so it must not fail.
   const isRight = body["passed"] === true ? count(after) >= goal : ticket === undefined || count(before) < goal;
   return {
     ticket: [body["ticket"], ticket ?? body["ticket"]],

@@ -1,7 +1,3 @@
-/**
- * This file holds the log to the naive rules, entry by entry while it is applied anew: a policy refuses a transaction exactly when it must, and
- * history ends where its window, the pins and the operators say.
- */
 import type { Command, Outcome } from "../../../src/machine/command.ts";
 import { readMeta } from "../../../src/machine/state/meta.ts";
 import type { TableReader } from "../../../src/machine/state/tables.ts";
@@ -10,10 +6,13 @@ import { breachOf, NaiveRetention, protectedBy } from "../../machine/naive-rules
 import type { Finding } from "./finding.ts";
 import type { JudgedEntry } from "./meaning-checks.ts";
 
-/** Of the keys that have a policy. Clients write them by transactions without conditions, and on no lease. */
+/** The prefix of the keys that have a policy. Clients write them with unconditional transactions and without leases. */
 export const ruledPrefix = "ruled/";
 
-/** Follows the keys under a policy, and the end of history. */
+/**
+ * Checks the log replay against naive models: a policy rejects a transaction exactly when it must, and history is compacted as
+ * the retention window, the pins and the operators require.
+ */
 export class RuleAudit {
   readonly findings: Finding[] = [];
   readonly counts = { approvals: 0, policyRefusals: 0, historyPinned: 0 };
@@ -55,7 +54,7 @@ export class RuleAudit {
     const { revision, compactRevision, usedBytes, quotaBytes } = readMeta(this.#tables);
     const retention = this.#retention;
     retention.slide({ revision, nowMs });
-    // Where room may be short, more history goes; `quota-checks.ts` judges that.
+    // When space may be short, more history is compacted. `quota-checks.ts` checks that case.
     const mayBeShort =
       2 * (this.#usedBytes + usedBytes) > quotaBytes || (outcome?.ok === false && outcome.error.kind === "quotaExceeded");
     if (mayBeShort ? compactRevision < retention.floor : compactRevision !== retention.floor)

@@ -1,6 +1,3 @@
-/**
- * This file tests what judges the SDK on records made by hand: good ones pass, and each thing that can go wrong is found.
- */
 import { describe, expect, test } from "vitest";
 import type { WatchItem } from "../../../openapi/client/index.ts";
 import type { Change } from "../../../src/machine/change.ts";
@@ -12,7 +9,7 @@ import { checkSdkWatches } from "./sdk-watch-checks.ts";
 
 const options = { storeId: "s1", rateErrorMax: 500e-6, endMs: 60_000, findingsMax: 5 };
 
-/** An entry that was committed at `committedAtMs` and made the changes as `revision`. */
+/** An entry that was committed at `committedAtMs` and made the changes at `revision`. */
 function fact(revision: number, committedAtMs: number, changes: readonly Change[]): CommittedFact {
   return {
     index: revision,
@@ -68,42 +65,42 @@ describe("a hold", () => {
     checkSdkHolds(facts, [hold], options).map(({ detail }) => detail);
   const pause = (fromMs: number, untilMs: number, suspended: boolean) => program({ stalls: [{ fromMs, untilMs, suspended }] });
 
-  test("whose signal fired before the lock was free is as promised", () => expect(told(hold({}))).toEqual([]));
-  test("whose signal fired after the lock was free is found", () => expect(told(hold({ firedAtMs: 8001 }))).toHaveLength(1));
-  test("whose signal never fired is found", () => expect(told(hold({ firedAtMs: null }))).toHaveLength(1));
-  test("that was told to be held after the lock was free is found", () =>
+  test("passes if its signal fired before the lock was free", () => expect(told(hold({}))).toEqual([]));
+  test("fails if its signal fired after the lock was free", () => expect(told(hold({ firedAtMs: 8001 }))).toHaveLength(1));
+  test("fails if its signal never fired", () => expect(told(hold({ firedAtMs: null }))).toHaveLength(1));
+  test("fails if it was reported as held after the lock was free", () =>
     expect(told(hold({ believedAtMs: 8001 }))).toHaveLength(1));
-  test("of a process that was gone by then believes nothing", () =>
+  test("passes if its process had exited by then", () =>
     expect(told(hold({ firedAtMs: null, program: program({ goneAtMs: 7500 }) }))).toEqual([]));
-  test("of a process that was gone only later is found", () =>
+  test("fails if its process exited only later", () =>
     expect(told(hold({ firedAtMs: null, program: program({ goneAtMs: 8500 }) }))).toHaveLength(1));
-  test("that had ended when its program, which stood still, was handed it, is none that it believed in", () =>
+  test("passes if it had already ended when its paused program received it", () =>
     expect(
       told(hold({ believedAtMs: Number.NEGATIVE_INFINITY, firedAtMs: 20_000, program: pause(7000, 20_000, false) })),
     ).toEqual([]));
-  test("of a paused process fires when that goes on", () => {
+  test("of a paused process must fire when the process resumes", () => {
     expect(told(hold({ firedAtMs: 20_001, program: pause(7000, 20_000, false) }))).toEqual([]);
     expect(told(hold({ firedAtMs: 20_900, program: pause(7000, 20_000, false) }))).toHaveLength(1);
   });
-  test("of a suspended machine fires within a second after it", () => {
+  test("of a suspended machine must fire within a second of resuming", () => {
     expect(told(hold({ firedAtMs: 20_999, program: pause(7000, 20_000, true) }))).toEqual([]);
     expect(told(hold({ firedAtMs: 21_200, program: pause(7000, 20_000, true) }))).toHaveLength(1);
   });
-  test("is not believed in after a pause, whenever its signal fires", () =>
+  test("must not be reported as held after a pause, whenever its signal fires", () =>
     expect(told(hold({ firedAtMs: 20_001, believedAtMs: 20_000, program: pause(7000, 20_000, false) }))).toHaveLength(1));
-  test("that was over before a pause is not excused by it", () =>
+  test("that ended before a pause is not excused by the pause", () =>
     expect(told(hold({ firedAtMs: 20_001, program: pause(8100, 20_000, false) }))).toHaveLength(1));
-  test("that somebody broke may be believed in for a while", () =>
+  test("that was broken may be reported as held for a while", () =>
     expect(told(hold({ firedAtMs: 9000 }), [fact(5, 1000, [granted(5)]), fact(6, 8000, [released(5, "broken")])])).toEqual([]));
-  test("of another store is judged with that", () => expect(told(hold({ firedAtMs: null, storeId: "s2" }))).toEqual([]));
-  test("that was handed over is over before the next program has it", () => {
+  test("of another store is ignored", () => expect(told(hold({ firedAtMs: null, storeId: "s2" }))).toEqual([]));
+  test("that was handed over must end before the next program resumes it", () => {
     const next = hold({ heldAtMs: 3000 });
     const both = (first: SdkHold) => checkSdkHolds(lost, [first, next], options).map(({ detail }) => detail);
     expect(both(hold({ believedAtMs: 2000, firedAtMs: 2500 }))).toEqual([]);
     expect(both(hold({ believedAtMs: 2000, firedAtMs: 3001 }))).toEqual(["s0.1 and s0.1 both hold l0 as 5 at 3000.0"]);
     expect(both(hold({ believedAtMs: 3001, firedAtMs: 2500 }))).toHaveLength(1);
   });
-  test("promises nothing where clocks differ by more than the margin", () =>
+  test("is not checked when clock drift is unbounded", () =>
     expect(checkSdkHolds(lost, [hold({ firedAtMs: null })], { ...options, rateErrorMax: null })).toEqual([]));
 });
 
@@ -125,21 +122,21 @@ describe("a mutation", () => {
   });
   const count = (one: SdkMutation): number => checkSdkMutations(facts, [one], options).length;
 
-  test("that was done, and is in the log where it was said to be, is as said", () => {
+  test("passes if it succeeded and is in the log at the reported revision", () => {
     expect(count(mutation({}))).toBe(0);
     expect(count(mutation({ what: "acquire", mark: "w", revision: 6 }))).toBe(0);
   });
-  test("that was said to be done elsewhere is found", () => expect(count(mutation({ revision: 4 }))).toBe(1));
-  test("that was said to be done, and is not in the log, is found", () => expect(count(mutation({ mark: "c" }))).toBe(1));
-  test("that was said not to be done, and is in the log, is found", () =>
+  test("fails if it is in the log at another revision", () => expect(count(mutation({ revision: 4 }))).toBe(1));
+  test("fails if it succeeded and is not in the log", () => expect(count(mutation({ mark: "c" }))).toBe(1));
+  test("fails if it was reported as not executed and is in the log", () =>
     expect(count(mutation({ said: "nothing", code: "unreachable", revision: null }))).toBe(1));
-  test("that was not done, and is said so, is as said", () =>
+  test("passes if it was reported as not executed and is not in the log", () =>
     expect(count(mutation({ mark: "c", said: "nothing", code: "no_leader", revision: null }))).toBe(0));
-  test("of which nothing is known may be in the log or not", () => {
+  test("with an unknown outcome may be in the log or not", () => {
     expect(count(mutation({ said: "unknown", code: "outcome_unknown", revision: null }))).toBe(0);
     expect(count(mutation({ mark: "c", said: "unknown", code: "outcome_unknown", revision: null }))).toBe(0);
   });
-  test("that was carried out twice is found, whatever was said", () => {
+  test("fails if it was executed twice, whatever was reported", () => {
     expect(count(mutation({ mark: "b", revision: 7 }))).toBe(1);
     expect(count(mutation({ mark: "b", said: "unknown", code: "aborted", revision: null }))).toBe(1);
   });
@@ -156,12 +153,12 @@ describe("a promise", () => {
   });
   const count = (one: SdkCall): number => checkSdkCalls([one], options).length;
 
-  test("that settles in its time is as promised", () => expect(count(call({}))).toBe(0));
-  test("that settles later is found", () => expect(count(call({ settledAtMs: 6100 }))).toBe(1));
-  test("that never settles is found", () => expect(count(call({ settledAtMs: null }))).toBe(1));
-  test("of a process that was gone before its time is nobody's", () =>
+  test("passes if it settles by its deadline", () => expect(count(call({}))).toBe(0));
+  test("fails if it settles late", () => expect(count(call({ settledAtMs: 6100 }))).toBe(1));
+  test("fails if it never settles", () => expect(count(call({ settledAtMs: null }))).toBe(1));
+  test("passes if its process exited before the deadline", () =>
     expect(count(call({ settledAtMs: null, program: program({ goneAtMs: 5500 }) }))).toBe(0));
-  test("waits while its process cannot run", () => {
+  test("gets extra time while its process is paused", () => {
     const stalls = [{ fromMs: 2000, untilMs: 9000, suspended: false }];
     expect(count(call({ settledAtMs: 12_900, program: program({ stalls }) }))).toBe(0);
     expect(count(call({ settledAtMs: 13_100, program: program({ stalls }) }))).toBe(1);
@@ -223,37 +220,37 @@ describe("a watch", () => {
   const good: readonly (readonly [what: string, items: readonly WatchItem[], known?: number])[] = [
     ["from a snapshot", [snapshot, synced(7), deletion, b3]],
     ["from now", [synced(7), deletion, progress(8), b3, progress(9)]],
-    ["from a revision that was kept", [deletion, b3, synced(9)], 7],
-    ["that went on before it was synced", [putEvent(7, "b", "two"), deletion, synced(8), b3]],
-    ["of a revision that changed nothing of it", [progress(6), putEvent(7, "b", "two")], 5],
+    ["from a saved revision", [deletion, b3, synced(9)], 7],
+    ["that resumed before it was synced", [putEvent(7, "b", "two"), deletion, synced(8), b3]],
+    ["of a revision without a matching change", [progress(6), putEvent(7, "b", "two")], 5],
     ["that compaction overtook", [synced(7), failed("compacted", 8)]],
     ["whose store is gone", [synced(7), failed("store_changed", 0)]],
   ];
   for (const [what, items, known] of good)
-    test(`${what} has no gap and no repeat`, () => expect(told(items, known ?? null)).toEqual([]));
+    test(`${what} has no gap and no duplicate`, () => expect(told(items, known ?? null)).toEqual([]));
 
   const bad: readonly (readonly [what: string, items: readonly WatchItem[], finding: RegExp, known?: number])[] = [
     ["a gap between events", [synced(5), putEvent(7, "b", "two"), b3], /a gap: events 9 after 7, without 8/],
-    ["a gap after what was kept", [b3], /a gap: events 9 after 7, without 8/, 7],
+    ["a gap after the saved revision", [b3], /a gap: events 9 after 7, without 8/, 7],
     ["a gap before progress", [synced(7), progress(9)], /a gap: progress 9 after 7, without 8/],
-    ["a gap before the end of the past", [synced(9)], /a gap: synced 9 after 5, without 7/, 5],
-    ["a revision that is told again", [synced(7), deletion, deletion], /events 8 after 8/],
-    ["what was known before", [putEvent(7, "b", "two")], /events 7 after 7/, 7],
+    ["a gap before synced", [synced(9)], /a gap: synced 9 after 5, without 7/, 5],
+    ["a duplicate revision", [synced(7), deletion, deletion], /events 8 after 8/],
+    ["a revision that was already known", [putEvent(7, "b", "two")], /events 7 after 7/, 7],
     ["progress that goes back", [synced(8), progress(7)], /progress 7 after 8/],
-    ["a second end of the past", [synced(7), synced(8)], /synced again/],
+    ["a second synced", [synced(7), synced(8)], /synced again/],
     ["a revision in parts", [synced(7), { ...deletion, events: [] }], /events 8: /],
     ["another value", [synced(8), putEvent(9, "b", "four")], /events 9: .*four/],
-    ["what nobody wrote", [synced(9), putEvent(10, "b", "x")], /the log does not have/],
+    ["a value that was never written", [synced(9), putEvent(10, "b", "x")], /the log does not have/],
     ["a snapshot that lacks a key", [{ ...snapshot, config: [entry("b", "two", 7)] }], /the snapshot at 7: config/],
     ["a snapshot with an old value", [{ ...snapshot, revision: 9 }], /the snapshot at 9: config/],
-    ["a snapshot without its end", [snapshot, deletion], /between the snapshot and its end/],
+    ["a snapshot without synced", [snapshot, deletion], /between the snapshot and its end/],
     ["a second snapshot", [snapshot, synced(7), snapshot], /a snapshot at 7 after 7/],
-    ["a refusal above the floor", [synced(7), failed("compacted", 7)], /above the floor 7/],
+    ["a compacted error above the floor", [synced(7), failed("compacted", 7)], /above the floor 7/],
   ];
   for (const [what, items, finding, known] of bad)
-    test(`${what} is found`, () => expect(told(items, known ?? null).join()).toMatch(finding));
+    test(`${what} is detected`, () => expect(told(items, known ?? null).join()).toMatch(finding));
 
-  test("of another store is judged with that", () => expect(told([b3], 7, "s2")).toEqual([]));
+  test("of another store is ignored", () => expect(told([b3], 7, "s2")).toEqual([]));
 });
 
 function leaseOf(fence: number): Extract<Change, { readonly kind: "lockReleased" }>["leaseId"] {

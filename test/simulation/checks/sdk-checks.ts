@@ -1,6 +1,6 @@
 /**
- * This file judges what the SDK told its callers, against the committed log and real time: the signal of a hold fires before the lock can
- * be anybody else's, what is said of a mutation is so, and every promise settles in time. Its watches are judged by `sdk-watch-checks.ts`.
+ * Checks the SDK's results against the committed log and real time: a hold's signal fires before another client can get the lock,
+ * the reported outcome of a mutation is true, and every promise settles in time. `sdk-watch-checks.ts` checks watches.
  */
 import type { CommittedFact } from "./committed-log.ts";
 import type { Finding } from "./finding.ts";
@@ -8,7 +8,7 @@ import { checkSdkCopies } from "./sdk-copy-checks.ts";
 import type { SdkCall, SdkHold, SdkMutation, SdkRecords, SdkStall } from "./sdk-records.ts";
 import { checkSdkWatches } from "./sdk-watch-checks.ts";
 
-/** What the SDK promises about time holds while rates differ by no more than `rateErrorMax`; null where they differ by more. */
+/** The SDK's timing guarantees hold while clock drift is at most `rateErrorMax`. Null means unbounded drift. */
 export type SdkCheckOptions = {
   readonly storeId: string;
   readonly rateErrorMax: number | null;
@@ -16,7 +16,7 @@ export type SdkCheckOptions = {
   readonly findingsMax: number;
 };
 
-/** Everything that is wrong with what the SDK told the programs of a run. */
+/** Runs all SDK checks. */
 export function checkSdk(facts: readonly CommittedFact[], records: SdkRecords, options: SdkCheckOptions): readonly Finding[] {
   return [
     ...checkSdkHolds(facts, records.holds, options),
@@ -27,15 +27,15 @@ export function checkSdk(facts: readonly CommittedFact[], records: SdkRecords, o
   ];
 }
 
-/** A hold looks at its clocks that often by itself, so it may notice a suspend so much later; timers are late beside that. */
+/** A hold polls its clocks at this interval, so it may notice a suspend this much later. Timers add `lateMs`. */
 const lookEveryMs = 1000;
 const lateMs = 50;
-/** The slowest clock where rates are not bounded runs at half the speed. */
+/** With unbounded drift, the slowest clock runs at half speed. */
 const slowestClock = 2;
 
 type Ending = { readonly atMs: number; readonly reason: "released" | "broken" | "leaseEnded" };
 
-/** Holds of `storeId`: nobody else can have had the lock while the program was told, or had to believe, that it holds it. */
+/** Checks that no other client can have held a lock of `storeId` while the SDK reported it as held. */
 export function checkSdkHolds(
   facts: readonly CommittedFact[],
   holds: readonly SdkHold[],
@@ -47,7 +47,7 @@ export function checkSdkHolds(
   for (const hold of holds) {
     if (hold.storeId !== storeId) continue;
     const ending = endings.get(hold.fence);
-    // Who is broken may go on believing for a while.
+    // The holder of a broken lock may not notice for a while.
     if (ending === undefined || ending.reason === "broken") continue;
     const { program, believedAtMs } = hold;
     const what = `${program.name} holds ${hold.name} as ${hold.fence}`;
@@ -60,7 +60,7 @@ export function checkSdkHolds(
   return findings.slice(0, findingsMax);
 }
 
-/** A hold that was handed over is over for the first program when another one has it. */
+/** A hold that was handed over must have ended in the first program before another one resumes it. */
 function* sharedHolds(holds: readonly SdkHold[]): Generator<Finding, void, undefined> {
   const byFence = new Map<number, SdkHold>();
   for (const hold of holds) {
@@ -79,7 +79,7 @@ function found(detail: string): Finding {
   return { check: "signal before the lock is free", detail };
 }
 
-/** How each hold ended, by its fence, and when that was committed; a lease that somebody revoked counts as broken. */
+/** How each hold ended and when that was committed, by fencing token. A revoked lease counts as a broken lock. */
 function endingsOf(facts: readonly CommittedFact[]): ReadonlyMap<number, Ending> {
   const endings = new Map<number, Ending>();
   for (const { batches, committedAtMs: atMs } of facts) {
@@ -95,7 +95,7 @@ function endingsOf(facts: readonly CommittedFact[]): ReadonlyMap<number, Ending>
   return endings;
 }
 
-/** A process that cannot run cannot be told: then as soon as it goes on, after a suspend when it looks next. */
+/** The signal's deadline. A paused process must fire it on resuming, and a suspended one at its next clock poll. */
 function lastMomentToFire(endedAtMs: number, stalls: readonly SdkStall[]): number {
   let lastMs = endedAtMs;
   for (const { fromMs, untilMs, suspended } of stalls) {
@@ -105,7 +105,7 @@ function lastMomentToFire(endedAtMs: number, stalls: readonly SdkStall[]): numbe
   return lastMs;
 }
 
-/** Each mutation was carried out at most once, and as it was said. */
+/** Each mutation was executed at most once, and as the SDK reported. */
 export function checkSdkMutations(
   facts: readonly CommittedFact[],
   mutations: readonly SdkMutation[],
@@ -124,7 +124,7 @@ export function checkSdkMutations(
         check: "what the SDK says of a mutation",
         detail: `${of}${revision === null ? "" : ` at ${revision}`}; ${log}`,
       });
-    // Who waits in a queue may lose its place, and take another one.
+    // A waiter may lose its queue position and take a new one.
     else if (revisions.length > 1) findings.push({ check: "what the SDK says of a mutation", detail: `${of}, once; ${log}` });
   }
   return findings.slice(0, findingsMax);
@@ -134,7 +134,7 @@ function isAt(revision: number | null, revisions: readonly number[]): boolean {
   return revision === null || revisions.includes(revision);
 }
 
-/** The revisions at which each mark was put, or was given a lease or a lock, as its owner. */
+/** The revisions at which each marker was written as a value, or was granted a lease or lock as its owner. */
 function carriedOutBy(facts: readonly CommittedFact[]): ReadonlyMap<string, readonly number[]> {
   const decoder = new TextDecoder();
   const found = new Map<string, number[]>();
@@ -157,7 +157,7 @@ function carriedOutBy(facts: readonly CommittedFact[]): ReadonlyMap<string, read
   return found;
 }
 
-/** Every promise settles in its time, unless its process was gone before. */
+/** Every promise settles by its deadline, unless its process exited first. */
 export function checkSdkCalls(
   calls: readonly SdkCall[],
   { rateErrorMax, endMs, findingsMax }: Omit<SdkCheckOptions, "storeId">,
@@ -175,7 +175,7 @@ export function checkSdkCalls(
   return findings.slice(0, findingsMax);
 }
 
-/** For how long between two times a process could not run. */
+/** How long a process was paused or suspended between two times. */
 function stalledMs(stalls: readonly SdkStall[], fromMs: number, toMs: number): number {
   return stalls.reduce((sum, stall) => sum + Math.max(0, Math.min(stall.untilMs, toMs) - Math.max(stall.fromMs, fromMs)), 0);
 }

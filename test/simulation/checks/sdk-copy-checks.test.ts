@@ -1,6 +1,3 @@
-/**
- * This file tests what judges live copies on records made by hand: a good one passes, and each thing that can go wrong is found.
- */
 import { expect, test } from "vitest";
 import type { Change } from "../../../src/machine/change.ts";
 import { toRevision } from "../../../src/machine/types.ts";
@@ -34,8 +31,9 @@ const told = (...states: readonly (readonly [number, Readonly<Record<string, unk
   return checkSdkCopies(facts, [copy], { storeId: "s1", findingsMax: 5 }).map(({ detail }) => detail.split(": ")[1]);
 };
 
-test("a copy that shows its prefix as it was is as promised", () =>
+test("a live copy that matches its prefix at each revision passes", () =>
   expect(told([5, { "1": "a" }], [6, { "1": "a" }], [7, {}], [2, { "1": "b" }, "s2"])).toEqual([]));
-test("a copy that misses a change is found", () => expect(told([7, { "1": "a" }])).toEqual(["at 7 it shows 1=a; there is "]));
-test("a copy that has more than there is is found", () => expect(told([5, { "1": "a", "2": "b" }])).toHaveLength(1));
-test("a copy that goes back is found", () => expect(told([7, {}], [5, { "1": "a" }])).toEqual(["it shows 5 after 7"]));
+test("a live copy that misses a change fails", () => expect(told([7, { "1": "a" }])).toEqual(["at 7 it shows 1=a; there is "]));
+test("a live copy with an extra key fails", () => expect(told([5, { "1": "a", "2": "b" }])).toHaveLength(1));
+test("a live copy that goes back to an older revision fails", () =>
+  expect(told([7, {}], [5, { "1": "a" }])).toEqual(["it shows 5 after 7"]));

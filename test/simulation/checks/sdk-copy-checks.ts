@@ -1,13 +1,12 @@
-/**
- * This file judges live copies: whatever one shows is all of its prefix at one revision of the log, and never an older one than before, also
- * after its process has started anew.
- */
 import type { CommittedFact } from "./committed-log.ts";
 import type { Finding } from "./finding.ts";
 import type { SdkCopy } from "./sdk-records.ts";
 import { valueText } from "./sdk-watch-checks.ts";
 
-/** What is wrong with what copies showed of `storeId`. */
+/**
+ * Checks live copies of `storeId`: each shows its whole prefix at one revision of the log, and never an older revision than
+ * before, even after its process restarts.
+ */
 export function checkSdkCopies(
   facts: readonly CommittedFact[],
   copies: readonly SdkCopy[],

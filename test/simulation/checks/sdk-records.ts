@@ -1,51 +1,49 @@
-/**
- * This file is what programs write down about what the SDK told them. Times are virtual ms, which is the real time of every promise.
- */
+/** What SDK programs record for the checks. Times are virtual milliseconds, which stand for real time in every guarantee. */
 
 import type { AnyValues, WatchItem } from "../../../openapi/client/index.ts";
 import type { WatchTarget } from "../../../src/machine/change.ts";
 
-/** A time in which the process could not run; `suspended`: its monotonic clock stood still as well. */
+/** A period in which the process could not run. If `suspended`, its monotonic clock stopped too. */
 export type SdkStall = { readonly fromMs: number; readonly untilMs: number; readonly suspended: boolean };
 
-/** A program with one client, from the making of the client to its end. */
+/** A program, for the lifetime of its one SDK client. */
 export type SdkProgram = {
   readonly name: string;
-  /** Of its machine. */
+  /** The stalls of its machine. */
   readonly stalls: readonly SdkStall[];
-  /** When its process was gone; null while it is there. */
+  /** When its process exited. Null while it is alive. */
   goneAtMs: number | null;
 };
 
-/** A hold that `acquire` gave. */
+/** A hold that `acquire` returned. */
 export type SdkHold = {
   readonly program: SdkProgram;
   readonly name: string;
   readonly fence: number;
   readonly storeId: string;
   readonly heldAtMs: number;
-  /** The last time at which the program looked, and was told that it holds the lock; -Infinity: it had ended when it was handed over. */
+  /** The last time at which the SDK reported the lock as held. -Infinity if the hold had ended before the program received it. */
   believedAtMs: number;
-  /** When the listener on the signal was called; null when it was not. */
+  /** When the signal's listener was called, or null if it never was. */
   firedAtMs: number | null;
 };
 
-/** What the SDK says of a mutation: it was carried out, it was not, or either. */
+/** The SDK's report on a mutation: executed, not executed, or unknown. */
 export type SdkSaid = "done" | "nothing" | "unknown";
 
-/** One call that changes something, found again in the log by `mark`: the value that was put, or the owner. */
+/** A mutating call. `mark`, its value or owner, identifies it in the log. */
 export type SdkMutation = {
   readonly program: SdkProgram;
   readonly what: "put" | "lease" | "acquire";
   readonly mark: string;
   readonly said: SdkSaid;
-  /** The code of the error, or "ok". */
+  /** The error code, or "ok". */
   readonly code: string;
-  /** The revision of the put, or the fence; null when it said none. */
+  /** The put's revision or the fencing token, or null if none was returned. */
   readonly revision: number | null;
 };
 
-/** One promise of the SDK. It must settle within `boundMs` of the clock of its machine, less what the machine stood still. */
+/** One SDK promise. It must settle within `boundMs` on its machine's clock, not counting stalls. */
 export type SdkCall = {
   readonly program: SdkProgram;
   readonly what: string;
@@ -54,36 +52,35 @@ export type SdkCall = {
   settledAtMs: number | null;
 };
 
-/** What one watch told of one store, in order: from the beginning, or from where it began anew. */
+/** The items that one watch delivered from one store, in order, since its start or its last resync. */
 export type SdkWatch = {
   readonly program: SdkProgram;
   readonly targets: readonly WatchTarget[];
   readonly storeId: string;
-  /** Everything up to here was known before; null when the first item says. */
+  /** The last revision known before the watch started. Null if the first item determines it. */
   readonly knownRevision: number | null;
   readonly items: WatchItem[];
 };
 
-/** What the live copies of one machine showed, in order: all under `prefix` at a revision. */
+/** The states that one machine's live copies showed, in order. Each is all of `prefix` at one revision. */
 export type SdkCopy = {
   readonly machine: number;
   readonly prefix: string;
   readonly states: { readonly storeId: string; readonly revision: number; readonly value: AnyValues }[];
 };
 
-/** Everything that programs of a run were told. */
+/** The records of all SDK programs in a run. */
 export type SdkRecords = {
   readonly holds: SdkHold[];
   readonly mutations: SdkMutation[];
   readonly calls: SdkCall[];
   readonly watches: SdkWatch[];
   readonly copies: SdkCopy[];
-  /** How many holds went to another program, and with how many one went on. */
+  /** How many holds were handed over, and how many of those were resumed. */
   handedOver: number;
   resumed: number;
 };
 
-/** Nothing yet. */
 export function newSdkRecords(): SdkRecords {
   return { holds: [], mutations: [], calls: [], watches: [], copies: [], handedOver: 0, resumed: 0 };
 }

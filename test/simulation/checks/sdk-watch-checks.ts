@@ -1,6 +1,6 @@
 /**
- * This file judges the watches of the SDK: what each told of a store is what the log changed, in order, without a gap and without a
- * repeat, over all the nodes, sockets and processes that it went on with; and a snapshot is the store at its revision.
+ * Checks SDK watches: each delivers the log's changes in order, without gaps or duplicates, across all the nodes, sockets and
+ * processes on which it resumed. A snapshot must equal the store at its revision.
  */
 import type { SnapshotItem, WatchEvent, WatchItem } from "../../../openapi/client/index.ts";
 import { unreachable } from "../../../src/base/assert.ts";
@@ -12,7 +12,6 @@ import { selects } from "./watch-checks.ts";
 
 type Batch = { readonly revision: number; readonly changes: readonly Change[] };
 
-/** What is wrong with the watches of `storeId`. */
 export function checkSdkWatches(
   facts: readonly CommittedFact[],
   watches: readonly SdkWatch[],
@@ -49,7 +48,7 @@ function checkWatch(watch: SdkWatch, truth: readonly Batch[]): string | null {
       continue;
     }
     if (item.kind === "synced" && ++synced > 1) return `synced again, at ${revision}`;
-    // A snapshot is synced at its own revision; nothing else is told twice.
+    // `synced` repeats its snapshot's revision. No event is delivered twice.
     const isRepeated = known !== null && (item.kind === "events" ? revision <= known : revision < known);
     if (isRepeated) return `${item.kind} ${revision} after ${known}`;
     if (snapshot !== null && synced === 0) return `${item.kind} ${revision} between the snapshot and its end`;
@@ -65,7 +64,7 @@ function checkWatch(watch: SdkWatch, truth: readonly Batch[]): string | null {
   return null;
 }
 
-/** It may fail for what happened to the store, and for a node that lags; those who ask cannot be wrong. */
+/** A watch may fail because the store changed or a node lags. `compacted` is wrong above the compaction floor. */
 function checkFailure({ error }: Extract<WatchItem, { readonly kind: "failed" }>, known: number | null): string | null {
   const { code, compactRevision } = error;
   if (code !== "compacted" || known === null || compactRevision === undefined || compactRevision > known) return null;
@@ -91,7 +90,7 @@ function eventsDifference(
 
 const decoder = new TextDecoder();
 
-/** A change as far as it names what happened, in a form that does not come from the code under test. */
+/** Formats a change for comparison, independently of the code under test. */
 function textOfChange(change: Change): string {
   switch (change.kind) {
     case "configPut":
@@ -138,19 +137,19 @@ function textOfEvent(event: WatchEvent): string {
   }
 }
 
-/** Of a change whose fields are the same on the wire. */
+/** Formats a change whose fields are the same on the wire. */
 function textOfFields(change: object): string {
   const fields = Object.entries(change).sort(([a], [b]) => (a < b ? -1 : 1));
   return fields.map(([name, value]) => `${name}=${value}`).join(" ");
 }
 
-/** A value as it is stored: those of the simulator are JSON or text. */
+/** A value as it is stored. The simulator writes only JSON and text. */
 export function valueText(value: unknown): string {
   if (value instanceof Uint8Array) return decoder.decode(value);
   return typeof value === "string" ? value : JSON.stringify(value);
 }
 
-/** What a snapshot shows otherwise than the changes up to its revision add up to. */
+/** How a snapshot differs from the state that the changes up to its revision produce. */
 function snapshotDifference(item: SnapshotItem, watch: SdkWatch, truth: readonly Batch[]): string | null {
   const config = new Map<string, string>();
   const locks = new Map<string, number>();
@@ -181,7 +180,7 @@ function snapshotDifference(item: SnapshotItem, watch: SdkWatch, truth: readonly
       shownLocks,
       [...locks].map((entry) => entry.join(" ")),
     ) ??
-    // A lease that is due is not shown, though it has not ended yet.
+    // An expired lease is hidden before an entry removes it.
     differenceOf(
       "leases",
       item.leases.map(({ leaseId }) => leaseId).filter((leaseId) => !leases.has(leaseId)),

@@ -1,7 +1,3 @@
-/**
- * This file judges the snapshots that watches began with: each shows exactly what its targets select of the state after the
- * entry that its node had applied last when it was opened, each thing once, however long the reading took.
- */
 import { allRights } from "../../../src/machine/caller.ts";
 import type { WatchTarget } from "../../../src/machine/change.ts";
 import { viewLease, viewLock } from "../../../src/machine/reads/views.ts";
@@ -13,21 +9,24 @@ import { hashValue } from "../world/state-hash.ts";
 import type { Finding } from "./finding.ts";
 import { type WireItem, wireItems } from "./wire-form.ts";
 
-/** A snapshot that a watch received, and the entry after which it must be right. */
+/** A snapshot that a watch received, and the applied index whose state it must show. */
 export type SnapshotRecord = {
   readonly watch: number;
   readonly targets: readonly WatchTarget[];
   readonly appliedIndex: number;
   readonly revision: number;
   readonly items: SnapshotItems;
-  /** Where it came over the wire, what that showed; `items` is empty then. */
+  /** Set if the snapshot came over the wire. `items` is then empty. */
   readonly wireItems?: Readonly<Record<keyof SnapshotItems, readonly WireItem[]>>;
 };
 
-/** How many waiters are shown of a lock that is asked for by name. */
+/** The number of waiters shown for a lock that is watched by name. */
 const queueLimit = 100;
 
-/** What the snapshots that were opened after the last applied entry show otherwise; `tables` is the state after it. */
+/**
+ * Checks the watch snapshots that were opened at the state in `tables`. Each must show exactly the items that its targets select,
+ * once each, however long it took to read.
+ */
 export function checkSnapshots(tables: TableReader, snapshots: readonly SnapshotRecord[]): readonly Finding[] {
   return snapshots.flatMap((snapshot) => {
     const { watch, targets, appliedIndex, revision, items, wireItems: shown } = snapshot;
@@ -65,7 +64,7 @@ function byName(items: readonly object[]): readonly Named[] {
   return named.sort((a, b) => (a.name < b.name ? -1 : a.name > b.name ? 1 : 0));
 }
 
-/** What targets select, read from the rows as they are. */
+/** The items that `targets` select, read directly from the rows. */
 function itemsOf(tables: TableReader, targets: readonly WatchTarget[]): SnapshotItems {
   const appliedMs = readMeta(tables).clusterTimeMs;
   const now = { appliedMs, shownMs: appliedMs };

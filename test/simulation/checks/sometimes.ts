@@ -1,8 +1,6 @@
-/**
- * This file names what must happen at least once in a batch: a fault, or a way out of one, that never occurs proves nothing.
- */
+/** Coverage goals. A fault or recovery path that never occurs in a batch is untested. */
 
-/** The counts that must be above 0 in a batch. */
+/** The counters that must be above 0 in a batch. */
 export const sometimes = [
   "elections",
   "steppedDown",
@@ -129,7 +127,7 @@ export const sometimes = [
   "sdk.socketsBroken",
 ] as const;
 
-/** The names that never happened. */
+/** The counters that stayed at 0. */
 export function neverHappened(counts: Readonly<Record<string, number>>, names: readonly string[] = sometimes): readonly string[] {
   return names.filter((name) => !((counts[name] ?? 0) > 0));
 }

@@ -1,10 +1,7 @@
-/**
- * This file holds that a term has one leader, whoever is asked, whenever: what nodes say of whom they hear.
- */
 import type { Told } from "../world/node-world.ts";
 import type { Report } from "./finding.ts";
 
-/** The leader of each term, as nodes have named it. */
+/** Checks that all nodes report the same leader for a term, at any time. */
 export class TermLeaders {
   readonly #report: Report;
   readonly #leaders = new Map<number, string>();

@@ -1,6 +1,6 @@
 /**
- * This file judges watches at the end of a run: what each one delivered is exactly what the log changed, within its
- * targets and from its first revision on: ordered, unique, whole revisions, without a gap, also over resumes.
+ * End-of-run checks of watches. Each delivers exactly the log's changes that match its targets, from its start revision on: in
+ * order, once, in whole revisions and without gaps, even across resumes.
  */
 import { unreachable } from "../../../src/base/assert.ts";
 import type { Change, ChangeBatch, WatchTarget } from "../../../src/machine/change.ts";
@@ -9,26 +9,25 @@ import type { CommittedFact } from "./committed-log.ts";
 import type { Finding } from "./finding.ts";
 import { type WireItem, wireChange } from "./wire-form.ts";
 
-/** The changes of one revision: as the service gives them, or as the wire shows them. */
+/** The changes of one revision, as the service returns them or in wire form. */
 export type WatchedBatch =
   | Pick<ChangeBatch, "revision" | "changes">
   | { readonly revision: number; readonly wireChanges: readonly WireItem[] };
 
-/** One logical watch, over all the nodes it was resumed on. */
+/** One logical watch, across all the nodes on which it was resumed. */
 export type WatchRecord = {
   readonly watch: number;
   readonly targets: readonly WatchTarget[];
-  /** The first revision of interest. */
+  /** The start revision. */
   readonly fromRevision: number;
-  /** In the order in which they came. */
+  /** In order of arrival. */
   readonly batches: readonly WatchedBatch[];
-  /** The last revision it was told to have covered; at least the last batch's. */
+  /** The last revision reported as covered. At least that of the last batch. */
   readonly coveredRevision: number;
-  /** It was ended with `compacted`: where it stood, and the floor it was given. */
+  /** Set if the watch ended with `compacted`: its position, and the reported compaction floor. */
   readonly compacted: { readonly nextRevision: number; readonly compactRevision: number } | null;
 };
 
-/** What is wrong, one line each, at most `findingsMax`; empty when nothing is. */
 export function checkWatches(
   facts: readonly CommittedFact[],
   watches: readonly WatchRecord[],
@@ -49,7 +48,7 @@ export function checkWatches(
   return findings;
 }
 
-/** Whether a watch of `targets` is told of `change`. */
+/** Whether a watch of `targets` receives `change`. */
 export function selects(targets: readonly WatchTarget[], change: Change): boolean {
   return targets.some((target) => {
     const subject = subjectOf(change);

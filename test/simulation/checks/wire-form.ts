@@ -1,15 +1,13 @@
-/**
- * This file is what checks hold the messages of watches against: what the log says, in the form in which the wire shows it.
- */
+/** Converts the log's changes and items to their wire form, for comparison with watch messages. */
 import { configEntryJson, leaseShape, lockShape } from "../../../api/contract/wire-format.ts";
 import { unreachable } from "../../../src/base/assert.ts";
 import type { Change } from "../../../src/machine/change.ts";
 import type { SnapshotItems } from "../clients/snapshot-reading.ts";
 
-/** A change or an item as the wire has it: parsed JSON. */
+/** A change or item in wire form: parsed JSON. */
 export type WireItem = Readonly<Record<string, unknown>>;
 
-/** One change, in the shape `WatchEvent`. */
+/** One change as a `WatchEvent`. */
 export function wireChange(change: Change): WireItem {
   switch (change.kind) {
     case "configPut":
@@ -35,7 +33,7 @@ export function wireChange(change: Change): WireItem {
   }
 }
 
-/** All that a snapshot shows, as its messages show it. */
+/** A snapshot's items in wire form. */
 export function wireItems({ config, locks, leases }: SnapshotItems): Record<keyof SnapshotItems, readonly WireItem[]> {
   return {
     config: config.map((entry) => parsed(configEntryJson(entry))),

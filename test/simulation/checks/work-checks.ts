@@ -1,18 +1,14 @@
-/**
- * This file judges at the end of a run how much each entry did: what is due by the thousand must end in portions, or one entry stops
- * every node for as long as it takes.
- */
+/** Checks the work per entry. A mass expiry must be spread over several entries, or one entry would block every node. */
 import { endedPerEntryMax } from "../../../src/machine/limits.ts";
 import type { CommittedFact } from "./committed-log.ts";
 import type { Finding } from "./finding.ts";
 
-/** A command may end a hold and a wait that it meets and finds due, beside the share of the entry. */
+/** In addition to the entry's limit, a command may expire one hold and one wait that it encounters. */
 const endedByCommandMax = 2;
-/** Rows that an entry touches for each thing that it may end, with the grant that follows; and those of its own command. */
+/** The rows written per expiry, including the grant that follows, and by the entry's own command. */
 const rowsPerEnding = 40;
 const rowsOfCommandMax = 2_000;
 
-/** What is wrong, one line each, at most `findingsMax`; empty when nothing is. */
 export function checkWork(
   facts: readonly Pick<CommittedFact, "index" | "batches" | "rowsWritten">[],
   options: { readonly findingsMax: number },

@@ -1,21 +1,18 @@
-/**
- * This file says what a simulated client learns of a call: one of four things, as with the real API.
- */
 import { unreachable } from "../../../src/base/assert.ts";
 import type { Result } from "../../../src/base/result.ts";
 import type { Refusal } from "../../../src/machine/command.ts";
 import type { ServiceError } from "../../../src/service/service.ts";
 
-/** The end of a call, as its client sees it. */
+/** A call's outcome as the client sees it. As with the real API, there are four kinds. */
 export type ClientAnswer<Value> =
   | { readonly kind: "ok"; readonly value: Value }
-  /** `isRounded`: the wire does not show all of it. */
+  /** `isRounded`: the wire form omits some of the error's precision. */
   | { readonly kind: "refused"; readonly refusal: Refusal; readonly isRounded?: true }
-  /** This attempt certainly did nothing. */
+  /** This attempt certainly had no effect. */
   | { readonly kind: "notDone" }
   | { readonly kind: "unknown" };
 
-/** What a result of the service means to a client. */
+/** Classifies a service result for the client. */
 export function answerOf<Value>(result: Result<Value, ServiceError>): ClientAnswer<Value> {
   if (result.ok) return { kind: "ok", value: result.value };
   const { error } = result;

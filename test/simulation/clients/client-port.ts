@@ -1,8 +1,3 @@
-/**
- * This file is the way from a simulated client to a node and back: it takes time, loses requests and answers, and breaks
- * when the process at the other end goes.
- */
-
 import { openAt } from "../../../api/watch/watch-stream.ts";
 import { anyone, type Caller } from "../../../src/machine/caller.ts";
 import type { Answers, CommandBody } from "../../../src/machine/command.ts";
@@ -17,55 +12,60 @@ import { answerOf, type ClientAnswer } from "./client-answer.ts";
 import { nameHeaders, type RestAnswer, type RestCall } from "./rest-form.ts";
 import { RestPort, type RestValue } from "./rest-port.ts";
 
-/** The node that is called, the request id, and the time that the call may take. */
+/** The target node, the request id and the timeout. */
 export type CallOptions = { readonly node: number; readonly requestId: string | null; readonly timeoutMs: number };
 
-/** What a client asked for under a name, with what it had seen before. */
+/** A command that was sent with a request id. */
 export type NamedRequest = { readonly body: CommandBody; readonly requestId: string };
 
-/** Where nodes are to be found. */
+/** The cluster that clients connect to. */
 type Place = {
   readonly nodes: readonly SimNode[];
-  /** The machine at the address of a node. */
+  /** The machine that listens at a node's address. */
   readonly machineAt: (node: number) => SimNode | undefined;
-  /** How likely a request, or its answer, is lost. */
+  /** The probability that a request or its response is lost. */
   readonly loss: () => number;
 };
 
 const delayMsMean = 1;
-/** Named requests that are remembered, to be made again elsewhere. */
+/** The number of requests kept for a retry against a re-created cluster. */
 const namedMax = 10;
 
 type BodyOf<Kind extends CommandBody["kind"]> = Extract<CommandBody, { readonly kind: Kind }>;
 
-/** Said once: a reason of its own would be made with a stack for each call. */
+/** A shared abort reason. The default one would capture a stack trace for each call. */
 const hungUpReason = "hung up";
 
-/** A wait begins when its command is answered; and its timer runs on at the old rate when that of the clock changes, by up to four. */
+/**
+ * The deadline of an acquire, in timeouts. The wait starts when its command completes, and its timer keeps the old rate if the
+ * clock's rate changes, by a factor of up to four.
+ */
 const waitsMax = 6;
 
-/** Carries the calls of all clients of a run. */
+/**
+ * Carries all clients' calls to the nodes. It delays them, loses requests and responses, and fails them when the node crashes.
+ */
 export class ClientPort {
   readonly #counts = { crowds: 0, revisionsReached: 0, calls: 0, unknown: 0, notDone: 0 };
   readonly #scheduler: Scheduler;
   readonly #random: RandomStream;
   readonly #report: Report;
   readonly #api: RestPort;
-  /** Where clients go through the API: it; else null. */
+  /** Null unless clients use the REST API. */
   readonly #rest: RestPort | null;
   #place: Place = { nodes: [], machineAt: () => undefined, loss: () => 0 };
-  /** Which of the clusters that were made at these addresses it is, and the one in which each store was first seen. */
+  /** Counts the clusters created at these addresses. `#incarnationOf` has the one in which each store id was first seen. */
   #incarnation = 0;
   #recognized: string | null = null;
   readonly #incarnationOf = new Map<string, number>();
   readonly #named: NamedRequest[] = [];
-  /** The newest revision that any client was told of. */
+  /** The newest revision that any client has received. */
   newestRevision = 0;
-  /** The newest position that any node has shown, and the one that each named request began with. */
+  /** The newest position that any node has reported. `#sinceOf` has the position at each request's first attempt. */
   #seen: StorePosition | null = null;
   readonly #sinceOf = new Map<string, StorePosition | null>();
 
-  /** `rest`: by the API of the nodes instead of their services. */
+  /** With `rest`, calls use the nodes' API instead of their services. */
   constructor(world: { readonly scheduler: Scheduler; readonly random: RandomStream; readonly rest: boolean }, report: Report) {
     this.#api = new RestPort({ ...world, report, look: (position) => this.#look(position) });
     this.#rest = world.rest ? this.#api : null;
@@ -78,7 +78,7 @@ export class ClientPort {
     return { ...this.#counts, ...this.#rest?.counts };
   }
 
-  /** From now on the nodes are those; what was seen of others stays seen. */
+  /** Switches to another cluster. Positions seen in the previous one are kept. */
   goTo(place: Place): void {
     this.#place = place;
     this.newestRevision = 0;
@@ -86,7 +86,7 @@ export class ClientPort {
     this.#incarnation++;
   }
 
-  /** Some of the newest requests that have a name and began after a store was seen. */
+  /** Recent requests that have an id and started after a store was seen. */
   get named(): readonly NamedRequest[] {
     return this.#named.slice();
   }
@@ -99,12 +99,12 @@ export class ClientPort {
     return this.#place.nodes.length;
   }
 
-  /** The machine at the address of a node. */
+  /** The machine that listens at a node's address. */
   machineAt(node: number): SimNode | undefined {
     return this.#place.machineAt(node);
   }
 
-  /** How likely a request, or its answer, is lost now. */
+  /** The current probability that a request or its response is lost. */
   get loss(): number {
     return this.#place.loss();
   }
@@ -113,7 +113,7 @@ export class ClientPort {
     this.#scheduler.after(delayMs, run);
   }
 
-  /** A command; `done` is called once, at the latest a little after `timeoutMs`. */
+  /** Sends a command. Calls `done` once, at the latest shortly after `timeoutMs`. */
   execute<Kind extends CommandBody["kind"]>(
     body: BodyOf<Kind>,
     options: CallOptions & { readonly skipsApi?: true; readonly caller?: Caller },
@@ -133,26 +133,26 @@ export class ClientPort {
     });
   }
 
-  /** Any request of the API, as `RestPort.request` sends it. */
+  /** Sends any REST request with `RestPort.request`. */
   request(call: RestCall, options: CallOptions, done: (answer: ClientAnswer<RestAnswer>) => void): void {
     const { requestId } = options;
     const headers = { ...call.headers, ...nameHeaders({ requestId, since: this.#begin(requestId) }) };
     this.#call(options, done, (node, reply) => this.#api.request(node, { ...call, headers }, reply));
   }
 
-  /** Renews a lease of a certain store, as `RestPort.renewIn` does. */
+  /** Renews a lease of a specific store with `RestPort.renewIn`. */
   renewIn(storeId: string, leaseId: LeaseId, options: CallOptions, done: (answer: ClientAnswer<string | null>) => void): void {
     this.#call(options, done, (node, reply) => this.#api.renewIn(storeId, node, leaseId, reply));
   }
 
-  /** Clients that take leases and are never heard of again. */
+  /** Grants many leases that are never renewed. */
   crowd(
     { leases, ttlMs, spreadMs }: { readonly leases: number; readonly ttlMs: number; readonly spreadMs: number },
     random: RandomStream,
   ): void {
     this.#counts.crowds++;
     const body = { kind: "leaseGrant", ttlMs, owner: null } as const;
-    // All that come at once come to one node, and begin with the same entry's time.
+    // Simultaneous requests go to one node, so that their leases start at the same cluster time.
     const one = random.integer(0, this.nodeCount - 1);
     for (let left = leases; left > 0; left--) {
       const node = spreadMs === 0 ? one : random.integer(0, this.nodeCount - 1);
@@ -161,13 +161,13 @@ export class ClientPort {
     }
   }
 
-  /** Waits in the queue, through this node, until the call times out; the client hangs up then. */
+  /** Waits in the lock's queue through one node. The client disconnects when the call times out. */
   acquire(body: BodyOf<"lockAcquire">, options: CallOptions, done: (answer: ClientAnswer<Answers["lockAcquire"]>) => void): void {
     const { requestId, timeoutMs } = options;
     const since = this.#begin(requestId);
     const hangUp = new AbortController();
     const hungUp = (answer: ClientAnswer<Answers["lockAcquire"]>): void => {
-      // Some machines die without a word, and the node waits on for nobody.
+      // Some clients die silently, and the node keeps waiting.
       if (!this.#random.chance(0.3)) hangUp.abort(hungUpReason);
       this.#scheduler.promised();
       done(answer);
@@ -185,7 +185,7 @@ export class ClientPort {
     });
   }
 
-  /** A read of one key; linearizable unless `stale`. `revision` is where the node stood when it was made. */
+  /** Reads one key, linearizably unless `stale`. `revision` is the node's revision at the time of the read. */
   get(
     key: string,
     options: CallOptions & { readonly stale: boolean; readonly minRevision: Revision | null },
@@ -219,14 +219,14 @@ export class ClientPort {
     });
   }
 
-  /** A read that waited for a revision was answered just now, from what the node has applied. */
+  /** Checks that a read with `minRevision` was served at that revision or later. */
   #checkReached({ id }: SimNode, wanted: Revision, revision: number): void {
     this.#counts.revisionsReached++;
     if (revision < wanted)
       this.#report("waits for a revision", `a read from revision ${wanted} on was answered by ${id} at ${revision}`);
   }
 
-  /** Opens a watch at a node as the API does; `onGone` is called when the node dies. */
+  /** Opens a watch at a node as the API does. Calls `onGone` if the node crashes. */
   openWatch(
     node: number,
     options: Parameters<typeof openAt>[1] & { readonly twin: boolean },
@@ -236,7 +236,7 @@ export class ClientPort {
         readonly kind: "open";
         readonly watch: Watch;
         readonly snapshot: WatchSnapshot | null;
-        /** A second reader of the same snapshot, if one was asked for. */
+        /** A second reader of the same snapshot, if one was requested. */
         readonly twin: WatchSnapshot | null;
         readonly appliedIndex: number;
         readonly storeId: string;
@@ -257,12 +257,12 @@ export class ClientPort {
     return { kind: "open", watch, snapshot, twin: twin?.ok === true ? twin.value : null, appliedIndex, storeId };
   }
 
-  /** The revision of a node; 0 when it is down. */
+  /** A node's revision, or 0 if it is down. */
   revisionAt(node: number): number {
     return this.#place.machineAt(node)?.process?.service.position().revision ?? 0;
   }
 
-  /** What was seen before the first attempt of a request; null when that was nothing. */
+  /** The position seen before a request's first attempt, or null if there was none. */
   #begin(requestId: string | null): StorePosition | null {
     if (requestId === null) return null;
     const known = this.#sinceOf.get(requestId);
@@ -275,7 +275,7 @@ export class ClientPort {
     if (this.#named.push(request) > namedMax) this.#named.shift();
   }
 
-  /** What is seen of one store under an id is never that of another one. */
+  /** Checks that two clusters never share a store id. */
   #recognize(storeId: string): void {
     this.#recognized = storeId;
     const known = this.#incarnationOf.get(storeId) ?? this.#incarnation;
@@ -283,7 +283,7 @@ export class ClientPort {
     if (known !== this.#incarnation) this.#report("one store an id", `${storeId} is that of a cluster that was wiped`);
   }
 
-  /** Sees where the node stands. */
+  /** Records the node's position. */
   #lookAt<Service extends Pick<KeyholdService, "position">>(service: Service): Service {
     const { storeId, appliedIndex: index } = service.position();
     this.#look({ storeId, index });
@@ -293,11 +293,11 @@ export class ClientPort {
   #look({ storeId, index }: { readonly storeId: string; readonly index: number }): void {
     if (storeId !== this.#recognized && storeId !== "") this.#recognize(storeId);
     const isNewer = storeId !== this.#seen?.storeId || index > this.#seen.index;
-    // A node that is in no cluster yet has no store.
+    // A node that is not in a cluster yet has no store id.
     if (isNewer && storeId !== "") this.#seen = { storeId, index: toLogIndex(index) };
   }
 
-  /** One exchange. The client's own patience is a little longer than what it grants the node. */
+  /** One request and response. The client's timeout is slightly longer than the one that it gives the node. */
   #call<Value>(
     options: CallOptions,
     done: (answer: ClientAnswer<Value>) => void,

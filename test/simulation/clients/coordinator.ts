@@ -1,7 +1,7 @@
 /**
- * This file is a client that uses what locks and config can do beyond the plain: several locks at once, reentry, lock-delays, proclamations,
- * guards, comparisons, rollouts, approvals and compaction. It has names of its own, speaks to the service of a node, and often leaves without a release.
- * `checks/meaning-checks.ts` and `checks/rule-checks.ts` judge what comes of it.
+ * A client of the advanced lock and config features: multi-lock acquires, reentrancy, lock-delays, proclamations, guards,
+ * conditions, rollouts, approvals and compaction. It uses its own names, calls the service directly, and often leaves without
+ * releasing. `checks/semantics-checks.ts` and `checks/policy-checks.ts` check the results.
  */
 
 import { anyone, type Caller } from "../../../src/machine/caller.ts";
@@ -20,10 +20,10 @@ const healthKey = "healthy";
 
 type Held = Guard & { readonly leaseId: LeaseId };
 type Answer = Answers[keyof Answers] | undefined;
-/** Yields commands, and is given the answer to each; undefined when there was none, or a refusal. */
+/** Yields commands and receives each result, or undefined if the command was rejected. */
 type Story = Generator<CommandBody | { readonly caller: Caller; readonly body: CommandBody }, void, Answer>;
 
-/** Plays one short story; `done` when it is over. */
+/** Runs one short scenario, then calls `done`. */
 export function coordinate(
   { client, port }: { readonly client: Client; readonly port: ClientPort },
   random: RandomStream,
@@ -75,7 +75,7 @@ function* withLocks(random: RandomStream): Story {
   }
 }
 
-/** The hold of `name`, which is the last of several. */
+/** The hold of `name`, which is the last lock of a multi-lock acquire. */
 function heldBy(name: string, answer: Answer): Held | undefined {
   if (answer === undefined || !("leaseId" in answer)) return undefined;
   if ("fences" in answer) return { name, leaseId: answer.leaseId, fence: toFence(Math.max(...answer.fences)) };
@@ -101,7 +101,7 @@ function* withConfig(random: RandomStream, newestRevision: number): Story {
   ]);
 }
 
-/** One principal stages a change, and another one, or the same, makes that change or another one. */
+/** One principal stages a change. Then the same or another principal makes that change or a different one. */
 function* withPolicy(random: RandomStream): Story {
   const principals = ["ann", "bob"];
   const bySomebody = (body: CommandBody) =>

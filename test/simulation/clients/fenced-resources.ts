@@ -1,12 +1,10 @@
-/**
- * This file is the resources that the locks of a run guard: each remembers the highest fence that it saw, and refuses lower ones.
- */
+/** The resources that locks guard. Each remembers the highest fencing token that it has seen, and rejects lower ones. */
 import type { Records } from "./records.ts";
 
-/** The highest fence that each resource saw, by the records of its run. */
+/** Each resource's highest fencing token, per run. */
 const resources = new WeakMap<Records, Map<string, number>>();
 
-/** Sends a write to the resource of a lock. What is returned lets it arrive, and records whether it was accepted. */
+/** Sends a write to a lock's resource. The returned function delivers it and records whether it was accepted. */
 export function sendFenced(
   records: Records,
   write: { readonly client: number; readonly name: string; readonly fence: number },
@@ -21,7 +19,7 @@ export function sendFenced(
   };
 }
 
-/** Fences of two stores cannot be compared: a new store guards new resources, which no write that is still on its way reaches. */
+/** Fencing tokens of two stores are not comparable, so a new store guards new resources. Writes in flight do not reach them. */
 export function replaceResources(records: Records): void {
   resources.delete(records);
 }

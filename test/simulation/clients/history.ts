@@ -1,17 +1,17 @@
 /**
- * This file is the shape of what clients of one run saw of the config keys: one operation a call, with when it was
- * called, when it returned and what came back. The checkers read nothing else about clients.
+ * The clients' history of config operations: the call time, return time and result of each. The history checkers use nothing
+ * else.
  */
 import { unreachable } from "../../../src/base/assert.ts";
 
-/** What a write demands of its key. `value` is what the client saw under `revision`; checks that mistrust revisions use it. */
+/** A write's precondition. `value` is what the client saw at `revision`, for the checks that do not trust revisions. */
 export type Expectation =
   | { readonly kind: "none" }
   | { readonly kind: "absent" }
   | { readonly kind: "exists" }
   | { readonly kind: "matches"; readonly revision: number; readonly value: string };
 
-/** Written values are unique in a history, so that a value names the write it came from. */
+/** Written values are unique in a history, so that a value identifies its write. */
 export type KeyInput =
   | { readonly kind: "get" }
   | { readonly kind: "put"; readonly value: string; readonly expectation: Expectation }
@@ -19,19 +19,19 @@ export type KeyInput =
 
 /** The result of one operation on a key. */
 export type KeyOutput =
-  /** `value` null: the key did not exist, and `revision` says nothing. */
+  /** If `value` is null, the key did not exist and `revision` is meaningless. */
   | { readonly kind: "read"; readonly value: string | null; readonly revision: number }
   | { readonly kind: "written"; readonly revision: number }
-  /** The expectation failed; `actual` is the key's revision then, null when it did not exist. */
+  /** The precondition failed. `actual` is the key's revision, or null if it did not exist. */
   | { readonly kind: "mismatch"; readonly actual: number | null }
-  /** A delete found nothing to delete. */
+  /** A delete found no key. */
   | { readonly kind: "notFound" }
-  /** The write may happen, or have happened, at any time from its call on. */
+  /** The write may take effect at any time after its call, or never. */
   | { readonly kind: "unknown" };
 
 /**
- * One call. Times are any numbers of one clock that orders the whole run; at equal times two operations count as
- * concurrent. Operations that certainly did nothing, and reads without an answer, are not recorded.
+ * One call. All times come from one clock, and operations that touch at equal times are concurrent. Operations that certainly had
+ * no effect, and reads without a response, are not recorded.
  */
 export type KeyOperation = {
   readonly client: number;
@@ -41,20 +41,19 @@ export type KeyOperation = {
   readonly output: KeyOutput;
   /** Infinity when the output is unknown. */
   readonly returnedAt: number;
-  /** Names the request, when it was sent with a name. */
+  /** Set if the request had an id. */
   readonly requestId?: string;
 };
 
-/** One committed write of a config key, as the log tells it; `value` null is a deletion. */
+/** One committed write of a config key. A null `value` is a delete. */
 export type CommittedWrite = {
   readonly revision: number;
   readonly key: string;
   readonly value: string | null;
-  /** The request that it carried out, when that had a name. */
+  /** Set if the request had an id. */
   readonly requestId?: string;
 };
 
-/** Writes one operation for people. */
 export function describeOperation(operation: KeyOperation): string {
   const { input, output } = operation;
   const what =

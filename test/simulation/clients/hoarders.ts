@@ -1,8 +1,3 @@
-/**
- * This file is the clients that fill the state with large values, and delete them again. What the refusals must be is judged
- * at the end, by the log; that a delete is never refused for want of room, here as well.
- */
-
 import type { CommandBody } from "../../../src/machine/command.ts";
 import type { Report } from "../checks/finding.ts";
 import type { Hoard } from "../faults/filling.ts";
@@ -11,16 +6,19 @@ import type { ClientAnswer } from "./client-answer.ts";
 import type { ClientPort } from "./client-port.ts";
 
 const timeoutMs = 1500;
-/** Values differ in size by so much. */
+/** Value sizes vary by this fraction. */
 const spread = 0.5;
 
 type World = { readonly port: ClientPort; readonly report: Report };
 
-/** Carries out the hoards of a tape. */
+/**
+ * Clients that fill the quota with large values and delete them again. The log replay checks the rejections. This class also
+ * checks that the quota never rejects a delete.
+ */
 export class Hoarders {
   readonly counts = { hoards: 0, hoarded: 0, hoardsRefused: 0, hoardsFreed: 0, roomsMade: 0 };
   readonly #world: World;
-  /** Keys that may be there. */
+  /** Keys that may exist. */
   readonly #keys = new Set<string>();
   #puts = 0;
 
@@ -42,7 +40,7 @@ export class Hoarders {
     next();
   }
 
-  /** Deletes all that was hoarded, through `node`; `done` when each deletion has an answer, or was given up. */
+  /** Deletes all of these keys through `node`. Calls `done` when every delete has completed or timed out. */
   makeRoom(node: number, done: () => void): void {
     this.counts.roomsMade++;
     let left = this.#keys.size + 1;
@@ -92,7 +90,7 @@ export class Hoarders {
   }
 }
 
-/** Whether a client was told that there is no room. */
+/** Whether a call was rejected by the quota. */
 export function isFull(answer: ClientAnswer<unknown>): boolean {
   return answer.kind === "refused" && answer.refusal.kind === "quotaExceeded";
 }

@@ -1,7 +1,3 @@
-/**
- * This file is how simulated clients use locks: take one, keep it alive, write to the resource it guards, and let go,
- * or forget to, or come back to the resource when the hold is long over.
- */
 import type { Answers, CommandBody } from "../../../src/machine/command.ts";
 import type { Fence, LeaseId } from "../../../src/machine/types.ts";
 import { rateErrorMax } from "../world/clock-model.ts";
@@ -22,7 +18,10 @@ type Hold = {
 /** Longer than any run. */
 const longWaitMs = 3_600_000;
 
-/** The locks of one client. */
+/**
+ * One client's lock workload. It acquires a lock, renews its lease and writes to the fenced resource. Then it releases the lock,
+ * abandons it, or writes again long after the hold has ended.
+ */
 export class LockClient {
   readonly #client: Client;
   readonly #workload: Workload;
@@ -32,14 +31,14 @@ export class LockClient {
     this.#workload = workload;
   }
 
-  /** Takes a lock, uses it and lets go. `done` is called when the client is free for other things. */
+  /** Acquires, uses and releases a lock. Calls `done` when the client is idle again. */
   cycle(random: RandomStream, done: () => void): void {
     const { port, options, records } = this.#workload;
     const client = this.#client;
     const name = `l${random.integer(0, options.locks - 1)}`;
     const ttlMs = Math.round(random.magnitude(500, 5000));
     const patienceMs = Math.round(random.magnitude(100, 10_000));
-    // Many ask for a place for much longer than they will live.
+    // Many clients request a wait that is much longer than their own lifetime.
     const waitMs = random.chance(0.3) ? 0 : random.chance(0.4) ? longWaitMs : patienceMs;
     const body: CommandBody = {
       kind: "lockAcquire",
@@ -75,7 +74,7 @@ export class LockClient {
           fence,
           leaseId,
           ttlMs,
-          // A hold that was waited for began at a time that the client does not know; it counts from its first renewal.
+          // A queued hold started at a time that the client does not know, so it counts from its first renewal.
           untilMs: ticket === null ? sentAtMs + ttlMs / (1 + rateErrorMax) : receivedAtMs,
           endsAtMs: receivedAtMs + random.exponential(1.5 * ttlMs),
           over: false,
@@ -86,7 +85,7 @@ export class LockClient {
     );
   }
 
-  /** Grants a lease, ties a key and a lock to it, and ends it, or the lock, or neither. */
+  /** Grants a lease and attaches a key and a lock to it. Then it ends the lease, the lock, or neither. */
   leaseCycle(random: RandomStream, done: () => void): void {
     const { port, options } = this.#workload;
     const client = this.#client;
@@ -139,7 +138,7 @@ export class LockClient {
     });
   }
 
-  /** Renews every third of the TTL until the hold is over. Now and then the client sleeps through a deadline. */
+  /** Renews every third of the TTL until the hold ends. Sometimes the client sleeps through a deadline. */
   #keepAlive(hold: Hold, random: RandomStream): void {
     const { port, records } = this.#workload;
     const sentAtMs = port.nowMs;
@@ -166,10 +165,10 @@ export class LockClient {
     );
   }
 
-  /** Writes to the resource now and then, and lets go in the end. */
+  /** Writes to the resource at random intervals, then usually releases the lock. */
   #use(hold: Hold, random: RandomStream, done: () => void): void {
     const { port } = this.#workload;
-    // A careful client stops at its own deadline; a careless one relies on the fence.
+    // A careful client stops at its own deadline. A careless one relies on the fencing token.
     const careless = random.chance(0.3);
     const next = (): void => {
       if (hold.over || port.nowMs >= hold.endsAtMs) {

@@ -1,19 +1,17 @@
-/**
- * This file writes marks: writes that must succeed soon, by which a run knows that a part of the cluster serves. Where the
- * state is full, room is made first, as an operator would.
- */
-
 import type { CommandBody } from "../../../src/machine/command.ts";
 import { readMeta } from "../../../src/machine/state/meta.ts";
 import { requestShareBytes } from "../../../src/machine/state/usage.ts";
 import type { Cluster } from "../world/cluster.ts";
 import { isFull } from "./hoarders.ts";
 
-/** Writes marks through the clients' port. */
+/**
+ * Writes that must succeed soon, which show that part of the cluster is available. If the quota is full, space is freed first, as
+ * an operator would.
+ */
 export class Marks {
   #count = 0;
 
-  /** Writes through any node of `core` until one write is acknowledged; what it returns says whether one was. */
+  /** Writes through random nodes of `core` until one write is acknowledged. The returned function reports whether one was. */
   write(cluster: Cluster, core: ReadonlySet<number>): () => boolean {
     const { clients, streams, electionMs, hoarders } = cluster;
     let written = false;
@@ -33,8 +31,9 @@ export class Marks {
 }
 
 /**
- * Whether remembered requests alone fill the quota, which no delete helps against; then a refusal, which is committed too, shows that the
- * cluster serves. Only the tiny quotas of runs allow this: the smallest real one holds all requests with room to spare (`quota.test.ts`).
+ * Whether remembered requests alone fill the quota, so that no delete helps. A rejection is committed too, so it then shows that
+ * the cluster is available. Only the simulator's tiny quotas allow this: the smallest real quota holds all requests
+ * (`quota.test.ts`).
  */
 function isFullOfRequests(cluster: Cluster): boolean {
   const tables = cluster.leader()?.process?.service.inside.tables;

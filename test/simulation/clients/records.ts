@@ -1,14 +1,10 @@
-/**
- * This file is what a run writes down about its clients, for the checks at the end.
- */
-
 import type { LockEvent } from "../checks/lock-checks.ts";
 import type { RequestAnswer } from "../checks/request-checks.ts";
 import type { RouteRecord } from "../checks/route-checks.ts";
 import type { WatchRecord } from "../checks/watch-checks.ts";
 import type { KeyOperation } from "./history.ts";
 
-/** A read, which must show what the log held at `revision`. A `stale` one promised nothing about being recent. */
+/** A read, which must show the key as it was at `revision`. A `stale` read need not be recent. */
 export type KeyRead = {
   readonly key: string;
   readonly value: string | null;
@@ -17,7 +13,7 @@ export type KeyRead = {
   readonly stale: boolean;
 };
 
-/** All records of one run. */
+/** What a run records about its clients, for the end-of-run checks. */
 export type Records = {
   readonly operations: KeyOperation[];
   readonly locks: LockEvent[];

@@ -1,6 +1,6 @@
 /**
- * This file writes what simulated clients ask for as requests of the REST API, and reads what they learn from the answers: statuses,
- * ETags, fences and the codes of problems, and nothing that is not on the wire.
+ * Encodes simulated clients' commands as REST requests, and decodes the responses. It uses only what is on the wire: statuses,
+ * ETags, fencing tokens and error codes.
  */
 
 import { problems } from "../../../openapi/generated/problems.ts";
@@ -18,17 +18,17 @@ export type RestCall = {
   readonly body?: string | Uint8Array<ArrayBuffer>;
 };
 
-/** An answer, its body parsed. */
+/** A response with its parsed body. */
 export type RestAnswer = {
   readonly status: number;
   readonly headers: Headers;
   readonly body: Readonly<Record<string, unknown>>;
 };
 
-/** The name of a request, and what its sender had seen before; null where there is none. */
+/** A request's id, and the position that the client saw before its first attempt. Each is null if absent. */
 export type RestName = { readonly requestId: string | null; readonly since: StorePosition | null };
 
-/** The headers that carry a name. */
+/** The idempotency headers. */
 export function nameHeaders(name: RestName): Record<string, string> {
   const named: Record<string, string> = {};
   if (name.requestId !== null) named["Idempotency-Key"] = name.requestId;
@@ -36,7 +36,7 @@ export function nameHeaders(name: RestName): Record<string, string> {
   return named;
 }
 
-/** `holdMs` is how long an acquire may be held open. */
+/** `holdMs` is the long-poll duration of an acquire. */
 export function commandCall(body: CommandBody, name: RestName, holdMs: number): RestCall {
   const named = nameHeaders(name);
   const json = (method: string, path: string, value: object): RestCall => ({
@@ -97,7 +97,7 @@ function preconditionHeaders(precondition: Precondition): Record<string, string>
   }
 }
 
-/** What a client learns of a command. Throws when the answer is none that the contract knows. */
+/** Decodes a command's response. Throws if the response violates the API contract. */
 export function commandAnswer<Kind extends CommandBody["kind"]>(
   body: Extract<CommandBody, { readonly kind: Kind }>,
   requestId: string | null,
@@ -152,13 +152,13 @@ function writtenIn(body: CommandBody, { headers, status, body: said }: RestAnswe
   }
 }
 
-/** What a problem means to a client: certainly nothing was done, nobody knows, or why it was refused. */
+/** Classifies an error response: no effect, unknown outcome, or rejected. */
 export function problemAnswer(requestId: string | null, answer: RestAnswer): ClientAnswer<never> {
   const code = codeOf(answer);
   if (code === "outcome_unknown") return { kind: "unknown" };
   if (nothingDone.has(code)) return { kind: "notDone" };
   const refusal = refusalOf(code, requestId, answer.body);
-  // How long a lock is held is shown in whole milliseconds only.
+  // The wire form rounds a lock's remaining time to whole milliseconds.
   return code === "lock_held" ? { kind: "refused", refusal, isRounded: true } : { kind: "refused", refusal };
 }
 
@@ -198,7 +198,7 @@ function refusalOf(code: string, requestId: string | null, said: RestAnswer["bod
     case "request_mismatch":
       return { kind: "requestMismatch", requestId: requestId ?? "" };
     case "limit_reached": {
-      // The contract has the name as text.
+      // The API contract types the limit's name as a string.
       const limit = String(said["limit"]) as Extract<Refusal, { readonly kind: "limitReached" }>["limit"];
       return { kind: "limitReached", limit, max: numberIn(said["max"]) };
     }
@@ -209,7 +209,7 @@ function refusalOf(code: string, requestId: string | null, said: RestAnswer["bod
   }
 }
 
-/** The code of a problem, which must have its status and come in its form. */
+/** An error response's code. Asserts that the status and content type match it. */
 export function codeOf({ status, headers, body }: RestAnswer): string {
   const code = String(body["code"]);
   const known: Readonly<Record<string, { readonly status: number }>> = problems;
@@ -218,13 +218,13 @@ export function codeOf({ status, headers, body }: RestAnswer): string {
   return code;
 }
 
-/** The revision that an ETag names. */
+/** The revision in the ETag. */
 export function taggedRevision(headers: Headers): ReturnType<typeof toRevision> {
   const tag = /^"(\d+)"$/.exec(headers.get("etag") ?? "");
   return toRevision(numberIn(Number(tag?.[1])));
 }
 
-/** Where the node stood that answered; null while it is in no cluster. */
+/** The responding node's position, or null if it is not in a cluster yet. */
 export function positionIn(
   headers: Headers,
 ): { readonly storeId: string; readonly index: number; readonly revision: number } | null {

@@ -1,8 +1,3 @@
-/**
- * This file is the way of simulated clients to a node over its API: REST for everything, and the socket of the watch gateway for some
- * of the renewals. What cannot be on the wire is a finding.
- */
-
 import { assert } from "../../../src/base/assert.ts";
 import type { Answers, CommandBody } from "../../../src/machine/command.ts";
 import type { ConfigEntry } from "../../../src/machine/query.ts";
@@ -29,22 +24,25 @@ type World = {
   readonly scheduler: Scheduler;
   readonly random: RandomStream;
   readonly report: Report;
-  /** An answer shows where its node stood. */
+  /** Called with the node's position from each response. */
   readonly look: (position: { readonly storeId: string; readonly index: number }) => void;
 };
 
 type Reply<Value> = (answer: ClientAnswer<Value>) => void;
 
-/** How a key is read: by this node alone, and from which revision on. */
+/** Whether a read is served locally, and its minimum revision. */
 export type RestRead = { readonly stale: boolean; readonly minRevision: Revision | null };
-/** What was read, null where there is no such key, and where the node stood. */
+/** The entry, or null if the key does not exist, and the node's revision. */
 export type RestValue = { readonly entry: Pick<ConfigEntry, "record"> | null; readonly revision: number };
 
-/** How many renewals go by the socket, and how long such a socket stays open, in ms. */
+/** The share of renewals that use a socket, and the range of that socket's lifetime. */
 const socketShare = 0.5;
 const socketMs = [10, 20_000] as const;
 
-/** The way to the API of all nodes. */
+/**
+ * Sends simulated clients' calls through a node's API: REST for everything, and Socket.IO for some renewals. A response that
+ * violates the API contract is a finding.
+ */
 export class RestPort {
   readonly counts = { restCalls: 0, socketRenewals: 0, lockNotices: 0 };
   readonly #world: World;
@@ -53,7 +51,7 @@ export class RestPort {
     this.#world = world;
   }
 
-  /** Sends a command; `reply` is called once, or never when the process dies first. */
+  /** Sends a command. Calls `reply` once, or never if the process crashes first. */
   execute<Kind extends CommandBody["kind"]>(
     node: SimNode,
     body: Extract<CommandBody, { readonly kind: Kind }>,
@@ -62,7 +60,7 @@ export class RestPort {
   ): void {
     const renewal: CommandBody = body;
     if (renewal.kind === "leaseRenew" && this.#world.random.chance(socketShare)) {
-      // The one kind that this answers.
+      // `Kind` is "leaseRenew" here.
       this.#renew(node, renewal.leaseIds, reply as unknown as Reply<Answers["leaseRenew"]>);
       return;
     }
@@ -75,17 +73,17 @@ export class RestPort {
     );
   }
 
-  /** Sends any request. Replies with the whole answer, also of a refusal, unless it is one after which a client tries again. */
+  /** Sends any request. Replies with the whole response, even for an error, unless the error is retryable. */
   request(node: SimNode, call: RestCall, reply: Reply<RestAnswer>): void {
     this.#fetch(node, call, { signal: null, unanswered: () => reply({ kind: "unknown" }) }, (said) => {
       if (call.path.startsWith("/v3/")) return reply({ kind: "ok", value: said });
-      // A repeat is made of the same commands as the first attempt, whatever was written between them.
+      // A retry consists of the same commands as the first attempt, whatever was written in between.
       assert(said.status < 400 || !["invalid_request", "request_mismatch"].includes(codeOf(said)), JSON.stringify(said.body));
       reply(said.status < 500 || said.status === 507 ? { kind: "ok", value: said } : problemAnswer(null, said));
     });
   }
 
-  /** Renews a lease of a certain store. Replies with the code of the problem; null when it was renewed. */
+  /** Renews a lease of a specific store. Replies with the error code, or null on success. */
   renewIn(storeId: string, node: SimNode, leaseId: LeaseId, reply: Reply<string | null>): void {
     const call = { method: "POST", path: `/v1/leases/${leaseId}/keepalive`, headers: { "Keyhold-Store": storeId } };
     this.#fetch(node, call, { signal: null, unanswered: () => reply({ kind: "unknown" }) }, (said) =>
@@ -93,7 +91,7 @@ export class RestPort {
     );
   }
 
-  /** Reads one key; `revision` is where the node stood when it answered. */
+  /** Reads one key. `revision` is the node's revision when it responded. */
   get(node: SimNode, key: string, { stale, minRevision }: RestRead, reply: Reply<RestValue>): void {
     const query = new URLSearchParams();
     if (stale) query.set("consistency", "stale");
@@ -185,7 +183,7 @@ export class RestPort {
     );
   }
 
-  /** Reads what was said; what makes no sense is a finding. */
+  /** Runs `read`, which decodes a response, and reports an exception as a finding. */
   #judge(who: string, read: () => void): void {
     try {
       read();
@@ -195,7 +193,7 @@ export class RestPort {
   }
 }
 
-/** Of NDJSON: the fields of its last line, and the others as `lines`. */
+/** Parses a body. For NDJSON, returns the last line's fields, with the other lines as `lines`. */
 function bodyOf(text: string, headers: Headers): RestAnswer["body"] {
   if (headers.get("content-type") !== "application/x-ndjson") return text === "" ? {} : JSON.parse(text);
   const lines = text

@@ -1,7 +1,7 @@
 /**
- * This file is a client of the routes that a node composes of several reads and commands, between which anything may happen: patches, rollbacks,
- * approvals, dumps, long polls, references, barriers, elections, groups, and the transactions of both faces.
- * `checks/route-checks.ts` holds each answer against the log.
+ * A client of the routes that a node composes from several reads and commands, between which anything may happen: patches,
+ * rollbacks, approvals, dumps, long polls, references, barriers, elections, groups, and native and etcd transactions.
+ * `checks/route-checks.ts` checks each response against the log.
  */
 import { unreachable } from "../../../src/base/assert.ts";
 import { barrier, election, group, type RouteAsk, routedKeys, routedPrefix } from "../checks/route-checks.ts";
@@ -9,14 +9,14 @@ import type { RandomStream } from "../world/random.ts";
 import type { RestAnswer, RestCall } from "./rest-form.ts";
 import type { Client, Workload } from "./workload.ts";
 
-/** Yields requests, and is given the body of each answer. It ends at the first problem. */
+/** Yields requests and receives each response body. It ends at the first error. */
 type Story = Generator<RouteAsk, void, RestAnswer["body"]>;
 
 const referring = "referring";
-/** How long a long poll or an arrival is held. */
+/** The long-poll duration of a read or a barrier arrival. */
 const holdMs = 300;
 
-/** Plays one short story; `done` when it is over. */
+/** Runs one short scenario, then calls `done`. */
 export function useRoutes(
   { client, port, records }: { readonly client: Client } & Pick<Workload, "port" | "records">,
   random: RandomStream,
@@ -30,7 +30,7 @@ export function useRoutes(
     client.send<RestAnswer>(
       (options, reply) => {
         lastSentAtMs = port.nowMs;
-        // Reads go to any node: the one that has just answered does not lag.
+        // Reads go to a random node, because the one that just responded does not lag.
         port.request(call, call.method === "GET" ? { ...options, node: random.integer(0, port.nodeCount - 1) } : options, reply);
       },
       { random, requestId, timeoutMs: holdMs + random.magnitude(100, 1000) },
@@ -46,7 +46,7 @@ export function useRoutes(
       done();
       return;
     }
-    // Clients alone seldom meet within one request, so somebody writes at the very same time.
+    // Clients rarely collide within one request, so send a concurrent write.
     const ask = step.value;
     if (ask.kind !== "put" && random.chance(0.5))
       send(putOf("key" in ask ? ask.key : random.pick(routedKeys), random), () => undefined);

@@ -1,7 +1,3 @@
-/**
- * This file is clients that look for the effect of a fault: when one is done to a node, some read there, others write elsewhere
- * and take locks. A stale read, or a lease that ends early, shows only to those who look in that moment.
- */
 import type { Cluster } from "../world/cluster.ts";
 import type { RandomStream } from "../world/random.ts";
 import type { SimNode } from "../world/sim-node.ts";
@@ -12,7 +8,10 @@ const writersMax = 3;
 const holdersMax = 3;
 const looks = 10;
 
-/** Sends clients to the nodes that a fault concerns. */
+/**
+ * Clients that probe for a fault's effects: some read at the affected node, while others write and acquire locks elsewhere. A
+ * stale read or an early lease expiry is visible only at that moment.
+ */
 export class Scouts {
   readonly #cluster: Cluster;
   readonly #random: RandomStream;
@@ -20,7 +19,7 @@ export class Scouts {
   readonly #writers: readonly Client[];
   readonly #holders: readonly Client[];
 
-  /** `firstNumber` is the number of the first of them among all clients. */
+  /** `firstNumber` is the client number of the first probe client. */
   constructor(cluster: Cluster, workload: Workload, firstNumber: number) {
     this.#cluster = cluster;
     this.#random = cluster.streams.checks;
@@ -52,7 +51,7 @@ export class Scouts {
     const idle = (clients: readonly Client[]): Client | undefined => clients.find((client) => !client.busy);
     idle(this.#writers)?.probe(salt, "put", elsewhere.index);
     idle(this.#readers)?.probe(salt + 1, "get", node.index);
-    // What a cut off leader stamps and does not get committed must not count later on.
+    // The timestamp of a partitioned leader's uncommitted entry must have no effect later.
     if (salt % 4 === 0) idle(this.#writers)?.probe(salt + 3, "put", node.index);
     idle(this.#holders)?.probe(salt + 2, "lease", elsewhere.index);
   }

@@ -1,6 +1,3 @@
-/**
- * This file is all programs of a run that use the SDK: their machines, what is done to those, and when they rest.
- */
 import type { AnyValues, LiveConfig } from "../../../openapi/client/index.ts";
 import { unreachable } from "../../../src/base/assert.ts";
 import { at } from "../../../src/base/at.ts";
@@ -20,31 +17,31 @@ import { SdkRig, type SdkWorld } from "./sdk-rig.ts";
 import { drawKeptWatch, type KeptWatch, watchOn } from "./sdk-watches.ts";
 import type { Workload } from "./workload.ts";
 
-/** So that no other client has their numbers. */
+/** Above the numbers of all other clients. */
 const firstNumber = 1000;
 const threads = 2;
 const pauseMsMean = 400;
-/** Longer than it takes to find a node that serves, where most are silent. */
+/** Longer than it takes to find a serving node when most nodes are silent. */
 const probeMs = 60_000;
 /** After a close, a client's calls and watches end at once. Only giving up a lock or a queue position takes longer. */
 const closedMs = 5;
 const cleanupMs = 5_100;
 
-/** Codes by which a call says that it found nobody who serves. */
+/** Error codes that mean that no serving node was found. */
 const unserved: readonly string[] = ["unreachable", "no_leader", "outcome_unknown", "recovering", "overloaded", "shutting_down"];
 
 type Machine = {
   readonly machine: SdkMachine;
   readonly kept: readonly KeptWatch[];
   readonly keptCopy: KeptCopy;
-  /** Of the process that runs. */
+  /** The running process's live copy. */
   copy: LiveConfig<AnyValues, undefined> | null;
   rig: SdkRig | null;
-  /** Its client is closed, and its programs end. */
+  /** The client is closed, and its programs are ending. */
   closing: boolean;
 };
 
-/** Those of the plan; null where it has none. */
+/** Creates the plan's SDK clients, or returns null if it has none. */
 export function drawSdkClients(cluster: () => Cluster, workload: Workload, trace: Trace): SdkClients | null {
   const { options, records, report } = workload;
   if (options.sdk === undefined) return null;
@@ -63,7 +60,7 @@ export function drawSdkClients(cluster: () => Cluster, workload: Workload, trace
   });
 }
 
-/** All machines with the SDK of a run. */
+/** All SDK programs of a run, with their machines and faults. */
 export class SdkClients {
   readonly counts = { programs: 0, crashes: 0, closes: 0, pauses: 0, suspends: 0, probes: 0 };
   readonly network: SdkNetwork;
@@ -73,7 +70,7 @@ export class SdkClients {
   readonly #machines: readonly Machine[];
   #resting = false;
   #calm = false;
-  /** Things that are being done, which end soon when everybody rests. */
+  /** The number of operations in flight. They finish soon after `rest`. */
   #busy = 0;
   #ended = false;
 
@@ -81,7 +78,7 @@ export class SdkClients {
     this.#cluster = cluster;
     this.#world = world;
     const { scheduler } = cluster();
-    // Not the beginning of the stream that the plan was drawn from.
+    // A different seed, so that this does not repeat the stream that the plan was drawn from.
     this.#random = randomStreams((world.options.seed ^ 0x51ed_270b) >>> 0).sdk;
     this.network = new SdkNetwork({
       scheduler,
@@ -107,17 +104,16 @@ export class SdkClients {
     for (const machine of this.#machines) this.#begin(machine);
   }
 
-  /** Nobody is at anything but watching. */
+  /** Whether only watches are active. */
   get idle(): boolean {
     return this.#busy === 0;
   }
 
-  /** What they were told. */
   get records(): SdkRecords {
     return this.#world.sdk;
   }
 
-  /** What there was of them, and of what they were told. */
+  /** Counters of the programs and their results. */
   get totals(): Readonly<Record<string, number>> {
     const { holds, mutations, calls, watches, copies, handedOver, resumed } = this.records;
     const items = watches.reduce((sum, watch) => sum + watch.items.length, 0);
@@ -135,7 +131,7 @@ export class SdkClients {
     return { runs: 1, ...this.counts, ...this.network.counts, ...told, watches: watches.length };
   }
 
-  /** How far each watch and each copy has come. */
+  /** The revision that each watch and live copy has reached. */
   get covered(): readonly number[] {
     return this.#machines.flatMap(({ kept, copy }) => [...kept.map(({ revision }) => revision ?? 0), copy?.revision ?? 0]);
   }
@@ -173,7 +169,7 @@ export class SdkClients {
     }
   }
 
-  /** Nothing is done to them any more. Who is not running comes back. */
+  /** Ends fault injection and restarts the programs that are down. */
   calmDown(): void {
     this.#calm = true;
     this.network.calmDown();
@@ -183,7 +179,7 @@ export class SdkClients {
     }
   }
 
-  /** Programs end what they are at; watches read on, as fast as they can. */
+  /** Programs finish their current operations. Watches continue at full speed. */
   rest(): void {
     this.#resting = true;
     for (const { kept, rig } of this.#machines) {
@@ -193,7 +189,7 @@ export class SdkClients {
     for (const socket of this.network.sockets) if (socket.broken) socket.cut();
   }
 
-  /** What they were told was judged. They begin again, at the cluster that there is now; what they know of the one before they know. */
+  /** Clears the checked records and resumes the programs on the current cluster. They keep what they know of the previous one. */
   goOn(): void {
     const { holds, mutations, calls } = this.records;
     for (const list of [holds, mutations, calls]) list.length = 0;
@@ -201,7 +197,7 @@ export class SdkClients {
     for (const { rig } of this.#machines) if (rig !== null) this.#work(rig);
   }
 
-  /** Each client writes once, wherever it stands; the answer says whether all of them have been told that it was done. */
+  /** Makes each client write once, from its current state. The returned function reports whether all writes have settled. */
   probe(): () => boolean {
     let left = 0;
     for (const { rig } of this.#machines) {
@@ -214,7 +210,7 @@ export class SdkClients {
       this.network.scheduler.touched();
       void putting.then((written) => {
         left--;
-        // After the store was remade, who serves may say that an earlier attempt is forgotten.
+        // After the store is re-created, a serving node may report that an earlier attempt is forgotten.
         const isServed = written.ok || ("forgotten" in written.error && written.error.forgotten === true);
         if (!isServed && unserved.includes(written.error.code))
           this.#world.report(
@@ -226,10 +222,10 @@ export class SdkClients {
     return () => left === 0;
   }
 
-  /** Ends all programs and their watches, for good. */
+  /** Permanently stops all programs and their watches. */
   end(): void {
     this.#ended = true;
-    // What they show at the end is the end: nothing was missed.
+    // Record each live copy's final state, to check that it missed no change.
     for (const { copy, keptCopy } of this.#machines) {
       const last = keptCopy.shown.states.at(-1);
       if (last !== undefined && copy?.value !== undefined)
@@ -244,7 +240,7 @@ export class SdkClients {
     const name = `s${machine.number}.${number}`;
     const program: SdkProgram = { name, stalls: machine.stalls, goneAtMs: null };
     const { seed } = this.#world.options;
-    // What a program draws does not depend on what others do.
+    // A program's random draws do not depend on other programs.
     const random = randomStreams((Math.imul(seed, 0x9e37_79b1) ^ (number * 0x1_0001 + machine.number)) >>> 0).sdk;
     const endpoints = this.#cluster().nodes.map(({ id }) => addressOf(id).apiUrl);
     machine.run(() => {
@@ -297,14 +293,14 @@ export class SdkClients {
     if (rig === null) return;
     this.counts.crashes++;
     this.#leave(each, rig);
-    // What starts again is not stopped.
+    // The restarted process is not paused.
     each.machine.goOn();
     this.network.scheduler.after(downMs, () => {
       if (each.rig === null && !this.#ended) this.#begin(each);
     });
   }
 
-  /** The process is gone, with all that it was at. */
+  /** Ends the process and its operations in flight. */
   #leave(each: Machine, rig: SdkRig): void {
     each.rig = null;
     this.#busy -= rig.rounds;
@@ -312,7 +308,7 @@ export class SdkClients {
     rig.gone();
   }
 
-  /** Closes the client: everything must end then. */
+  /** Closes the client, which must end all of its activity. */
   #close(each: Machine): void {
     const { rig, machine } = each;
     if (rig === null || machine.isStalled || each.closing) return;
@@ -325,7 +321,7 @@ export class SdkClients {
 
   #closed(each: Machine, rig: SdkRig, mayCleanUp = true): void {
     if (each.rig !== rig) return;
-    // Who could not run in the meantime has a little more time.
+    // A process that was paused in the meantime gets more time.
     if (each.machine.isStalled || each.machine.stalls.some(({ untilMs }) => untilMs > this.network.scheduler.nowMs - closedMs)) {
       this.network.scheduler.after(closedMs, () => this.#closed(each, rig));
       return;

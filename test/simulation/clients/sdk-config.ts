@@ -1,6 +1,6 @@
 /**
- * This file is programs that read and write config through the SDK: compare-and-set, loops of it, and calls that are given up. What they
- * were told joins the histories of all other clients.
+ * Programs that read and write config through the SDK, with compare-and-set, update loops and aborted calls. Their results join
+ * the other clients' history.
  */
 import type { KeyholdErrorCode } from "../../../openapi/client/index.ts";
 import { unreachable } from "../../../src/base/assert.ts";
@@ -12,7 +12,7 @@ type WriteError = { readonly code: KeyholdErrorCode; readonly actual?: number | 
 
 const contentType = "text/plain";
 
-/** Does one thing with one key, or several things at once, which travel together as far as they can. */
+/** Runs one operation, or several concurrent ones, which the SDK batches where it can. */
 export async function useConfig(rig: SdkRig, seen: Map<string, Seen>): Promise<void> {
   const things = rig.random.chance(0.3) ? 2 + Math.floor(rig.random.fraction() * 5) : 1;
   await Promise.all(Array.from({ length: things }, () => useKey(rig, seen)));
@@ -49,7 +49,7 @@ function drawExpectation(rig: SdkRig, known: Seen | undefined): Expectation {
   return known === undefined || draw < 0.4 ? { kind: "absent" } : { kind: "matches", ...known };
 }
 
-/** The argument of the SDK that demands the same. */
+/** The SDK option for the same precondition. */
 function expectOf(expectation: Expectation) {
   switch (expectation.kind) {
     case "none":
@@ -89,7 +89,7 @@ async function put(rig: SdkRig, key: string, seen: Map<string, Seen>): Promise<v
   await rig.operate({ key, input: { kind: "put", value, expectation } }, output());
 }
 
-/** Writes two keys at one revision, or neither; each write joins the history of its own key. */
+/** Writes two keys in one transaction. Each write joins its own key's history. */
 async function putTogether(rig: SdkRig, seen: Map<string, Seen>): Promise<void> {
   const { random, client, world } = rig;
   const place = Math.floor(world.options.keys * random.fraction());
@@ -123,16 +123,16 @@ async function remove(rig: SdkRig, key: string, seen: Map<string, Seen>): Promis
   await rig.operate({ key, input: { kind: "delete", expectation } }, output());
 }
 
-/** A loop of compare-and-set, with each of its rounds written down. */
+/** A compare-and-set loop. Each round is recorded as an operation. */
 async function update(rig: SdkRig, key: string, seen: Map<string, Seen>): Promise<void> {
   const { random, client } = rig;
   const timeoutMs = random.magnitude(100, requestTimeoutMs);
-  /** Of the round that is under way. */
+  /** Settles the current round. */
   let settle: (output: KeyOutput | null) => void = () => undefined;
   const writes: Promise<void>[] = [];
   let mark = "";
   const compute = (current: { readonly value: unknown; readonly modRevision: number } | null): string => {
-    // That it is called again says that the round before wrote nothing.
+    // Another call means that the previous round wrote nothing.
     settle(null);
     const expectation: Expectation =
       current === null ? { kind: "absent" } : { kind: "matches", value: String(current.value), revision: current.modRevision };
@@ -153,7 +153,7 @@ async function update(rig: SdkRig, key: string, seen: Map<string, Seen>): Promis
   await Promise.all(writes);
 }
 
-/** What a write is known to have come to; null when it certainly did nothing and saw nothing. */
+/** A write's result for the history, or null if it certainly had no effect and observed nothing. */
 function outputOf<Value>(result: Answered<Value, WriteError>, revisionOf: (value: Value) => number): KeyOutput | null {
   if (result.ok) return { kind: "written", revision: revisionOf(result.value) };
   const { code, actual } = result.error;

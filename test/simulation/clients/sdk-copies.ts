@@ -1,20 +1,17 @@
-/**
- * This file is programs with a live copy of config. What the copy keeps outlives the process, as a file does.
- */
+/** Programs with a live copy of config. The copy's cache outlives the process, like a file. */
 import type { AnyValues, LiveConfig } from "../../../openapi/client/index.ts";
 import type { SdkCopy } from "../checks/sdk-records.ts";
 import type { SdkRig } from "./sdk-rig.ts";
 
-/** The file of a machine for its live copy, and all that its copies have shown, one process after the other. */
+/** A machine's cache file, and every state that its successive live copies have shown. */
 export type KeptCopy = { readonly shown: SdkCopy; text: string | null };
 
-/** Nothing kept, and nothing shown. */
 export function newKeptCopy(machine: number): KeptCopy {
-  // Of everything, and of some of it.
+  // Half of the machines copy all keys, and half a prefix.
   return { shown: { machine, prefix: machine % 2 === 0 ? "k" : "", states: [] }, text: null };
 }
 
-/** Follows config until the client is closed, or the process gone. */
+/** Follows config until the client is closed or the process exits. */
 export function copyOn(rig: SdkRig, kept: KeptCopy): LiveConfig<AnyValues, undefined> {
   const cache = {
     read: async () => kept.text,

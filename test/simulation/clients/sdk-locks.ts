@@ -1,6 +1,6 @@
 /**
- * This file is programs that use locks and leases through the SDK: they take a lock, work for as long as its signal has not fired, write
- * to what it guards, and let go; or they keep a lease for a while.
+ * Programs that use locks and leases through the SDK. They acquire a lock, write to its resource until the hold's signal fires,
+ * and release it. Or they keep a lease alive for a while.
  */
 
 import type { Hold, HoldToken } from "../../../openapi/client/index.ts";
@@ -8,15 +8,17 @@ import type { SdkHold } from "../checks/sdk-records.ts";
 import { sendFenced } from "./fenced-resources.ts";
 import { cancelMs, requestTimeoutMs, type SdkRig } from "./sdk-rig.ts";
 
-/** Under one hold. At its end a run waits two minutes for programs, and nodes come to no rest while one renews a lease. */
+/**
+ * The limit per hold. A run waits two minutes for programs at its end, and nodes do not converge while a lease is being renewed.
+ */
 const workMsMax = 60_000;
 
-/** Takes a lock and uses it, if it gets it; or goes on with one that another program had. */
+/** Acquires and uses a lock, or resumes a hold that another program handed over. */
 export async function useLock(rig: SdkRig): Promise<void> {
   const { random, client, world } = rig;
   const token = random.chance(0.5) ? world.handedOver.shift() : undefined;
   if (token !== undefined) return resume(rig, token);
-  // Those of everybody, and some for which fewer wait; many hold them for longer than a lease lasts that nobody renews.
+  // Use the locks of all clients, or less contended ones. Many holds last longer than an unrenewed lease.
   const name = random.chance(0.4) ? `l${random.integer(0, world.options.locks - 1)}` : `own${random.integer(0, 2)}`;
   const ttlMs = Math.round(random.magnitude(500, 5000));
   const waitMs = random.chance(0.3) ? 0 : Math.round(random.magnitude(100, 10_000));
@@ -41,19 +43,19 @@ export async function useLock(rig: SdkRig): Promise<void> {
     return;
   }
   const acquiring = rig.track("", 0, client.locks.acquire(name, options), call);
-  // With a wait it may be several requests, of which some were granted and lost.
+  // An acquire with a wait may consist of several requests, some of which were granted and then lost.
   const acquired =
     waitMs === 0 ? await rig.mutate({ what: "acquire", mark: owner }, acquiring, ({ fence }) => fence) : await acquiring;
   if (!acquired.ok) return;
   const hold = acquired.value;
   const noted = noteHold(rig, hold, call.calledAtMs);
-  // At once: what is written under a fence must have arrived before another program has it.
+  // Hand over before any write, because a fenced write must arrive before another program has the hold.
   if (random.chance(0.2)) return handOver(rig, hold);
   await workUnder(rig, noted, hold);
   await release(rig, hold);
 }
 
-/** Leaves a hold to whoever takes it first. */
+/** Offers a hold to the first program that resumes it. */
 function handOver({ world, program }: SdkRig, hold: Hold): void {
   const token = hold.handOver();
   world.told(`${program.name} hands over ${hold.name} as ${hold.fence}: ${token.ok ? "ok" : token.error.reason}`);
@@ -72,7 +74,7 @@ async function resume(rig: SdkRig, token: HoldToken): Promise<void> {
   await release(rig, resumed.value);
 }
 
-/** Grants a lease, keeps it alive for a while, and lets it go or forgets it. */
+/** Grants a lease, keeps it alive for a while, then revokes or abandons it. */
 export async function keepLease(rig: SdkRig): Promise<void> {
   const { random, client, world } = rig;
   const ttlMs = Math.round(random.magnitude(500, 5000));
@@ -98,7 +100,7 @@ function noteHold(rig: SdkRig, hold: Hold, calledAtMs: number): SdkHold {
   const { name, fence, leaseId, ttlMs, storeId } = hold;
   const nowMs = world.nowMs();
   const { signal } = hold;
-  // A program that stood still may be handed a hold that has ended, and is told so with it: then it never believed.
+  // A paused program may receive a hold that has already ended. Its signal has then fired, so it never believed it held the lock.
   const believedAtMs = signal.aborted ? Number.NEGATIVE_INFINITY : nowMs;
   const noted: SdkHold = { program, name, fence, storeId, heldAtMs: nowMs, believedAtMs, firedAtMs: null };
   world.sdk.holds.push(noted);
@@ -108,13 +110,13 @@ function noteHold(rig: SdkRig, hold: Hold, calledAtMs: number): SdkHold {
   };
   if (signal.aborted) fired();
   else signal.addEventListener("abort", fired);
-  // For the others this one begins when it was told: how long its lease lives is the business of the SDK.
+  // For the lock checks, this hold starts when it is received. The SDK is responsible for its lease's lifetime.
   const told = { client: number, name, fence, leaseId, ttlMs, sentAtMs: calledAtMs, receivedAtMs: nowMs, waited: true };
   world.records.locks.push({ kind: "granted", ...told });
   return noted;
 }
 
-/** Looks whether the lock is held, and writes, until enough was done or it is not held any more. */
+/** Checks the hold and writes to the resource, until the work is done or the lock is lost. */
 async function workUnder(rig: SdkRig, noted: SdkHold, hold: Hold): Promise<void> {
   const { random, world } = rig;
   const endsAtMs = world.nowMs() + Math.min(random.exponential(random.pick([0.5, 2, 8]) * hold.ttlMs), workMsMax);
@@ -122,7 +124,7 @@ async function workUnder(rig: SdkRig, noted: SdkHold, hold: Hold): Promise<void>
     const isHeld = random.chance(0.7) ? !hold.signal.aborted : hold.remainingMs() > 0;
     if (isHeld) noted.believedAtMs = world.nowMs();
     else if (random.chance(0.9)) return;
-    // What was begun in time may still arrive later, or somebody does not care; the fence is for both.
+    // The fencing token protects against both a late write and a program that ignores the lost lock.
     writeFenced(rig, hold);
     if (random.chance(0.05)) await rig.track(`verify ${hold.name}`, requestTimeoutMs, hold.verify());
     await rig.process.sleep(random.exponential(hold.ttlMs / 6) + 1);
@@ -144,6 +146,6 @@ async function release(rig: SdkRig, hold: Hold): Promise<void> {
   const timeoutMs = random.chance(0.5) ? requestTimeoutMs : random.magnitude(50, 2000);
   const released = await rig.track(`release ${name} ${fence}`, timeoutMs, hold.release({ timeoutMs }));
   if (released.ok) world.records.locks.push({ ...event, released: true });
-  // Asked again, it says the same, or tries once more.
+  // A second release returns the same result, or retries.
   else if (random.chance(0.5)) await rig.track(`release ${name} ${fence} again`, timeoutMs, hold.release({ timeoutMs }));
 }

@@ -1,7 +1,3 @@
-/**
- * This file tests the machines of programs that use the SDK: what their clocks and timers do while a process is stopped, or the machine
- * is suspended.
- */
 import { expect, test } from "vitest";
 import { randomStreams } from "../world/random.ts";
 import { Scheduler } from "../world/scheduler.ts";
@@ -20,7 +16,7 @@ function start() {
   return { scheduler, machine, timers, firedAtMs, play, set, between };
 }
 
-test("a timer fires after its delay, once, and a cancelled one never", () => {
+test("a timer fires once after its delay, and a cancelled one never fires", () => {
   const { firedAtMs, play, set, between } = start();
   set(100);
   set(50)();
@@ -28,7 +24,7 @@ test("a timer fires after its delay, once, and a cancelled one never", () => {
   expect([firedAtMs.length, between(100)]).toEqual([1, true]);
 });
 
-test("a timer that falls due while the process is stopped fires when it goes on, and its clocks have gone on", () => {
+test("a timer that is due during a pause fires on resume, and the clocks keep running", () => {
   const { machine, timers, firedAtMs, play, set } = start();
   const beganMs = timers.clock.monotonicMs();
   set(100);
@@ -40,7 +36,7 @@ test("a timer that falls due while the process is stopped fires when it goes on,
   expect(timers.clock.monotonicMs() - beganMs).toBeCloseTo(6000);
 });
 
-test("a suspend stops the monotonic clock and its timers, and not the wall clock", () => {
+test("a suspend stops the monotonic clock and its timers, but not the wall clock", () => {
   const { machine, timers, firedAtMs, play, set, between } = start();
   const began = { monotonicMs: timers.clock.monotonicMs(), wallTimeMs: timers.clock.wallTimeMs() };
   set(100);
@@ -54,7 +50,7 @@ test("a suspend stops the monotonic clock and its timers, and not the wall clock
   expect(machine.stalls).toEqual([{ fromMs: 0, untilMs: 5000, suspended: true }]);
 });
 
-test("a clock that runs at half the rate has its timers fire after twice the time", () => {
+test("timers take twice as long on a clock at half rate", () => {
   const { machine, play, set, between } = start();
   set(100);
   machine.setRate(0.5);
@@ -62,7 +58,7 @@ test("a clock that runs at half the rate has its timers fire after twice the tim
   expect(between(200)).toBe(true);
 });
 
-test("what arrives while the process is stopped is seen when it goes on, and timers of a set that ended are gone", () => {
+test("events during a pause run on resume, and cancelled timers do not", () => {
   const { machine, timers, firedAtMs, play, set } = start();
   const seen: string[] = [];
   machine.stall({ durationMs: 500, suspended: false });

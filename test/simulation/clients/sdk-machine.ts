@@ -1,29 +1,28 @@
-/**
- * This file is the machine of a program that uses the SDK: its clocks, timers that stand still in a suspend, and a process that is
- * stopped, ends, and begins again. What belongs to a process that is gone never runs.
- */
 import type { Clock } from "../../../openapi/client/environment.ts";
 import type { SdkStall } from "../checks/sdk-records.ts";
 import { ClockModel } from "../world/clock-model.ts";
 import type { RandomStream } from "../world/random.ts";
 import type { Scheduler, Timer } from "../world/scheduler.ts";
 
-/** By how much a timer fires late at the most, on a machine that is busy with other things. */
+/** The most by which a timer fires late on a busy machine. */
 export const timerLateMsMax = 10;
 
 type MachineTimer = { readonly dueAtMs: number; readonly callback: () => void; readonly set: TimerSet; scheduled: Timer | null };
 
-/** A machine, with one process at a time on it. */
+/**
+ * The machine of an SDK program, with one process at a time. The process can be paused, crash and restart, and timers stop during
+ * a suspend. An exited process's callbacks never run.
+ */
 export class SdkMachine {
   readonly number: number;
   readonly clock: ClockModel;
-  /** When its process could not run. The last one may go on. */
+  /** The periods in which the process could not run. The last one may be ongoing. */
   readonly stalls: SdkStall[] = [];
   readonly scheduler: Scheduler;
   readonly #random: RandomStream;
   readonly #timers = new Set<MachineTimer>();
   #rate: number;
-  /** What waits for the end of a stall. */
+  /** Timers and events that wait for the stall to end. */
   #waiting: { readonly timers: MachineTimer[]; readonly acts: (() => void)[] } | null = null;
   #suspended = false;
 
@@ -46,7 +45,7 @@ export class SdkMachine {
     this.#armAll();
   }
 
-  /** Stops the process for so long, in real time; `suspended` stops its monotonic clock as well. */
+  /** Pauses the process for `durationMs` of real time. `suspended` also stops its monotonic clock. */
   stall({ durationMs, suspended }: { readonly durationMs: number; readonly suspended: boolean }): void {
     if (this.#waiting !== null) return;
     const stall = { fromMs: this.scheduler.nowMs, untilMs: Number.POSITIVE_INFINITY, suspended };
@@ -62,7 +61,7 @@ export class SdkMachine {
     });
   }
 
-  /** Ends a stall: what was due comes now, timers and what arrived in either order. */
+  /** Ends a stall. Due timers run either before or after the events that arrived. */
   goOn(): void {
     const waiting = this.#waiting;
     const stall = this.stalls.pop();
@@ -76,11 +75,11 @@ export class SdkMachine {
     }
     const timers = waiting.timers.sort((a, b) => a.dueAtMs - b.dueAtMs).map((timer) => () => this.#fire(timer));
     const all = this.#random.chance(0.5) ? [...timers, ...waiting.acts] : [...waiting.acts, ...timers];
-    // Each in a turn of its own, as in production.
+    // Each runs in its own event-loop iteration, as in production.
     for (const act of all) this.scheduler.after(0, act);
   }
 
-  /** Runs `act` in a turn of its own: now, or when a stall ends. */
+  /** Runs `act` in its own event-loop iteration: now, or when the stall ends. */
   run(act: () => void): void {
     if (this.#waiting !== null) {
       this.#waiting.acts.push(() => this.run(act));
@@ -90,9 +89,9 @@ export class SdkMachine {
     act();
   }
 
-  /** Adds a timer of this machine; for `TimerSet`. */
+  /** Adds a timer. Used by `TimerSet`. */
   addTimer(set: TimerSet, delayMs: number, callback: () => void): () => void {
-    // As setTimeout counts.
+    // Round the delay as `setTimeout` does.
     const dueAtMs = this.clock.monotonicMs() + Math.max(1, Math.trunc(delayMs));
     const timer: MachineTimer = { dueAtMs, callback, set, scheduled: null };
     this.#timers.add(timer);
@@ -132,7 +131,7 @@ export class SdkMachine {
   }
 }
 
-/** Timers that belong together: those of one client, or of the program around it. */
+/** The timers of one client, or of the program that uses it. */
 export class TimerSet {
   readonly timers = new Set<MachineTimer>();
   readonly clock: Clock;
@@ -147,7 +146,6 @@ export class TimerSet {
     };
   }
 
-  /** None of them fires any more. */
   cancelAll(): void {
     for (const timer of this.timers) this.#machine.cancelTimer(timer);
   }

@@ -1,7 +1,3 @@
-/**
- * This file is the way of programs with the SDK to the nodes: requests that are lost, or late, answers that are lost, connections that
- * are refused, reset, or die without a word. What passes is the production's own request and answer, as bytes.
- */
 import type { SdkOptions } from "../faults/sdk-faults.ts";
 import type { RandomStream } from "../world/random.ts";
 import type { Scheduler } from "../world/scheduler.ts";
@@ -9,22 +5,24 @@ import type { SimNode } from "../world/sim-node.ts";
 import type { SdkProcess } from "./sdk-process.ts";
 import type { SdkSocket } from "./sdk-socket.ts";
 
-/** What becomes of one thing that is sent, and after how long. */
+/** Whether one message arrives, and its delay. */
 export type Passage =
   | { readonly kind: "arrives"; readonly delayMs: number }
-  /** The sender learns of it when `noticed`. */
+  /** If `noticed`, the sender sees a connection reset. */
   | { readonly kind: "lost"; readonly noticed: boolean };
 
-/** What the way needs of a run. */
 export type SdkNetworkWorld = {
   readonly scheduler: Scheduler;
   readonly random: RandomStream;
   readonly options: SdkOptions;
-  /** The machine at the address of a node; undefined where there is none. */
+  /** The machine that listens at a node's address, if any. */
   readonly machineAt: (node: number) => SimNode | undefined;
 };
 
-/** The way of all machines with the SDK to all nodes. */
+/**
+ * The network between SDK programs and nodes. Requests and responses are lost or late, and connections are refused, reset or die
+ * silently. It carries the production requests and responses as bytes.
+ */
 export class SdkNetwork {
   readonly counts = {
     requests: 0,
@@ -39,7 +37,7 @@ export class SdkNetwork {
   };
   readonly scheduler: Scheduler;
   readonly random: RandomStream;
-  /** Those that a node still has. */
+  /** The sockets that are still open on a node. */
   readonly sockets = new Set<SdkSocket>();
   readonly #world: SdkNetworkWorld;
   readonly #cuts = new Map<string, number>();
@@ -55,7 +53,7 @@ export class SdkNetwork {
     return this.#calm;
   }
 
-  /** Nothing is lost or late any more. */
+  /** Ends all loss and lateness. */
   calmDown(): void {
     this.#calm = true;
     this.#cuts.clear();
@@ -75,19 +73,19 @@ export class SdkNetwork {
     return this.#world.machineAt(index);
   }
 
-  /** A delay of what is not lost. */
+  /** Draws the delay of a message that is not lost. */
   delayMs(): number {
     return this.random.exponential(this.#calm ? 1 : this.#world.options.delayMsMean);
   }
 
-  /** What becomes of something between a machine and a node, either way. */
+  /** Draws the fate of one message between a machine and a node, in either direction. */
   passage(machine: number, node: number): Passage {
     const { options } = this.#world;
     if (this.#calm) return { kind: "arrives", delayMs: this.delayMs() };
     const { nowMs } = this.scheduler;
     const cutUntilMs = Math.max(this.#cuts.get(`${machine} ${node}`) ?? 0, this.#cuts.get(`${machine} -1`) ?? 0);
     if (cutUntilMs > nowMs) {
-      // What the kernel sends again arrives when the way is free, whether or not somebody still waits for it.
+      // A TCP retransmission arrives when the partition heals, even if the client has stopped waiting.
       if (this.random.chance(0.5)) return { kind: "lost", noticed: false };
       return { kind: "arrives", delayMs: cutUntilMs - nowMs + this.delayMs() };
     }
@@ -99,7 +97,7 @@ export class SdkNetwork {
     return { kind: "arrives", delayMs: this.delayMs() };
   }
 
-  /** Sends a request from `process`; settles as `fetch` does, unless the process is gone by then. */
+  /** Sends a request from `process`. Settles as `fetch` does, unless the process has exited. */
   fetch(process: SdkProcess, request: Request): Promise<Response> {
     this.counts.requests++;
     if (request.url.endsWith("/v1/batch")) this.counts.batches++;
@@ -132,7 +130,7 @@ export class SdkNetwork {
     });
   }
 
-  /** The client does not wait any more, and its node hears of that, or not. */
+  /** The client stops waiting. The node may or may not notice. */
   hangUp({ hangUp }: Exchange): void {
     if (this.random.chance(0.3) && !this.#calm) return;
     this.counts.hungUp++;
@@ -195,11 +193,11 @@ export class SdkNetwork {
 
 type Answer = { readonly status: number; readonly headers: [string, string][]; readonly body: ArrayBuffer };
 
-/** One request under way. `hangUp` fires at the node. */
+/** One request in flight. `hangUp` aborts it at the node. */
 export type Exchange = {
   open: boolean;
   readonly hangUp: AbortController;
-  /** Held for as long as it is under way, as `fetch` does: the platform's request hears of its signal only while somebody holds it. */
+  /** Referenced while in flight, as `fetch` does. A garbage-collected Request would stop following its abort signal. */
   readonly request: Request;
 };
 
@@ -212,12 +210,12 @@ type Sending = {
   readonly fail: (code: string) => void;
 };
 
-/** The number of the node that a URL of `addressOf` names. */
+/** The node index in a URL from `addressOf`. */
 export function nodeOf(url: string): number {
   return Number(new URL(url).hostname.slice(1));
 }
 
-/** As Node's fetch rejects. */
+/** The error with which Node.js's `fetch` rejects. */
 function networkError(code: string): Error {
   return new TypeError("fetch failed", { cause: Object.assign(new Error(code), { code }) });
 }

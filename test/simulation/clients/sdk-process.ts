@@ -1,22 +1,22 @@
-/**
- * This file is one process that uses the SDK: the environment that its client is given, and what of it is still under way.
- */
 import { createClient, type Environment, type KeyholdClient } from "../../../openapi/client/index.ts";
 import type { RandomStream } from "../world/random.ts";
 import { type SdkMachine, TimerSet } from "./sdk-machine.ts";
 import type { Exchange, SdkNetwork } from "./sdk-network.ts";
 import { SdkSocket } from "./sdk-socket.ts";
 
-/** One process with one client. What it begins ends with it. */
+/**
+ * One process with one SDK client. It supplies the client's environment, and tracks the timers, requests and sockets that end
+ * with it.
+ */
 export class SdkProcess {
   readonly machine: SdkMachine;
   readonly requests = new Set<Exchange>();
   readonly sockets = new Set<SdkSocket>();
   readonly client: KeyholdClient;
-  /** How many requests were named. */
+  /** The number of request ids generated. */
   named = 0;
   readonly #network: SdkNetwork;
-  /** Of the client, and of the program around it. */
+  /** Separate from the program's timers, so that a closed client can be checked for leaks. */
   readonly #clientTimers: TimerSet;
   readonly #programTimers: TimerSet;
   #alive = true;
@@ -50,24 +50,24 @@ export class SdkProcess {
     return this.#alive;
   }
 
-  /** Runs `act` in a turn of this process, unless it is gone by then. */
+  /** Runs `act` in this process, unless it has exited by then. */
   run(act: () => void): void {
     this.machine.run(() => {
       if (this.#alive) act();
     });
   }
 
-  /** Settles after `delayMs` of the clock of the machine; never when the process is gone before. */
+  /** Resolves after `delayMs` on the machine's clock, or never if the process exits first. */
   sleep(delayMs: number): Promise<void> {
     return new Promise((resolve) => this.#programTimers.clock.setTimer(delayMs, resolve));
   }
 
-  /** Calls back after `delayMs` of the clock of the machine. */
+  /** Calls `act` after `delayMs` on the machine's clock. */
   after(delayMs: number, act: () => void): void {
     this.#programTimers.clock.setTimer(delayMs, act);
   }
 
-  /** The process is gone, without a word. */
+  /** Kills the process without notice. */
   crash(): void {
     this.#alive = false;
     this.#clientTimers.cancelAll();
@@ -78,7 +78,7 @@ export class SdkProcess {
     this.sockets.clear();
   }
 
-  /** What the client still has under way; nothing, once it was closed. */
+  /** The client's open timers, requests and sockets. Must be empty after `close`. */
   left(): readonly string[] {
     const counts = { timers: this.#clientTimers.timers.size, requests: this.requests.size, sockets: this.sockets.size };
     return Object.entries(counts).flatMap(([what, count]) => (count === 0 ? [] : [`${count} ${what}`]));

@@ -1,6 +1,3 @@
-/**
- * This file is what the programs with the SDK share: their client, their randomness, and how they write down what it told them.
- */
 import type { HoldToken, KeyholdClient, KeyholdErrorCode } from "../../../openapi/client/index.ts";
 import type { Report } from "../checks/finding.ts";
 import type { SdkCall, SdkMutation, SdkProgram, SdkRecords, SdkSaid } from "../checks/sdk-records.ts";
@@ -10,37 +7,36 @@ import type { KeyOperation, KeyOutput } from "./history.ts";
 import type { Records } from "./records.ts";
 import type { SdkProcess } from "./sdk-process.ts";
 
-/** What programs need of a run. */
 export type SdkWorld = {
   readonly nowMs: () => number;
   readonly options: RunOptions;
   readonly records: Records;
   readonly sdk: SdkRecords;
-  /** Holds that programs gave to whoever takes them, oldest first. */
+  /** Holds that were handed over and not yet resumed, oldest first. */
   readonly handedOver: HoldToken[];
   readonly report: Report;
-  /** What a program was told, for the story and for the hash of the run. */
+  /** Records a program's result in the trace and its hash. */
   readonly told: (line: string) => void;
 };
 
-/** How late a promise may settle: timers of a busy machine are late, one after the other. */
+/** How late a promise may settle. On a busy machine, the lateness of successive timers adds up. */
 const slackMs = 100;
-/** What a client waits for one call by default, and how long it may take to leave a queue. */
+/** The SDK's default timeout for one call. */
 export const requestTimeoutMs = 10_000;
-/** In which an acquire that was aborted has left the queue, or given that up. */
+/** The time in which an aborted acquire leaves the queue or gives up trying. */
 export const cancelMs = 5_000;
 
-/** One program: its client and what it writes down. */
+/** One SDK program's client and random stream, with helpers that record its results for the checks. */
 export class SdkRig {
   readonly number: number;
   readonly process: SdkProcess;
   readonly program: SdkProgram;
   readonly random: RandomStream;
   readonly world: SdkWorld;
-  /** What to write down of calls that never come back, because the process is gone. */
+  /** Callbacks that record pending calls as unknown if the process exits. */
   readonly #lost = new Set<() => void>();
   readonly #open = new Set<SdkCall>();
-  /** Things that its programs are at. */
+  /** The number of operations in flight. */
   rounds = 0;
   #marks = 0;
 
@@ -62,12 +58,12 @@ export class SdkRig {
     return this.process.client;
   }
 
-  /** Promises that have not settled, but for those that wait for what a program does. */
+  /** Pending promises, except those that wait for the program's own work. */
   get openCalls(): readonly SdkCall[] {
     return [...this.#open].filter(({ boundMs }) => boundMs !== Number.POSITIVE_INFINITY);
   }
 
-  /** Writes down when a promise of the SDK settles. */
+  /** Records when an SDK promise settles. */
   async track<Value>(what: string, boundMs: number, promise: Promise<Value>, call = this.newCall(what, boundMs)): Promise<Value> {
     try {
       const value = await promise;
@@ -87,19 +83,19 @@ export class SdkRig {
     return call;
   }
 
-  /** The caller gave up: the promise must settle within `boundMs` from now. */
+  /** The caller has aborted, so the promise must settle within `boundMs` from now. */
   hurry(call: SdkCall, boundMs: number): void {
-    // What its program does under a lock may take as long as it likes.
+    // The program's work under a lock has no time limit.
     if (call.boundMs === Number.POSITIVE_INFINITY) return;
     call.boundMs = Math.min(call.boundMs, this.world.nowMs() - call.calledAtMs + boundMs + slackMs);
   }
 
-  /** Something that nobody else puts, or is called. */
+  /** A unique value or owner name. */
   nextMark(): string {
     return `${this.program.name}.${++this.#marks}`;
   }
 
-  /** Writes down `mutation` when `answer` settles, or as unknown when the process is gone before. */
+  /** Records `mutation` when `answer` settles, or as unknown if the process exits first. */
   async mutate<Value, Failure extends { readonly code: KeyholdErrorCode }>(
     mutation: Pick<SdkMutation, "what" | "mark">,
     answer: Promise<Answered<Value, Failure>>,
@@ -119,7 +115,7 @@ export class SdkRig {
     return result;
   }
 
-  /** Writes down an operation on a key when `output` settles (null: it certainly did nothing), or as unknown when the process is gone. */
+  /** Records a key operation when `output` settles, or as unknown if the process exits first. A null output means no effect. */
   async operate(operation: Pick<KeyOperation, "key" | "input">, output: Promise<KeyOutput | null>): Promise<void> {
     const { records, nowMs } = this.world;
     const started = { ...operation, client: this.number, calledAt: nowMs() };
@@ -135,7 +131,7 @@ export class SdkRig {
     else records.operations.push({ ...started, output: came, returnedAt: nowMs() });
   }
 
-  /** The process is gone: what it would have heard, nobody hears. */
+  /** The process has exited. Records its pending calls as unknown. */
   gone(): void {
     this.program.goneAtMs = this.world.nowMs();
     for (const lost of this.#lost) lost();
@@ -144,18 +140,18 @@ export class SdkRig {
   }
 }
 
-/** A result of the SDK. */
+/** An SDK result. */
 export type Answered<Value, Failure> =
   | { readonly ok: true; readonly value: Value }
   | { readonly ok: false; readonly error: Failure };
 
-/** What a result came to, in short. */
+/** A short description of a result. */
 function textOf(value: unknown): string {
   if (typeof value !== "object" || value === null || !("ok" in value)) return "";
   return "error" in value ? JSON.stringify(value.error) : "ok";
 }
 
-/** What an error says of the mutation that it ended. */
+/** What an error code says about the mutation's outcome. */
 export function saidBy(code: KeyholdErrorCode): SdkSaid {
   if (code === "outcome_unknown" || code === "aborted" || code === "internal" || code === "bad_response") return "unknown";
   return code === "lock_lost" ? "done" : "nothing";

@@ -1,30 +1,29 @@
-/**
- * This file is one simulated socket of a watch: what is sent arrives in order, each way, until the connection breaks. Then each side is
- * told, at once or by the silence of the other.
- */
 import type { WatchSocket, WatchSocketOptions } from "../../../openapi/client/index.ts";
 import { Lane } from "../world/lane.ts";
 import type { SimSocket } from "../world/sim-socket.ts";
 import { nodeOf, type SdkNetwork } from "./sdk-network.ts";
 import type { SdkProcess } from "./sdk-process.ts";
 
-/** Socket.IO gives up a connection that was silent for a ping interval and its timeout. */
+/** Socket.IO closes a connection that is silent for a ping interval plus the ping timeout. */
 const silenceMs = 45_000;
 
 const eventNames = ["hello", "watch:snapshot", "watch:events", "watch:synced", "watch:progress", "watch:error"] as const;
 
-/** Both sides of one connection. */
+/**
+ * A simulated watch socket. Messages arrive in order in each direction until the connection breaks. Each side then notices at
+ * once or after a timeout.
+ */
 export class SdkSocket {
   readonly #network: SdkNetwork;
   readonly #process: SdkProcess;
   readonly #node: number;
   readonly #handlers = new Map<string, (payload: never) => void>();
   #onClose: (detail: string) => void = () => undefined;
-  /** The side of the node, once it is connected. */
+  /** The node's end, once connected. */
   #far: SimSocket | null = null;
   readonly #unsent: (() => void)[] = [];
   readonly #lanes: { readonly up: Lane; readonly down: Lane };
-  /** The client closed it, or was told that it is closed. */
+  /** The client has closed the socket, or has been notified that it is closed. */
   #over = false;
   #broken = false;
   #farClosed = false;
@@ -44,12 +43,12 @@ export class SdkSocket {
     this.#connect();
   }
 
-  /** It is of no use any more, whether or not the client knows. */
+  /** Whether the connection is broken, even if the client has not noticed. */
   get broken(): boolean {
     return this.#broken;
   }
 
-  /** What the SDK is given. */
+  /** The SDK's end. */
   get near(): WatchSocket {
     return {
       emit: (name, payload, answered) => {
@@ -67,7 +66,7 @@ export class SdkSocket {
     };
   }
 
-  /** The process is gone, or the connection is of no use any more: both sides learn of it soon. */
+  /** Closes the connection after a crash or a break. Both sides notice soon. */
   cut(): void {
     this.#broken = true;
     this.#network.scheduler.after(this.#network.delayMs(), () => this.#closeFar());
@@ -114,7 +113,7 @@ export class SdkSocket {
     });
   }
 
-  /** The connection is gone; who is not told learns of it when nothing comes for long. */
+  /** Breaks the connection. A side that is not notified detects it by timeout. */
   #break(): void {
     if (this.#broken || this.#over) return;
     const { random, scheduler, calm } = this.#network;
@@ -125,7 +124,7 @@ export class SdkSocket {
     scheduler.after(random.chance(0.7) ? this.#network.delayMs() : silenceMs, () => this.#closeFar());
   }
 
-  /** The client is told, once. */
+  /** Notifies the client of the close, once. */
   #tell(detail: string, afterMs: number): void {
     this.#network.scheduler.after(afterMs, () =>
       this.#process.run(() => {
@@ -174,7 +173,7 @@ export class SdkSocket {
     });
   }
 
-  /** How long the next thing is on its way; null when it does not arrive. A stream has no gaps: then the connection breaks. */
+  /** The next message's delay, or null if it is lost. A stream has no gaps, so a loss breaks the connection. */
   #passes(): number | null {
     if (this.#broken || this.#over) return null;
     const way = this.#network.passage(this.#process.machine.number, this.#node);

@@ -1,6 +1,6 @@
 /**
- * This file is programs that watch through the SDK: from a snapshot or from now, at their own pace, closing and going on later from the
- * revision that they kept, also in another process.
+ * Programs that watch through the SDK, from a snapshot or from now, at their own pace. They close the watch and resume it later
+ * from their saved revision, possibly in another process.
  */
 
 import type { WatchItem } from "../../../openapi/client/index.ts";
@@ -9,10 +9,10 @@ import type { SdkWatch } from "../checks/sdk-records.ts";
 import type { RandomStream } from "../world/random.ts";
 import type { SdkRig } from "./sdk-rig.ts";
 
-/** What a program keeps of a watch where it outlives the process. */
+/** The watch state that a program persists across restarts. */
 export type KeptWatch = {
   readonly targets: readonly WatchTarget[];
-  /** Whether it wants to begin anew where it cannot go on. */
+  /** Whether to start over with a snapshot if the watch cannot resume. */
   readonly resync: boolean;
   revision: number | null;
   storeId: string | undefined;
@@ -20,7 +20,6 @@ export type KeptWatch = {
   hurried: boolean;
 };
 
-/** A watch that knows nothing yet. */
 export function drawKeptWatch(random: RandomStream): KeptWatch {
   const targets = random.pick<readonly WatchTarget[]>([
     [{ kind: "config", prefix: "" }],
@@ -35,7 +34,7 @@ export function drawKeptWatch(random: RandomStream): KeptWatch {
   return { targets, resync: random.chance(0.5), revision: null, storeId: undefined, hurried: false };
 }
 
-/** Watches until the process or its client ends. */
+/** Watches until the process exits or its client is closed. */
 export async function watchOn(rig: SdkRig, kept: KeptWatch, isOver: () => boolean): Promise<void> {
   const { random } = rig;
   while (!isOver()) {
@@ -49,7 +48,7 @@ export async function watchOn(rig: SdkRig, kept: KeptWatch, isOver: () => boolea
   }
 }
 
-/** One watch of the SDK, until it ends; says why. */
+/** Runs one SDK watch until it ends, and returns the reason. */
 async function watchOnce(rig: SdkRig, kept: KeptWatch): Promise<string> {
   const { random, client, program, world } = rig;
   const { targets, resync, storeId } = kept;

@@ -1,12 +1,8 @@
-/**
- * This file reads a snapshot of a watch in pages, as the API does: at the pace of its client, sometimes with another reader of
- * the same snapshot at its side, from whom it takes pages that it need not read itself.
- */
 import type { ConfigEntry, LeaseView, LockView, QueryRefusal } from "../../../src/machine/query.ts";
 import type { WatchSnapshot } from "../../../src/service/service.ts";
 import type { RandomStream } from "../world/random.ts";
 
-/** All that a snapshot showed. */
+/** All items of a snapshot. */
 export type SnapshotItems = {
   readonly config: readonly ConfigEntry[];
   readonly locks: readonly LockView[];
@@ -19,7 +15,10 @@ export type PageEnd =
   | { readonly kind: "done"; readonly items: SnapshotItems }
   | { readonly kind: "refused"; readonly refusal: QueryRefusal };
 
-/** One snapshot that is being read. */
+/**
+ * Reads a watch snapshot in pages, as the API does, at the client's pace. Sometimes a second reader of the same snapshot skips
+ * the pages that the first has read.
+ */
 export class SnapshotReading {
   readonly #random: RandomStream;
   readonly #bytesMax: number;
@@ -27,10 +26,10 @@ export class SnapshotReading {
   readonly #locks: LockView[] = [];
   readonly #leases: LeaseView[] = [];
   #snapshot: WatchSnapshot;
-  /** Another reader of the same, from the same moment on. */
+  /** A second reader, opened at the same moment. */
   #twin: WatchSnapshot | null;
   pages = 0;
-  /** Between two pages. */
+  /** The mean pause between two pages. */
   readonly pauseMsMean: number;
 
   constructor(snapshot: WatchSnapshot, twin: WatchSnapshot | null, random: RandomStream) {
@@ -41,7 +40,7 @@ export class SnapshotReading {
     this.pauseMsMean = random.pick([2, 30, 300]);
   }
 
-  /** Reads one page. When it ends the reading, all is closed. */
+  /** Reads one page. Closes both readers when the snapshot is complete or fails. */
   next(): PageEnd {
     const { place } = this.#snapshot;
     const page = this.#snapshot.next({ bytesMax: this.#bytesMax });
@@ -67,7 +66,7 @@ export class SnapshotReading {
     this.#twin?.close();
   }
 
-  /** The other one passes the page by its place where pages have one, and reads it where not; then it may take over. */
+  /** The second reader skips the page by cursor if there is one, and reads it otherwise. Then it may take over. */
   #goOnWithTwin(place: string | null): void {
     const twin = this.#twin;
     const next = this.#snapshot.place;

@@ -1,7 +1,3 @@
-/**
- * This file is a simulated watch over a socket: it is told what the real session of a node sends, acknowledges at its own pace or not at
- * all, reads or does not, and when the connection breaks goes on elsewhere from the revision that it was told of last.
- */
 import type { WatchTarget } from "../../../src/machine/change.ts";
 import type { Report } from "../checks/finding.ts";
 import type { SnapshotRecord } from "../checks/snapshot-checks.ts";
@@ -13,11 +9,10 @@ import type { SimSocket } from "../world/sim-socket.ts";
 import type { ClientPort } from "./client-port.ts";
 import { noWatchCounts, type WatchClient, type WatchManner } from "./watcher.ts";
 
-/** What a watch over sockets is put into. */
 export type SocketWatcherWorld = {
   readonly port: ClientPort;
   readonly random: RandomStream;
-  /** The machine at the address of a node. */
+  /** The machine that listens at a node's address. */
   readonly machineAt: (node: number) => SimNode | undefined;
   readonly loss: () => number;
   readonly report: Report;
@@ -25,30 +20,33 @@ export type SocketWatcherWorld = {
 
 type Batch = WatchRecord["batches"][number];
 
-/** One opening, from the connection to its end. */
+/** One connection of the watch. */
 type Current = {
   readonly socket: SimSocket;
-  /** Where the node stood when it opened the watch; for the check of snapshots only. */
+  /** The node's applied index when it opened the watch. Only for the snapshot check. */
   openedAtIndex: number;
   snapshot: { readonly config: WireItem[]; readonly locks: WireItem[]; readonly leases: WireItem[] } | null;
   pages: number;
   unackedMax: number;
-  /** Messages that take credit; and those of them up to the last one whose acknowledgement was sent. */
+  /** The number of flow-controlled messages received, and the number of the last one acknowledged. */
   sent: number;
   acked: number;
-  /** For each acknowledgement that the node asked for and has not got, the number of the message that asked. */
+  /** The numbers of the messages whose requested acknowledgement has not been sent. */
   asked: number[];
   closed: boolean;
 };
 
 const watchId = "w";
-/** Ends of a watch that goes on elsewhere. */
+/** Errors after which the watch resumes on another node. */
 const passing: ReadonlySet<string> = new Set(["future_revision", "slow_consumer", "shutting_down", "recovering"]);
 const noItems = { config: [], locks: [], leases: [] };
-/** Longer than the node waits for a sign of life of a connection. */
+/** Longer than the node's keepalive timeout. */
 const silentMs = 15_000;
 
-/** One watch over all its connections, by the messages of the watch gateway. */
+/**
+ * A watch over Socket.IO, which receives what a node's real session sends. It acknowledges and reads at its own pace or not at
+ * all. When the connection breaks, it resumes on another node from its last revision.
+ */
 export class SocketWatcher implements WatchClient {
   readonly counts = noWatchCounts();
   readonly snapshots: SnapshotRecord[] = [];
@@ -162,7 +160,7 @@ export class SocketWatcher implements WatchClient {
     const next = this.#covered === null ? this.#from : this.#covered + 1;
     const isSnapshot = next === null && this.#manner.snapshots;
     if (isSnapshot) current.snapshot = { config: [], locks: [], leases: [] };
-    // What leaves the node next is the answer.
+    // The node's next message is the response.
     current.openedAtIndex = -1;
     const from = isSnapshot ? "snapshot" : next === null ? "now" : { revision: next };
     const known = this.#storeId === null ? {} : { storeId: this.#storeId };
@@ -235,7 +233,7 @@ export class SocketWatcher implements WatchClient {
     this.#counted(current, message);
   }
 
-  /** A message that takes credit: it is acknowledged, sooner or later, or the watch goes elsewhere. */
+  /** Handles a flow-controlled message: acknowledges it sooner or later, or moves to another node. */
   #counted(current: Current, { ack }: Message): void {
     const { random, port, loss } = this.#world;
     current.sent++;
@@ -277,7 +275,7 @@ export class SocketWatcher implements WatchClient {
     this.#covered = revision;
   }
 
-  /** The node ended the watch, or refused it. */
+  /** The node has ended or rejected the watch. */
   #ends(current: Current, { code, compactRevision, detail }: WireEnd): void {
     if (code === "compacted") {
       if (current.snapshot === null) this.#beginAnew(compactRevision ?? 0);
@@ -287,7 +285,7 @@ export class SocketWatcher implements WatchClient {
     current.socket.close();
   }
 
-  /** Closes, or is never heard of again; and goes on elsewhere, with what it knew or without. */
+  /** Closes the connection or goes silent, then continues on another node, with or without its position. */
   #leave(current: Current): void {
     if (current.closed) return;
     const { random, port } = this.#world;
@@ -314,7 +312,7 @@ export class SocketWatcher implements WatchClient {
     port.after(delayMs, () => this.start());
   }
 
-  /** Compaction overtook it: what it missed is lost to it, and it goes on with what comes next. */
+  /** Compaction has overtaken the watch. It loses the missed changes and starts over. */
   #beginAnew(compactRevision: number): void {
     this.counts.compacted++;
     this.#forget({ nextRevision: (this.#covered ?? 0) + 1, compactRevision });
@@ -328,7 +326,7 @@ export class SocketWatcher implements WatchClient {
     this.#from = null;
   }
 
-  /** What it knew was of a store that is gone. */
+  /** The store has changed, so the watch's position is invalid. */
   #beginElsewhere(): void {
     this.counts.storeChanged++;
     this.#batches = [];
@@ -354,7 +352,7 @@ export class SocketWatcher implements WatchClient {
   }
 }
 
-/** The messages of a watch, as far as one of them has the field. */
+/** The union of the fields of all watch messages. */
 type Message = WireEnd & {
   readonly ack?: true;
   readonly revision: number;

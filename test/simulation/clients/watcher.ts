@@ -1,7 +1,3 @@
-/**
- * This file is a simulated watch: it begins with a snapshot or with what comes next, reads at its own pace or not at all, and
- * when its node dies or it feels like it, goes on at another node from the revision it had reached.
- */
 import { anyone } from "../../../src/machine/caller.ts";
 import type { ChangeBatch, WatchTarget } from "../../../src/machine/change.ts";
 import type { Watch } from "../../../src/service/service.ts";
@@ -12,33 +8,31 @@ import type { RandomStream } from "../world/random.ts";
 import type { ClientPort } from "./client-port.ts";
 import { SnapshotReading } from "./snapshot-reading.ts";
 
-/** What a watcher uses of its run. */
 export type WatcherWorld = {
   readonly port: ClientPort;
   readonly random: RandomStream;
-  /** Runs in the node's process, if that is still the one; a paused node answers later. */
+  /** Runs a callback in the node's current process. A paused node runs it later. */
   readonly atNode: (node: number, run: () => void) => void;
   readonly report: Report;
-  /** Looks how much a node holds for those who read slowly. */
+  /** Checks the limit of rows that a node keeps for slow readers. */
   readonly checkBound: (node: number) => void;
 };
 
-/** How a watch behaves. Rates are per opening, and per reading. */
+/** A watcher's behaviour. Probabilities are per open and per read. */
 export type WatchManner = {
-  /** Begins with a snapshot whenever it knows nothing. */
+  /** Starts with a snapshot whenever it has no position. */
   readonly snapshots: boolean;
-  /** It does not read any more, until it must hurry. */
+  /** It stops reading until `hurry`. */
   readonly stops: number;
   /** It reads late. */
   readonly dawdles: number;
-  /** It closes, and goes on elsewhere, or forgets what it knew. */
+  /** It closes the watch, then resumes on another node or starts over. */
   readonly leaves: number;
 };
 
-/** Everybody who watches what comes. */
+/** The behaviour of watchers without snapshots. */
 export const plainManner: WatchManner = { snapshots: false, stops: 0, dawdles: 0.02, leaves: 0.01 };
 
-/** Draws how a watcher behaves. */
 export function drawManner(random: RandomStream): WatchManner {
   return {
     snapshots: true,
@@ -50,43 +44,45 @@ export function drawManner(random: RandomStream): WatchManner {
 
 type Current = {
   readonly watch: Watch;
-  /** What is still to be read before the watch. */
+  /** The snapshot that must be read before the watch's events. */
   reading: SnapshotReading | null;
   readonly openedAtIndex: number;
   readonly openedAtRevision: number;
   closed: boolean;
 };
 
-/** A client that watches, as a run sees it. */
+/** A watching client, as a run sees it. */
 export interface WatchClient {
   readonly counts: ReturnType<typeof noWatchCounts>;
-  /** Snapshots that were read to their end. */
+  /** Snapshots that were read completely. */
   readonly snapshots: readonly SnapshotRecord[];
-  /** What was seen so far: by the watch that is open, and by those that compaction ended. */
+  /** What was received so far, by the open watch and by earlier ones that ended. */
   records(): readonly WatchRecord[];
-  /** The revision up to which it knows everything; 0 while it reads a snapshot. */
+  /** The revision up to which it has all changes. 0 while it reads a snapshot. */
   readonly covered: number;
-  /** What it told was judged, and is not part of what it tells from now on; where it stands it knows. */
+  /** Clears the records after they were checked. The position is kept. */
   judged(): void;
-  /** Stop dawdling: read at once, and look for a node that answers. */
+  /** Reads without delay from now on, and looks for a node that responds. */
   hurry(): void;
-  /** No watch any more. To be called when it is of no interest what it would see. */
+  /** Closes the watch permanently, once its further events no longer matter. */
   end(): void;
   start(): void;
 }
 
-/** What watches count, all at 0. */
 export function noWatchCounts() {
   const snapshots = { snapshots: 0, snapshotPages: 0, snapshotsAmidChanges: 0, snapshotsLeft: 0, snapshotsCompacted: 0 };
   return { resumed: 0, batches: 0, refused: 0, compacted: 0, storeChanged: 0, stopped: 0, ...snapshots };
 }
 
-/** One watch over all its connections, with a record of what it received. */
+/**
+ * A watch that calls the service directly. It starts with a snapshot or from a revision, and reads at its own pace or not at all.
+ * When its node crashes, or at random, it resumes on another node from its last revision.
+ */
 export class Watcher implements WatchClient {
   readonly counts = noWatchCounts();
-  /** Snapshots that were read to their end. */
+  /** Snapshots that were read completely. */
   readonly snapshots: SnapshotRecord[] = [];
-  /** Watches that compaction ended; this one began anew each time. */
+  /** The records of earlier watches, after each of which this one started over. */
   #ended: WatchRecord[] = [];
   readonly #number: number;
   readonly #world: WatcherWorld;
@@ -95,11 +91,11 @@ export class Watcher implements WatchClient {
   #node: number;
   #from: number | null;
   #covered: number | null = null;
-  /** The store that its revisions are of. */
+  /** The store that its revisions belong to. */
   #storeId: string | null = null;
   #open: Current | null = null;
   #impatient = false;
-  /** What it would do if it went on. */
+  /** Resumes a watcher that has stopped reading. */
   #stopped: (() => void) | null = null;
   readonly #manner: WatchManner;
 
@@ -117,7 +113,7 @@ export class Watcher implements WatchClient {
     this.#from = !drawn.manner.snapshots && random.chance(0.5) ? 1 : null;
   }
 
-  /** What was seen so far: by the watch that is open, and by those that compaction ended. */
+  /** What was received so far, by the open watch and by earlier ones that ended. */
   records(): readonly WatchRecord[] {
     const last = this.#record(null);
     return last === null ? this.#ended : [...this.#ended, last];
@@ -143,14 +139,14 @@ export class Watcher implements WatchClient {
     return Math.max(this.#covered ?? 0, this.#open?.watch.revision ?? 0);
   }
 
-  /** What it told was judged, and is not part of what it tells from now on; where it stands it knows. */
+  /** Clears the records after they were checked. The position is kept. */
   judged(): void {
     this.#ended = [];
     this.#batches = [];
     this.snapshots.length = 0;
   }
 
-  /** Stop dawdling: read at once, and look for a node that answers. */
+  /** Reads without delay from now on, and looks for a node that responds. */
   hurry(): void {
     this.#impatient = true;
     const stopped = this.#stopped;
@@ -158,7 +154,7 @@ export class Watcher implements WatchClient {
     if (stopped !== null) this.#world.port.after(1, stopped);
   }
 
-  /** No watch any more. To be called when it is of no interest what it would see. */
+  /** Closes the watch permanently, once its further events no longer matter. */
   end(): void {
     const current = this.#open;
     if (current === null) return;
@@ -184,7 +180,7 @@ export class Watcher implements WatchClient {
       () => this.#moveOn(current),
     );
     if (opened.kind !== "open") {
-      // A node that lags does not know the revision yet.
+      // A lagging node does not have the revision yet.
       if (opened.kind === "refused") {
         this.counts.refused++;
         if (opened.why === "compacted") this.#beginAnew(opened.revision);
@@ -215,7 +211,7 @@ export class Watcher implements WatchClient {
   }
 
   #onReady(current: Current): void {
-    // The snapshot comes first, and then the watch is read whether or not it was ready before.
+    // The snapshot is read first. The watch is read after it, whether or not it was ready earlier.
     if (current.reading === null) this.#soon(current);
   }
 
@@ -299,13 +295,13 @@ export class Watcher implements WatchClient {
     this.#moveOn(current);
   }
 
-  /** Compaction overtook it: what it missed is lost to it, and it goes on with what comes next. */
+  /** Compaction has overtaken the watch. It loses the missed changes and starts over. */
   #beginAnew(compactRevision: number): void {
     this.counts.compacted++;
     this.#forget({ nextRevision: this.#reached + 1, compactRevision });
   }
 
-  /** What it saw stays on record; what comes is another watch. */
+  /** Keeps the record so far, and starts a new logical watch. */
   #forget(compacted: WatchRecord["compacted"] = null): void {
     const record = this.#record(compacted);
     if (record !== null) this.#ended.push(record);
@@ -314,7 +310,7 @@ export class Watcher implements WatchClient {
     this.#from = null;
   }
 
-  /** What it knew was of a store that is gone. */
+  /** The store has changed, so the watch's position is invalid. */
   #beginElsewhere(): void {
     this.counts.storeChanged++;
     this.#batches = [];
@@ -325,7 +321,7 @@ export class Watcher implements WatchClient {
 
   #moveOn(current: Current): void {
     if (current.closed || this.#open !== current) return;
-    // Also what matched nothing counts as covered: the node said so before it died.
+    // Revisions without a match count as covered too, because the node reported them before it crashed.
     current.closed = true;
     this.#open = null;
     this.counts.resumed++;

@@ -1,6 +1,3 @@
-/**
- * This file draws the watches of a run, and looks at the end whether any of them left something open.
- */
 import type { WatchTarget } from "../../../src/machine/change.ts";
 import type { Finding, Report } from "../checks/finding.ts";
 import type { RunOptions } from "../faults/plan.ts";
@@ -10,7 +7,6 @@ import type { SimNode } from "../world/sim-node.ts";
 import { SocketWatcher } from "./socket-watcher.ts";
 import { drawManner, plainManner, type WatchClient, Watcher, type WatchManner } from "./watcher.ts";
 
-/** Draws the watches of a run. */
 export function drawWatchers(
   cluster: () => Cluster,
   options: Pick<RunOptions, "watches" | "snapshotWatches" | "pastRowsMax" | "wire">,
@@ -36,7 +32,7 @@ export function drawWatchers(
   ];
 }
 
-/** What nodes still hold for watches, when all of these are closed. */
+/** Reports the watches and rows that nodes still hold after all watches were closed. */
 export function leftOpen(nodes: readonly SimNode[]): readonly Finding[] {
   return nodes.flatMap(({ id, process }) => {
     if (process === null) return [];

@@ -1,7 +1,4 @@
-/**
- * This file is the simulated clients: what each does with an operation of the tape, how it retries, and what it writes
- * down. A client does one thing at a time.
- */
+/** The simulated clients: how each runs a scheduled operation, retries it and records its result. */
 
 import type { RetryOptions } from "../../../openapi/client/options.ts";
 import { newRetryState, planRetry } from "../../../openapi/client/retries.ts";
@@ -22,16 +19,16 @@ import { LockClient } from "./lock-client.ts";
 import type { Records } from "./records.ts";
 import { useRoutes } from "./route-client.ts";
 
-/** Shorter pauses and fewer attempts than the SDK's defaults, as fits a run of half a minute. */
+/** Shorter delays and fewer attempts than the SDK's defaults, to suit a 30-second run. */
 const retryOptions: RetryOptions = { delayMsMin: 10, delayMsMax: 300, attemptsMax: 6 };
 
 /**
- * In runs with that many keys one is a schema, for keys that there are not: it refuses nothing, and from its first version on every value that is
- * written must be examined, and examined again when the schema has changed meanwhile.
+ * In runs with enough keys, this one is a schema for keys that do not exist. It rejects nothing, but once it exists every written
+ * value must be validated, and validated again if the schema changes in the meantime.
  */
 const schemaPlace = 7;
 const schemaKey = "_schemas/none/";
-/** In runs with that many keys one is a number, to which all add. */
+/** In runs with enough keys, this one is a counter that all clients add to. */
 const counterPlace = 8;
 
 /** What all clients of a run share. */
@@ -47,15 +44,15 @@ type Attempt<Value> = (
   done: (answer: ClientAnswer<Value>) => void,
 ) => void;
 
-/** What a client remembers of one key: the last value it saw, and under which revision. */
+/** The last value that a client saw for a key, and its revision. */
 type Seen = { readonly value: string; readonly revision: number };
 
-/** One client, which does one thing at a time. */
+/** A client, which runs one operation at a time. */
 export class Client {
   readonly number: number;
   readonly #workload: Workload;
   readonly #seen = new Map<string, Seen>();
-  /** The newest revision that it was told of. */
+  /** The newest revision that it has received. */
   #newest = 0;
   readonly #lockClient: LockClient;
   #busy = false;
@@ -73,13 +70,13 @@ export class Client {
     return this.#busy;
   }
 
-  /** The store that it knew is gone. */
+  /** Forgets the previous store's state. */
   forget(): void {
     this.#seen.clear();
     this.#newest = 0;
   }
 
-  /** Does one thing, unless it is still at another. */
+  /** Runs one operation, unless another is in flight. */
   operate(salt: number): void {
     if (this.#busy) return;
     const random = streamOf(salt);
@@ -101,7 +98,7 @@ export class Client {
     else this.#during(random, (done) => this.#lockClient.leaseCycle(random, done));
   }
 
-  /** Reads or writes the hottest key, or takes a lease, at `node` first. */
+  /** Reads or writes the hottest key, or acquires a lock, starting at `node`. */
   probe(salt: number, what: "get" | "put" | "lease", node: number): void {
     if (this.#busy) return;
     const random = streamOf(salt);
@@ -111,15 +108,15 @@ export class Client {
     else this.#during(random, (done) => this.#lockClient.cycle(random, done));
   }
 
-  /** A request id that nobody else uses. */
+  /** A unique request id. */
   nextRequestId(): string {
     this.#requests++;
     return `c${this.number}-${this.#requests}`;
   }
 
   /**
-   * Sends a request until it is answered, by the SDK's own decisions: to the same node or another, under the same id.
-   * Without an id it is sent once. `done` gets "unknown" when any attempt may have done something.
+   * Sends a request and retries it with the SDK's retry policy, on the same or another node, with the same id. A request without
+   * an id is sent once unless `repeatable`. `done` receives "unknown" if any attempt may have had an effect.
    */
   send<Value>(
     attempt: Attempt<Value>,
@@ -148,7 +145,7 @@ export class Client {
         if (!repeatable) return done(answer);
         const failure = { kind: "noResponse", detail: answer.kind, wasSent: answer.kind === "unknown" } as const;
         const step = planRetry(retries, failure, { ...context, nowMs: port.nowMs });
-        // A list of endpoints may name one node twice, or a proxy.
+        // An endpoint list may name one node twice, or a proxy.
         if (random.chance(0.7)) this.#node = random.integer(0, port.nodeCount - 1);
         if (step.kind === "retry") port.after(step.pauseMs, next);
         else done({ kind: step.error.code === "outcome_unknown" ? "unknown" : "notDone" });
@@ -157,7 +154,7 @@ export class Client {
     next();
   }
 
-  /** Notes what came of a request that had an id. */
+  /** Records the result of a request that had an id. */
   noteAnswer(requestId: string | null, answer: ClientAnswer<unknown>): void {
     if (requestId === null || (answer.kind !== "ok" && answer.kind !== "refused")) return;
     if (answer.kind === "refused" && answer.isRounded === true) return;
@@ -176,7 +173,7 @@ export class Client {
   #get(key: string, random: RandomStream, stale: boolean): void {
     const { port, records, report } = this.#workload;
     const calledAt = port.nowMs;
-    // What was seen or written here, or somebody told of, must be seen again, wherever it is read.
+    // A revision that this or another client has seen must be visible on any node.
     const newest = stale ? port.newestRevision : this.#newest;
     const minRevision = newest > 0 && random.chance(stale ? 0.6 : 0.3) ? toRevision(newest) : null;
     if (stale && minRevision !== null) this.#node = random.integer(0, port.nodeCount - 1);
@@ -231,7 +228,7 @@ export class Client {
     this.#write(key, random, { input: { kind: "put", value, expectation }, body });
   }
 
-  /** Whoever was answered a sum was answered what the log says, once for each request. */
+  /** Adds to the counter. Each request id must add once and return the sum that the log shows. */
   #count(random: RandomStream): void {
     const { port } = this.#workload;
     const requestId = this.nextRequestId();
@@ -285,7 +282,7 @@ export class Client {
         (answer) => {
           done();
           this.noteAnswer(requestId, answer);
-          // Without room nothing was done; whether there was none, the log says.
+          // A write that the quota rejected had no effect. The log replay checks the rejection.
           if (answer.kind === "notDone" || (body.kind === "configPut" && isFull(answer))) return;
           const output = outputOf(answer);
           if (output === null)
@@ -316,7 +313,7 @@ export class Client {
   }
 }
 
-/** Chance for one operation. */
+/** The random stream of one operation. */
 export function streamOf(salt: number): RandomStream {
   return randomStreams(salt).workload;
 }

@@ -1,7 +1,3 @@
-/**
- * This file strikes at the moment that matters: when a node begins to lead, or to campaign, it is cut off, crashed, paused
- * or made blind a little later. Faults at random times rarely meet the few milliseconds that decide.
- */
 import type { Role } from "../../../src/raft/types.ts";
 import type { ClusterView } from "../world/cluster-view.ts";
 import { type RandomStream, randomStreams } from "../world/random.ts";
@@ -11,14 +7,17 @@ import { type AmbushStyle, ambushStyles, type Fault } from "./plan.ts";
 type Ambush = { readonly fault: Extract<Fault, { readonly kind: "ambush" }>; readonly random: RandomStream; left: number };
 
 /**
- * A leader that comes back must do so before the one after it has made up for the time without a leader; an answer must
- * come while its receiver still leads and others may do so.
+ * Whether the fault's duration follows the election timeout. A deposed leader must return before its successor has made up for
+ * the leaderless time. A late response must arrive while its receiver still leads and another node may lead too.
  */
 function lastsElections(style: AmbushStyle): boolean {
   return style === "comeback" || style === "echo";
 }
 
-/** The ambushes that wait for their moment. */
+/**
+ * Faults that are triggered when a node becomes leader or candidate: shortly afterwards it is partitioned, crashed, paused or
+ * receives messages late. Faults at random times rarely hit these few decisive milliseconds.
+ */
 export class Ambushes {
   readonly counts = { ambushes: 0 };
   readonly #cluster: ClusterView;
@@ -100,8 +99,8 @@ export class Ambushes {
   }
 
   /**
-   * The answers to what a node said last come in after about an election timeout, and then nothing more. Who believes them
-   * for too long does so from then on; whoever asked before may still be waiting.
+   * Delays the responses to the node's last messages by about an election timeout, then isolates the node. A leader that trusts
+   * those responses for too long does so from then on, and earlier reads may still be pending.
    */
   #echo(node: SimNode, cutMs: number): void {
     const { network, electionMs, living } = this.#cluster;
@@ -116,7 +115,10 @@ export class Ambushes {
     this.#later(lateMs, () => this.#cluster.watchClosely(node, electionMs / 2));
   }
 
-  /** A leader that went by its own timeout would still believe in promises that were shorter. */
+  /**
+   * Isolates the node with the longest read lease promise while it leads. A leader that used its own timeout would outlast its
+   * followers' shorter promises.
+   */
   #lend(): void {
     const { electionMs, living, network } = this.#cluster;
     const patience = (node: SimNode): number => node.process?.service.inside.raft.options.leasePromiseMs ?? 0;

@@ -1,36 +1,34 @@
 /**
- * This file draws how full a run gets: what its members can hold, and the hoards that clients pile up in it. Most runs have
- * far more room than they need; in the others writes are refused, and what is deleted makes room again.
+ * Draws a run's storage quota, and the bulk writes that fill it. Most runs have far more capacity than they need. In the others,
+ * writes are rejected and deletes free space again.
  */
 import type { RandomStream } from "../world/random.ts";
 
-/** Large values that clients write, some at a time, until there is no room; and what they delete then. */
+/** A series of large writes that exceeds the quota, and the deletes that follow. */
 export type Hoard = {
   readonly kind: "hoard";
   readonly puts: number;
   readonly everyMs: number;
   readonly keys: number;
   readonly valueBytes: number;
-  /** How many of those who are refused delete something. */
+  /** The probability that a rejected write is followed by a delete. */
   readonly frees: number;
-  /** All of it is deleted so long after the last put; null leaves it. */
+  /** The delay from the last put until all keys are deleted. Null keeps them. */
   readonly clearedAfterMs: number | null;
   readonly salt: number;
 };
 
-/** How full a run gets. */
 export type Filling = {
-  /** About what each member can hold; `stateBytesOf` says what a run of it says. */
+  /** The approximate capacity of each member. `stateBytesOf` gives the limit that a process announces. */
   readonly stateBytesMax: number;
   readonly hoards: readonly { readonly atMs: number; readonly fault: Hoard }[];
 };
 
 /** More than any run writes. */
 const roomyBytes = 10_000_000;
-/** Named requests are remembered for good, half a kilobyte each; a run makes less than this of them a second. */
+/** Requests with an id are remembered for the whole run, at half a kilobyte each. A run adds less than this per second. */
 const rememberedBytesPerSecond = 10_000;
 
-/** Draws the filling of a run of `durationMs`. */
 export function drawFilling(durationMs: number, random: RandomStream): Filling {
   if (!random.chance(0.25)) return { stateBytesMax: roomyBytes, hoards: [] };
   const rememberedBytes = (rememberedBytesPerSecond * durationMs) / 1000;
@@ -42,7 +40,7 @@ export function drawFilling(durationMs: number, random: RandomStream): Filling {
   return { stateBytesMax, hoards };
 }
 
-/** Of a run of a process: an operator may have given it another disk, more of it, or less. */
+/** The limit of one process. An operator may have changed the machine's disk between restarts. */
 export function stateBytesOf(stateBytesMax: number, draw: number): number {
   return stateBytesMax === roomyBytes ? roomyBytes : Math.round(stateBytesMax * ([1, 1, 1.2, 1.5, 1.05][draw % 5] ?? 1));
 }

@@ -1,17 +1,14 @@
-/**
- * This file draws what is done to the data folders of a run, and to those who speak for them.
- */
 import type { RandomStream } from "../world/random.ts";
 import type { Fault, RunOptions, TapeItem } from "./plan.ts";
 
-/** What happens to data folders: whole lives of them, so that a copy has something that it does not know. */
+/** Draws data directory faults and forged peer messages. A backup is followed by restarts, so that the copy is out of date. */
 export function drawFolderFaults(options: RunOptions, random: RandomStream): TapeItem[] {
   const { nodes, durationMs } = options;
   const items: TapeItem[] = [];
   const add = (atMs: number, fault: Fault): void =>
     void items.push({ atMs: Math.min(atMs, 0.95 * durationMs), kind: "fault", fault });
   const someNode = (): number => random.integer(0, nodes - 1);
-  // Before the first members have found each other.
+  // Before the initial members have formed the cluster.
   if (random.chance(0.2))
     for (let left = random.integer(1, 3); left > 0; left--) add(random.magnitude(1, 1000), { kind: "wipe", node: someNode() });
   if (random.chance(0.15)) add(random.between(0, durationMs), { kind: "wipe", node: someNode() });
@@ -19,14 +16,14 @@ export function drawFolderFaults(options: RunOptions, random: RandomStream): Tap
     const node = someNode();
     const atMs = random.between(0.05, 0.4) * durationMs;
     add(atMs, { kind: "backup", node });
-    // Each start after the backup is one that the copy does not know of.
+    // Each restart after the backup is an incarnation that the copy lacks.
     let restartsAtMs = atMs;
     for (let left = random.integer(1, 3); left > 0; left--) {
       restartsAtMs += random.magnitude(100, 0.15 * durationMs);
       add(restartsAtMs, { kind: "crash", node, downMs: random.magnitude(1, 500) });
     }
     const kind = random.chance(0.6) ? "restore" : "clone";
-    // Whoever comes too early, or while the others need this node, tries again.
+    // Try several times, because the fault is skipped if it is too early or the quorum needs this node.
     for (let left = 3; left > 0; left--) add(restartsAtMs + random.between(0.05, 0.5) * durationMs, { kind, node });
   }
   if (random.chance(0.2)) add(random.between(0.1, 0.9) * durationMs, { kind: "clone", node: someNode() });

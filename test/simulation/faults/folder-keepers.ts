@@ -1,8 +1,3 @@
-/**
- * This file is what people and bad luck do to whole data folders: lost disks that are replaced, machines that are put back to a
- * backup, folders that are copied. It never takes more than the cluster must be able to bear, and makes no copy that nobody
- * promises to tell from the original.
- */
 import { unreachable } from "../../../src/base/assert.ts";
 import type { ClusterView } from "../world/cluster-view.ts";
 import type { SimNode } from "../world/sim-node.ts";
@@ -10,12 +5,18 @@ import type { Fault } from "./plan.ts";
 
 type Act = Extract<Fault, { readonly kind: "wipe" | "forget" | "takeBack" | "backup" | "restore" | "clone" }>;
 
-/** Carries out what a tape does to data folders. */
+/**
+ * Injects data directory faults: replaced disks, restored backups and clones. It never destroys more than the cluster must
+ * tolerate, and makes no copy that Keyhold does not promise to detect.
+ */
 export class FolderKeepers {
   readonly counts = { wiped: 0, wipedAtFirst: 0, restored: 0, begunAnew: 0, peersFilesLost: 0 };
   readonly #cluster: ClusterView;
   readonly #tell: (line: string) => void;
-  /** First members whose folder was lost after it had agreed to begin: the others may still begin with it. */
+  /**
+   * Initial members whose directory was lost after it had agreed to form the cluster. The others may still form it with that
+   * directory's id.
+   */
   readonly #lostWhenLocked = new Set<SimNode>();
 
   constructor(cluster: ClusterView, tell: (line: string) => void) {
@@ -60,8 +61,8 @@ export class FolderKeepers {
   }
 
   /**
-   * Some of the first members agreed on a folder that is there no more, so they wait for ever. Nobody has served: an operator
-   * who reads what they say deletes all folders and starts anew.
+   * Recovers from a stuck formation, in which some initial members wait forever for a directory that is lost. No node has served
+   * yet, so an operator follows the log's advice, deletes all data directories and starts over.
    */
   beginAnew(): void {
     const first = this.#cluster.nodes.slice(0, this.#cluster.spareFrom);
@@ -78,12 +79,12 @@ export class FolderKeepers {
     for (const node of first) node.start();
   }
 
-  /** A disk is lost, and an empty one takes its place. Before anybody served nothing is lost with it. */
+  /** Replaces a lost disk with an empty one. Before any node has served, no data is lost. */
   #wipe(node: SimNode): void {
     const { nodes, impostors, spareFrom } = this.#cluster;
     if (node.index < spareFrom && nodes.every(({ folder }) => folder.cluster === null)) {
       if (node.folder.standing.kind === "locked") {
-        // A cluster that begins without the folders of a majority has lost them like any other.
+        // A cluster that forms without a majority of its directories has lost its quorum, like any other.
         if (2 * new Set([...this.#lostWhenLocked, node]).size >= spareFrom) return;
         this.#lostWhenLocked.add(node);
       }
@@ -100,7 +101,7 @@ export class FolderKeepers {
     impostors.replace(node);
   }
 
-  /** One of the two pages that tell which transaction of the tables was the last goes bad while the process is gone. */
+  /** Corrupts the newer of LMDB's two meta pages while the process is down, which rolls back the last table transaction. */
   #takeBack(node: SimNode, { afterMs, downMs }: Extract<Act, { readonly kind: "takeBack" }>): void {
     const { disk } = node;
     disk.keepBefore();
@@ -111,7 +112,7 @@ export class FolderKeepers {
     });
   }
 
-  /** A machine is put back to an old backup of it. */
+  /** Restores a machine from an old backup. */
   #restore(node: SimNode): void {
     const { impostors, operators } = this.#cluster;
     if (!impostors.canRestore(node) || !operators.mayLose(node)) return;

@@ -1,9 +1,9 @@
 /**
- * Machines that pretend to be a member: an empty data directory in place of a lost one, a restored backup, or a second live copy. Each peer that
- * has evidence must reject them, and they must not cause the original to be rejected.
+ * Stale nodes claim a member's id: an empty data directory in place of a lost one, a restored backup, or a second live copy. Each
+ * peer that has evidence must reject them, and they must not cause the original to be rejected.
  *
- * A peer without evidence accepts an impostor, and Keyhold promises nothing about what follows. Impostors therefore only connect. Their
- * messages are dropped, and one that was accepted exits after an election timeout.
+ * A peer without evidence accepts a stale node, and Keyhold promises nothing about what follows. Stale nodes therefore only
+ * connect. Their messages are dropped, and one that was accepted exits after an election timeout.
  */
 import type { PeerDecision } from "../../../src/transport/incarnation.ts";
 import type { Report } from "../checks/finding.ts";
@@ -14,11 +14,10 @@ import type { SimRun } from "../world/peer-links.ts";
 import type { RandomStream } from "../world/random.ts";
 import { SimNode } from "../world/sim-node.ts";
 
-/** In one run; a network is made for so many machines more. */
+/** The limit per run. The network model reserves links for this many extra machines. */
 export const impostorsMax = 4;
 const backupsMax = 3;
 
-/** What impostors use of their run. */
 export type ImpostorWorld = {
   readonly nodes: readonly SimNode[];
   readonly nodeWorld: NodeWorld<SimNode>;
@@ -35,7 +34,6 @@ type Impostor = {
   readonly kind: "replacement" | "restored" | "clone" | "oldClone";
 };
 
-/** The impostors of one cluster. */
 export class Impostors {
   readonly counts: Record<string, number> = {};
   readonly #world: ImpostorWorld;
@@ -46,15 +44,15 @@ export class Impostors {
     this.#world = world;
   }
 
-  /** Those that have not been told to stop. */
+  /** The stale nodes that have not been permanently rejected. */
   get pretending(): readonly SimNode[] {
     return this.#all.filter(({ node }) => !node.gone).map(({ node }) => node);
   }
 
   /**
-   * Those of them that must be told. A replacement begins by asking the first members, and a copy calls the members that it knows; where
-   * none of them is left it waits for ever, takes part in nothing, and nobody promises to tell it. Only a member with a record of the original
-   * rejects a copy permanently.
+   * The running stale nodes that must still be rejected. A replacement queries the initial members, and a copy dials the members
+   * that it knows. If none of those is left, it waits forever without taking part, and Keyhold does not promise to reject it.
+   * Only a member with a record of the original rejects a copy permanently.
    */
   get untold(): readonly SimNode[] {
     const mustBeTold = ({ node, of, kind }: Impostor) =>
@@ -62,12 +60,12 @@ export class Impostors {
     return this.#all.filter(mustBeTold).map(({ node }) => node);
   }
 
-  /** The machine with that number beyond those of the cluster. */
+  /** The stale node with this machine index. Their indexes follow those of the cluster's nodes. */
   machine(index: number): SimNode | undefined {
     return this.#all.find(({ node }) => node.index === index)?.node;
   }
 
-  /** The machine that listens at the address of `node`: the node itself, or what was put in its place. */
+  /** The machine that listens at the address of `node`: the node itself, or its replacement. */
   listeningFor(node: SimNode): SimNode {
     if (!node.gone) return node;
     return this.#all.findLast(({ of, kind }) => of === node && (kind === "replacement" || kind === "restored"))?.node ?? node;
@@ -84,25 +82,25 @@ export class Impostors {
     this.#count("backups");
   }
 
-  /** The lost disk of `node` was replaced by an empty one. */
+  /** Starts a machine with an empty disk in place of the lost `node`. */
   replace(node: SimNode): void {
     const { nodeWorld } = this.#world;
     const instanceId = newInstanceId(node.id, nodeWorld.streams.folders);
     this.#add("replacement", node, (disk) => new Folder(instanceId, disk, "replacement"));
   }
 
-  /** Whether a backup of `node` is there that everybody who is asked must recognize as old. */
+  /** Whether `node` has a backup that every peer must recognize as outdated. */
   canRestore(node: SimNode): boolean {
     return this.#oldBackup(node) !== undefined;
   }
 
-  /** `node` is gone, and a backup takes its place. */
+  /** Starts a backup in place of the lost `node`. */
   restore(node: SimNode): void {
     const backup = this.#oldBackup(node);
     if (backup !== undefined) this.#add("restored", node, (disk) => Folder.copyOf(backup, disk));
   }
 
-  /** Starts a second process on a copy of the folder, an old one or that of this moment. */
+  /** Starts a second process on an old or current copy of the data directory. */
   clone(node: SimNode): void {
     if (node.gone || node.process === null) return;
     const old = this.#world.random.chance(0.5) ? this.#oldBackup(node) : undefined;
@@ -175,7 +173,10 @@ export class Impostors {
     if ((kind === "restored" || kind === "oldClone") && random.chance(0.7)) this.#forget(of, startsInMs);
   }
 
-  /** One member comes up about when a copy of `of` does, without what it remembered of the starts of others: as one that has just joined. */
+  /**
+   * Restarts one member without its `PEERS` file at about the time when a copy of `of` starts. It then knows as little as a node
+   * that has just joined.
+   */
   #forget(of: SimNode, inMs: number): void {
     const { nodes, nodeWorld, random } = this.#world;
     const others = nodes.filter((node) => node !== of && node.alive);

@@ -1,9 +1,3 @@
-/**
- * This file is members that do not keep to the protocol, as far as nodes promise to stand it: who claims a term that another one
- * leads, hands over what it does not have, acknowledges what there is not, repeats an old state; and a leader whose entries fall
- * in time. None of it may be believed. That is certain only where the node knows its leader, so it is said to such nodes alone.
- */
-
 import { assert, unreachable } from "../../../src/base/assert.ts";
 import type { RaftView } from "../../../src/raft/node.ts";
 import { type LogIndex, type Message, type NodeId, toClusterTimeMs, toLogIndex } from "../../../src/raft/types.ts";
@@ -14,7 +8,11 @@ import type { SimNode } from "../world/sim-node.ts";
 const lieKinds = ["heartbeat", "appendEntries", "timeoutNow", "snapshot", "fallingTime", "beyondTheLog"] as const;
 type Lie = { readonly to: SimNode; readonly raft: RaftView; readonly leaderId: NodeId; readonly liar: SimNode };
 
-/** Sends the lies of a tape. */
+/**
+ * Sends the protocol violations that nodes promise to tolerate: a member claims another leader's term, transfers leadership that
+ * it does not have, acknowledges entries that do not exist or replays an old snapshot, or a leader's entries go back in time. The
+ * receiver must reject all of them. It can do so only if it knows its leader, so only such nodes are targeted.
+ */
 export class Liars {
   readonly counts: Record<string, number> = {};
   readonly #nodes: () => readonly SimNode[];
@@ -25,12 +23,12 @@ export class Liars {
     this.#tell = tell;
   }
 
-  /** Whether anybody has lied so far. */
+  /** Whether any faulty message has been sent. */
   get lied(): boolean {
     return Object.keys(this.counts).length > 0;
   }
 
-  /** `times` lies, each told to a random one of the nodes that know their leader. */
+  /** Sends `times` faulty messages, each to a random node that knows its leader. */
   speak(fault: { readonly times: number; readonly salt: number }): void {
     const random = randomStreams(fault.salt).folders;
     const nodes = this.#nodes().filter((node) => node.alive && !node.paused);
@@ -66,7 +64,7 @@ export class Liars {
       case "appendEntries":
         return say({ ...header, kind, ...end, entries: [], leaderCommit: toLogIndex(0) });
       case "timeoutNow":
-        // A leader is asked by nobody: it does not take part in elections of its own term.
+        // Only followers are targeted, because a leader does not campaign in its own term.
         return role === "follower" && say({ ...header, kind });
       case "beyondTheLog":
         if (role !== "leader") return false;
@@ -85,7 +83,7 @@ export class Liars {
     }
   }
 
-  /** The whole state of one that does not lead, as if a transfer had brought it. */
+  /** Offers a non-leader's snapshot, as if a transfer had delivered it. */
   #repeatState({ to, raft, liar }: Lie): boolean {
     const liarsRaft = liar.process?.service.inside.raft;
     const index = liar.durableAppliedIndex as LogIndex;
@@ -102,7 +100,7 @@ export class Liars {
   }
 }
 
-/** What a liar makes up looks like the log of who is lied to; where that is damaged, its own node is the one to notice. */
+/** A faulty message is built from the receiver's log. If that log is corrupted, the receiver must detect it itself. */
 function unlessRotten(tell: () => boolean): boolean {
   try {
     return tell();

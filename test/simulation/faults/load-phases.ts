@@ -1,11 +1,10 @@
-/**
- * This file draws when clients do something. Each operation carries a number of its own, from which its client draws what.
- */
-
 import type { RandomStream } from "../world/random.ts";
 import type { RunOptions, TapeItem } from "./plan.ts";
 
-/** Load comes in phases: idle, steady, bursts. */
+/**
+ * Draws the times of client operations, in idle, steady and burst phases. Each operation has its own salt, from which the client
+ * draws what to do.
+ */
 export function drawOperations(options: RunOptions, random: RandomStream): TapeItem[] {
   const items: TapeItem[] = [];
   for (let phaseMs = 0; phaseMs < options.durationMs; ) {

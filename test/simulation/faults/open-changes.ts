@@ -1,13 +1,12 @@
-/**
- * This file knows the changes of members that were asked for and not answered. They may be in no log yet, and still be made: a request
- * travels to the leader, which first notes who asked.
- */
 import type { MembershipChange, NodeId } from "../../../src/raft/types.ts";
 
-/** A change, and the time by which it has ended even if its answer never comes. */
+/**
+ * A membership change that was requested and has no response yet. It may be in no log and still happen, because the request
+ * travels to the leader, which first records the requester. It has ended by `untilMs` even without a response.
+ */
 export type OpenChange = { readonly change: MembershipChange; readonly untilMs: number };
 
-/** `voters`, and all that some of the changes that are open at `nowMs` would make of them. */
+/** Returns `voters`, and every voter set that can result from a subset of the changes pending at `nowMs`. */
 export function possibleVoters(
   voters: readonly NodeId[],
   open: Iterable<OpenChange>,
@@ -24,7 +23,7 @@ export function possibleVoters(
   return [...possible.values()];
 }
 
-/** The voters once `change` is made. */
+/** The voters after `change`. */
 export function votersAfter(change: MembershipChange, voters: readonly NodeId[]): readonly NodeId[] {
   switch (change.kind) {
     case "addLearner":

@@ -1,9 +1,3 @@
-/**
- * This file is the people and the bad luck that change what a cluster is made of: members come and go, leadership is handed
- * over, disks rot or are lost. It never goes further than a cluster must be able to bear: a majority of every membership
- * keeps its disks.
- */
-
 import { unreachable } from "../../../src/base/assert.ts";
 import { anyone } from "../../../src/machine/caller.ts";
 import { membersOf } from "../../../src/raft/members.ts";
@@ -18,24 +12,27 @@ import { askForChange, askForTransfer } from "./rest-operators.ts";
 
 type Act = Extract<Fault, { readonly kind: "transfer" | "membership" | "rot" }>;
 
-/** How long an operator waits for the end of what was asked. */
+/** How long an operator waits for a response. */
 const patienceMs = 5000;
-/** For about this long clients write before a change. */
+/** Probe clients write for about this long before a membership change. */
 const stirMs = 10;
 
-/** Carries out changes of the membership, transfers and damage. */
+/**
+ * Injects membership changes, leadership transfers and log corruption. It never exceeds what the cluster must tolerate: a
+ * majority of every membership keeps its disks.
+ */
 export class Operators {
   readonly counts: Record<string, number> = { rotted: 0, changesAsked: 0, transfersAsked: 0 };
-  /** Changes of which somebody was told that they are made. */
+  /** Changes that were acknowledged as made. */
   readonly agreed: MembershipChange[] = [];
   readonly #open = new Set<OpenChange>();
   readonly #cluster: ClusterView;
   readonly #rest: Report | null;
-  /** How long leaders will hear nothing when they have handed over. */
+  /** How long each leader's inbound messages are delayed after it sends TimeoutNow. */
   readonly #blindness = new Map<number, number>();
   readonly #tell: (line: string) => void;
 
-  /** `rest` takes findings about the API, where operators ask over it; null where they ask the services. */
+  /** If `rest` is set, operators use the REST API and report its findings there. If null, they call the service directly. */
   constructor(cluster: ClusterView, tell: (line: string) => void, rest: Report | null) {
     this.#rest = rest;
     this.#cluster = cluster;
@@ -58,7 +55,7 @@ export class Operators {
     }
   }
 
-  /** Nodes that were removed while they were cut off may never hear of it; they are not judged any more. */
+  /** Stops removed nodes. A node that was partitioned during its removal may never learn of it, so the checks ignore it. */
   retireRemoved(): void {
     const { living } = this.#cluster;
     const removed = new Set<NodeId>();
@@ -66,7 +63,7 @@ export class Operators {
     for (const node of living) if (removed.has(node.id)) node.retire();
   }
 
-  /** The same for nodes that never became members; not while a change is under way. */
+  /** Also stops nodes that never became members, unless a membership change is in flight. */
   retireStrangers(): void {
     this.retireRemoved();
     const leader = this.#cluster.leader();
@@ -77,8 +74,8 @@ export class Operators {
   }
 
   /**
-   * Whether `core` holds a majority of intact voters: of the last committed membership, and of each later one that is in the log of one of
-   * `holders` or was requested. Older memberships, which lagging nodes still go by, do not matter.
+   * Whether `core` holds a majority of intact voters: of the last committed membership, and of each later one that is in the log
+   * of one of `holders` or was requested. Older memberships, which lagging nodes still use, do not matter.
    */
   canDecide(core: ReadonlySet<number>, holders: readonly SimNode[] = this.#cluster.living): boolean {
     const holds = (half: readonly NodeId[]): boolean => {
@@ -97,7 +94,7 @@ export class Operators {
     );
   }
 
-  /** Asks whoever leads to hand over, to anybody when null; returns the leader that was asked. */
+  /** Requests a leadership transfer to `to`, or to any node if null. Returns the current leader. */
   handOver(to: NodeId | null): SimNode | null {
     const leader = this.#cluster.leader();
     if (!leader?.process || leader.paused) return null;
@@ -126,14 +123,14 @@ export class Operators {
     scheduler.after(fault.gapMs * random.between(0.5, 1.5), () => this.#transfer(fault, random, left - 1));
   }
 
-  /** The chosen successor hears nothing of the leader for longer than a transfer may take. */
+  /** Delays the leader's messages to its successor until the transfer has timed out. */
   #handOverInVain(to: SimNode): void {
     const { network, electionMs } = this.#cluster;
     const leader = this.handOver(to.id);
     if (leader !== null && leader !== to) network.clog({ from: leader.index, to: to.index, durationMs: 1.5 * electionMs });
   }
 
-  /** The answers to its heartbeats reach a leader only when its successor leads for long; both have been asked for reads. */
+  /** Delays the leader's heartbeat responses until long after its successor was elected. Both nodes receive reads. */
   #handOverBlindly(elections: number): void {
     const { scheduler, network, living, electionMs, heartbeatMs } = this.#cluster;
     const leader = this.#cluster.leader();
@@ -147,7 +144,7 @@ export class Operators {
     });
   }
 
-  /** A leader lets go: from now on it is blind for a while, if that is planned, and serves those who look. */
+  /** Called when a leader sends TimeoutNow. Probes it, and delays its inbound messages if that was planned. */
   handsOver(from: number): void {
     const leader = this.#cluster.nodes[from];
     const durationMs = this.#blindness.get(from);
@@ -168,7 +165,7 @@ export class Operators {
       this.#carryOut(leader, change, random);
       return;
     }
-    // In the midst of writes: what was sent before the change is answered after it.
+    // Change the membership during writes, so that requests sent before the change complete after it.
     this.#cluster.watchClosely(leader, stirMs);
     this.#cluster.scheduler.after(random.between(0, 2 * stirMs), () => {
       if (this.#cluster.calm || this.#cluster.leader() !== leader || !this.#mayChange(leader)) return;
@@ -182,10 +179,10 @@ export class Operators {
 
   #carryOut(leader: SimNode, change: MembershipChange, random: RandomStream): void {
     this.#ask(leader, change);
-    // Somebody else wants a change at the same moment; one of the two must be refused.
+    // A second operator requests a change at the same moment. One of the two must be rejected.
     const second = random.chance(0.4) ? this.#drawSecond({ leader, change }, random) : null;
     if (second !== null) this.#ask(leader, second);
-    // Or the same: nobody may be told that it is so already, and then it is not.
+    // Or requests the same change, which must not be acknowledged as already made and then be lost.
     else if ((this.counts["changesAsked"] ?? 0) % 2 === 1) this.#ask(leader, change);
     if (random.chance(change.kind === "replace" ? 0.8 : 0.4)) this.#interrupt(leader, change, random);
   }
@@ -197,14 +194,14 @@ export class Operators {
     const { leader, change } = first;
     const { membership } = leader;
     const second = this.#drawAfter(change, membership, random);
-    // The first may be refused.
+    // The first change may be rejected.
     return second !== null && this.#bearable(second, membership.voters) ? second : null;
   }
 
   #drawAfter(change: MembershipChange, membership: Membership, random: RandomStream): MembershipChange | null {
     const voters = votersAfter(change, membership.voters);
     if (change.kind !== "replace") return this.#drawChange({ ...membership, voters }, random);
-    // Two steps away from the present majority.
+    // The result is two changes away from the current quorum.
     const ids = voters.filter((id) => id !== change.by);
     // The learner may have become the only other voter since the change was drawn.
     if (ids.length === 0) return null;
@@ -236,7 +233,7 @@ export class Operators {
       );
   }
 
-  /** Whom an operator asks over the API: anybody, as long as somebody leads. */
+  /** The node to which an operator sends a REST request. Any node will do while there is a leader. */
   #someNode(leader: SimNode): SimNode {
     const { changesAsked = 0, transfersAsked = 0 } = this.counts;
     const nodes = [leader, ...this.#cluster.living.filter((node) => node.alive && !node.paused)];
@@ -244,8 +241,8 @@ export class Operators {
   }
 
   /**
-   * Cuts off the leader in the midst of a change, with the new member or with somebody else. What others have to say may
-   * reach it for a little longer than what it says.
+   * Partitions the leader away during a change, together with the new member or another node. Its inbound links may stay up a
+   * little longer than its outbound links.
    */
   #interrupt(leader: SimNode, change: MembershipChange, random: RandomStream): void {
     const { scheduler, network, living } = this.#cluster;
@@ -290,7 +287,7 @@ export class Operators {
     return change === null || change.kind === "addLearner" ? change : { ...change, force: random.chance(0.5) };
   }
 
-  /** Whether a majority of the resulting voters still has its disks. */
+  /** Whether a majority of the resulting voters still have their disks. */
   #bearable(change: MembershipChange, voters: readonly NodeId[]): boolean {
     const next = votersAfter(change, voters);
     const living = next.filter((id) => !this.#nodeOf(id).gone).length;
@@ -306,7 +303,7 @@ export class Operators {
     else this.#rotEntry(node, random);
   }
 
-  /** Whether the others can bring back what `node` loses. */
+  /** Whether the other nodes can restore the entries that `node` would lose. */
   mayRot(node: SimNode): boolean {
     if (!node.known || node.gone || this.#isDamaged()) return false;
     if (this.#cluster.nodes.some((other) => other.known && other.gone)) return false;
@@ -327,7 +324,7 @@ export class Operators {
     node.disk.rot(index);
   }
 
-  /** The leader and `node` alone hold what is new when `node` loses it; a little later the leader is gone for a while. */
+  /** Corrupts `node` while only it and the leader hold the newest entries, then crashes the leader for a while. */
   #rotWhenNeeded(node: SimNode, leader: SimNode, random: RandomStream): void {
     const { scheduler, network, living, electionMs } = this.#cluster;
     const cutMs = electionMs * random.between(0.3, 2);
@@ -353,7 +350,7 @@ export class Operators {
     });
   }
 
-  /** In the moment in which `node` believes that it holds again what it lost. */
+  /** Calls `act` as soon as `node` leaves quarantine. */
   #whenRecovered(node: SimNode, untilMs: number, act: () => void): void {
     const { scheduler } = this.#cluster;
     if (scheduler.nowMs > untilMs) return;
@@ -361,7 +358,7 @@ export class Operators {
     else scheduler.after(0.5, () => this.#whenRecovered(node, untilMs, act));
   }
 
-  /** Whether the others can go on without `node`, for good. */
+  /** Whether the other nodes keep a quorum if `node` is permanently lost. */
   mayLose(node: SimNode): boolean {
     if (
       node.gone ||
@@ -372,7 +369,7 @@ export class Operators {
     return this.canDecide(new Set(this.#cluster.living.filter((other) => other !== node).map((other) => other.index)));
   }
 
-  /** Whether a disk has lost something that is not back yet. */
+  /** Whether a disk has lost data that is not restored yet. */
   #isDamaged(): boolean {
     return this.#cluster.living.some((node) => node.quarantined || node.disk.isRotten);
   }
@@ -402,7 +399,7 @@ export class Operators {
   }
 }
 
-/** Where a node would listen. */
+/** A node's simulated addresses. */
 export function addressOf(id: string): MemberAddress {
   return { peerUrl: `http://${id}:1`, apiUrl: `http://${id}:2` };
 }

@@ -1,6 +1,7 @@
 /**
- * This file expands a seed into a run: its shape, its rates, and a tape of timed faults and client operations. Each operation has
- * a random salt of its own, so that leaving items out of the tape does not change the others.
+ * Expands a seed into a plan: the cluster's shape, the fault rates, and a schedule of faults and client operations. Each item has
+ * its own random salt, so that removing items does not change the others. Plans are saved as JSON, so their field names and
+ * `kind` values must not change.
  */
 import { unreachable } from "../../../src/base/assert.ts";
 import { type ClockRegime, drawRate } from "../world/clock-model.ts";
@@ -14,10 +15,10 @@ import { drawFolderFaults } from "./folder-faults.ts";
 import { drawOperations } from "./load-phases.ts";
 import { drawSdk, type SdkAct, type SdkOptions } from "./sdk-faults.ts";
 
-/** `node` -1 means whoever leads at that moment. */
+/** `node: -1` means the current leader. */
 export type Fault =
   | { readonly kind: "crash"; readonly node: number; readonly downMs: number }
-  /** At the next write: before, after, or in the midst of it. */
+  /** Crashes before, during or after the next write. */
   | { readonly kind: "crashAtWrite"; readonly node: number; readonly downMs: number }
   | { readonly kind: "stop"; readonly node: number; readonly downMs: number }
   | { readonly kind: "powerLoss"; readonly downMs: number }
@@ -27,9 +28,9 @@ export type Fault =
   | { readonly kind: "stall"; readonly node: number; readonly durationMs: number }
   | { readonly kind: "clockRate"; readonly node: number; readonly rate: number }
   | { readonly kind: "wallJump"; readonly node: number; readonly byMs: number }
-  /** Short runs of one process, one after the other. */
+  /** Several crashes and restarts in quick succession. */
   | { readonly kind: "crashLoop"; readonly node: number; readonly times: number; readonly upMs: number; readonly downMs: number }
-  /** Waits for nodes to begin something, and strikes then: `times` times, each for about `durationMs`. */
+  /** A targeted fault: hits the next `times` nodes that take the role `on`, each for about `durationMs`. */
   | {
       readonly kind: "ambush";
       readonly on: "leader" | "candidate";
@@ -39,7 +40,7 @@ export type Fault =
       readonly durationMs: number;
       readonly salt: number;
     }
-  /** Leadership is handed over, `times` times. With `blindMs` the old leader hears everything that much later. */
+  /** Transfers leadership `times` times. `blindMs` delays the old leader's inbound messages. */
   | {
       readonly kind: "transfer";
       readonly times: number;
@@ -47,21 +48,21 @@ export type Fault =
       readonly blindMs: number;
       readonly salt: number;
     }
-  /** An operator changes who takes part, in a way that leaves a majority of living voters. */
+  /** A membership change that leaves a majority of live voters. */
   | { readonly kind: "membership"; readonly salt: number }
-  /** A record of the log can no longer be read. */
+  /** Corrupts a log entry. */
   | { readonly kind: "rot"; readonly node: number; readonly salt: number }
-  /** The process ends after a while, and what its disk shows then is what was there before the last write. */
+  /** Crashes the process after `afterMs`, and rolls back its last table transaction. */
   | { readonly kind: "takeBack"; readonly node: number; readonly afterMs: number; readonly downMs: number }
-  /** The disk is lost for good, and the node with it; a machine with an empty one is started in its place. */
+  /** The disk and the node are permanently lost. A machine with an empty disk starts in their place. */
   | { readonly kind: "wipe"; readonly node: number }
   /** The node restarts without its `PEERS` file. */
   | { readonly kind: "forget"; readonly node: number }
-  /** The folder is copied while its node is up. */
+  /** Copies the data directory while its node is running. */
   | { readonly kind: "backup"; readonly node: number }
-  /** The machine is put back to a backup. */
+  /** Restores the machine from a backup. */
   | { readonly kind: "restore"; readonly node: number }
-  /** So many leases begin within `spreadMs`, and end together because nobody renews them. */
+  /** Grants many leases within `spreadMs`. They are never renewed, so they expire together. */
   | {
       readonly kind: "crowd";
       readonly leases: number;
@@ -69,19 +70,19 @@ export type Fault =
       readonly spreadMs: number;
       readonly salt: number;
     }
-  /** So many frames come from machines that are no members, some of them with bytes changed. */
+  /** Non-members send `times` frames, some with mutated bytes. */
   | { readonly kind: "strangers"; readonly times: number; readonly salt: number }
-  /** Members say what they must not say, so many times. */
+  /** Faulty members send `times` messages that violate the protocol. */
   | { readonly kind: "lies"; readonly times: number; readonly salt: number }
-  /** A second process is started on a copy of the folder. */
+  /** Starts a second process on a copy of the data directory. */
   | { readonly kind: "clone"; readonly node: number }
   | ThreadFault
   | Hoard;
 
-/** What an ambush can do to a node. */
+/** What a targeted fault can do to a node. */
 export const ambushStyles = [
   "isolate",
-  /** Cut off, but for one other node. */
+  /** Isolated from all nodes but one. */
   "keepOne",
   "mute",
   "deaf",
@@ -89,41 +90,40 @@ export const ambushStyles = [
   "crashAtWrite",
   "crashOther",
   "pause",
-  /** Hears everything late. */
+  /** Receives all messages late. */
   "blind",
-  /** Cut off, but what was said to it before comes in late. */
+  /** Isolated, but the responses to its last messages arrive late. */
   "echo",
-  /** Cut off, and handed leadership as soon as it is back. */
+  /** Isolated, then given leadership as soon as it reconnects. */
   "comeback",
-  /** Leadership goes to the node with the longest election timeout, and that one is cut off while the others are soon free to elect. */
+  /** The node with the longest election timeout becomes leader and is isolated, while the others can soon elect a new one. */
   "lend",
 ] as const;
-/** One of `ambushStyles`. */
 export type AmbushStyle = (typeof ambushStyles)[number];
-/** One thing that happens at a given virtual time. */
+/** One scheduled event, at a virtual time. */
 export type TapeItem =
   | { readonly atMs: number; readonly kind: "fault"; readonly fault: Fault }
   | { readonly atMs: number; readonly kind: "sdk"; readonly act: SdkAct }
-  /** The client does one thing if it is idle; what, is drawn from `salt`. */
+  /** The client runs one operation, drawn from `salt`, if it is idle. */
   | { readonly atMs: number; readonly kind: "operation"; readonly client: number; readonly salt: number };
 
-/** The shape and the rates of a run. */
+/** The cluster's shape and the fault rates. */
 export type RunOptions = {
   readonly seed: number;
   readonly nodes: number;
-  /** Nodes that are no members in the beginning. */
+  /** The number of nodes that are not initial members. */
   readonly spares: number;
   readonly clients: number;
   readonly keys: number;
   readonly locks: number;
   readonly watches: number;
-  /** Watches that begin with a snapshot; some of them do not read. */
+  /** Watches that start with a snapshot. Some of them stop reading. */
   readonly snapshotWatches: number;
-  /** Of locks and leases, for snapshots that are read while they change. */
+  /** The limit of lock and lease rows kept for snapshots that are read while the rows change. */
   readonly pastRowsMax: number;
-  /** About what each member can hold. */
+  /** The approximate capacity of each member. */
   readonly stateBytesMax: number;
-  /** Faults and load; what follows is the time to recover. */
+  /** The duration of faults and load. The recovery phase follows. */
   readonly durationMs: number;
   readonly tickMs: number;
   readonly electionTicks: number;
@@ -132,45 +132,45 @@ export type RunOptions = {
   readonly clockRates: readonly number[];
   readonly network: NetworkRates;
   readonly disk: DiskRates;
-  /** Of client calls: that the request, or the answer, is lost. */
+  /** The probability that a client's request or response is lost. */
   readonly clientLoss: number;
-  /** Lets batches, messages and applies be small, so that their edges are met. */
+  /** These limits may be small, so that runs reach them. */
   readonly messageBytesMax: number;
   readonly applyBytesMax: number;
   readonly inFlightMessagesMax: number;
   readonly logEntriesMax: number;
-  /** Reads on a lease, which is a promise about time; by nodes whose settings differ. */
+  /** Enables read leases, which depend on timing, on nodes with differing settings. */
   readonly readLeases: boolean;
-  /** When all is judged, the folders are wiped and the cluster is made again, for that long; 0 never. */
+  /** If above 0, the data directories are wiped after the checks and a re-created cluster runs for this long. */
   readonly remadeForMs: number;
-  /** Programs that use the SDK, where there are any. */
+  /** Set if the run has programs that use the SDK. */
   readonly sdk?: SdkOptions;
-  /** Clients and watches go through the API of the nodes instead of their services. */
+  /** Clients and watches use the nodes' API instead of calling their services. */
   readonly wire: boolean;
 };
 
-/** Of all runs: those whose clients, watches and operators go through the API. */
+/** The share of runs whose clients, watches and operators use the API. */
 const wireShare = 0.25;
 
-/** Everything that is drawn from a seed. */
+/** Everything that is drawn from a seed. `tape` is the fault schedule. */
 export type Plan = { readonly options: RunOptions; readonly tape: readonly TapeItem[] };
 
-/** What a caller may fix; the rest is drawn. */
+/** What a caller may fix. The rest is drawn. */
 export type PlanLimits = {
   readonly durationMs: number;
-  /** Programs with the SDK in every run. */
+  /** Every run has programs that use the SDK. */
   readonly sdk?: boolean;
-  /** Neither the API nor the SDK in any run: all clients call the service. */
+  /** No run uses the API or the SDK: all clients call the service. */
   readonly serviceOnly?: boolean;
   /** Membership changes and restarts under a light load (`churn.ts`). Implies `serviceOnly`. */
   readonly churn?: boolean;
 };
 
-/** Draws the plan of `seed`; the same seed and limits give the same plan. */
+/** Draws the plan for `seed`. The same seed and limits give the same plan. */
 export function drawPlan(seed: number, limits: PlanLimits): Plan {
   if (limits.churn === true) return withChurn(drawPlan(seed, { durationMs: limits.durationMs, serviceOnly: true }));
   const streams = randomStreams(seed);
-  // At the time of drawing, nobody else uses that of the checks.
+  // The `checks` stream has no other user while the plan is drawn.
   const { swarm, checks } = streams;
   const filling = drawFilling(limits.durationMs, checks);
   const nodes = swarm.chance(0.3) ? 5 : 3;
@@ -230,7 +230,8 @@ export function drawPlan(seed: number, limits: PlanLimits): Plan {
     messageBytesMax: swarm.pick([100, 1000, 1_000_000]),
     applyBytesMax: swarm.pick([100, 1000, 1_000_000]),
     inFlightMessagesMax: swarm.pick([1, 4, 256]),
-    // A log is cut behind the last but one state on disk only. Small ones are cut often, and who lags gets a whole state.
+    // The log is compacted only up to the second newest checkpoint. A small limit compacts often, so lagging nodes need
+    // snapshots.
     logEntriesMax: swarm.pick([12, 80, 1_000_000]),
     readLeases: false,
     remadeForMs: streams.checks.chance(0.1) ? streams.checks.between(2000, 6000) : 0,
@@ -377,9 +378,9 @@ function drawTargeted(kind: TargetedKind, node: number, options: RunOptions, ran
 }
 
 function drawStyle(options: RunOptions, random: RandomStream): AmbushStyle | "mixed" {
-  // Late answers are what leases on reads must stand.
+  // Read leases must tolerate late responses.
   if (options.readLeases && random.chance(0.6)) return random.pick(["echo", "lend"]);
-  // A leader that comes back with a time of its own is what the log's clock must stand.
+  // Cluster time must tolerate a returning leader whose clock has diverged.
   if (random.chance(0.3)) return "comeback";
   return random.chance(0.5) ? "mixed" : random.pick(ambushStyles);
 }

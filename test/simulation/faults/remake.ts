@@ -1,8 +1,3 @@
-/**
- * This file is the second life of a run: all folders were wiped, and a cluster is formed at the same addresses, while clients and
- * watches keep the store and the position that they saw. What they named in the old store must not be taken for the new one's.
- */
-
 import { type LeaseId, parseLeaseId } from "../../../src/machine/types.ts";
 import type { Finding } from "../checks/finding.ts";
 import type { NamedRequest } from "../clients/client-port.ts";
@@ -22,12 +17,15 @@ type World = {
 
 const operationsPerSecond = 15;
 const crashes = 2;
-/** Each old request comes again so many times, by different ways. */
+/** Each old request is retried this many times, through random nodes. */
 const repeats = 2;
-/** So many leases of the old store are renewed at the new one. */
+/** The number of old leases whose renewal is sent to the new store. */
 const oldLeasesMax = 10;
 
-/** The second cluster of a run. */
+/**
+ * The second phase of a run: all data directories are wiped and a new cluster forms at the same addresses. Clients and watches
+ * keep the old store's id and position. Their old request and lease ids must not be accepted by the new store.
+ */
 export class Remake {
   repeated = 0;
   oldLeasesRefused = 0;
@@ -38,7 +36,7 @@ export class Remake {
     this.#world = world;
   }
 
-  /** Wipes the old cluster, starts the new one, and lets clients go on for `forMs`. */
+  /** Wipes the old cluster, starts the new one, and runs clients for `forMs`. */
   begin(forMs: number): void {
     const { before, again, clients, watchers, records } = this.#world;
     const { scheduler } = again;
@@ -67,7 +65,7 @@ export class Remake {
       for (let left = repeats; left > 0; left--) scheduler.after(random.between(0, forMs), () => this.#repeat(request));
   }
 
-  /** What is wrong with what only this life could show. */
+  /** The findings that only a re-created cluster can produce. */
   findings(): readonly Finding[] {
     const { before, again } = this.#world;
     const [old, present] = [before.cluster, again.cluster];
@@ -79,7 +77,7 @@ export class Remake {
     return this.#findings;
   }
 
-  /** In the new store a lease with this id is somebody else's. */
+  /** In the new store, this lease id belongs to another client. */
   #renew(leaseId: LeaseId): void {
     const { before, again } = this.#world;
     const node = again.streams.checks.integer(0, again.spareFrom - 1);
@@ -94,7 +92,7 @@ export class Remake {
     });
   }
 
-  /** It was named at the old store, so nobody can know any more what came of it. */
+  /** The request was first sent to the old store, so its outcome must be unknown. */
   #repeat({ body, requestId }: NamedRequest): void {
     const { again } = this.#world;
     const random = again.streams.checks;

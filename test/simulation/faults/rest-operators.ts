@@ -1,6 +1,4 @@
-/**
- * This file is how operators ask over the API: at whatever node, which forwards what only a leader can do.
- */
+/** Operator requests over the REST API. Any node accepts them and forwards them to the leader. */
 import { assert } from "../../../src/base/assert.ts";
 import type { MembershipChange, NodeId } from "../../../src/raft/types.ts";
 import type { Report } from "../checks/finding.ts";
@@ -8,12 +6,12 @@ import { codeOf, type RestAnswer } from "../clients/rest-form.ts";
 import { messageOf } from "../world/node-world.ts";
 import type { SimNode } from "../world/sim-node.ts";
 
-/** Told what came of it: "made", "unchanged", "transferred", "refused", or a code, mostly of why nobody knows. */
+/** Receives "made", "unchanged", "transferred", "refused", or an error code, which mostly means that the outcome is unknown. */
 type Told = (ended: string) => void;
 
 type Call = { readonly method: string; readonly path: string; readonly body: object | null };
 
-/** Asks `node` for a change of members; `done` is not called when it dies first. */
+/** Requests a membership change through `node`. `done` is not called if the node crashes first. */
 export function askForChange(node: SimNode, change: MembershipChange, report: Report, done: Told): void {
   ask(node, changeCall(change), report, (answer) => {
     if (answer.status >= 300) done(endOf(answer));
@@ -25,7 +23,7 @@ export function askForChange(node: SimNode, change: MembershipChange, report: Re
   });
 }
 
-/** Asks `node` that leadership goes to `to`, or to anybody when null. */
+/** Requests a leadership transfer to `to`, or to any node if null. */
 export function askForTransfer(node: SimNode, to: NodeId | null, report: Report, done: Told): void {
   const call = { method: "POST", path: "/v1/cluster/transfer", body: to === null ? {} : { to } };
   ask(node, call, report, (answer) => done(answer.status === 200 ? "transferred" : endOf(answer)));
@@ -46,7 +44,7 @@ function changeCall(change: MembershipChange): Call {
   }
 }
 
-/** A client error was refused by the leader; of anything else the code tells. */
+/** A 4xx status is a rejection by the leader. For a 5xx status, the outcome is the error code. */
 function endOf(answer: RestAnswer): string {
   const code = codeOf(answer);
   return answer.status >= 500 ? code : "refused";
@@ -65,7 +63,7 @@ function ask(node: SimNode, { method, path, body }: Call, report: Report, done: 
         report("what the wire says", `${id} to ${method} ${path}: ${messageOf(error)}`);
       }
     },
-    // The process is gone, and nobody knows what came of it.
+    // The process has exited, and the outcome is unknown.
     () => undefined,
   );
 }

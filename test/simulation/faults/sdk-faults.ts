@@ -1,49 +1,46 @@
-/**
- * This file draws which runs have programs that use the SDK, on how many machines, and what is done to those: their clocks, their
- * processes, and their way to the nodes.
- */
+/** Draws which runs have SDK programs, on how many machines, and the faults of their clocks, processes and connections. */
 import { unreachable } from "../../../src/base/assert.ts";
 import { type ClockRegime, drawRate } from "../world/clock-model.ts";
 import type { RandomStream } from "../world/random.ts";
 
-/** `machine` is one of those with the SDK. */
+/** `machine` is the index of an SDK machine. */
 export type SdkAct =
-  /** The process is stopped; its clocks go on. */
+  /** The process is paused while its clocks keep running. */
   | { readonly kind: "pause"; readonly machine: number; readonly durationMs: number }
-  /** The machine sleeps: its monotonic clock stands still, its wall clock goes on. */
+  /** The machine is suspended: its monotonic clock stops while its wall clock keeps running. */
   | { readonly kind: "suspend"; readonly machine: number; readonly durationMs: number }
   | { readonly kind: "crash"; readonly machine: number; readonly downMs: number }
   | { readonly kind: "wallJump"; readonly machine: number; readonly byMs: number }
   | { readonly kind: "clockRate"; readonly machine: number; readonly rate: number }
-  /** Nothing goes between the machine and a node, or all of them (-1). */
+  /** Partitions the machine from one node, or from all if `node` is -1. */
   | { readonly kind: "cut"; readonly machine: number; readonly node: number; readonly durationMs: number }
-  /** The program closes its client and makes another one. */
+  /** The program closes its client and creates a new one. */
   | { readonly kind: "close"; readonly machine: number };
 
-/** What the machines with the SDK are, and how good their way to the nodes is. */
+/** The SDK machines' clocks and network quality. */
 export type SdkOptions = {
-  /** Local milliseconds in a real one, for each machine. */
+  /** Local milliseconds per real millisecond, for each machine. */
   readonly clockRates: readonly number[];
   readonly delayMsMean: number;
-  /** Of requests and answers: lost, and the connection with them, be it noticed or not. */
+  /** The probability that a request or response is lost with its connection, noticed or not. */
   readonly loss: number;
-  /** Of requests and answers: they arrive up to `lateMsMax` late. */
+  /** The probability that a request or response arrives up to `lateMsMax` late. */
   readonly late: number;
   readonly lateMsMax: number;
-  /** How long sockets of watches live. */
+  /** The mean lifetime of a watch socket. */
   readonly socketMsMean: number;
 };
 
-/** The machines, and what is done to them. */
+/** The SDK machines and their faults. */
 export type SdkPlan = {
   readonly options: SdkOptions;
   readonly acts: readonly { readonly atMs: number; readonly kind: "sdk"; readonly act: SdkAct }[];
 };
 
-/** The share of runs that have such programs: they cost more than the others. */
+/** The share of runs with SDK programs, which cost more CPU time than the others. */
 const share = 1 / 4;
 
-/** Null for a run without such programs; with `always` there is none. */
+/** Returns null for a run without SDK programs, which `always` rules out. */
 export function drawSdk(
   run: { readonly durationMs: number; readonly nodes: number; readonly clockRegime: ClockRegime },
   random: RandomStream,
@@ -84,7 +81,7 @@ const rates: readonly (readonly [kind: SdkAct["kind"], on: number, perMinuteMax:
   ["close", 0.3, 3],
 ];
 
-/** Whether a machine is suspended now and then. What the SDK does not see is a suspend with a wall clock that was set back. */
+/** Whether a machine is ever suspended. The SDK cannot detect a suspend if the wall clock is also set back. */
 function sleeps(machine: number, regime: ClockRegime): boolean {
   return regime === "unbounded" || machine % 2 === 0;
 }

@@ -1,8 +1,3 @@
-/**
- * This file is those who speak on the peer port and are no members: ids that nobody knows, and frames of real messages with
- * bytes changed on their way through the production codec. What a node hears of them must change nothing and end nobody.
- */
-
 import { MalformedBytes } from "../../../src/base/byte-cursor.ts";
 import { type Message, toNodeId } from "../../../src/raft/types.ts";
 import { frameHeaderBytes } from "../../../src/transport/frame.ts";
@@ -11,10 +6,12 @@ import type { Report } from "../checks/finding.ts";
 import { type RandomStream, randomStreams } from "../world/random.ts";
 import type { SimNode } from "../world/sim-node.ts";
 
-/** Messages that are remembered, to be said again by others. */
+/** The number of real messages that are kept for replay. */
 const heardMax = 64;
 
-/** What only members may say. Leaders and candidates that a node does not know yet are heard; the transport knows them. */
+/**
+ * Messages that only members may send. A node accepts unknown leaders and candidates, because the transport authenticates them.
+ */
 const membersOnly: ReadonlySet<Message["kind"]> = new Set<Message["kind"]>([
   "preVoteResponse",
   "voteResponse",
@@ -28,7 +25,10 @@ const membersOnly: ReadonlySet<Message["kind"]> = new Set<Message["kind"]>([
   "timeoutNow",
 ]);
 
-/** Sends the strangers' frames of a tape. */
+/**
+ * Sends frames from unknown node ids to the peer port: replays of real messages, some with mutated bytes, through the production
+ * codec. They must not change any node's state or crash it.
+ */
 export class Strangers {
   readonly counts = { strangeFrames: 0, strangeFramesHeard: 0 };
   readonly #report: Report;
@@ -39,13 +39,13 @@ export class Strangers {
     this.#report = report;
   }
 
-  /** A real message, which strangers may have seen. */
+  /** Records a real message for replay. */
   overhear(message: Message): void {
     this.#heard[this.#next] = message;
     this.#next = (this.#next + 1) % heardMax;
   }
 
-  /** `times` frames for one of `nodes`, or for each in turn. */
+  /** Sends `times` frames, each to a random one of `nodes`. */
   speak(nodes: readonly SimNode[], fault: { readonly times: number; readonly salt: number }): void {
     const random = randomStreams(fault.salt).folders;
     if (this.#heard.length === 0 || nodes.length === 0) return;
@@ -57,17 +57,17 @@ export class Strangers {
   }
 
   #say(node: SimNode, message: Message, random: RandomStream): void {
-    // The transport lets nobody speak in the name of another one.
+    // The transport prevents a sender from using another node's id.
     const from = toNodeId(random.pick(["x1", "x2"]));
     const to = random.chance(0.9) ? node.id : message.to;
     if (!membersOnly.has(message.kind) && to === node.id) return;
     this.counts.strangeFramesHeard++;
-    // As late as the term that the node is in, or a little later, it would count if it came from a member.
+    // With the receiver's term or the next, the message would take effect if it came from a member.
     const term = random.chance(0.7) && node.alive ? node.term + random.integer(0, 1) : message.term;
     node.receive({ ...message, from, to, term } as Message, null);
   }
 
-  /** A real message, or what is left of it when some of its bytes are changed; null when the codec refuses that. */
+  /** Returns a real message, possibly with mutated bytes, or null if the codec rejects the mutation. */
   #draw(random: RandomStream): Message | null {
     this.counts.strangeFrames++;
     const message = random.pick(this.#heard);

@@ -1,19 +1,19 @@
 /**
- * This file finds a piece of TypeScript in a source by its tokens. White space, comments, the quotes of a string, and the
- * commas and bars that a formatter adds when it breaks a line do not count, so that a formatted source is the same source.
+ * Finds a TypeScript fragment in a source file by its tokens. Whitespace, comments, quote styles, and the commas and bars that a
+ * formatter adds at line breaks are ignored, so that reformatting does not affect a match.
  */
 import { transformSync } from "esbuild";
 import ts from "typescript";
 
 type Token = { readonly text: string; readonly start: number; readonly end: number };
 
-/** Where something stands in a text: from its first character up to, and without, the one at `end`. */
+/** A range of characters. `end` is exclusive. */
 export type Span = { readonly start: number; readonly end: number };
 
-/** Sources that were scanned: many pieces are looked for in one. */
+/** Caches scanned sources, because many fragments are searched for in each. */
 const sources = new Map<string, readonly Token[]>();
 
-/** Every place in `source` that reads as `piece` does, in order. A piece without a token is found nowhere. */
+/** Every match of `piece` in `source`, in order. A fragment without tokens matches nothing. */
 export function placesOf(piece: string, source: string): readonly Span[] {
   const wanted = tokensOf(piece);
   const [first] = wanted;
@@ -30,13 +30,13 @@ export function placesOf(piece: string, source: string): readonly Span[] {
   return places;
 }
 
-/** Whether two pieces read the same. */
+/** Whether two fragments have the same tokens. */
 export function readsAs(one: string, other: string): boolean {
   const [a, b] = [tokensOf(one), tokensOf(other)];
   return a.length === b.length && a.every(({ text }, i) => text === b[i]?.text);
 }
 
-/** What the compiler of the simulator objects to in `source`, in one piece; undefined when it can be run. */
+/** esbuild's syntax error for `source`, or undefined if it compiles. */
 export function objectionTo(source: string): string | undefined {
   try {
     transformSync(source, { loader: "ts", logLevel: "silent" });
@@ -54,7 +54,7 @@ function tokensOf(text: string): readonly Token[] {
 const closing = [")", "]", "}", ">"];
 const beforeBar = ["=", ":", "<", "(", ",", "=>"];
 
-/** A comma before what closes a list, or a bar before the first of several types. */
+/** Whether the token is a trailing comma, or a leading bar of a union type. */
 function isOfFormat(tokens: readonly Token[], i: number): boolean {
   const text = tokens[i]?.text ?? "";
   if (text === ",") return closing.includes(tokens[i + 1]?.text ?? "");
@@ -64,7 +64,7 @@ function isOfFormat(tokens: readonly Token[], i: number): boolean {
 function scan(text: string): readonly Token[] {
   const scanner = ts.createScanner(ts.ScriptTarget.Latest, true, ts.LanguageVariant.Standard, text);
   const tokens: Token[] = [];
-  /** For each template that is open, how many braces are open within its present expression. */
+  /** For each open template literal, the brace depth within its current expression. */
   const templates: number[] = [];
   let before = ts.SyntaxKind.Unknown;
   for (let kind = scanner.scan(); kind !== ts.SyntaxKind.EndOfFileToken; kind = scanner.scan()) {
@@ -91,7 +91,7 @@ function isSlash(kind: ts.SyntaxKind): boolean {
   return kind === ts.SyntaxKind.SlashToken || kind === ts.SyntaxKind.SlashEqualsToken;
 }
 
-/** After a value a slash divides; anywhere else it begins a regular expression. */
+/** A slash after a value is a division. Anywhere else it starts a regular expression. */
 function endsValue(kind: ts.SyntaxKind): boolean {
   return (
     kind === ts.SyntaxKind.CloseParenToken ||

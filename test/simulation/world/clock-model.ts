@@ -1,29 +1,28 @@
-/**
- * This file is the clocks of one node: a monotonic one that runs at its own rate, and a wall clock that jumps. Both are
- * functions of virtual time, which plays the part of real time in every promise about time.
- */
 import type { Clock } from "../../../src/replica/ports.ts";
 import type { RandomStream } from "./random.ts";
 import type { Scheduler } from "./scheduler.ts";
 
 /**
- * `bounded`: rates within 500 ppm of real time, as quartz keeps them; promises about time hold. `unbounded`: rates from
- * half to double; only what fences promise holds.
+ * `bounded`: clock rates are within 500 ppm of real time, as with quartz, and time-based guarantees hold. `unbounded`: rates
+ * range from half to double, and only the guarantees of fencing tokens hold.
  */
 export type ClockRegime = "bounded" | "unbounded";
 
-/** The most by which a clock's rate differs from 1 in the bounded regime. */
+/** The largest difference between a clock's rate and 1 in the bounded regime. */
 export const rateErrorMax = 500e-6;
 
-/** 2026-01-01T00:00:00Z, the wall time at which every run begins. */
+/** 2026-01-01T00:00:00Z, the wall time at which every run starts. */
 const wallStartMs = 1_767_225_600_000;
 
-/** Draws a rate: local milliseconds in one real millisecond. */
+/** Draws a clock rate, in local milliseconds per real millisecond. */
 export function drawRate(regime: ClockRegime, random: RandomStream): number {
   return regime === "bounded" ? 1 + random.between(-rateErrorMax, rateErrorMax) : random.magnitude(0.5, 2);
 }
 
-/** The clocks of one machine. */
+/**
+ * A machine's monotonic clock, which drifts, and its wall clock, which jumps. Both are functions of virtual time, which stands
+ * for real time in every time-based guarantee.
+ */
 export class ClockModel implements Clock {
   readonly #scheduler: Scheduler;
   #rate: number;
@@ -46,7 +45,7 @@ export class ClockModel implements Clock {
     return Math.floor(wallStartMs + this.#scheduler.nowMs + this.#wallOffsetMs);
   }
 
-  /** How long `localMs` of this clock take in real time, if its rate stays. */
+  /** Converts a duration on this clock to real time, at the current rate. */
   realMs(localMs: number): number {
     return localMs / this.#rate;
   }
@@ -57,7 +56,7 @@ export class ClockModel implements Clock {
     this.#rate = rate;
   }
 
-  /** Moves the wall clock; the monotonic one does not notice. */
+  /** Moves the wall clock only. */
   jumpWall(byMs: number): void {
     this.#wallOffsetMs += byMs;
   }

@@ -1,7 +1,3 @@
-/**
- * This file is what simulated machines say to each other beside the messages of the algorithm and whole states: the question whose a
- * node is before it has found its cluster.
- */
 import type { CallNode, NodeCall } from "../../../api/ports.ts";
 import type { NodeId } from "../../../src/raft/types.ts";
 import type { GenesisResponse } from "../../../src/transport/genesis.ts";
@@ -14,17 +10,18 @@ import type { SimNode } from "./sim-node.ts";
 import { SnapshotLink } from "./snapshot-link.ts";
 import { StreamCalls, type StreamCallsWorld } from "./stream-calls.ts";
 
-/** What these calls use of their run. */
 export type CallsWorld = {
   readonly scheduler: Scheduler;
   readonly streams: RandomStreams;
   readonly network: () => NetworkModel<Spoken>;
   readonly isCalm: () => boolean;
-  /** The machine at the address of a node. */
+  /** The machine that listens at a node's address. */
   readonly machineOf: (id: NodeId) => SimNode;
 };
 
-/** The snapshots and questions under way between machines. */
+/**
+ * Peer traffic other than Raft messages: connection setup, snapshot chunks, forwarded API requests and cluster formation queries.
+ */
 export class ClusterCalls {
   readonly streams: StreamCalls;
   readonly link: SnapshotLink;
@@ -36,12 +33,12 @@ export class ClusterCalls {
     this.link = new SnapshotLink(world, this.streams);
   }
 
-  /** Calls the API of another node, as the API of `from` does. */
+  /** Sends a request from the API of `from` to another node's API. */
   callNode(from: SimNode, call: NodeCall): ReturnType<CallNode> {
     return callNode(this.#world, from, call);
   }
 
-  /** Asks the machine at the address of `to` who it is. */
+  /** Queries the identity of the machine at the address of `to`. The response is null if the query fails. */
   ask(from: SimNode, to: NodeId, answered: (answer: GenesisResponse | null) => void): void {
     const { scheduler, streams, isCalm } = this.#world;
     const network = this.#world.network();

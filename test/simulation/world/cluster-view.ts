@@ -1,7 +1,3 @@
-/**
- * This file is a cluster as those see it who do things to it.
- */
-
 import type { Membership } from "../../../src/raft/types.ts";
 import type { Invariants } from "../checks/invariants.ts";
 import type { Impostors } from "../faults/impostors.ts";
@@ -12,7 +8,7 @@ import type { RandomStreams } from "./random.ts";
 import type { Scheduler } from "./scheduler.ts";
 import type { SimNode } from "./sim-node.ts";
 
-/** What faults and operators use of a cluster. */
+/** The part of a cluster that fault injectors and operators use. */
 export interface ClusterView {
   readonly scheduler: Scheduler;
   readonly streams: RandomStreams;
@@ -23,20 +19,20 @@ export interface ClusterView {
   readonly impostors: Impostors;
   readonly operators: Operators;
   readonly nodes: readonly SimNode[];
-  /** Nodes that were ever part of the cluster and may still be. */
+  /** Nodes that have been started and are not permanently gone. */
   readonly living: readonly SimNode[];
-  /** The number of the first node that is no member in the beginning. */
+  /** The index of the first node that is not an initial member. */
   readonly spareFrom: number;
-  /** The shortest election timeout, by a right clock. */
+  /** The minimum election timeout, on an accurate clock. */
   readonly electionMs: number;
   readonly heartbeatMs: number;
-  /** Faults have ended. */
+  /** True once fault injection has ended. */
   readonly calm: boolean;
-  /** Something is done to `node`: clients should look at what comes of it. */
+  /** Announces a fault on `node`, so that probe clients test for its effects. */
   watchClosely(node: SimNode, durationMs: number): void;
-  /** Asks whoever leads to hand over to `node`. */
+  /** Requests a leadership transfer to `node`. */
   handOver(node: SimNode): void;
-  /** The node that leads the highest term, if one leads. */
+  /** The leader with the highest term, if there is one. */
   leader(): SimNode | null;
   numberOf(nodeId: string): number;
 }

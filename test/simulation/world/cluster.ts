@@ -1,7 +1,3 @@
-/**
- * This file puts the simulated machines together: nodes, the network between them, faults, and the way of clients to
- * them. It decides nothing about when; the run does.
- */
 import { assert, unreachable } from "../../../src/base/assert.ts";
 import { at } from "../../../src/base/at.ts";
 import { own } from "../../../src/base/own.ts";
@@ -32,18 +28,18 @@ import { Scheduler } from "./scheduler.ts";
 import { SimNode } from "./sim-node.ts";
 import type { Trace } from "./trace.ts";
 
-/** One simulated cluster. */
+/** Wires together the nodes, the network, the fault injectors and the client port. `run.ts` decides when things happen. */
 export class Cluster implements ClusterView {
   readonly scheduler: Scheduler;
   readonly streams: RandomStreams;
   readonly nodes: readonly SimNode[];
   readonly network: NetworkModel<Spoken>;
   readonly impostors: Impostors;
-  /** Of the cluster that was formed; null while there is none. */
+  /** The identity of the formed cluster, or null before formation. */
   cluster: FolderCluster | null = null;
   readonly invariants: Invariants;
   readonly membership: Membership;
-  /** The number of the first node that is no member in the beginning. */
+  /** The index of the first node that is not an initial member. */
   readonly spareFrom: number;
   readonly electionMs: number;
   readonly heartbeatMs: number;
@@ -53,7 +49,7 @@ export class Cluster implements ClusterView {
   readonly strangers: Strangers;
   readonly liars: Liars;
   readonly hoarders: Hoarders;
-  /** Called when something is done to a node, with how long it will take. */
+  /** Listeners for targeted faults. Each receives the affected node and the fault's duration. */
   readonly onStrike: ((node: SimNode, durationMs: number) => void)[] = [];
   readonly ambushes: Ambushes;
   readonly threads = new BlockedThreads(this);
@@ -67,7 +63,7 @@ export class Cluster implements ClusterView {
   #isHealed = false;
   readonly #termLeaders: TermLeaders;
 
-  /** `before` is the cluster at the same addresses whose folders were wiped: its clients and its time go on. */
+  /** `before` is a wiped cluster that had the same addresses. Its clients and its virtual time continue. */
   constructor(options: RunOptions, world: { readonly trace: Trace; readonly report: Report; readonly before?: Cluster }) {
     this.scheduler = world.before?.scheduler ?? new Scheduler();
     this.#trace = world.trace;
@@ -181,7 +177,6 @@ export class Cluster implements ClusterView {
     if (!this.#calm) this.operators.handOver(node.id);
   }
 
-  /** The node that leads the highest term, if one leads. */
   leader(): SimNode | null {
     let leader: SimNode | null = null;
     for (const node of this.nodes)
@@ -269,7 +264,7 @@ export class Cluster implements ClusterView {
     }
   }
 
-  /** Ends all faults within `core`, for good, and brings its nodes back. The others are dead or cut off. */
+  /** Permanently ends all faults within `core` and restarts its nodes. The other nodes are crashed or partitioned away. */
   calmDown(core: ReadonlySet<number>): void {
     this.#calm = true;
     this.ambushes.end();
@@ -289,7 +284,7 @@ export class Cluster implements ClusterView {
     }
   }
 
-  /** Brings everybody back. */
+  /** Ends the last partition and restarts every node. */
   healAll(): void {
     this.#isHealed = true;
     this.network.setPartition(noPartition);
@@ -300,7 +295,6 @@ export class Cluster implements ClusterView {
     return this.#calm;
   }
 
-  /** Nodes that were ever part of the cluster and may still be. */
   get living(): readonly SimNode[] {
     return this.nodes.filter((node) => node.known && !node.gone);
   }
@@ -313,7 +307,7 @@ export class Cluster implements ClusterView {
     if (!node.up) node.start();
   }
 
-  /** Down for a moment, up for a moment, and again. */
+  /** Crashes and restarts a node several times in quick succession. */
   #crashLoop(node: SimNode | null, loop: Extract<Fault, { readonly kind: "crashLoop" }>): void {
     if (node === null) return;
     const durationMs = loop.times * (loop.upMs + loop.downMs);
@@ -343,18 +337,18 @@ export class Cluster implements ClusterView {
     });
   }
 
-  /** Whether all first members have found each other, or will never. */
+  /** Whether every initial member has joined the cluster or is permanently gone. */
   get formed(): boolean {
     return this.nodes.slice(0, this.spareFrom).every((node) => node.gone || node.folder.cluster !== null);
   }
 
-  /** All machines are switched off, for good. */
+  /** Permanently stops all machines. */
   end(): void {
     this.calls.streams.end();
     for (const node of [...this.nodes, ...this.impostors.pretending]) node.retire();
   }
 
-  /** The machine at the address of the node with that number. */
+  /** The machine that listens at the address of the node with this index. */
   machineAt(index: number): SimNode {
     return this.impostors.listeningFor(at(this.nodes, index));
   }
@@ -365,7 +359,8 @@ export class Cluster implements ClusterView {
 
   #onOpen(node: SimNode, cluster: FolderCluster): void {
     this.#trace.tell(this.scheduler.nowMs, `${node.id} on ${node.folder.instanceId} belongs to ${cluster.clusterId}`);
-    // A member that lags takes in who comes with another folder; those that have applied the first one do not hear it.
+    // A lagging member may accept a node with a different data directory. Members that have applied the first registration ignore
+    // that node.
     const knows = ({ genesisAnswer: it }: SimNode) => it?.kind !== "established" || own(it.instances, node.id) !== undefined;
     if (this.nodes.every(knows) && !["own", "second"].includes(node.folder.nature))
       this.#world.report("copies kept out", `${node.id} takes part on a ${node.folder.nature} folder`);
@@ -376,7 +371,7 @@ export class Cluster implements ClusterView {
   }
 
   #onRefused(node: SimNode, why: string): void {
-    // Who was away since before the cluster began may have been removed from it meanwhile.
+    // A node that has been down since before formation may have been removed in the meantime.
     const isRemoved = this.nodes.some((other) => other.alive && other.committedMembership?.removed.includes(node.id));
     if (node.folder.nature !== "own" || isRemoved) return;
     this.#world.report("one cluster formed", `${node.id} is healthy and was refused for good: ${why}`);

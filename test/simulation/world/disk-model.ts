@@ -1,8 +1,3 @@
-/**
- * This file is the disk of one node: what is durable, and the writes that are under way: one of the log, and one of the tables. Each is
- * atomic, takes its time, may stall, may fail (then the node must die), and at a crash is there or not, whatever became of the other. An entry can rot; reading it then
- * throws, as the production store does. The image outlives every process that used it.
- */
 import { assert } from "../../../src/base/assert.ts";
 import type { TableReader, TableWrite } from "../../../src/machine/state/tables.ts";
 import { type Entry, type HardState, type LogReader, type SnapshotMeta, toLogIndex, toTerm } from "../../../src/raft/types.ts";
@@ -14,39 +9,37 @@ import type { RandomStream } from "./random.ts";
 import type { Scheduler, Timer } from "./scheduler.ts";
 import { StateHash } from "./state-hash.ts";
 
-/** Rates are per write; durations in ms. */
+/** Rates are probabilities per write. */
 export type DiskRates = {
   readonly latencyMsMin: number;
   readonly latencyMsMean: number;
   readonly slow: number;
   readonly slowMsMax: number;
-  /** The write fails, and with it the process. It may be on disk all the same. */
+  /** The write fails and the process crashes. The data may still have reached the disk. */
   readonly failure: number;
 };
 
-/** A disk without faults. */
 export const calmDisk: DiskRates = { latencyMsMin: 0.3, latencyMsMean: 0.7, slow: 0, slowMsMax: 1, failure: 0 };
 
-/** What a disk uses of its run, and whom it calls. */
 export type DiskWorld = {
   readonly scheduler: Scheduler;
   readonly random: RandomStream;
-  /** Called right before a write of the log becomes durable, while the image still is what it was. */
+  /** Called just before a log write becomes durable, while the log is still unchanged. */
   readonly beforeLogWrite: (write: LogWrite) => void;
-  /** Called right after, before the writer is told. */
+  /** Called just after a log write becomes durable, before the writer's callback. */
   readonly afterLogWrite: (write: LogWrite) => void;
-  /** Called right after a transaction of the tables became durable, before the writer is told. */
+  /** Called just after a table transaction becomes durable, before the writer's callback. */
   readonly afterTablesWrite: (writes: readonly TableWrite[]) => void;
-  /** Called right after a snapshot, and the entries after it, took the place of everything. */
+  /** Called just after a snapshot and the entries that follow it have replaced the disk's contents. */
   readonly afterInstall: (snapshot: SnapshotMeta, batch: InstallBatch) => void;
-  /** A write failed: the process that asked for it must end now. */
+  /** A write failed. The process that issued it must crash now. */
   readonly failed: (why: string) => void;
 };
 
-/** A whole state, as it travels between nodes. */
+/** A state machine snapshot, as it is sent between nodes. */
 export type StateImage = { readonly meta: SnapshotMeta; readonly tables: MemoryTables; readonly hash: StateHash };
 
-/** Everything that is on a disk, as a backup holds it. */
+/** The complete contents of a disk, as a backup holds them. */
 export type DiskImage = {
   readonly base: SnapshotMeta;
   readonly entries: readonly Entry[];
@@ -55,10 +48,9 @@ export type DiskImage = {
   readonly hardState: HardState;
 };
 
-/** The batch of `Disk.installSnapshot`. */
+/** The batch argument of `Disk.installSnapshot`. */
 export type InstallBatch = Parameters<Disk["installSnapshot"]>[0];
 
-/** What a new node starts from. */
 export type DiskStart = { readonly base: SnapshotMeta };
 
 type Slot = "log" | "tables";
@@ -66,7 +58,11 @@ type Underway = { readonly carryOut: () => void; readonly timer: Timer | null; r
 
 const slots: readonly Slot[] = ["log", "tables"];
 
-/** The disk of one machine, over all its runs. */
+/**
+ * A machine's disk, which outlives its processes. At most one log write and one table write are in flight. Each is atomic, has a
+ * latency, and may stall or fail. A crash keeps or loses each of the two independently. Reading a corrupted entry throws, as in
+ * the production store.
+ */
 export class DiskModel implements Disk {
   readonly log: LogReader;
   readonly bare: LogReader;
@@ -82,9 +78,9 @@ export class DiskModel implements Disk {
   #hardState: HardState = { currentTerm: toTerm(0), votedFor: null, lostLog: null };
   readonly #underway: Record<Slot, Underway | null> = { log: null, tables: null };
   #stalledUntilMs = 0;
-  /** What `work` has under way: how each ends, and when. */
+  /** Pending `work` calls: the completion callback and timer of each. */
   readonly #working = new Map<() => void, Timer>();
-  /** The tables before their last transaction, while they are kept. */
+  /** The tables before their last transaction. Kept only after `keepBefore`. */
   #before: Pick<StateImage, "tables" | "hash"> | null = null;
   #keepsBefore = false;
   #willTakeBack = false;
@@ -106,13 +102,13 @@ export class DiskModel implements Disk {
     return this.#hardState;
   }
 
-  /** One object for good: what it reads changes when a snapshot takes the place of everything. */
+  /** A stable reader that follows the tables when a snapshot replaces them. */
   readonly tables: TableReader = {
     get: (table, key) => this.#tables.get(table, key),
     range: (table, range) => this.#tables.range(table, range),
   };
 
-  /** Equal for equal tables. */
+  /** Equal tables have equal hashes. */
   get stateHash(): number {
     return this.#hash.value();
   }
@@ -125,18 +121,18 @@ export class DiskModel implements Disk {
     this.#rates = rates;
   }
 
-  /** Rows that are there before the first process starts, such as the membership of a new cluster. */
+  /** Writes data before the first process starts, such as a new cluster's membership. */
   seed(write: LogWrite & { readonly tableWrites?: readonly TableWrite[] }): void {
     this.#writeLog(write);
     if (write.tableWrites !== undefined) this.#writeTables(write.tableWrites);
   }
 
-  /** No write ends before `durationMs` from now. */
+  /** Delays the completion of all writes until `durationMs` from now. */
   stall(durationMs: number): void {
     this.#stalledUntilMs = this.#world.scheduler.nowMs + durationMs;
   }
 
-  /** Calls `done` after the time of a write that is none of the log's: one beside it, into another state. */
+  /** Calls `done` after the latency of one write outside the log, such as a received snapshot chunk. */
   work(done: () => void): void {
     const { scheduler, random } = this.#world;
     const { latencyMsMin, latencyMsMean } = this.#rates;
@@ -148,12 +144,12 @@ export class DiskModel implements Disk {
     this.#working.set(end, scheduler.after(Math.max(latencyMs, this.#stalledUntilMs - scheduler.nowMs), end));
   }
 
-  /** Whether there is no room for more beside the state that there is: more often than a write fails. */
+  /** Draws whether the disk lacks the space for a received snapshot. This is more likely than a failed write. */
   isFull(): boolean {
     return this.#world.random.chance(20 * this.#rates.failure);
   }
 
-  /** Ends a stall now, also for the writes that it holds. */
+  /** Ends a stall now, also for the writes that it has delayed. */
   endStall(): void {
     const { scheduler } = this.#world;
     this.#stalledUntilMs = scheduler.nowMs;
@@ -169,14 +165,14 @@ export class DiskModel implements Disk {
     }
   }
 
-  /** The entry at `index`, if held, can no longer be read. */
+  /** Corrupts the entry at `index`, if the log has it. */
   rot(index: number): void {
     this.#image.rotten.add(index);
   }
 
   /**
-   * What the production store does when it finds damage: an empty state takes the place of this one, as a new node has it;
-   * the vote is kept, and how far the lost log reached, and in which term.
+   * Does what the production store does when it detects corruption: resets to a new node's empty state, but keeps the vote and
+   * records the lost log's last index and term.
    */
   quarantine(): void {
     const { lostLog, currentTerm: term } = this.#hardState;
@@ -187,26 +183,23 @@ export class DiskModel implements Disk {
     this.#hardState = { ...this.#hardState, lostLog: { lastIndex, term } };
   }
 
-  /** Whether what is here is not what was written, noticed or not. */
+  /** Whether the log has a corrupted entry, detected or not. */
   get isRotten(): boolean {
     return this.#image.rotten.size > 0;
   }
 
-  /** From now until the next start, what a transaction of the tables replaces is kept. */
+  /** Until the next start, keeps the tables as they were before each transaction. */
   keepBefore(): void {
     this.#keepsBefore = true;
   }
 
-  /**
-   * The process is gone; its next start does not see the last transaction of the tables. False when there is none that could be taken
-   * back.
-   */
+  /** After a crash, makes the next start lose the last table transaction. Returns false if no earlier version was kept. */
   takeBackLast(): boolean {
     this.#willTakeBack = this.#before !== null;
     return this.#willTakeBack;
   }
 
-  /** A start, before anything is read: takes back what it may, and says whether it did. */
+  /** Called at startup, before any read. Applies a pending rollback and returns whether there was one. */
   open(): boolean {
     const before = this.#willTakeBack ? this.#before : null;
     this.#keepsBefore = false;
@@ -234,19 +227,19 @@ export class DiskModel implements Disk {
     this.#begin("log", () => this.#install(image, batch), done);
   }
 
-  /** The state on disk, to be sent to another node. */
+  /** Copies the durable state, to be sent to another node. */
   image(meta: SnapshotMeta): StateImage {
     return { meta, tables: this.#tables.copy(), hash: this.#hash.copy() };
   }
 
-  /** A copy of everything; what is being written is not in it. */
+  /** Copies the whole disk, without the writes in flight. */
   wholeImage(): DiskImage {
     const { base, entriesHeld } = this.#image;
     const entries = entriesHeld.slice();
     return { base, entries, tables: this.#tables.copy(), hash: this.#hash.copy(), hardState: this.#hardState };
   }
 
-  /** Puts a copy in the place of everything. Nobody may use the disk meanwhile. */
+  /** Replaces the disk's contents with a copy. No process may be using the disk. */
   load(image: DiskImage): void {
     this.#image.replaceAll(image.base);
     if (image.entries.length > 0) this.#image.replaceFrom(image.entries);
@@ -255,18 +248,18 @@ export class DiskModel implements Disk {
     this.#hardState = image.hardState;
   }
 
-  /** What waits to be installed, or is being installed. */
+  /** The snapshot that is waiting to be installed, or is being installed. */
   get received(): StateImage | null {
     return this.#received;
   }
 
-  /** A whole state has arrived and waits to be installed; null when it is not wanted. Nobody may use it elsewhere from here on. */
+  /** Takes ownership of a received snapshot until it is installed. Null discards it. */
   receive(image: StateImage | null): void {
     assert(!this.#isInstalling, "a state is taken away while it is installed");
     this.#received = image;
   }
 
-  /** The process is gone. Each write under way is on disk or it is not; a snapshot that was not installed is lost. */
+  /** Keeps or loses each write in flight at random, and discards a snapshot that is not installed yet. */
   crash(): void {
     for (const slot of slots) {
       const underway = this.#underway[slot];
@@ -300,7 +293,7 @@ export class DiskModel implements Disk {
   }
 
   #end(slot: Slot, carryOut: () => void, done: (() => void) | null): void {
-    // A stall that began meanwhile holds this write, too.
+    // A stall that began after the write was issued delays it too.
     const { scheduler } = this.#world;
     if (this.#stalledUntilMs > scheduler.nowMs) {
       const end = (): void => this.#end(slot, carryOut, done);

@@ -1,7 +1,3 @@
-/**
- * This file is the data folder of a machine beside the store itself: what it has agreed to, which runs it had, and
- * which starts of others it remembers. A folder can be copied; what the copy does not know is what happened afterwards.
- */
 import type { NodeId } from "../../../src/raft/types.ts";
 import type { IdentityRecord, IdentityStanding } from "../../../src/storage/identity-file.ts";
 import { emptyHistory, type IncarnationHistory } from "../../../src/storage/incarnation-history.ts";
@@ -11,15 +7,14 @@ import type { DiskImage, DiskModel } from "./disk-model.ts";
 import type { RandomStream } from "./random.ts";
 
 /**
- * `own`: its node may serve. `second`: made before anybody served, in the place of another. `replacement`: empty, where another one is
- * known. `copy`: of a state that others have moved on from.
+ * `own`: the node may serve from it. `second`: it replaced another directory before any node served. `replacement`: it is empty,
+ * and the cluster knows another one. `copy`: a backup or clone, which the other nodes have moved past.
  */
 export type FolderNature = "own" | "second" | "replacement" | "copy";
 
-/** The cluster that a folder belongs to. */
 export type FolderCluster = { readonly clusterId: string; readonly first: InstanceSet };
 
-/** What is in a folder, at one moment. */
+/** A point-in-time copy of a data directory. */
 export type FolderImage = {
   readonly instanceId: string;
   readonly identity: IdentityRecord | undefined;
@@ -27,12 +22,14 @@ export type FolderImage = {
   readonly disk: DiskImage;
 };
 
-/** As random as the real one is. */
+/** Returns a random id, as production does. */
 export function newInstanceId(nodeId: string, random: RandomStream): string {
   return `${nodeId}-folder${random.integer(0, 0x7fff_ffff)}`;
 }
 
-/** The process dies at a write beside the store, before it is durable or after; it comes back after `downMs`. */
+/**
+ * The process crashes while it writes `IDENTITY` or `PEERS`, before or after the write is durable. It restarts after `downMs`.
+ */
 export class DiedAtWrite extends Error {
   readonly downMs: number;
   constructor(downMs: number) {
@@ -41,13 +38,13 @@ export class DiedAtWrite extends Error {
   }
 }
 
-/** One data folder, which can be copied. */
+/** A data directory: the store, the node's identity and incarnation history, and the incarnations of its peers. */
 export class Folder {
   readonly instanceId: string;
   readonly disk: DiskModel;
-  /** The truth, which no node can see. */
+  /** Known to the checks only, never to a node. */
   readonly nature: FolderNature;
-  /** As `IDENTITY` has it; undefined before the first start. */
+  /** The contents of `IDENTITY`. Undefined before the first start. */
   identity: IdentityRecord | undefined = undefined;
   known: ReadonlyMap<NodeId, PeerRecord> = new Map();
 
@@ -61,7 +58,7 @@ export class Folder {
     return this.identity?.standing ?? { kind: "new" };
   }
 
-  /** Null as long as its node has not taken part. */
+  /** The cluster that this directory belongs to. Null until its node has joined one. */
   get cluster(): FolderCluster | null {
     const { standing } = this;
     return standing.kind === "established" ? standing : null;
@@ -71,13 +68,13 @@ export class Folder {
     return this.identity?.line ?? emptyHistory;
   }
 
-  /** What a backup made now holds: what is on disk, without the write that is under way. */
+  /** Takes a backup. Writes in flight are not included. */
   image(): FolderImage {
     const { instanceId, identity, known } = this;
     return { instanceId, identity, known, disk: this.disk.wholeImage() };
   }
 
-  /** A second folder with what `image` holds. */
+  /** Creates a second data directory from `image`. */
   static copyOf(image: FolderImage, disk: DiskModel): Folder {
     const folder = new Folder(image.instanceId, disk, "copy");
     disk.load(image.disk);

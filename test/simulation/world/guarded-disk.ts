@@ -1,12 +1,9 @@
-/**
- * This file is a disk as one process sees it: the same disk, but the end of a write reaches that process only.
- */
 import type { Disk } from "../../../src/replica/ports.ts";
 
-/** Begins a write and passes its end on to those who may still hear it. */
+/** Starts a write, and calls `done` only if the process that issued it is still alive. */
 type Guard = (begin: (done: () => void) => void, done: () => void) => void;
 
-/** The disk of a machine, for one of its processes. */
+/** One process's view of the machine's disk. Write completions reach that process only. */
 export class GuardedDisk implements Disk {
   readonly #disk: Disk;
   readonly #guard: Guard;

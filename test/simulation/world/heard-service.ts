@@ -1,10 +1,10 @@
 /**
- * This file is the service as the API of a simulated process sees it: whenever it settles a promise or calls back, something may go on in the
- * streams of the API, which must have ended before the next thing happens.
+ * Wraps the service for a simulated process's API. Whenever the service settles a promise or calls back, the API's streams may
+ * have work to do, which must finish before the next simulated event.
  */
 import type { KeyholdService } from "../../../src/service/service.ts";
 
-/** `service`, which says `touched` before the API hears from it. */
+/** Returns `service`, changed to call `touched` before each result reaches the API. */
 export function heardService(service: KeyholdService, touched: () => void): KeyholdService {
   const heard = <Value>(answer: Promise<Value>): Promise<Value> => {
     answer.then(touched, touched);

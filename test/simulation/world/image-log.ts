@@ -1,6 +1,3 @@
-/**
- * This file is the log on a simulated disk. An entry can rot: the node that reads it is told so, and those who look on still know it.
- */
 import { assert } from "../../../src/base/assert.ts";
 import { at } from "../../../src/base/at.ts";
 import {
@@ -14,12 +11,12 @@ import {
 } from "../../../src/raft/types.ts";
 import { CorruptRecord } from "../../../src/storage/errors.ts";
 
-/** The log of the image. */
+/** The log on a simulated disk. Reading a corrupted entry throws. */
 export class ImageLog implements LogReader {
   base: SnapshotMeta;
   entriesHeld: Entry[] = [];
   readonly rotten = new Set<number>();
-  /** The same log for those who look at it from outside: what cannot be read by the node is still known to them. */
+  /** The same log without corruption, for the checks. */
   readonly bare: LogReader;
 
   constructor(base: SnapshotMeta) {

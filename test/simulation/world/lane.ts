@@ -1,14 +1,10 @@
-/**
- * This file is one direction of a connection: what is sent arrives in order, whatever each message takes.
- */
-
 /** What it uses of the world; times in ms. */
 type LaneWorld = { readonly after: (delayMs: number, run: () => void) => void; readonly nowMs: () => number };
 
-/** One direction. */
+/** One direction of a connection. Messages arrive in order, whatever the delay of each. */
 export class Lane {
   readonly #world: LaneWorld;
-  /** Times alone would not keep the order: sums of fractions are rounded, and the later one may come out as the earlier. */
+  /** Arrival times alone would not preserve the order, because floating-point rounding can swap two of them. */
   readonly #onTheWay: (() => void)[] = [];
   #lastAtMs = 0;
 
@@ -16,7 +12,7 @@ export class Lane {
     this.#world = world;
   }
 
-  /** Runs `arrive` in `delayMs`, or after what was sent before. */
+  /** Calls `arrive` after `delayMs`, but not before earlier messages have arrived. */
   send(delayMs: number, arrive: () => void): void {
     const nowMs = this.#world.nowMs();
     this.#lastAtMs = Math.max(this.#lastAtMs, nowMs + delayMs);

@@ -1,14 +1,11 @@
-/**
- * This file brings one request through the real app in memory: node's own request and response objects on a connection that is no
- * more than an array of bytes.
- */
+/** Runs one request through the real Express app in memory, with Node.js's own request and response objects on a fake socket. */
 import type { Socket } from "node:net";
 import { Duplex } from "node:stream";
 import type { App } from "../../../api/app.ts";
 import type { AppResponse } from "../../../api/http/native-classes.ts";
 import { assert } from "../../../src/base/assert.ts";
 
-/** A connection whose other end takes everything at once. */
+/** A socket whose peer accepts all data at once. */
 class MemoryConnection extends Duplex {
   readonly written: Buffer[] = [];
   readonly localAddress = "10.0.0.1";
@@ -16,7 +13,7 @@ class MemoryConnection extends Duplex {
   readonly remoteAddress = "10.0.0.2";
 
   override _read(): void {
-    // Nothing comes by this way: the request is there.
+    // The request body is pushed directly, so nothing is read from the socket.
   }
 
   override _write(chunk: Buffer | string, encoding: BufferEncoding, done: () => void): void {
@@ -25,14 +22,14 @@ class MemoryConnection extends Duplex {
   }
 }
 
-/** What a `fetch` rejects with when the connection broke. */
+/** The error with which `fetch` rejects when the connection is reset. */
 export function resetConnection(): TypeError {
   return new TypeError("fetch failed", { cause: new Error("the connection was reset") });
 }
 
 /**
- * Has `request`, whose body is `bytes`, answered. `done` is called once, with null when the API ended the connection without an answer.
- * The function returned is the client that goes away.
+ * Handles `request`, whose body is `bytes`. Calls `done` once, with null if the API closed the connection without a response. The
+ * returned function disconnects the client.
  */
 export function exchange(
   { classes, handle }: App,
@@ -40,7 +37,7 @@ export function exchange(
   done: (response: Response | null) => void,
 ): () => void {
   const connection = new MemoryConnection();
-  // The classes ask no more of a socket than what this one has.
+  // The HTTP classes use only the socket members that this one has.
   const received = new classes.IncomingMessage(connection as unknown as Socket);
   received.httpVersion = "1.1";
   received.httpVersionMajor = 1;
@@ -53,7 +50,7 @@ export function exchange(
   received.headers = headers;
   received.rawHeaders = Object.entries(headers).flat();
   const response = new classes.ServerResponse(received) as AppResponse;
-  // It would be the time of the machine that simulates.
+  // The Date header would expose the host's real time.
   response.sendDate = false;
   response.assignSocket(connection as unknown as Socket);
   let ended = false;
@@ -65,7 +62,7 @@ export function exchange(
   connection.on("error", () => undefined);
   received.on("error", () => undefined);
   response.once("finish", () => {
-    // What node's server does with an answer that is written.
+    // Node.js's HTTP server does the same with a finished response.
     response.detachSocket(connection as unknown as Socket);
     end(responseOf(Buffer.concat(connection.written), request.method));
     process.nextTick(() => {
@@ -84,7 +81,7 @@ export function exchange(
   };
 }
 
-/** The answer as its client reads it. */
+/** Parses the raw bytes of an HTTP response. */
 function responseOf(bytes: Buffer, method: string): Response {
   const headEnd = bytes.indexOf("\r\n\r\n");
   const [statusLine = "", ...lines] = bytes.subarray(0, headEnd).toString("latin1").split("\r\n");

@@ -1,6 +1,3 @@
-/**
- * This file tries the parts of the simulated world one by one: chance, time, network, disk, clocks, and the shrinker.
- */
 import { describe, expect, test } from "vitest";
 import { at } from "../../../src/base/at.ts";
 import {
@@ -27,21 +24,21 @@ function runAll(scheduler: Scheduler, untilMs = scheduler.nowMs + 1e6): void {
   while (scheduler.next(untilMs));
 }
 
-describe("chance", () => {
-  test("one seed gives one sequence, another seed another", () => {
+describe("random streams", () => {
+  test("the same seed gives the same sequence, and another seed a different one", () => {
     const draw = (seed: number): number[] => Array.from({ length: 5 }, () => randomStreams(seed).net.integer(0, 1_000_000));
     expect(draw(1)).toEqual(draw(1));
     expect(draw(1)).not.toEqual(draw(2));
   });
 
-  test("what one stream draws does not move another", () => {
+  test("drawing from one stream does not affect another", () => {
     const a = randomStreams(5);
     const b = randomStreams(5);
     for (let i = 0; i < 100; i++) a.net.fraction();
     expect(a.disk.fraction()).toBe(b.disk.fraction());
   });
 
-  test("the streams of neighbouring seeds have nothing in common", () => {
+  test("the streams of consecutive seeds are uncorrelated", () => {
     const firsts = Array.from({ length: 1000 }, (_, seed) => randomStreams(seed).workload.fraction());
     const mean = firsts.reduce((sum, value) => sum + value, 0) / firsts.length;
     expect(mean).toBeGreaterThan(0.45);
@@ -49,7 +46,7 @@ describe("chance", () => {
     expect(new Set(firsts).size).toBe(1000);
   });
 
-  test("the swarm turns each fault off in some runs and keeps to its range in the others", () => {
+  test("swarm testing disables each fault in some runs and keeps its rate in range in the others", () => {
     const rates = Array.from(
       { length: 200 },
       (_, seed) => sampleSwarm({ loss: { on: 0.5, from: 0.01, to: 0.3 } }, randomStreams(seed).swarm).loss,
@@ -62,7 +59,7 @@ describe("chance", () => {
 });
 
 describe("virtual time", () => {
-  test("things happen in order of time, and at one time in order of asking", () => {
+  test("events run in time order, and simultaneous events in scheduling order", () => {
     const scheduler = new Scheduler();
     const seen: string[] = [];
     for (const [delay, name] of [
@@ -79,7 +76,7 @@ describe("virtual time", () => {
     expect(scheduler.nowMs).toBe(10);
   });
 
-  test("all promises that follow from each other do so before the next thing happens", async () => {
+  test("a promise chain runs to completion before the next event", async () => {
     const scheduler = new Scheduler();
     let passed = 0;
     const follow = async (): Promise<void> => {
@@ -96,7 +93,7 @@ describe("virtual time", () => {
     expect(scheduler.hasPromises).toBe(false);
   });
 
-  test("a thousand random timers come sorted, without the cancelled ones", () => {
+  test("a thousand random timers fire in order, except the cancelled ones", () => {
     const scheduler = new Scheduler();
     const random = randomStreams(3).proc;
     const seen: number[] = [];
@@ -107,7 +104,7 @@ describe("virtual time", () => {
     expect(seen).toEqual(seen.slice().sort((a, b) => a - b));
   });
 
-  test("the trace tells two orders of the same things apart, and details do not count", () => {
+  test("the trace hash depends on the order of events and not on detail lines", () => {
     const hash = (lines: readonly string[], wholeStory: boolean): string => {
       const trace = new Trace({ wholeStory });
       for (const line of lines) trace.tell(0, line);
@@ -149,14 +146,14 @@ describe("the network", () => {
   }
   const hundred = Array.from({ length: 100 }, (_, round) => round);
 
-  test("a healthy link keeps order and loses nothing", () => {
+  test("a healthy link preserves order and loses nothing", () => {
     const { model, scheduler, received } = network({ delayMsMean: 50 });
     for (const round of hundred) model.send(heartbeat(0, 1, round), { index: 0 });
     runAll(scheduler);
     expect(received).toEqual(hundred);
   });
 
-  test("loss, doubling and reordering happen at about their rates", () => {
+  test("loss, duplication and reordering occur at about their rates", () => {
     const { model, scheduler, received } = network({ loss: 0.2, duplicate: 0.2, reorder: 0.5, delayMsMean: 50 });
     for (const round of hundred) model.send(heartbeat(0, 1, round), { index: 0 });
     runAll(scheduler);
@@ -166,7 +163,7 @@ describe("the network", () => {
     expect(received).not.toEqual(received.slice().sort((a, b) => a - b));
   });
 
-  test("a full link drops the rest and reports it to the sender", () => {
+  test("a full link drops further messages and notifies the sender", () => {
     const { model, scheduler, received, unreachable } = network({ queueMax: 10 });
     for (const round of hundred) model.send(heartbeat(0, 1, round), { index: 0 });
     runAll(scheduler);
@@ -174,7 +171,7 @@ describe("the network", () => {
     expect(unreachable).toHaveLength(90);
   });
 
-  test("a one-way cut stops one direction, also for what is on its way", () => {
+  test("a one-way partition blocks one direction, including messages in flight", () => {
     const { model, scheduler, received } = network({});
     model.send(heartbeat(0, 1, 1), { index: 0 });
     model.setPartition({ name: "0 to 1", blocked: (from, to) => from === 0 && to === 1 });
@@ -194,7 +191,7 @@ describe("the network", () => {
     expect(received).toEqual(hundred);
   });
 
-  test("every drawn partition cuts something and no node from itself", () => {
+  test("every drawn partition blocks at least one link", () => {
     for (let seed = 0; seed < 200; seed++) {
       const partition = drawPartition([0, 1, 2, 3, 4], randomStreams(seed).net);
       const pairs = [0, 1, 2, 3, 4].flatMap((from) =>
@@ -247,7 +244,7 @@ describe("the disk", () => {
     return { model, scheduler, failures };
   }
 
-  test("a write is visible when it is done, and not before", () => {
+  test("a write becomes visible only when it completes", () => {
     const { model, scheduler } = disk(1, {});
     const seen: number[] = [];
     model.writeLog(logWrite([entry(1, 1), entry(2, 1)]), () => seen.push(model.log.lastIndex));
@@ -256,7 +253,7 @@ describe("the disk", () => {
     expect(seen).toEqual([2]);
   });
 
-  test("entries replace everything from the first one's index on", () => {
+  test("a write replaces the log from its first entry's index on", () => {
     const { model, scheduler } = disk(1, {});
     model.writeLog(logWrite([entry(1, 1), entry(2, 1), entry(3, 1)]), () => undefined);
     runAll(scheduler);
@@ -267,7 +264,7 @@ describe("the disk", () => {
     expect(model.log.term(toLogIndex(3))).toBeUndefined();
   });
 
-  test("a cut keeps what comes after it", () => {
+  test("compaction keeps the later entries", () => {
     const { model, scheduler } = disk(1, {});
     const cut = { ...base, lastIncludedIndex: toLogIndex(2), lastIncludedTerm: toTerm(1) };
     model.writeLog(logWrite([entry(1, 1), entry(2, 1), entry(3, 1)], cut), () => undefined);
@@ -278,14 +275,14 @@ describe("the disk", () => {
     expect(model.log.entries({ from: toLogIndex(3), to: toLogIndex(3), bytesMax: 1 })).toEqual([entry(3, 1)]);
   });
 
-  test("entries are cut after the one that reaches the byte limit", () => {
+  test("a read stops after the entry that reaches the byte limit", () => {
     const { model } = disk(1, {});
     model.seed(logWrite([entry(1, 1), entry(2, 1), entry(3, 1)]));
     expect(model.log.entries({ from: toLogIndex(1), to: toLogIndex(3), bytesMax: 65 })).toHaveLength(2);
     expect(model.log.entries({ from: toLogIndex(1), to: toLogIndex(3), bytesMax: 0 })).toHaveLength(1);
   });
 
-  test("a crash keeps the write under way in some runs, loses it in others, and calls nobody back", () => {
+  test("a crash keeps the write in flight in some runs, loses it in others, and never calls back", () => {
     const ends = Array.from({ length: 40 }, (_, seed) => {
       const { model, scheduler } = disk(seed, {});
       model.writeLog(logWrite([entry(1, 1)]), () => {
@@ -299,7 +296,7 @@ describe("the disk", () => {
     expect(ends).toContain(1);
   });
 
-  test("a stall holds back the write that is under way", () => {
+  test("a stall delays the write in flight", () => {
     const { model, scheduler } = disk(1, {});
     const seen: number[] = [];
     model.writeLog(logWrite([entry(1, 1)]), () => seen.push(scheduler.nowMs));
@@ -308,7 +305,7 @@ describe("the disk", () => {
     expect(seen).toEqual([5000]);
   });
 
-  test("a stall that is ended early holds back no write any more, whether of the log or of a received snapshot", () => {
+  test("ending a stall early releases log writes and snapshot writes", () => {
     const { model, scheduler } = disk(1, {});
     const seen: number[] = [];
     model.stall(5000);
@@ -319,7 +316,7 @@ describe("the disk", () => {
     expect(seen).toEqual([101, 101]);
   });
 
-  test("a failed write kills, and never calls back", () => {
+  test("a failed write crashes the process and never calls back", () => {
     const { model, scheduler, failures } = disk(1, { failure: 1 });
     model.writeLog(logWrite([entry(1, 1)]), () => {
       throw new Error("called back after the failure");
@@ -329,7 +326,7 @@ describe("the disk", () => {
     model.crash();
   });
 
-  test("a rotten entry throws when it is read, until it is written again", () => {
+  test("reading a corrupted entry throws until it is overwritten", () => {
     const { model } = disk(1, {});
     model.seed(logWrite([entry(1, 1), entry(2, 1)]));
     model.rot(2);
@@ -339,7 +336,7 @@ describe("the disk", () => {
     expect(model.log.term(toLogIndex(2))).toBe(2);
   });
 
-  test("the state hash depends on the rows alone, not on the way to them", () => {
+  test("the state hash depends on the rows and not on the order of writes", () => {
     const one = new StateHash();
     const other = new StateHash();
     one.update({ table: "requestOrder", key: "a", record: "x" });
@@ -355,7 +352,7 @@ describe("the disk", () => {
 });
 
 describe("clocks", () => {
-  test("a clock at double rate shows twice the time, and a new rate does not make it jump", () => {
+  test("a clock at double rate advances twice as fast, and a rate change does not make it jump", () => {
     const scheduler = new Scheduler();
     const clock = new ClockModel(scheduler, { rate: 2, monotonicStartMs: 1000 });
     scheduler.next(100);
@@ -366,7 +363,7 @@ describe("clocks", () => {
     expect(clock.monotonicMs()).toBe(1250);
   });
 
-  test("a jump of the wall clock leaves the monotonic one alone", () => {
+  test("a wall clock jump does not affect the monotonic clock", () => {
     const clock = new ClockModel(new Scheduler(), { rate: 1, monotonicStartMs: 0 });
     clock.jumpWall(-3_600_000);
     expect(clock.wallTimeMs()).toBe(1_767_222_000_000);
@@ -375,7 +372,7 @@ describe("clocks", () => {
 });
 
 describe("shrinking", () => {
-  test("only the items that make it fail are left", async () => {
+  test("only the items that cause the failure remain", async () => {
     const items = Array.from({ length: 200 }, (_, i) => i);
     const shrunk = await shrink(items, {
       fails: async (some) => some.includes(17) && some.includes(150) && some.includes(151),
@@ -385,7 +382,7 @@ describe("shrinking", () => {
     expect(shrunk.runs).toBeLessThan(200);
   });
 
-  test("it stops at its limit of runs with what it has", async () => {
+  test("it returns the smallest list so far when it reaches its run limit", async () => {
     const items = Array.from({ length: 100 }, (_, i) => i);
     const shrunk = await shrink(items, { fails: async (some) => some.includes(17) && some.includes(90), runsMax: 5 });
     expect(shrunk.minimal).toBe(false);

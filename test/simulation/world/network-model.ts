@@ -1,33 +1,29 @@
-/**
- * This file is the network between nodes: each directed link delays, loses, doubles, reorders and clogs on its own, and
- * partitions cut links one way or both. A healthy link keeps order, as the real streams do; the algorithm must not need it.
- */
 import { unreachable } from "../../../src/base/assert.ts";
 import { at } from "../../../src/base/at.ts";
 import type { Message } from "../../../src/raft/types.ts";
 import type { RandomStream } from "./random.ts";
 import type { Scheduler } from "./scheduler.ts";
 
-/** Rates are per message, between 0 and 1; durations in ms. */
+/** Rates are probabilities per message. */
 export type NetworkRates = {
   readonly delayMsMin: number;
   readonly delayMsMean: number;
   readonly loss: number;
   readonly duplicate: number;
-  /** Ignores the order of the link. */
+  /** The message ignores the link's order. */
   readonly reorder: number;
-  /** Comes up to `staleMsMax` late, out of order. */
+  /** The message arrives up to `staleMsMax` late, out of order. */
   readonly stale: number;
   readonly staleMsMax: number;
-  /** Messages in flight on one link; more are dropped. */
+  /** The limit of messages in flight on one link. Further messages are dropped. */
   readonly queueMax: number;
   /** A dropped message is reported to its sender as `peerUnreachable`. */
   readonly unreachableReport: number;
-  /** Goes through the wire codec and back on its way. */
+  /** The message is encoded and decoded with the wire codec. */
   readonly recode: number;
 };
 
-/** A network without faults, for the part of a run that must make progress. */
+/** A fault-free network, for the phase of a run that must make progress. */
 export const calmNetwork: NetworkRates = {
   delayMsMin: 0.2,
   delayMsMean: 1,
@@ -41,29 +37,28 @@ export const calmNetwork: NetworkRates = {
   recode: 0,
 };
 
-/** `blocked(from, to)` cuts that direction. Nodes are named by their number in the run. */
+/** `blocked(from, to)` blocks that direction. Nodes are identified by index. */
 export type Partition = { readonly name: string; readonly blocked: (from: number, to: number) => boolean };
 
-/** A network without a partition. */
 export const noPartition: Partition = { name: "none", blocked: () => false };
 
-/** `From` is who sends, as the receiver may see it. */
+/** `From` describes the sender to the receiver. */
 export type NetworkWorld<From extends { readonly index: number }> = {
   readonly scheduler: Scheduler;
   readonly random: RandomStream;
-  /** The machine at the address of a node. */
+  /** The index of the machine that listens at a node's address. */
   readonly numberOf: (nodeId: string) => number;
-  /** Hands a message to its receiver, if that one can receive. */
+  /** Delivers a message, if the receiver is up. */
   readonly deliver: (to: number, message: Message, from: From) => void;
-  /** Tells `reporter` that something for `message.to` was dropped. */
+  /** Notifies `reporter` that a message for `message.to` was dropped. */
   readonly unreachable: (reporter: number, message: Message) => void;
-  /** The node tells another one to campaign in its place. */
+  /** Called when a node sends TimeoutNow. */
   readonly handsOver: (from: number) => void;
-  /** The codec of the production transport: what comes out must equal what goes in. */
+  /** A round trip through the production codec, which must not change the message. */
   readonly recode: (message: Message) => Message;
 };
 
-/** What became of the messages of a run. */
+/** Message statistics of a run. */
 export type NetworkCounts = { sent: number; lost: number; duplicated: number; cut: number; overflowed: number; stale: number };
 
 type Link = {
@@ -75,7 +70,10 @@ type Link = {
   lateMs: number;
 };
 
-/** All links between the machines of a cluster. */
+/**
+ * The network between nodes. Each directed link independently delays, loses, duplicates, reorders and clogs, and partitions block
+ * links in one or both directions. A healthy link preserves order, as real streams do, but Raft must not depend on that.
+ */
 export class NetworkModel<From extends { readonly index: number }> {
   readonly counts: NetworkCounts = { sent: 0, lost: 0, duplicated: 0, cut: 0, overflowed: 0, stale: 0 };
   readonly #world: NetworkWorld<From>;
@@ -112,17 +110,17 @@ export class NetworkModel<From extends { readonly index: number }> {
     return this.#partition.blocked(from, to) || this.#link(from, to).cutUntilMs > this.#world.scheduler.nowMs;
   }
 
-  /** Cuts a link for `durationMs`, whatever partition there is besides. */
+  /** Blocks a link for `durationMs`, in addition to any partition. */
   cut(link: { readonly from: number; readonly to: number; readonly durationMs: number }): void {
     this.#link(link.from, link.to).cutUntilMs = this.#world.scheduler.nowMs + link.durationMs;
   }
 
-  /** Holds everything that is sent on a link back for `durationMs`, then lets it through in order. */
+  /** Delays all messages on a link until `durationMs` from now, then delivers them in order. */
   clog(link: { readonly from: number; readonly to: number; readonly durationMs: number }): void {
     this.#link(link.from, link.to).cloggedUntilMs = this.#world.scheduler.nowMs + link.durationMs;
   }
 
-  /** For `durationMs`, some messages of a link, and most answers to reads, come about `lateMs` late and out of order. */
+  /** For `durationMs`, delivers some of a link's messages, and most ReadIndex responses, about `lateMs` late and out of order. */
   straggle(link: { readonly from: number; readonly to: number; readonly durationMs: number; readonly lateMs: number }): void {
     const straggling = this.#link(link.from, link.to);
     straggling.stragglesUntilMs = this.#world.scheduler.nowMs + link.durationMs;
@@ -159,8 +157,8 @@ export class NetworkModel<From extends { readonly index: number }> {
     } else {
       const sent = random.chance(rates.recode) ? this.#world.recode(message) : message;
       this.#carry(link, { sender, to, message: sent });
-      // The streams between nodes never double anything. The algorithm does not mind; a forwarded proposal that came twice
-      // would be appended twice, and only a request id would keep it from being carried out twice.
+      // Real peer streams never duplicate a message. Raft tolerates duplicates, but a duplicated forwarded proposal would be
+      // appended twice, and only a request id would keep it from executing twice.
       if (message.kind !== "proposeRequest" && random.chance(rates.duplicate)) {
         this.counts.duplicated++;
         this.#carry(link, { sender, to, message: sent });
@@ -185,7 +183,7 @@ export class NetworkModel<From extends { readonly index: number }> {
     link.inFlight++;
     scheduler.after(arrivalMs - now, () => {
       link.inFlight--;
-      // A cut that began meanwhile breaks the stream with everything on it.
+      // A partition that began after the send breaks the stream and drops its messages.
       if (this.isBlocked(parcel.sender.index, parcel.to)) {
         this.counts.cut++;
         this.#drop(parcel.sender.index, parcel.message);
@@ -204,7 +202,7 @@ export class NetworkModel<From extends { readonly index: number }> {
   }
 }
 
-/** Draws a partition of `nodes`: one node alone, two groups, a bridge that alone sees both sides, or one-way cuts. */
+/** Draws a partition: one isolated node, two groups, two groups with a bridge node, or links blocked in one direction. */
 export function drawPartition(nodes: readonly number[], random: RandomStream): Partition {
   const kind = random.pick(["isolate", "split", "bridge", "deaf", "mute", "oneWay"] as const);
   switch (kind) {

@@ -1,6 +1,4 @@
-/**
- * This file is the way from the API of one simulated node to that of another: a connection of its own through the network between them.
- */
+/** Requests from one simulated node's API to another's. Each uses its own connection through the simulated network. */
 import type { CallNode, NodeCall, NodeCallError, NodeResponse } from "../../../api/ports.ts";
 import { err, ok, type Result } from "../../../src/base/result.ts";
 import { toNodeId } from "../../../src/raft/types.ts";
@@ -10,7 +8,7 @@ import type { SimNode } from "./sim-node.ts";
 const delayMsMean = 2;
 const lossOfAnswers = 0.05;
 
-/** Calls the API at `call.url` (`http://` and an id of a node and its port) as `from` does. Settles within the time of the call. */
+/** Sends a request from `from` to `call.url`, whose host name is a node id. Settles within the call's timeout. */
 export function callNode(world: CallsWorld, from: SimNode, call: NodeCall): ReturnType<CallNode> {
   const { scheduler, streams, isCalm } = world;
   const to = world.machineOf(toNodeId(new URL(call.url).hostname));
@@ -28,7 +26,7 @@ export function callNode(world: CallsWorld, from: SimNode, call: NodeCall): Retu
     });
     const later = (run: () => void): void => void scheduler.after(streams.net.exponential(delayMsMean), run);
     later(() => {
-      // Nobody answers a connection that is cut, until the time is over; a machine without a process refuses it.
+      // A partitioned connection times out. A machine without a process refuses the connection.
       if (isCut()) return;
       const { process } = to;
       if (process === null) return later(() => settle(err({ wasSent })));

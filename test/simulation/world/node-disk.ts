@@ -1,6 +1,3 @@
-/**
- * This file puts a disk into a simulated machine, with the checks that look at each write.
- */
 import { toClusterTimeMs, toLogIndex, toTerm } from "../../../src/raft/types.ts";
 import { DiskModel } from "./disk-model.ts";
 import type { NodeView } from "./node-view.ts";
@@ -11,7 +8,7 @@ type Machine = Omit<NodeView, "disk"> & {
   crash(options: { readonly downMs: number | null }): void;
 };
 
-/** An empty disk for `node`. */
+/** Creates an empty disk for `node`, with the invariant checks attached to each write. */
 export function diskOf<Node extends Machine>(node: Node, world: NodeWorld<Node>): DiskModel {
   const { scheduler, streams, options, membership, trace, invariants } = world;
   const base = { lastIncludedIndex: toLogIndex(0), lastIncludedTerm: toTerm(0), clusterTimeMs: toClusterTimeMs(0), membership };

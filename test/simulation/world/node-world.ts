@@ -1,7 +1,3 @@
-/**
- * This file is what a simulated machine is put into: its world, its process, and the settings that its process starts with.
- */
-
 import type { CallNode, NodeCall } from "../../../api/ports.ts";
 import type { Established } from "../../../src/bootstrap/establish.ts";
 import type { Membership, NodeId, Role, Term } from "../../../src/raft/types.ts";
@@ -25,34 +21,33 @@ import type { SnapshotLink } from "./snapshot-link.ts";
 import type { StreamCalls } from "./stream-calls.ts";
 import type { Trace } from "./trace.ts";
 
-/** One run of the node's software. */
+/** One process on a simulated machine. */
 export type Process = {
   readonly run: SimRun;
-  /** Its streams to others and from them. */
+  /** Its inbound and outbound peer streams. */
   readonly links: PeerLinks;
   readonly service: KeyholdNode;
-  /** What it says that it can hold. */
+  /** The state size limit that it announces. */
   readonly stateBytesMax: number;
-  /** The API around the service. */
+  /** The API in front of the service. */
   readonly api: SimApi;
-  /** What it promised and has not answered yet. */
+  /** Its pending service calls. */
   readonly calls: ServiceCalls;
   alive: boolean;
-  /** Ends it: what it read of its disk is damaged. */
+  /** Crashes the process after it has read corrupted data. */
   readonly onFatal: (error: unknown) => void;
   readonly transfer: PlayedTransfer;
-  /** Called when the process is gone, for those who talk to it. */
+  /** Called when the process exits. */
   readonly onGone: Set<() => void>;
-  /** As at SIGTERM: whoever waits gets an answer. */
+  /** Stops as on SIGTERM: every pending call gets a response. */
   readonly stop: () => void;
-  /** After a step of it: what that may have settled goes on before the next thing happens. */
+  /** Called after each step, so that promises it may have settled run before the next event. */
   readonly noteSettled: () => void;
 };
 
-/** What a node says of itself when its role, its term or its leader changes. */
+/** Reported when a node's role, term or leader changes. */
 export type Told = { readonly role: Role; readonly term: Term; readonly leaderId: NodeId | null };
 
-/** What a simulated machine uses of its cluster. */
 export type NodeWorld<Node> = {
   readonly scheduler: Scheduler;
   readonly streams: RandomStreams;
@@ -64,25 +59,25 @@ export type NodeWorld<Node> = {
   readonly invariants: () => NodeChecks;
   readonly report: Report;
   readonly onRole: (node: Node, told: Told) => void;
-  /** Whether members have lied: what is not heard of them is told. */
+  /** Whether faulty peers have sent messages. If so, the protocol errors that they cause are expected. */
   readonly hasLiars: () => boolean;
-  /** Asks the machine at the address of a node who it is. */
+  /** Queries the identity of the machine at a node's address. */
   readonly ask: (from: Node, to: NodeId, answered: (answer: GenesisResponse | null) => void) => void;
-  /** The node found its cluster, or may take part in it now. */
+  /** The node has formed or joined its cluster. */
   readonly onOpen: (node: Node, cluster: FolderCluster) => void;
-  /** The node was told never to take part. */
+  /** The node was permanently rejected. */
   readonly onRefused: (node: Node, why: string) => void;
-  /** Calls the API at an address of the cluster, as the API of `from` does. */
+  /** Sends a request from the API of `from` to another node's API. */
   readonly callNode: (from: Node, call: NodeCall) => ReturnType<CallNode>;
-  /** True for impostors: they connect to peers, but what they send is dropped (`faults/impostors.ts`). */
+  /** True for stale nodes: they connect to peers, but their messages are dropped (`faults/stale-nodes.ts`). */
   readonly isMuted: boolean;
   readonly link: () => SnapshotLink;
   readonly calls: () => StreamCalls;
-  /** Whether faults last. */
+  /** Whether fault injection is still active. */
   readonly strikes: () => boolean;
 };
 
-/** What looks at each step of a node. A machine that is no member of the cluster has `noChecks`. */
+/** The checks that observe each step of a node. Stale nodes use `noChecks`. */
 export type NodeChecks = Pick<
   Invariants,
   | "beforeLogWrite"
@@ -97,7 +92,6 @@ export type NodeChecks = Pick<
 
 const nothing = (): void => undefined;
 
-/** Checks that do nothing. */
 export const noChecks: NodeChecks = {
   beforeLogWrite: nothing,
   afterLogWrite: nothing,
@@ -109,12 +103,12 @@ export const noChecks: NodeChecks = {
   onSend: nothing,
 };
 
-/** By how much the longest election timeout of a node exceeds that of the plan, where nodes have different ones. */
+/** The ratio of the longest election timeout to the plan's, in runs where nodes have different ones. */
 export const slowestElections = 3;
 
 type Timing = { readonly tickMs: number; readonly electionTicks: number; readonly heartbeatTicks: number };
 
-/** Who changes settings does so node by node: with read leases, whose promises are about them, each run draws its own. */
+/** Operators change settings one node at a time. Read leases depend on the timing, so with them each process draws its own. */
 function timingOf(seed: number, options: Pick<RunOptions, keyof Timing | "readLeases">): Timing {
   const { tickMs, electionTicks, heartbeatTicks } = options;
   if (!options.readLeases) return { tickMs, electionTicks, heartbeatTicks };
@@ -128,12 +122,12 @@ function timingOf(seed: number, options: Pick<RunOptions, keyof Timing | "readLe
   }
 }
 
-/** What an operator sets for one run of a process: read leases may be switched off and on again from run to run. */
+/** The settings of one process. Read leases may be switched off and on across restarts. */
 export function settingsOf(seed: number, options: RunOptions): Timing & { readonly readLeases: boolean } {
   return { ...timingOf(seed, options), readLeases: seed % 4 !== 0 && options.readLeases };
 }
 
-/** The settings of one run of a process, as `start-node.ts` makes them of its config. */
+/** The options of one process, as `start-node.ts` derives them from its configuration. */
 export function nodeOptions(
   process: { readonly established: Established; readonly seed: number },
   options: RunOptions,
@@ -184,25 +178,27 @@ export function nodeOptions(
   };
 }
 
-/** A third of the runs writes the state almost with the log, a third as production does, and a third far behind it. */
+/** A third of the runs checkpoint the state almost with every log write, a third every 500 ms, and a third as production does. */
 function stateWritesOf({ seed }: Pick<RunOptions, "seed">): StateWriteLimits {
   const changeAgeMsMax = [0, 500, stateWriteLimits.changeAgeMsMax][seed % 3] ?? 0;
   return { ...stateWriteLimits, changeAgeMsMax, rowsMax: seed % 2 === 0 ? 50 : stateWriteLimits.rowsMax };
 }
 
-/** What a machine counts, all at 0. */
 export function noCounts() {
   const deaths = { crashes: 0, crashesAtWrite: 0, crashesAtRecord: 0, quarantines: 0, takenBack: 0, removals: 0 };
   const states = { snapshotsSent: 0, snapshotsLost: 0 };
   return { ...deaths, ...states, restarts: 0, refused: 0, pauses: 0, inputsDropped: 0, steppedDown: 0 };
 }
 
-/** What went wrong, with its place. */
+/** An error's stack trace, or its message if it has none. */
 export function messageOf(error: unknown): string {
   return error instanceof Error ? (error.stack ?? error.message) : String(error);
 }
 
-/** Among honest nodes only those are not heard that are no members yet, or no more; the rest is what strangers say. */
+/**
+ * Reports a protocol error unless it is expected. Correct nodes cause one only if they are not members yet or any more.
+ * Non-members and faulty peers cause the other expected errors.
+ */
 export function reportFault(world: Pick<NodeWorld<never>, "report" | "hasLiars">, id: NodeId, fault: ProtocolError): void {
   if (fault.kind === "messageRefused" && ["notMember", "removed", "notForThisNode"].includes(fault.reason)) return;
   const ofLiars = ["secondLeader", "notLeader", "beyondOwnLog", "fallingTime"];

@@ -1,23 +1,19 @@
-/**
- * This file is the streams of one simulated process to its peers and from them. Which peers are accepted, and which incarnations are
- * reported to them, is decided by the production code; here it is given a folder, a clock, and streams.
- */
 import { createPeerChecker, type PeerChecker, type PeerCheckerOptions } from "../../../src/bootstrap/peer-checker.ts";
 import type { NodeId } from "../../../src/raft/types.ts";
 import type { KeyholdNode } from "../../../src/service/node.ts";
 import type { PeerDecision, PeerIncarnation } from "../../../src/transport/incarnation.ts";
 import { IncarnationExchange } from "../../../src/transport/incarnation-exchange.ts";
 
-/** One run of one machine, as it shows itself to others. */
+/** One incarnation of a machine, as it presents itself to peers. */
 export type SimRun = PeerIncarnation & { readonly index: number };
 
-/** What was sent of starts on a stream; each report holds those before it. */
+/** An incarnation report sent on a stream. Each report includes the earlier ones. */
 type SentReport = { readonly number: number; readonly report: readonly PeerIncarnation[] };
 
-/** From one run to another. It stands until one of them ends, or does not hear the other any more. */
+/** A stream between two incarnations. It stays open until one of them exits or stops accepting the other. */
 export type SimStream = { readonly from: SimRun; readonly to: SimRun; sent: SentReport | null; received: number };
 
-/** What is said on a stream, with the report that was sent on it before. */
+/** Accompanies a message: its stream, and the last incarnation report sent on that stream. */
 export type Spoken = {
   readonly index: number;
   readonly stream: SimStream;
@@ -28,24 +24,27 @@ export type Spoken = {
 type LinksWorld = Pick<PeerCheckerOptions, "records" | "peerTimeoutMs" | "onOutdated"> & {
   readonly nowMs: () => number;
   readonly service: () => KeyholdNode;
-  /** Another process of that id is connected and heard. */
+  /** Whether another process with the same node id is connected and accepted. */
   readonly isAliveElsewhere: (run: SimRun) => boolean;
   readonly onFirstContact: () => void;
-  /** Brings a report to the other end. */
+  /** Delivers an incarnation report to the peer. */
   readonly carry: (spoken: Spoken) => void;
-  /** Something for that peer was dropped. */
+  /** A message for the peer was dropped. */
   readonly onDropped: (peer: NodeId) => void;
 };
 
-/** The streams of one process. */
+/**
+ * One process's peer streams. Production code decides which peers are accepted and which incarnations are reported to them. This
+ * class supplies it with a data directory, a clock and streams.
+ */
 export class PeerLinks {
   readonly run: SimRun;
   readonly #world: LinksWorld;
   readonly #keeper: PeerChecker;
   readonly #exchange: IncarnationExchange;
-  /** Of ours, those that stand as far as we know. */
+  /** The outbound streams that this process believes to be open. */
   readonly #outgoing = new Map<NodeId, SimStream>();
-  /** The run of each peer whose stream stands here. */
+  /** The incarnation of each peer with an open inbound stream. */
   readonly #incoming = new Map<NodeId, SimRun>();
   #reports = 0;
 
@@ -75,38 +74,38 @@ export class PeerLinks {
     });
   }
 
-  /** Whether a stream to that run stands. */
+  /** Whether an outbound stream to this incarnation is open. */
   isOpenTo(run: SimRun): boolean {
     return this.#outgoing.get(run.nodeId)?.to === run;
   }
 
-  /** Whether a stream of that run stands here. */
+  /** Whether an inbound stream from this incarnation is open. */
   hears(run: SimRun): boolean {
     return this.#incoming.get(run.nodeId) === run;
   }
 
-  /** Whether this process lets `run` in. */
+  /** Decides whether this process accepts `run`. */
   judge(run: SimRun): PeerDecision {
     const { index: _index, ...claim } = run;
-    // Here a run is heard for as long as it is linked.
+    // In this model, a connected peer is always in contact.
     const situation = { alive: this.#world.isAliveElsewhere(run), heardMs: this.#world.nowMs() };
     const admission = this.#keeper.admit(claim, situation);
     this.#exchange.sendIfChanged();
     return admission;
   }
 
-  /** From now on that run is heard, and no other one of its node. */
+  /** Accepts messages from this incarnation, and from no other one of the same node. */
   accept(run: SimRun): void {
     this.#incoming.set(run.nodeId, run);
   }
 
-  /** A stream to that run stands, which has let this process in. */
+  /** Records an outbound stream to an incarnation that has accepted this process. */
   opened(run: SimRun): void {
     this.#outgoing.set(run.nodeId, { from: this.run, to: run, sent: null, received: 0 });
     this.#exchange.opened(run.nodeId);
   }
 
-  /** How a message to `peer` is sent now; null when it is not. */
+  /** Returns the envelope for a message to `peer`, or null if no stream is open. */
   speakTo(peer: NodeId): Spoken | null {
     const stream = this.#outgoing.get(peer);
     if (stream === undefined) {
@@ -116,7 +115,7 @@ export class PeerLinks {
     return { index: this.run.index, stream, sent: stream.sent, speaker: this };
   }
 
-  /** Whether what came on that stream is heard; the report that was sent before it is taken first. */
+  /** Returns whether a message on this stream is accepted. Processes the preceding incarnation report first. */
   take({ stream, sent, speaker }: Spoken): boolean {
     if (stream.to !== this.run || !this.hears(stream.from)) {
       speaker.lost(stream);
@@ -130,14 +129,14 @@ export class PeerLinks {
     return true;
   }
 
-  /** What was said on that stream found nobody, or nobody who hears it. */
+  /** A message on this stream found no receiver, or one that does not accept the sender. */
   lost(stream: SimStream): void {
     const peer = stream.to.nodeId;
     if (this.#outgoing.get(peer) === stream) this.#outgoing.delete(peer);
     this.#world.onDropped(peer);
   }
 
-  /** Tells all peers again what it knows. */
+  /** Resends the incarnation report to all peers. */
   repeat(): void {
     this.#exchange.sendAll();
   }

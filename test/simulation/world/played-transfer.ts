@@ -1,7 +1,3 @@
-/**
- * This file runs the production transfer of states in a simulated process: on its disk, over the simulated network, by its clock.
- */
-
 import type { NodeId } from "../../../src/raft/types.ts";
 import type { Clock, Snapshots, Timers } from "../../../src/replica/ports.ts";
 import {
@@ -25,18 +21,18 @@ type TransferWorld = {
   readonly send: (call: Omit<ChunkCall, "from" | "sender">) => Promise<ChunkResponse>;
   readonly clock: Clock;
   readonly timers: Timers;
-  /** Runs something in the process; never once it is gone. */
+  /** Runs a callback in the process, unless the process has exited. */
   readonly enter: (act: () => void) => void;
   readonly counts: { snapshotsSent: number; snapshotsLost: number };
 };
 
-/** The transfer of states of one process. */
+/** Runs the production snapshot transfer on a simulated process's disk, network and clock. */
 export class PlayedTransfer {
   readonly snapshots: Snapshots & Pick<SnapshotTransfer, "progress">;
   readonly #transfer: SnapshotTransfer;
   readonly #store: SimSnapshotStore;
   readonly #world: TransferWorld;
-  /** A state that no transfer brought is offered to the node. */
+  /** True while the node is offered a snapshot that bypassed the transfer. */
   #isSmuggled = false;
 
   constructor(world: TransferWorld, options: RunOptions, events: Omit<SnapshotTransferEvents, "onEvent">) {
@@ -72,28 +68,28 @@ export class PlayedTransfer {
     };
   }
 
-  /** States that are being read out. */
+  /** The number of snapshots that are being read. */
   get openSources(): number {
     return this.#store.openSources;
   }
 
-  /** Whether a state is on its way in, or whole and not settled yet. */
+  /** Whether a snapshot is being received, or is complete but not yet installed or discarded. */
   get isReceiving(): boolean {
     return this.#world.disk.received !== null || this.#transfer.progress().receiving !== null;
   }
 
-  /** What the disk received did not come through the transfer. */
+  /** Notes that the disk's received snapshot bypassed the transfer. */
   smuggled(): void {
     this.#isSmuggled = true;
   }
 
-  /** Called in the process. */
+  /** Must be called in the process. */
   receive(from: NodeId, { header, chunk }: Pick<ChunkCall, "header" | "chunk">, answered: (answer: ChunkResponse) => void): void {
     this.#world.scheduler.promised();
     void this.#transfer.receiveChunk(from, header, chunk).then(answered);
   }
 
-  /** Called in the process, as the last of it. */
+  /** Must be called in the process, as its last action. */
   close(): void {
     this.#world.scheduler.promised();
     void this.#transfer.close();
@@ -114,7 +110,7 @@ function following(timers: Timers, followed: () => void): Timers["after"] {
     });
 }
 
-/** Those of production, on the scale of a run: an election takes about as long as a few chunks. */
+/** The production options, scaled so that an election takes about as long as a few chunks. */
 function transferOptions({ tickMs, electionTicks }: RunOptions, runId: string): SnapshotTransferOptions {
   const electionMs = tickMs * electionTicks;
   let transfers = 0;

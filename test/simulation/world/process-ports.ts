@@ -1,7 +1,4 @@
-/**
- * This file gives a simulated process what it needs beside its disk and its service: the streams to and from its peers, with the records of
- * its folder, and the transfer of whole states.
- */
+/** A simulated process's ports other than its disk: data directory records, peer streams and snapshot transfer. */
 
 import type { DirectoryRecords } from "../../../src/bootstrap/directory-records.ts";
 import type { Established } from "../../../src/bootstrap/establish.ts";
@@ -12,10 +9,10 @@ import { PeerLinks, type SimRun } from "./peer-links.ts";
 import { PlayedTransfer } from "./played-transfer.ts";
 import type { SimNode } from "./sim-node.ts";
 
-/** How likely a process dies at a write beside its store, before it is durable or after. */
+/** The probability of a crash while the process writes `IDENTITY` or `PEERS`, before or after the write is durable. */
 const diesAtRecord = 0.003;
 
-/** The records of the folder that `node` has now. */
+/** The records in the node's current data directory. */
 export function recordsOf(node: SimNode, world: Pick<NodeWorld<SimNode>, "streams" | "strikes">): DirectoryRecords {
   const { folder } = node;
   const { streams } = world;
@@ -40,7 +37,7 @@ export function recordsOf(node: SimNode, world: Pick<NodeWorld<SimNode>, "stream
   };
 }
 
-/** The streams of a process that is about to be made. */
+/** Creates the peer streams for a process that is about to be created. */
 export function openLinks(
   node: SimNode,
   world: NodeWorld<SimNode>,
@@ -66,7 +63,7 @@ export function openLinks(
   });
 }
 
-/** The transfer of states of a process that is about to be made. */
+/** Creates the snapshot transfer for a process that is about to be created. */
 export function openTransfer(
   node: SimNode,
   world: NodeWorld<SimNode>,

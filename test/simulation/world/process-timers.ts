@@ -1,21 +1,20 @@
-/**
- * This file is the timers of one simulated process, by the clock of its machine.
- */
 import type { Clock, Timers } from "../../../src/replica/ports.ts";
 import type { Scheduler, Timer } from "./scheduler.ts";
 
-/** What the timers of a process use of its machine. */
 export type TimerWorld = {
   readonly scheduler: Scheduler;
   readonly clock: Clock & { realMs(localMs: number): number };
-  /** Runs in the process, if it is still there; a paused one runs it when it goes on. */
+  /** Runs a callback in the process if it is still alive. A paused process runs it when it resumes. */
   readonly later: (delayMs: number, run: () => void) => Timer;
   readonly isAlive: () => boolean;
-  /** A turn of a periodic timer, unless the process is paused; says whether it ran. `lastAtMs`: when the one before ran. */
+  /**
+   * Runs one tick of a periodic timer unless the process is paused, and returns whether it ran. `lastAtMs` is the time of the
+   * previous tick.
+   */
   readonly tick: (run: () => void, lastAtMs: number) => boolean;
 };
 
-/** Makes the timers of one process. */
+/** Creates a process's timers, which follow its machine's clock. */
 export function processTimers({ scheduler, clock, later, isAlive, tick }: TimerWorld): Timers {
   return {
     after: (delayMs, run) => {

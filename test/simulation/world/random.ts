@@ -1,6 +1,6 @@
 /**
- * This file is where all randomness of a run comes from: one seed, split into streams that do not touch each other, so that
- * one kind of fault can be taken away without moving the others.
+ * The source of all randomness in a run. One seed is split into independent streams, so that removing one kind of fault does not
+ * change the others.
  */
 import { uniformInt } from "pure-rand/distribution/uniformInt";
 import { xoroshiro128plus } from "pure-rand/generator/xoroshiro128plus";
@@ -9,8 +9,8 @@ import { assert } from "../../../src/base/assert.ts";
 import { at } from "../../../src/base/at.ts";
 
 /**
- * One stream of chance. The last bits of powers and logarithms differ between versions of Node.js: they are rounded off, so that a seed is the
- * same run on each.
+ * One stream of random numbers. The last bits of powers and logarithms differ between Node.js versions, so they are rounded off
+ * and a seed gives the same run on each version.
  */
 export class RandomStream {
   readonly #generator: JumpableRandomGenerator;
@@ -19,33 +19,33 @@ export class RandomStream {
     this.#generator = generator;
   }
 
-  /** In [0, 1), 32 bits of it. */
+  /** A number in [0, 1) with 32 random bits. */
   fraction(): number {
     return (this.#generator.next() >>> 0) / 0x1_0000_0000;
   }
 
-  /** A whole number, both ends included. */
+  /** An integer in [from, to]. */
   integer(from: number, to: number): number {
     assert(from <= to, `no whole number from ${from} to ${to}`);
     return from === to ? from : uniformInt(this.#generator, from, to);
   }
 
-  /** In [from, to). */
+  /** A number in [from, to). */
   between(from: number, to: number): number {
     return from + this.fraction() * (to - from);
   }
 
-  /** Spread evenly over orders of magnitude, for things like durations: 0 < from <= to. */
+  /** Log-uniformly distributed, which suits durations. Requires 0 < from <= to. */
   magnitude(from: number, to: number): number {
     return Math.fround(from * (to / from) ** this.fraction());
   }
 
-  /** Exponentially distributed, as waiting times are. */
+  /** Exponentially distributed, like waiting times. */
   exponential(mean: number): number {
     return Math.fround(-Math.log(1 - this.fraction()) * mean);
   }
 
-  /** True with `probability`; draws nothing at 0, so that a fault that is off leaves the stream where it was. */
+  /** True with `probability`. Draws nothing at 0, so that a disabled fault does not advance the stream. */
   chance(probability: number): boolean {
     return probability > 0 && this.fraction() < probability;
   }
@@ -54,7 +54,7 @@ export class RandomStream {
     return at(items, this.integer(0, items.length - 1));
   }
 
-  /** `count` different items, in random order. */
+  /** Returns `count` distinct items in random order. */
   sample<T>(items: readonly T[], count: number): T[] {
     const pool = items.slice();
     const taken: T[] = [];
@@ -64,15 +64,13 @@ export class RandomStream {
 }
 
 const streamNames = ["swarm", "net", "disk", "proc", "clock", "workload", "checks", "folders", "sdk", "wire", "threads"] as const;
-/** The name of a stream. */
 export type StreamName = (typeof streamNames)[number];
-/** All streams of one run. */
 export type RandomStreams = Readonly<Record<StreamName, RandomStream>>;
 
-/** The streams of `seed` (an unsigned 32-bit number). */
+/** Creates the streams for `seed`, an unsigned 32-bit integer. */
 export function randomStreams(seed: number): RandomStreams {
   assert(Number.isInteger(seed) && seed >= 0 && seed <= 0xffff_ffff, `seed ${seed} is not an unsigned 32-bit number`);
-  // Neighbouring seeds start in neighbouring states, whose first outputs are alike.
+  // Consecutive seeds would start in similar states, whose first outputs are correlated.
   const generator = xoroshiro128plus(scramble(seed));
   for (let i = 0; i < 64; i++) generator.next();
   const streams: Partial<Record<StreamName, RandomStream>> = {};
@@ -90,12 +88,12 @@ function scramble(seed: number): number {
   return mixed ^ (mixed >>> 16);
 }
 
-/** One fault as the swarm sees it: how often it is on at all, and between which rates when it is. */
+/** The probability that a fault is enabled in a run, and the range of its rate when it is. */
 export type SwarmRange = { readonly on: number; readonly from: number; readonly to: number };
 
 /**
- * Draws a rate for each fault: 0 when it is off in this run, else spread over its range by magnitude. Runs that lack
- * some faults find what the average of all faults would hide.
+ * Swarm testing: draws a log-uniform rate for each fault, or 0 if the fault is disabled in this run. Runs that lack some faults
+ * find bugs that a mix of all faults would hide.
  */
 export function sampleSwarm<Name extends string>(
   ranges: Readonly<Record<Name, SwarmRange>>,

@@ -1,15 +1,11 @@
-/**
- * This file is virtual time: a heap of things to happen, ordered by time and then by the order in which they were asked
- * for. Nothing else in a run decides what comes next.
- */
 import { assert } from "../../../src/base/assert.ts";
 
-/** Runs at its time. `Timer` is what `after` gives back; a cancelled one does not run. */
+/** A scheduled event. `run` is null once it has run or was cancelled. */
 export type Timer = { readonly atMs: number; readonly sequence: number; run: (() => void) | null };
 
 const resolved = Promise.resolve();
 
-/** The virtual time of one run. */
+/** Virtual time: a heap of events, ordered by time and then by scheduling order. Nothing else decides the order of events. */
 export class Scheduler {
   #nowMs = 0;
   #sequence = 0;
@@ -23,12 +19,12 @@ export class Scheduler {
     return this.#nowMs;
   }
 
-  /** How many things have happened. */
+  /** The number of events that have run. */
   get ran(): number {
     return this.#ran;
   }
 
-  /** Runs `run` in `delayMs` (>= 0, fractions allowed); after everything that was asked for that moment before. */
+  /** Schedules `run` in `delayMs` (>= 0, may be fractional), after all events already scheduled for that time. */
   after(delayMs: number, run: () => void): Timer {
     assert(delayMs >= 0 && delayMs < 1e12, `delay ${delayMs} ms`);
     const timer: Timer = { atMs: this.#nowMs + delayMs, sequence: this.#sequence++, run };
@@ -36,12 +32,12 @@ export class Scheduler {
     return timer;
   }
 
-  /** A promise was made, or may have been settled: `settled` must be awaited before the next thing happens. */
+  /** Notes that a promise was created or may have settled. `settled` must be awaited before the next event. */
   promised(): void {
     this.#hasPromises = true;
   }
 
-  /** The same where streams and callbacks of the platform take part, which only a round of the event loop is sure to end. */
+  /** Like `promised`, for Node.js streams and callbacks, which need a full event-loop iteration to finish. */
   touched(): void {
     this.promised();
     this.#deep = true;
@@ -51,12 +47,12 @@ export class Scheduler {
     return this.#hasPromises;
   }
 
-  /** Lets everything happen that follows from settled promises. */
+  /** Resolves when all pending promise continuations have run. */
   settled(): Promise<void> {
     return new Promise((resolve) => this.#drain(resolve));
   }
 
-  /** A tick that a microtask asks for comes when no microtask is left. That is many times as fast as a round of the event loop. */
+  /** A `nextTick` queued from a microtask runs once the microtask queue is empty. That is much faster than `setImmediate`. */
   #drain(done: () => void): void {
     const look = (): void => (this.#hasPromises ? this.#drain(done) : done());
     if (this.#deep) setImmediate(look);
@@ -69,7 +65,7 @@ export class Scheduler {
     timer.run = null;
   }
 
-  /** Runs the next thing that is due at or before `untilMs`; false when there is none, and then it is `untilMs`. */
+  /** Runs the next event due by `untilMs`. If there is none, advances the time to `untilMs` and returns false. */
   next(untilMs: number): boolean {
     for (;;) {
       const first = this.#heap[0];

@@ -1,17 +1,12 @@
-/**
- * This file watches over what one process promised: every call of the service ends by the time it was given, and all of
- * them when the process stops.
- */
-
 import type { Report } from "../checks/finding.ts";
 import type { Scheduler } from "./scheduler.ts";
 
 type Call = { readonly what: string; readonly dueAtMs: number };
-/** What a caller asks for, and how long it may take by the clock of the node. */
+/** A call's description, and its time limit on the node's clock. */
 export type Called = { readonly what: string; readonly withinMs: number };
 type World = { readonly scheduler: Scheduler; readonly report: Report };
 
-/** The calls of one process that have not ended. */
+/** Checks that each service call of a process settles by its deadline, and that all settle when the process stops. */
 export class ServiceCalls {
   readonly #node: string;
   readonly #world: World;
@@ -26,7 +21,7 @@ export class ServiceCalls {
     return this.#open.size;
   }
 
-  /** Passes the end of `promise` on to `then`. `dueAtMs` is by the clock of the node; a rejection is a finding. */
+  /** Passes the result of `promise` to `then`. `dueAtMs` is on the node's clock. A rejection is a finding. */
   track<Value>(promise: Promise<Value>, call: Call, then: (value: Value) => void): void {
     this.#open.add(call);
     const { scheduler } = this.#world;
@@ -44,7 +39,7 @@ export class ServiceCalls {
     );
   }
 
-  /** `nowMs` by the clock of the node: what was due before must be over. */
+  /** Reports the calls that were due before `nowMs`, on the node's clock. */
   checkOverdue(nowMs: number): void {
     for (const { what, dueAtMs } of this.#open)
       if (dueAtMs < nowMs) this.#find(`did not settle ${what}, due at ${dueAtMs}, by ${nowMs}`);

@@ -1,6 +1,3 @@
-/**
- * This file tests the API of simulated nodes: REST and watches, in virtual time, and that a seed is one run.
- */
 import { expect, test } from "vitest";
 import { drawPlan } from "../faults/plan.ts";
 import { Cluster } from "./cluster.ts";
@@ -14,13 +11,13 @@ type Played = {
   readonly cluster: Cluster;
   readonly findings: readonly string[];
   readonly hash: () => string;
-  /** Plays until `done` or for a virtual minute. */
+  /** Runs until `done`, for at most a virtual minute. */
   readonly until: (done: () => boolean) => Promise<void>;
-  /** Settles with what `promise` settles with, as time goes on. */
+  /** Advances virtual time until `promise` settles, and returns its result. */
   readonly settled: <Value>(promise: Promise<Value>) => Promise<Value>;
 };
 
-/** A calm cluster of three that has a leader. */
+/** A fault-free cluster of three nodes with a leader. */
 async function played(): Promise<Played> {
   const { options } = drawPlan(7, { durationMs: 60_000 });
   const trace = new Trace({ wholeStory: false });
@@ -79,7 +76,7 @@ function connect(node: SimNode | undefined): { socket: SimSocket; heard: string[
   return { socket, heard, asks };
 }
 
-test("REST answers in virtual time, from any node, with what is on the wire", async () => {
+test("any node serves REST requests in virtual time, with the real statuses and headers", async () => {
   const { cluster, findings, settled } = await played();
   const follower = cluster.nodes.find((node) => node !== cluster.leader());
   const put = await settled(ask(follower, "PUT", "/v1/config/a", { body: "one" }));
@@ -93,13 +90,13 @@ test("REST answers in virtual time, from any node, with what is on the wire", as
   expect(await settled(got.json())).toMatchObject({ key: "a", modRevision: 1 });
   const wrong = await settled(ask(follower, "GET", "/v1/config/a?what=1"));
   expect(wrong.status).toBe(400);
-  // Only a leader changes who takes part: the request is forwarded through the network.
+  // Only the leader can transfer leadership, so the request is forwarded through the network.
   const transfer = await settled(ask(follower, "POST", "/v1/cluster/transfer", jsonOf({ to: follower?.id })));
   expect([transfer.status, await settled(transfer.json())]).toMatchObject([200, { leaderId: follower?.id }]);
   expect(findings).toEqual([]);
 });
 
-test("a wait for a lock is held open, and a client that leaves ends it", async () => {
+test("a lock wait is a long poll, and ends when the client disconnects", async () => {
   const { cluster, settled, until } = await played();
   const [first, second] = cluster.nodes;
   const acquire = jsonOf({ ttlMs: 60_000, waitMs: 60_000 });
@@ -114,11 +111,11 @@ test("a wait for a lock is held open, and a client that leaves ends it", async (
   await expect(settled(left)).rejects.toThrow("aborted");
   const released = ask(first, "POST", "/v1/locks/a/release", jsonOf({ fence, leaseId }));
   expect((await settled(released)).status).toBe(200);
-  // The waiter that left was first in the queue: the second has its turn when the lease of the first has ended, which nobody renews.
+  // The disconnected waiter was first in the queue. The second is granted the lock when the first one's unrenewed lease expires.
   expect((await settled(waited)).status).toBe(200);
 });
 
-test("a watch hears everything once, and one that does not acknowledge hears no more than its credit", async () => {
+test("a watch receives every revision once, and no more than its window without acknowledgements", async () => {
   const { cluster, settled, until } = await played();
   const [node] = cluster.nodes;
   const { socket, heard, asks } = connect(node);
@@ -139,7 +136,7 @@ test("a watch hears everything once, and one that does not acknowledge hears no 
   expect(heard.slice(-2)).toEqual([expect.stringContaining("shutting_down"), "closed: io server disconnect"]);
 });
 
-test("a process that dies resets what is open, and so does one that was dead before", async () => {
+test("a crash resets open connections, and a dead process resets new ones", async () => {
   const { cluster, settled, until } = await played();
   const [node, other, third] = cluster.nodes;
   const dead = node?.process;
@@ -155,7 +152,7 @@ test("a process that dies resets what is open, and so does one that was dead bef
   await expect(dead?.api.fetch(new Request("http://n0:2/livez"))).rejects.toThrow("fetch failed");
 });
 
-test("one seed is one run, with REST and watches in it", async () => {
+test("a run with REST requests and watches is deterministic", async () => {
   const hashes = [];
   for (let i = 0; i < 2; i++) {
     const { cluster, settled, hash } = await played();

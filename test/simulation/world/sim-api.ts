@@ -1,7 +1,3 @@
-/**
- * This file is the API of one simulated process: the real one around its service, with REST and watches, and no sockets. What it says and is
- * told is what would be on the wire; how long that takes and what of it is lost is for the caller to play.
- */
 import { type App, createApp } from "../../../api/app.ts";
 import { type Contract, createContract } from "../../../api/contract/contract.ts";
 import type { ApiLimits } from "../../../api/limits/defaults.ts";
@@ -15,27 +11,26 @@ import { testLimits } from "../../api/limits.ts";
 import { exchange, resetConnection } from "./memory-exchange.ts";
 import { type Backlog, type SimSocket, type SocketOptions, SocketPair } from "./sim-socket.ts";
 
-/** What the API of a process uses of its machine. */
 export type SimApiWorld = {
   readonly service: KeyholdService;
-  /** Of the process: nothing of them runs once it is gone. */
+  /** Bound to the process: no callback runs after it exits. */
   readonly ports: ApiPorts;
-  /** What clients call this node, `name:port`. */
+  /** The node's `name:port`, as clients address it. */
   readonly hostName: string;
-  /** Runs in the process, after what it is at; not at all once it is gone. */
+  /** Runs a callback in the process after the current event, unless the process has exited. */
   readonly later: (run: () => void) => void;
-  /** Runs after `delayMs`, whatever became of the process. */
+  /** Runs a callback after `delayMs`, even if the process has exited. */
   readonly after: (delayMs: number, run: () => void) => void;
   readonly nowMs: () => number;
   readonly isAlive: () => boolean;
-  /** Called when the process is gone. */
+  /** Called when the process exits. */
   readonly onGone: Set<() => void>;
-  /** Something may go on in streams and callbacks that must have ended before the next thing happens. */
+  /** Notes that streams or callbacks may have work that must finish before the next event. */
   readonly touched: () => void;
   readonly onInternalError: (error: unknown) => void;
 };
 
-/** So small that runs of a minute come to every bound. */
+/** Small enough that a one-minute run reaches every limit. */
 export const simApiLimits: ApiLimits = {
   ...testLimits,
   requestTimeoutMs: 2_000,
@@ -61,15 +56,18 @@ const noMetrics: Metrics = {
 };
 const noLogger = { debug: nothing, info: nothing, warn: nothing, error: nothing };
 
-/** The document, compiled once for all nodes of all runs. */
+/** The OpenAPI spec, compiled once for all nodes and runs. */
 let compiled: Contract | undefined;
 
 type Opened = { readonly app: App; readonly clients: WatchClients; readonly backlog: Backlog };
 
-/** The API of one process. */
+/**
+ * The real REST and watch API around a simulated process's service, without sockets. Requests and responses have their wire form.
+ * The caller simulates latency and loss.
+ */
 export class SimApi {
   readonly #world: SimApiWorld;
-  /** Made when the first client comes. */
+  /** Created when the first client connects. */
   #opened: Opened | null = null;
   #exchanges = 0;
   readonly #sockets = new Set<SocketPair>();
@@ -78,14 +76,14 @@ export class SimApi {
     this.#world = world;
   }
 
-  /** Whether anything waits for this API, so that what its service settles goes on here. */
+  /** Whether a request or socket is open, in which case the service's results continue in the API. */
   get isBusy(): boolean {
     return this.#exchanges > 0 || this.#sockets.size > 0;
   }
 
   /**
-   * Sends one request, and settles with the whole answer. Rejects as the platform's `fetch` does: with a TypeError when the process
-   * is gone before it has answered, with the reason of the request's signal when that is dropped; the API sees its client leave then.
+   * Sends one request and resolves with the complete response. Rejects as `fetch` does: with a TypeError if the process exits
+   * first, or with the signal's reason if the request is aborted. The API sees an abort as a client disconnect.
    */
   async fetch(request: Request): Promise<Response> {
     const { touched, later, isAlive, onGone } = this.#world;
@@ -123,7 +121,7 @@ export class SimApi {
     });
   }
 
-  /** Connects a Socket.IO client. What is to be heard from the first message on must be bound in the same call. */
+  /** Connects a Socket.IO client. Bind handlers synchronously to receive the first message. */
   connect(options: SocketOptions = {}): SimSocket {
     const { after, later, nowMs, isAlive, onGone, touched } = this.#world;
     const touching = (run: () => void) => (): void => {
@@ -156,7 +154,7 @@ export class SimApi {
     return pair.client;
   }
 
-  /** As at SIGTERM: nothing new is begun, and watches end with `shutting_down`. */
+  /** Shuts down as on SIGTERM: rejects new requests, and closes watches with `shutting_down`. */
   shutDown(): void {
     if (this.#opened === null) return;
     this.#world.touched();

@@ -1,7 +1,3 @@
-/**
- * This file is one simulated machine: a disk and clocks that stay, and a process that comes and goes. The process is the
- * production service, told apart from a real one by nothing but its ports.
- */
 import { assert } from "../../../src/base/assert.ts";
 import type { Established } from "../../../src/bootstrap/establish.ts";
 import { readMeta } from "../../../src/machine/state/meta.ts";
@@ -23,7 +19,10 @@ import { committedIn, endPromises, establishedAnswer, findsDamage, openProcess, 
 import type { Starting } from "./starting.ts";
 import { WriteStrikes } from "./write-strikes.ts";
 
-/** One machine of a cluster. */
+/**
+ * A simulated machine. Its disk and clocks persist across the restarts of its process. The process is the production service, and
+ * differs from a real one only in its ports.
+ */
 export class SimNode implements NodeView {
   readonly index: number;
   readonly id: NodeId;
@@ -32,7 +31,7 @@ export class SimNode implements NodeView {
   folder: Folder;
   process: Process | null = null;
   readonly #world: NodeWorld<SimNode>;
-  /** The process while it does not take part yet. */
+  /** The process before it has formed or joined a cluster. */
   #starting: Starting | null = null;
   #runs = 0;
   #gone = false;
@@ -41,7 +40,7 @@ export class SimNode implements NodeView {
   readonly #strikes: WriteStrikes;
   #restart: Timer | null = null;
 
-  /** `folderOf` makes the folder that it starts with; by default one that is empty. */
+  /** `directoryOf` creates the initial data directory. Default: an empty one. */
   constructor(index: number, id: NodeId, world: NodeWorld<SimNode>, folderOf?: (disk: DiskModel) => Folder) {
     this.index = index;
     this.id = id;
@@ -59,25 +58,25 @@ export class SimNode implements NodeView {
   get disk(): DiskModel {
     return this.folder.disk;
   }
-  /** Whether there is a process, be it one that only looks for its cluster. */
+  /** Whether a process is running, including one that is still looking for its cluster. */
   get up(): boolean {
     return this.process !== null || this.#starting !== null;
   }
   get alive(): boolean {
     return this.process !== null;
   }
-  /** Never to come back: its disk is lost, or it was removed from the cluster. */
+  /** Permanently down: its disk is lost, or it was removed from the cluster. */
   get gone(): boolean {
     return this.#gone;
   }
-  /** Whether it was ever up. */
+  /** Whether it was ever started. */
   get known(): boolean {
     return this.#runs > 0;
   }
   get paused(): boolean {
     return this.#paused !== null;
   }
-  /** Whether what is sent to it now is lost. */
+  /** Whether inbound messages are currently dropped. */
   get deaf(): boolean {
     return this.#paused?.keepsInbound === false;
   }
@@ -123,7 +122,7 @@ export class SimNode implements NodeView {
     return this.process.service.inside;
   }
 
-  /** Starts the process on what the disk holds. */
+  /** Starts a process on the current data directory. */
   start(): void {
     assert(!this.up, `${this.id} is up already`);
     if (this.#gone) return;
@@ -153,33 +152,33 @@ export class SimNode implements NodeView {
       onEstablished: (established, seed) => {
         this.#starting = null;
         this.#beginSafely(established, seed);
-        // It may have died before that was durable.
+        // The process may have crashed before the cluster's identity was durable.
         if (isFirst && this.folder.cluster !== null) this.#world.onOpen(this, established);
       },
     });
     this.#starting.begin();
   }
 
-  /** What this node says to one that asks whose it is; null when it cannot. */
+  /** This node's response to an identity query, or null if it cannot respond. */
   get genesisAnswer(): GenesisResponse | null {
     if (this.#starting !== null) return this.#starting.saying;
     return this.process === null || this.#paused !== null ? null : establishedAnswer(this.process, this.folder);
   }
 
-  /** `caller` tries to open a stream while this node does not take part yet. */
+  /** A peer tries to open a stream while this node is still starting. */
   calledBy({ id, folder }: SimNode): void {
     if (folder.cluster !== null)
       this.#starting?.calledBy({ id, clusterId: folder.cluster.clusterId, peerUrl: addressOf(id).peerUrl });
   }
 
-  /** An empty folder takes the place of the one that there was. Only for a node that never took part. */
+  /** Replaces the data directory with an empty one. Only for a node that never joined a cluster. */
   replaceFolder(nature: FolderNature): void {
     this.crash({ downMs: null });
     this.#gone = false;
     this.folder = new Folder(newInstanceId(this.id, this.#world.streams.folders), diskOf(this, this.#world), nature);
   }
 
-  /** It is told that it must not take part, for good. */
+  /** The node is permanently rejected. */
   refused(why: string): void {
     const { trace, scheduler, onRefused } = this.#world;
     if (this.#gone) return;
@@ -189,7 +188,7 @@ export class SimNode implements NodeView {
     this.retire();
   }
 
-  /** The last of this node: it stays down. */
+  /** Stops the node permanently. */
   retire(): void {
     this.crash({ downMs: null });
     this.#gone = true;
@@ -235,17 +234,17 @@ export class SimNode implements NodeView {
     this.#world.calls().dialFrom(this);
   }
 
-  /** Runs `tick` and looks after what was promised; not at all while paused, so that missed ticks do not come all at once. */
+  /** Runs `tick` and checks for overdue calls. Skips the tick while paused, so that missed ticks do not arrive in a burst. */
   #tick(process: Process, tick: () => void, lastAtMs: number): boolean {
     if (this.#paused !== null) return false;
     this.#run(process, tick);
-    // What was due by the tick before must be over: nothing waits longer than it said.
+    // Every call that was due by the previous tick must have settled.
     process.calls.checkOverdue(lastAtMs);
     this.#world.scheduler.promised();
     return true;
   }
 
-  /** Calls the service; what it promises within `withinMs` goes to `then`, unless the process is gone by then. */
+  /** Calls the service, which must settle within `withinMs`. Passes the result to `then` unless the process has exited. */
   call<Value>(call: Called, make: (service: KeyholdNode) => Promise<Value>, then: (value: Value) => void): void {
     const process = this.process;
     if (process === null) return;
@@ -253,7 +252,7 @@ export class SimNode implements NodeView {
     process.calls.track(make(process.service), { what: call.what, dueAtMs }, (value) => void (process.alive && then(value)));
   }
 
-  /** Runs `run` in this process after `delayMs`, unless it is gone by then; a paused process runs it when it goes on. */
+  /** Runs `run` in the current process after `delayMs`, unless it has exited. A paused process runs it when it resumes. */
   later(delayMs: number, run: () => void): Timer {
     const process = this.process;
     return this.#world.scheduler.after(delayMs, () => {
@@ -261,7 +260,7 @@ export class SimNode implements NodeView {
     });
   }
 
-  /** `from` is null for what no node of the cluster has said. */
+  /** `from` is null for a forged message, which bypasses the peer streams. */
   receive(message: Message, from: Spoken | null): void {
     const process = this.process;
     if (process === null) return;
@@ -295,14 +294,14 @@ export class SimNode implements NodeView {
     for (const run of paused.waiting) if (process.alive) this.#run(process, run);
   }
 
-  /** As a SIGTERM: what waits gets an answer first. */
+  /** Stops as on SIGTERM: pending calls get a response first. */
   stop(options: { readonly downMs: number | null }): void {
     const process = this.process;
     if (process === null) return;
     process.stop();
     const { scheduler } = this.#world;
     scheduler.promised();
-    // When the answers are on their way.
+    // Crash once the responses have been sent.
     scheduler.after(0, () => {
       if (!process.alive) return;
       process.calls.checkAllSettled();
@@ -312,17 +311,17 @@ export class SimNode implements NodeView {
     });
   }
 
-  /** Crashes at the next write, at a moment of its duration that chance picks. */
+  /** Crashes at a random moment during the next write. */
   crashAtWrite(options: { readonly downMs: number }): void {
     this.#strikes.arm(() => this.crash(options));
   }
 
-  /** Nothing more is planned for this node. */
+  /** Cancels a pending `crashAtWrite`. */
   disarm(): void {
     this.#strikes.disarm();
   }
 
-  /** The process is gone, without a word to anybody. It comes back after `downMs`; never by itself when null. */
+  /** Kills the process without notice. It restarts after `downMs`, or stays down if that is null. */
   crash({ downMs }: { readonly downMs: number | null }): void {
     const process = this.process;
     if (!this.up) return;
@@ -340,7 +339,7 @@ export class SimNode implements NodeView {
     for (const gone of process.onGone) gone();
   }
 
-  /** Runs `act` in `process`, unless that is gone; when it goes on, if it is paused. */
+  /** Runs `act` in `process` unless it has exited. A paused process runs it when it resumes. */
   enter(process: Process, act: () => void): void {
     if (process.alive) this.#run(process, act);
   }
@@ -362,7 +361,7 @@ export class SimNode implements NodeView {
     try {
       run();
     } catch (error) {
-      // In production the store ends the process itself when what it reads is damaged, whoever reads.
+      // In production, the store exits the process on any read of corrupted data.
       if (error instanceof CorruptRecord) this.#onFatal(error);
       else if (error instanceof DiedAtWrite) this.crash({ downMs: error.downMs });
       else throw error;
@@ -384,7 +383,7 @@ export class SimNode implements NodeView {
     onRole(this, told);
   }
 
-  /** As in production: a removed node ends, and its data cannot come back. */
+  /** As in production, a removed node exits and its data directory cannot rejoin. */
   #onRemoved(): void {
     this.#world.trace.tell(this.#world.scheduler.nowMs, `${this.id} was removed`);
     this.counts.removals++;

@@ -1,6 +1,5 @@
 /**
- * This file makes the processes of a simulated machine: the service with the ports that it has in virtual time, and before
- * it, on a folder that knows no cluster yet, the search for one.
+ * Builds a simulated machine's processes: the startup phase that finds the cluster, then the service with its virtual-time ports.
  */
 
 import type { Established } from "../../../src/bootstrap/establish.ts";
@@ -26,10 +25,9 @@ import { SimApi } from "./sim-api.ts";
 import type { SimNode } from "./sim-node.ts";
 import { Starting } from "./starting.ts";
 
-/** What a process uses of its machine. */
 export type ProcessHost = {
   readonly established: Established;
-  /** Which run of the machine it is, and what its settings were drawn from. */
+  /** The machine's incarnation number, and the seed for its settings. */
   readonly number: number;
   readonly seed: number;
   readonly disk: Disk;
@@ -38,7 +36,9 @@ export type ProcessHost = {
   readonly events: NodeEvents;
 };
 
-/** Opens the disk of `node`, and says whether what is there is not what was written. Tables and log must fit, whatever the disk lost. */
+/**
+ * Opens the node's disk and returns whether it is corrupted. The tables and the log must be consistent, whatever the disk lost.
+ */
 export function findsDamage(node: SimNode, world: NodeWorld<SimNode>): boolean {
   const { disk } = node;
   if (disk.open()) node.counts.takenBack++;
@@ -47,7 +47,7 @@ export function findsDamage(node: SimNode, world: NodeWorld<SimNode>): boolean {
   return disk.isRotten;
 }
 
-/** The process, not started yet. Throws when what is on disk cannot be read. */
+/** Creates the process without starting it. Throws if the disk cannot be read. */
 export function openProcess(node: SimNode, world: NodeWorld<SimNode>, host: ProcessHost): Process {
   const { options, scheduler } = world;
   const { established } = host;
@@ -104,7 +104,7 @@ export function openProcess(node: SimNode, world: NodeWorld<SimNode>, host: Proc
       transfer.close();
     },
     noteSettled: () => {
-      // What the API waits for says so itself when it settles.
+      // The API's own calls notify the scheduler when they settle.
       if (process.api.isBusy || process.calls.count > 0) scheduler.promised();
     },
   };
@@ -118,13 +118,13 @@ type ApiHost = Pick<ProcessHost, "number" | "tick"> & {
   readonly onGone: Set<() => void>;
 };
 
-/** The API of a process; it does nothing before somebody calls it. */
+/** Creates a process's API, which stays idle until the first request. */
 function openApi(node: SimNode, world: NodeWorld<SimNode>, host: ApiHost): SimApi {
   const { service, workScheduler, number, process, tick, onGone } = host;
   const { scheduler, options } = world;
   const hex = (value: number, digits: number) => (value >>> 0).toString(16).padStart(digits, "0").slice(-digits);
   let ids = 0;
-  // What settles when the process is gone must not go on in the next one.
+  // A continuation from an exited process must not run in its successor.
   const later = (run: () => void): void => {
     if (process().alive) node.later(0, run);
   };
@@ -144,7 +144,7 @@ function openApi(node: SimNode, world: NodeWorld<SimNode>, host: ApiHost): SimAp
         clock: node.clock,
         later: (delayMs, act) => node.later(delayMs, touching(act)),
         isAlive: () => process().alive,
-        // What the service promised is held against its own ticks.
+        // Service calls are checked for lateness at the service's ticks only.
         tick: (act) => tick(process(), touching(act), Number.NEGATIVE_INFINITY),
       }),
       newId: () => {
@@ -171,12 +171,14 @@ function openApi(node: SimNode, world: NodeWorld<SimNode>, host: ApiHost): SimAp
   });
 }
 
-/** The start of `node` on the folder that it has, not begun yet. Its settings are drawn from the seed with which it is established. */
+/**
+ * Creates the node's startup phase without beginning it. `onEstablished` receives the seed from which the settings were drawn.
+ */
 export function openStarting(
   node: SimNode,
   world: NodeWorld<SimNode>,
   host: {
-    /** Which run of the machine it is. */
+    /** The machine's incarnation number. */
     readonly number: number;
     readonly onEstablished: (established: Established, seed: number) => void;
   },
@@ -191,7 +193,7 @@ export function openStarting(
     runId: `${node.id}-${node.index}-${host.number}`,
     settings: settingsOf(seed, options),
     firstMembers,
-    // As an operator names the members of today to a node that joins: of the first ones nobody may be left.
+    // An operator gives a joining node the current members, because none of the initial ones may be left.
     joins: Array.from({ length: options.nodes + options.spares }, (_, index) => {
       const id = toNodeId(`n${index}`);
       return { id, ...addressOf(id) };
@@ -204,7 +206,10 @@ export function openStarting(
   });
 }
 
-/** Tells the folder of `node` when what earlier runs promised has ended, by the clock of the machine, whose rate may change meanwhile. */
+/**
+ * Calls `promiseEnded` when the read lease promises of earlier incarnations have expired on the machine's clock, whose rate may
+ * change in the meantime.
+ */
 export function endPromises(node: SimNode, { earlierPromiseMs, promiseEnded }: Established): void {
   const { clock } = node;
   const endsAtMs = clock.monotonicMs() + earlierPromiseMs;
@@ -216,7 +221,7 @@ export function endPromises(node: SimNode, { earlierPromiseMs, promiseEnded }: E
   look();
 }
 
-/** What a process that takes part says to one that asks whose it is. */
+/** An established process's response to an identity query. */
 export function establishedAnswer(process: Process, folder: Folder): GenesisResponse | null {
   const genesis = unlessDamaged(process, () => process.service.genesis(), undefined);
   return genesis === undefined || folder.cluster === null
@@ -224,7 +229,7 @@ export function establishedAnswer(process: Process, folder: Folder): GenesisResp
     : { kind: "established", clusterId: folder.cluster.clusterId, ...genesis };
 }
 
-/** As in production, where the store ends the process when what it reads is damaged, whoever reads. */
+/** As in production, any read of corrupted data crashes the process. */
 function unlessDamaged<Value>(process: Process, read: () => Value, otherwise: Value): Value {
   try {
     return read();
@@ -235,12 +240,12 @@ function unlessDamaged<Value>(process: Process, read: () => Value, otherwise: Va
   }
 }
 
-/** The newest membership that a core knows to be committed. */
+/** The newest membership that the Raft core knows to be committed. */
 export function committedIn({ memberships, commitIndex }: RaftStatus): Membership | null {
   return memberships.findLast(({ index }) => index <= commitIndex)?.membership ?? null;
 }
 
-/** The term of an entry in the log that a core sees; undefined where it sees none. */
+/** The term of an entry as the Raft core sees it, or undefined if its log lacks the entry. */
 export function termIn(raft: RaftView, disk: DiskModel, index: number): number | undefined {
   const { baseIndex, durableIndex } = raft.status;
   return index <= baseIndex || index > durableIndex ? raft.termAt(toLogIndex(index)) : disk.bare.term(toLogIndex(index));

@@ -1,8 +1,3 @@
-/**
- * This file is the connection of one Socket.IO client, without Socket.IO: named messages with answers, in order, each way through JSON
- * and back. Until the client reads, what it is sent lies in buffers, first in the kernel's, and then in the node's.
- */
-
 import { InboundBacklog } from "../../../api/watch/inbound-backlog.ts";
 import type { Channel } from "../../../api/watch/socket-writer.ts";
 import type { WatchClient, WatchClients } from "../../../api/watch/watch-clients.ts";
@@ -10,48 +5,51 @@ import type { ByteBudget } from "../../../src/flow/byte-budget.ts";
 import { anyone } from "../../../src/machine/caller.ts";
 import { Lane } from "./lane.ts";
 
-/** One answer or message, as it was on the wire. */
+/** Receives one parsed message. */
 type Handler = (payload: unknown) => void;
 
-/** The side of the client. */
+/** The client's end of a connection. */
 export interface SimSocket {
-  /** Sends a message; `ack` is called with the answer, if one comes. Nothing is sent once the connection is closed. */
+  /** Sends a message, unless the connection is closed. `ack` receives the response, if there is one. */
   emit(event: string, payload: unknown, ack?: (answer: unknown) => void): void;
-  /** From now on `handler` is called for each message of that name. */
+  /** Calls `handler` for each later message with this name. */
   on(event: string, handler: Handler): void;
-  /** `handler` is called once, when the connection is gone, for whatever reason; no message comes after that. */
+  /** Calls `handler` once when the connection closes for any reason. No message follows. */
   onClose(handler: (reason: string) => void): void;
-  /** Leaves; the node learns of it. `onClose` is told as well. */
+  /** Disconnects. Notifies the node and the `onClose` handlers. */
   close(): void;
-  /** Reads nothing until `resume`; the connection stays. */
+  /** Stops reading until `resume`. The connection stays open. */
   pause(): void;
   resume(): void;
 }
 
 /** The delays and buffers of one connection. */
 export type SocketOptions = {
-  /** How long the next message, or its answer, is on its way, in ms; they arrive in order all the same. Default: 0. */
+  /** The delay of the next message or response. Messages still arrive in order. Default: 0. */
   readonly delayMs?: () => number;
-  /** Bytes that the kernels on both sides take of what the client does not read. Default: 4000. */
+  /** How many unread bytes the kernel buffers of both sides hold. Default: 4000. */
   readonly kernelBytes?: number;
-  /** Called in the node for each message and answer that it hands over, for those who judge. */
+  /** Called in the node for each message or response that it sends, for the checks. */
   readonly onSent?: () => void;
 };
 
 type World = {
   readonly after: (delayMs: number, run: () => void) => void;
-  /** Runs in the process, if it is still there. */
+  /** Runs a callback in the process, if it is still alive. */
   readonly later: (run: () => void) => void;
   readonly nowMs: () => number;
   readonly isAlive: () => boolean;
   readonly onEnd: () => void;
 };
 
-/** What a node leads a new connection to. */
+/** The inbound byte budget that a node's connections share. */
 export type Backlog = { readonly budget: ByteBudget<InboundBacklog>; readonly soon: (task: () => void) => void };
 type Entry = { readonly clients: WatchClients; readonly backlog: Backlog };
 
-/** Both ends of one connection. */
+/**
+ * Both ends of a Socket.IO connection, without Socket.IO: ordered named messages with responses, serialized as JSON. Messages
+ * that the client has not read fill the kernel's buffers first, then the node's.
+ */
 export class SocketPair {
   readonly client: SimSocket;
   readonly #world: World;
@@ -64,13 +62,13 @@ export class SocketPair {
   #share: InboundBacklog | null = null;
   readonly #nodeLane: Lane;
   readonly #clientLane: Lane;
-  /** The connection has ended for the node; for the client. */
+  /** Each side learns separately that the connection has closed. */
   #nodeEnded = false;
   #clientEnded = false;
   #clientReads = true;
   #unread: { readonly bytes: number; readonly take: () => void }[] = [];
   #unreadBytes = 0;
-  /** Something was handed over in this turn. */
+  /** A message was written in this event-loop iteration. */
   #writing = false;
   #nodeReads = true;
   #waiting: (() => void)[] = [];
@@ -94,7 +92,7 @@ export class SocketPair {
     };
   }
 
-  /** Begins the session; `enter` gives null where no connection is taken. */
+  /** Starts the session. `enter` returns null if the node accepts no connections. */
   open(enter: () => Entry | null): void {
     this.#toNode(() => {
       const entry = enter();
@@ -121,14 +119,14 @@ export class SocketPair {
     });
   }
 
-  /** The node ends the connection, after what it has said. */
+  /** The node closes the connection after its pending messages. */
   farewell(): void {
     if (this.#nodeEnded) return;
     this.#toClient(0, () => this.#endClient("io server disconnect"));
     this.#endNode();
   }
 
-  /** The connection breaks, with what is on its way. */
+  /** Breaks the connection and drops the messages in flight. */
   break(reason: string): void {
     this.#endNode();
     this.#unread = [];
@@ -163,7 +161,7 @@ export class SocketPair {
       emit: (event, json) => send(event, json.length, () => JSON.parse(json)),
       emitShared: (messages) => {
         for (const { event, head, tail } of messages) {
-          // To the end of the packet `["event",{...}]`.
+          // `tail` ends the packet `["event",{...}]`.
           const packet = `["${event}",${head}${tail.toString()}`;
           send(event, packet.length, () => (JSON.parse(packet) as readonly unknown[])[1]);
         }
@@ -172,7 +170,7 @@ export class SocketPair {
     };
   }
 
-  /** What the node says; the kernel has taken it by the next turn, if there is room in it. */
+  /** Sends to the client. The kernel accepts the data by the next event-loop iteration, if its buffer has space. */
   #send(bytes: number, take: () => void): void {
     if (this.#nodeEnded) return;
     this.#onSent();
@@ -186,7 +184,7 @@ export class SocketPair {
     });
   }
 
-  /** Tells the session when everything was taken. */
+  /** Notifies the session when the node's buffer has drained. */
   #settle(): void {
     if (!this.#nodeEnded && !this.#writing && this.#unreadBytes <= this.#kernelBytes) this.#session?.settled();
   }

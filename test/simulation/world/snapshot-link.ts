@@ -1,8 +1,3 @@
-/**
- * This file is the way of whole states between simulated machines, chunk by chunk: requests beside the streams, each of which may be
- * lost, or answered in vain, or come again much later. Now and then all that was sent of a state comes again.
- */
-
 import type { NodeId } from "../../../src/raft/types.ts";
 import type { ChunkHeader, ChunkResponse } from "../../../src/replica/snapshots/snapshot-transfer.ts";
 import type { CallsWorld } from "./cluster-calls.ts";
@@ -10,7 +5,7 @@ import type { Process } from "./node-world.ts";
 import type { SimNode } from "./sim-node.ts";
 import type { StreamCalls } from "./stream-calls.ts";
 
-/** A chunk on its way. `enter` runs something in the process that sent it, unless that is gone. */
+/** A chunk in flight. `enter` runs a callback in the sending process, unless that has exited. */
 export type ChunkCall = {
   readonly from: SimNode;
   readonly sender: Process;
@@ -23,10 +18,13 @@ export type ChunkCall = {
 
 type Parcel = Pick<ChunkCall, "from" | "sender" | "to" | "header" | "chunk">;
 
-/** How likely, while faults last. */
+/** Probabilities while fault injection is active. */
 const rates = { lost: 0.03, repeated: 0.03, stateRepeated: 0.5, slow: 0.3 };
 
-/** The way of all chunks of a cluster. */
+/**
+ * Carries snapshot chunks between machines, as requests outside the peer streams. A chunk or its response may be lost, and a
+ * chunk may be duplicated much later. Sometimes a whole transfer is replayed.
+ */
 export class SnapshotLink {
   readonly counts = {
     snapshotsRepeated: 0,
@@ -38,9 +36,9 @@ export class SnapshotLink {
   };
   readonly #world: CallsWorld;
   readonly #streams: StreamCalls;
-  /** Of transfers that will come again: what was sent of each. */
+  /** The chunks sent so far of each transfer that will be replayed. */
   readonly #kept = new Map<string, Uint8Array[]>();
-  /** How long a chunk of a transfer takes one way, on average. */
+  /** The mean one-way delay of each transfer's chunks. */
   readonly #paceMs = new Map<string, number>();
 
   constructor(world: CallsWorld, streams: StreamCalls) {
@@ -48,7 +46,7 @@ export class SnapshotLink {
     this.#streams = streams;
   }
 
-  /** As the channel of the production transport: rejects when there is no answer within the time. */
+  /** Like the production transport's channel, rejects if no response arrives within the timeout. */
   send(call: ChunkCall): Promise<ChunkResponse> {
     return new Promise((resolve, reject) => {
       const { scheduler, streams, isCalm } = this.#world;
@@ -67,7 +65,7 @@ export class SnapshotLink {
       if (!isCalm() && random.chance(rates.repeated)) this.#repeatLater(call);
       if (this.#isLost(call.from, this.#world.machineOf(call.to))) {
         this.counts.chunksLost++;
-        // A connection may be refused at once, or nobody may say anything.
+        // The connection is either refused at once or times out.
         if (random.chance(0.5)) scheduler.after(random.exponential(5), () => fail("not connected"));
         return;
       }
@@ -101,7 +99,10 @@ export class SnapshotLink {
     return network().isBlocked(from.index, to.index) || (!isCalm() && streams.net.chance(rates.lost));
   }
 
-  /** The chunk reaches whoever is at the address, if that one hears the sender; `answered` with what it says, and who it is. */
+  /**
+   * Delivers the chunk to the machine at the address, if it accepts the sender. `answered` receives the response and that
+   * machine.
+   */
   #arrive(parcel: Parcel, answered: (answer: ChunkResponse, by: SimNode) => void): void {
     const { from, header } = parcel;
     const to = this.#world.machineOf(parcel.to);
@@ -118,11 +119,11 @@ export class SnapshotLink {
     });
   }
 
-  /** Each chunk is a call of its own. What a process sent that is gone may still arrive where its stream stood. */
+  /** Each chunk is a separate request. A chunk from an exited process may still arrive where its stream was open. */
   #isLetIn({ from, sender }: Parcel, to: SimNode, process: Process): boolean {
     if (!sender.alive) return process.links.hears(sender.run);
     if (this.#streams.judge(to, process, sender.run)?.kind !== "admitted") return false;
-    // Who calls looks at who answers.
+    // The sender validates the receiver too.
     return (
       !sender.alive || sender.links.isOpenTo(process.run) || this.#streams.judge(from, sender, process.run)?.kind === "admitted"
     );
@@ -137,7 +138,7 @@ export class SnapshotLink {
     );
   }
 
-  /** The last chunk is the only one whose answer can say that the state is whole: then it comes again. */
+  /** Records a transfer's chunks for replay. Only the last chunk's response shows that the snapshot is complete. */
   #keep(call: ChunkCall): void {
     const { transferId, sequence } = call.header;
     const chunks = this.#kept.get(transferId);

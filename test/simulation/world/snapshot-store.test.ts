@@ -1,6 +1,3 @@
-/**
- * This file tries the store of chunks of a simulated disk, on which the production transfer runs.
- */
 import { expect, test } from "vitest";
 import { toClusterTimeMs, toLogIndex, toTerm } from "../../../src/raft/types.ts";
 import { calmDisk, DiskModel } from "./disk-model.ts";
@@ -36,7 +33,7 @@ function chunksOf(from: ReturnType<typeof store>): readonly Uint8Array[] {
   return chunks;
 }
 
-test("a state goes over in chunks, and is the same", async () => {
+test("a snapshot is transferred in chunks without change", async () => {
   const [sender, receiver] = [store(12), store(0)];
   const sink = receiver.snapshots.beginSnapshot();
   for (const chunk of chunksOf(sender)) {
@@ -49,7 +46,7 @@ test("a state goes over in chunks, and is the same", async () => {
   expect(sender.snapshots.openSources).toBe(0);
 });
 
-test("a chunk out of its order is refused, and so is a state that was put together of two", async () => {
+test("an out-of-order chunk is rejected, and so is a mix of two snapshots", async () => {
   const [one, other, receiver] = [store(15), store(30), store(0)];
   const [first, second] = [chunksOf(one), chunksOf(other)];
   const sink = receiver.snapshots.beginSnapshot();
@@ -60,7 +57,7 @@ test("a chunk out of its order is refused, and so is a state that was put togeth
   expect(receiver.disk.received).toBe(null);
 });
 
-test("there is one sink at a time, until it is discarded", async () => {
+test("only one snapshot is received at a time, until it is discarded", async () => {
   const { snapshots } = store(0);
   snapshots.beginSnapshot();
   expect(() => snapshots.beginSnapshot()).toThrow("a snapshot is being received");

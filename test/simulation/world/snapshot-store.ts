@@ -1,6 +1,3 @@
-/**
- * This file is how one process of a simulated machine reads its state out in chunks, and puts another one together beside it.
- */
 import { assert, unreachable } from "../../../src/base/assert.ts";
 import { type TableWrite, tableNames } from "../../../src/machine/state/tables.ts";
 import type { SnapshotMeta } from "../../../src/raft/types.ts";
@@ -9,7 +6,7 @@ import { MemoryTables } from "../../contracts/memory-tables.ts";
 import type { DiskModel, StateImage } from "./disk-model.ts";
 import { StateHash } from "./state-hash.ts";
 
-/** What a chunk holds. The bytes that travel only stand for it: one for each row, so that a transfer has a size. */
+/** A chunk's content. The bytes sent are a placeholder, one per row, so that a transfer has a size. */
 type ChunkContent =
   | { readonly kind: "head"; readonly meta: SnapshotMeta }
   | { readonly kind: "rows"; readonly rows: readonly TableWrite[] }
@@ -18,13 +15,13 @@ type Content = { readonly sequence: number; readonly content: ChunkContent };
 
 const contents = new WeakMap<Uint8Array, Content>();
 
-/** Settles after some time of the disk, in the process; never once that is gone. */
+/** Resolves in the process after one disk latency, or never if the process has exited. */
 type Worked = () => Promise<void>;
 
-/** Into so many the rows of a state are cut. */
+/** The number of chunks into which a snapshot's rows are split. */
 const chunksOfRows = 5;
 
-/** The states that one process reads out, and the one that it receives. */
+/** Reads one process's snapshots in chunks, and assembles the snapshot that it receives. */
 export class SimSnapshotStore implements SnapshotStore {
   readonly #disk: DiskModel;
   readonly #worked: Worked;
@@ -36,12 +33,12 @@ export class SimSnapshotStore implements SnapshotStore {
     this.#worked = worked;
   }
 
-  /** States that are being read out. */
+  /** The number of snapshots that are being read. */
   get openSources(): number {
     return this.#sources.size;
   }
 
-  /** As in production, a state that is installed ends the reading of the one before. */
+  /** As in production, installing a snapshot invalidates the readers of the previous state. */
   openSnapshot({ meta }: { readonly meta: SnapshotMeta }): SnapshotSource {
     const disk = this.#disk;
     const { installs } = disk.counts;
@@ -59,7 +56,7 @@ export class SimSnapshotStore implements SnapshotStore {
 
   beginSnapshot(): SnapshotSink {
     const before = this.#sink;
-    // What was installed is in the way of nobody.
+    // An installed snapshot does not block the next transfer.
     const isGone = before === null || (before.image !== null && this.#disk.received !== before.image);
     assert(isGone, "a snapshot is being received");
     this.#sink = new StateSink(this.#disk, this.#worked);
@@ -83,7 +80,7 @@ class StateSink implements SnapshotSink {
   #rows = 0;
   nextSequence = 0;
   meta: SnapshotMeta | undefined;
-  /** Once it is whole. */
+  /** Set when the snapshot is complete. */
   image: StateImage | null = null;
 
   constructor(disk: DiskModel, worked: Worked) {
@@ -98,7 +95,7 @@ class StateSink implements SnapshotSink {
   async write(chunk: Uint8Array): Promise<void> {
     const sequence = this.nextSequence;
     const sealed = contents.get(chunk);
-    // The seal of a chunk covers its place in its transfer, and says nothing of which transfer that is.
+    // A chunk's checksum covers its sequence number, but does not identify its transfer.
     if (sealed?.sequence !== sequence || this.complete) throw new Error(`chunk ${sequence} is out of order, or damaged`);
     const { content } = sealed;
     await this.#worked();
@@ -132,7 +129,7 @@ class StateSink implements SnapshotSink {
   }
 }
 
-/** A head, rows in some chunks, and the end. */
+/** Splits a snapshot into a header, row chunks and a trailer. */
 function chunksOf({ meta, tables }: StateImage): readonly Uint8Array[] {
   const rows = tableNames.flatMap((table) =>
     [...tables.range(table, {})].map(([key, record]) => ({ table, key, record }) as TableWrite),

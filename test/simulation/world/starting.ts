@@ -1,8 +1,3 @@
-/**
- * This file is the start of a simulated process until it may take part: the production code forms a cluster, joins one, or goes on with
- * the one of its folder. Here it is given that folder, a clock, and the other machines.
- */
-
 import { err, ok } from "../../../src/base/result.ts";
 import { type Established, establish } from "../../../src/bootstrap/establish.ts";
 import { NotAdmitted } from "../../../src/bootstrap/form-cluster.ts";
@@ -15,36 +10,37 @@ import { DiedAtWrite } from "./folder.ts";
 import { messageOf } from "./node-world.ts";
 import type { Scheduler } from "./scheduler.ts";
 
-/** The name of every simulated cluster. */
 export const clusterName = "simulated";
 
-/** What one start uses of its machine and of its run. */
 export type StartingWorld = {
   readonly records: BootstrapPorts["records"];
   readonly scheduler: Scheduler;
   readonly clock: ClockModel;
-  /** The folder and the run, should they need names. */
+  /** The ids to use for a new data directory and for this incarnation. */
   readonly instanceId: string;
   readonly runId: string;
   readonly settings: Pick<BootstrapConfig, "readLeases" | "tickMs" | "electionTicks">;
-  /** Those that the cluster begins with, as all of them were told. */
+  /** The initial members, configured identically on each of them. */
   readonly firstMembers: readonly FirstMember[];
-  /** Whom a node asks that is none of them. */
+  /** The nodes that a joining node queries. */
   readonly joins: readonly FirstMember[];
-  /** Asks the node at an address who it is; null when no answer came. */
+  /** Queries the identity of the node at an address. The response is null if none arrives. */
   readonly ask: (to: NodeId, answered: (answer: GenesisResponse | null) => void) => void;
   readonly onEstablished: (established: Established) => void;
   readonly onRefused: (why: string) => void;
-  /** The process ended, as one does that a supervisor starts again after so long. */
+  /** The process exited, and a supervisor restarts it after `downMs`. */
   readonly onEnded: (downMs: number) => void;
-  /** It ended in a way that no start may. */
+  /** Startup failed unexpectedly. */
   readonly onBroken: (detail: string) => void;
 };
 
-/** What a supervisor waits before it starts a process again that nobody has answered. */
+/** The supervisor's delay before it restarts a process that reached no member. */
 const restartMs = 1000;
 
-/** One process that does not take part yet. */
+/**
+ * A process until it is part of a cluster. Production code forms a cluster, joins one, or resumes the data directory's cluster.
+ * This class supplies it with the directory, a clock and the other machines.
+ */
 export class Starting {
   readonly #self: NodeId;
   readonly #world: StartingWorld;
@@ -57,12 +53,12 @@ export class Starting {
     this.#world = world;
   }
 
-  /** What it tells those who ask; null when it has nothing to say. */
+  /** The response to an identity query, or null if there is none yet. */
   get saying(): GenesisResponse | null {
     return this.#ended ? null : (this.#answer?.() ?? null);
   }
 
-  /** A node that takes part in a cluster tries to open a stream. */
+  /** A member of a cluster tries to open a stream. */
   calledBy(caller: ForeignCaller): void {
     if (!this.#ended) this.#onCaller?.(caller);
   }
@@ -77,7 +73,7 @@ export class Starting {
     );
   }
 
-  /** The process is gone. Whatever it waits for never comes, so nothing of it goes on. */
+  /** The process has exited. Its pending promises never settle, so none of its code continues. */
   end(): void {
     this.#ended = true;
   }
@@ -149,7 +145,7 @@ export class Starting {
     };
   }
 
-  /** Goes on after `delayMs`, if the process is still there. */
+  /** Runs `run` after `delayMs`, if the process is still alive. */
   #later(delayMs: number, run: () => void): void {
     const { scheduler } = this.#world;
     scheduler.after(delayMs, () => {

@@ -1,11 +1,10 @@
-/**
- * This file keeps one number for a whole state of tables, updated row by row: the sum of the hashes of all rows. It does
- * not depend on the order or the grouping of writes, so nodes that applied the same entries in other batches agree.
- */
 import { crc32 } from "node:zlib";
 import type { TableWrite } from "../../../src/machine/state/tables.ts";
 
-/** The hash of one state. */
+/**
+ * An incremental hash of all tables: the sum of the row hashes. It does not depend on the order or batching of writes, so nodes
+ * that applied the same entries in different batches agree.
+ */
 export class StateHash {
   readonly #rows = new Map<string, number>();
   #low = 0;
@@ -24,12 +23,12 @@ export class StateHash {
     this.#add(1, hash);
   }
 
-  /** A whole number below 2^53. */
+  /** An integer below 2^53. */
   value(): number {
     return (this.#high & 0x1f_ffff) * 0x1_0000_0000 + (this.#low >>> 0);
   }
 
-  /** One that goes on on its own. */
+  /** Returns an independent copy. */
   copy(): StateHash {
     const copy = new StateHash();
     for (const [row, hash] of this.#rows) copy.#rows.set(row, hash);
@@ -44,7 +43,7 @@ export class StateHash {
   }
 }
 
-/** Hashes what records are made of: plain objects, arrays, bytes, strings, numbers, booleans, null. The order of fields does not count. */
+/** Hashes plain objects, arrays, bytes, strings, numbers, booleans and null. Field order does not matter. */
 export function hashValue(seed: number, value: unknown): number {
   switch (typeof value) {
     case "number":
@@ -69,7 +68,7 @@ function hashObject(seed: number, value: object | null): number {
     return mix(hash, value.length);
   }
   let sum = 0;
-  // A field that is undefined and one that is missing are the same record; so are two orders of fields.
+  // An undefined field hashes like a missing one, and the sum ignores field order.
   for (const name in value) {
     const field = (value as Record<string, unknown>)[name];
     if (field !== undefined) sum = (sum + hashValue(hashName(name), field)) | 0;
@@ -77,7 +76,7 @@ function hashObject(seed: number, value: object | null): number {
   return mix(hash, sum);
 }
 
-/** From this length on, a call into native code is faster than a loop. */
+/** From this length on, the native CRC is faster than a loop. */
 const nativeLengthMin = 96;
 
 function hashBytes(seed: number, bytes: Uint8Array): number {
@@ -87,7 +86,7 @@ function hashBytes(seed: number, bytes: Uint8Array): number {
   return mix(hash, bytes.length);
 }
 
-/** The hashes of the names of fields, of which records have a few dozen. */
+/** Caches the hashes of field names, of which there are a few dozen. */
 const nameHashes = new Map<string, number>();
 
 function hashName(name: string): number {

@@ -1,32 +1,30 @@
-/**
- * This file is how simulated machines open streams to each other: a call, an answer, and each lets the other in or does not. Every node
- * keeps streams to all others, also where nothing is to be said: that is how a second copy of a folder is noticed.
- */
 import type { PeerDecision } from "../../../src/transport/incarnation.ts";
 import type { CallsWorld } from "./cluster-calls.ts";
 import type { Process } from "./node-world.ts";
 import type { SimRun, Spoken } from "./peer-links.ts";
 import type { SimNode } from "./sim-node.ts";
 
-/** What the streams between machines use of their cluster. */
 export type StreamCallsWorld = CallsWorld & {
   readonly nodes: readonly SimNode[];
-  /** Machines that pretend to be one of them. */
+  /** Running stale nodes, which claim a member's id. */
   readonly pretending: () => readonly SimNode[];
   readonly isUnseen: (run: SimRun, by: SimNode) => boolean;
   readonly onVerdict: (by: SimNode, run: SimRun, admission: PeerDecision) => void;
-  /** About as often as a stream that broke is opened again. */
+  /** About the interval at which production reopens a broken stream. */
   readonly dialEveryMs: number;
 };
 
-/** After so many dials each node tells again which starts it has seen. */
+/** Each node resends its incarnation report after this many dial rounds. */
 const repeatedDials = 8;
 
-/** All calls by which streams are opened in a cluster. */
+/**
+ * Opens peer streams with a handshake in which each side accepts or rejects the other. Every node keeps a stream to every other,
+ * even an idle one, because that is how a second copy of a data directory is detected.
+ */
 export class StreamCalls {
   readonly counts = { streamsOpened: 0 };
   readonly #world: StreamCallsWorld;
-  /** Calls that are under way: the process that calls, and the machine that it calls. */
+  /** Handshakes in flight: the machines that each process is dialing. */
   readonly #calling = new Map<Process, Set<SimNode>>();
   #dials = 0;
   #ended = false;
@@ -35,7 +33,7 @@ export class StreamCalls {
     this.#world = world;
   }
 
-  /** From now on. */
+  /** Dials now and then periodically. */
   dial(): void {
     if (this.#ended) return;
     this.#dials++;
@@ -52,12 +50,12 @@ export class StreamCalls {
     this.#ended = true;
   }
 
-  /** Calls everybody to whom no stream stands. */
+  /** Dials every peer to which no stream is open. */
   dialFrom(caller: SimNode): void {
     for (const { id } of this.#world.nodes) if (id !== caller.id) this.#call(caller, this.#world.machineOf(id));
   }
 
-  /** A report of starts on its way by itself. What is said later on its stream brings it as well. */
+  /** Sends an incarnation report on its own. Later messages on the stream carry it too. */
   carry(from: SimNode, spoken: Spoken): void {
     const { scheduler, streams, network } = this.#world;
     scheduler.after(streams.folders.exponential(3), () => {
@@ -68,7 +66,7 @@ export class StreamCalls {
     });
   }
 
-  /** Whether another process of the node of `run` is connected to `node`, and heard there. */
+  /** Whether `node` is connected to, and accepts, another process with the node id of `run`. */
   isLinked(run: SimRun, node: SimNode): boolean {
     const { network } = this.#world;
     return this.#machines().some(({ id, index, process, paused }) => {
@@ -78,7 +76,10 @@ export class StreamCalls {
     });
   }
 
-  /** Whether `by` lets that run in; called in `process`, that of `by`. Null when it is beyond what anybody promises to tell. */
+  /**
+   * Decides whether `by` accepts this incarnation. Must be called in `process`, the process of `by`. Returns null for a clone
+   * that Keyhold does not promise to detect.
+   */
   judge(by: SimNode, process: Process, run: SimRun): PeerDecision | null {
     if (this.#world.isUnseen(run, by)) return null;
     const admission = process.links.judge(run);
@@ -116,14 +117,14 @@ export class StreamCalls {
       try {
         admission = this.judge(to, answerer, caller.run);
       } finally {
-        // It may have died of what it wrote.
+        // The process may have crashed while it wrote `PEERS`.
         if (admission === null) ended();
       }
       if (admission === null) return;
       const answer = admission;
       if (admission.kind === "admitted") {
         answerer.links.accept(caller.run);
-        // Who is called calls back at once.
+        // The accepting node dials back at once.
         this.#call(to, from);
       }
       scheduler.after(streams.folders.exponential(2), () => {
@@ -139,7 +140,7 @@ export class StreamCalls {
     admission: PeerDecision,
   ): void {
     if (admission.kind === "refused") {
-      // Who is no member, as far as this node knows, cannot speak for the members.
+      // A permanent rejection is valid only if it comes from a known member.
       if (admission.forGood && caller.service.isMember(to.id)) from.refused(`${to.id}: ${admission.code}: ${admission.detail}`);
       return;
     }

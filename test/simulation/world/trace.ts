@@ -1,12 +1,10 @@
-/**
- * This file remembers what happened in a run, twice: as one number, by which two runs of a seed are compared, and as
- * lines for people, of which only the last are kept unless the whole story was asked for.
- */
-
-/** Lines kept when nobody asked for the story: enough to see what led to a failure. */
+/** The number of lines kept without `fullTrace`: enough to see what led to a failure. */
 const linesKept = 400;
 
-/** The trace of one run. */
+/**
+ * Records a run in two forms: a hash, by which two runs of a seed are compared, and readable lines. Only the last lines are kept
+ * unless `fullTrace` is set.
+ */
 export class Trace {
   readonly #wholeStory: boolean;
   readonly #lines: string[] = [];
@@ -18,12 +16,12 @@ export class Trace {
     this.#wholeStory = options.wholeStory;
   }
 
-  /** Mixes numbers into the hash: what kind of thing happened, to whom, with which figure. */
+  /** Mixes three numbers that describe an event into the hash. */
   note(kind: number, subject: number, figure: number): void {
     this.#mix(kind | 0);
     this.#mix(subject | 0);
     this.#mix(figure | 0);
-    // Fractions and what lies above 32 bits count as well.
+    // Include the fraction and the bits above 32.
     this.#mix(((figure - Math.floor(figure)) * 0x1_0000_0000) | 0);
     this.#mix((figure / 0x1_0000_0000) | 0);
   }
@@ -32,12 +30,12 @@ export class Trace {
     for (let i = 0; i < text.length; i++) this.#mix(text.charCodeAt(i));
   }
 
-  /** Adds a line to the whole story only; it does not count for the hash, so that asking for the story changes nothing. */
+  /** Adds a line to the full trace only. The line is not hashed, so that `fullTrace` does not change the hash. */
   detail(nowMs: number, line: () => string): void {
     if (this.#wholeStory) this.#lines.push(`${nowMs.toFixed(3).padStart(12)}    ${line()}`);
   }
 
-  /** Adds a line to the story and to the hash. */
+  /** Adds a line to the trace and to the hash. */
   tell(nowMs: number, line: string): void {
     this.noteText(line);
     this.#lines.push(`${nowMs.toFixed(3).padStart(12)}  ${line}`);
@@ -53,7 +51,7 @@ export class Trace {
     return this.#lines.slice(this.#first);
   }
 
-  /** Equal for two runs in which the same things happened in the same order: 16 hex digits. */
+  /** 16 hex digits, equal for two runs with the same events in the same order. */
   hash(): string {
     return hex(this.#high) + hex(this.#low);
   }

@@ -1,6 +1,3 @@
-/**
- * This file is the disk as one process sees it: calls back into that process only, and may take it along at a write.
- */
 import { assert } from "../../../src/base/assert.ts";
 import type { Disk } from "../../../src/replica/ports.ts";
 import type { DiskModel } from "./disk-model.ts";
@@ -9,7 +6,7 @@ import type { NodeWorld, Process } from "./node-world.ts";
 
 type Machine = { readonly id: string; readonly disk: DiskModel; readonly counts: { crashesAtWrite: number } };
 
-/** The disk of one process, which may crash the process at a write. */
+/** Gives each process its view of the disk, and can crash the process during a write. */
 export class WriteStrikes {
   readonly #machine: Machine;
   readonly #world: Pick<NodeWorld<unknown>, "scheduler" | "streams" | "options">;
@@ -20,7 +17,7 @@ export class WriteStrikes {
     this.#world = world;
   }
 
-  /** `crash` is called once, at some moment of the next write. */
+  /** Calls `crash` once, at a random moment during the next write. */
   arm(crash: () => void): void {
     this.#armed = crash;
   }
@@ -29,7 +26,7 @@ export class WriteStrikes {
     this.#armed = null;
   }
 
-  /** The disk for the process that `current` names at a write; its callbacks go through `run`. */
+  /** The disk for the process that `current` returns at each write. Completion callbacks go through `run`. */
   diskFor(current: () => Process | null, run: (process: Process, act: () => void) => void): Disk {
     const guarded = (begin: (done: () => void) => void, done: () => void): void => {
       const process = current();
