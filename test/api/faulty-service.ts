@@ -153,8 +153,10 @@ export class FaultyService implements KeyholdService {
   }
 
   #unexpected(): Error | undefined {
-    const fault = this.#faults.shift();
-    return fault instanceof Error ? fault : undefined;
+    const [fault] = this.#faults;
+    if (!(fault instanceof Error)) return undefined;
+    this.#faults.shift();
+    return fault;
   }
 
   #fault(): Promise<Result<never, ServiceError>> | undefined {
