@@ -30,6 +30,8 @@ export type SchedulerPorts = {
 const sliceMs = 8;
 /** Limits each of inline and queued tasks per slice. The clock cannot see what inline tasks leave to their continuations. */
 const tasksPerSliceMax = 256;
+/** Callbacks that stay booked after a slice of slow tasks, so that cheap tasks that follow do not start slowly. */
+const bookedMin = 16;
 /** The least that a task is charged, so that the shares also hold on a clock that stands still. */
 const taskMsMin = 0.01;
 
@@ -52,6 +54,8 @@ export class Scheduler {
   #queued = 0;
   /** Calls of `#run` that are pending. */
   #booked = 0;
+  /** Lowered to what a slice can use, because a call that comes after the deadline is wasted. */
+  #bookedMax = tasksPerSliceMax;
   #virtualMs = 0;
   #slice: Slice | undefined;
   /** The latest task. It is charged when the next one starts, so that its continuations count too. */
@@ -102,7 +106,7 @@ export class Scheduler {
 
   /** Books one callback per task, because Node.js runs promise continuations only between callbacks. */
   #book(): void {
-    for (; this.#booked < Math.min(this.#queued, tasksPerSliceMax); this.#booked++) this.#ports.soon(this.#run);
+    for (; this.#booked < Math.min(this.#queued, this.#bookedMax); this.#booked++) this.#ports.soon(this.#run);
   }
 
   readonly #run = (): void => {
@@ -124,8 +128,12 @@ export class Scheduler {
     if (queue === undefined || task === undefined) return false;
     const slice = this.#currentSlice();
     // One task runs in every slice, however much of it other work has used.
-    if (slice.dequeued > 0 && (nowMs >= slice.deadlineMs || slice.dequeued >= tasksPerSliceMax)) return false;
+    if (slice.dequeued > 0 && (nowMs >= slice.deadlineMs || slice.dequeued >= tasksPerSliceMax)) {
+      this.#bookedMax = Math.max(bookedMin, slice.dequeued);
+      return false;
+    }
     slice.dequeued += 1;
+    this.#bookedMax = Math.max(this.#bookedMax, Math.min(2 * slice.dequeued, tasksPerSliceMax));
     queue.tasks.delete(task);
     this.#queued -= 1;
     this.#virtualMs = queue.virtualMs;

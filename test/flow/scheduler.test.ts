@@ -86,3 +86,13 @@ test("a task is queued once, runs again while it returns true, and does not run 
   await iterate();
   expect(ran).toEqual(["a", "b", "a", "b"]);
 });
+
+test("a long queue of slow tasks does not cost a callback per task in every iteration", () => {
+  let [nowMs, done, calls] = [0, 0, 0];
+  const callbacks: (() => void)[] = [];
+  const scheduler = new Scheduler({ nowMs: () => nowMs, soon: (callback) => void callbacks.push(callback) });
+  for (let i = 0; i < 1_000; i++) scheduler.schedule("request", () => void ([nowMs, done] = [nowMs + 2, done + 1]));
+  for (; callbacks.length > 0; calls++) callbacks.shift()?.();
+  expect(done).toBe(1_000);
+  expect(calls).toBeLessThan(6_000);
+});
