@@ -90,9 +90,9 @@ export function removeUnfinishedStates(directory: string): void {
   }
 }
 
-/** Removes the states before the present one. */
-export async function removeOldStates(directory: string): Promise<void> {
-  for (const { path } of states(directory).slice(0, -1)) await rm(path, { recursive: true });
+/** Removes the states before `present`. A serving node must name it, because a newer one may be visible and not yet durable. */
+export async function removeOldStates(directory: string, present = presentState(directory)): Promise<void> {
+  for (const { number, path } of states(directory)) if (number < (present?.number ?? 0)) await rm(path, { recursive: true });
   await syncPath(directory);
 }
 

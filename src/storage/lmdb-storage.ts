@@ -310,7 +310,7 @@ export class LmdbStorage {
     // Iterations that began on the old state may still run; its folder goes when they have ended.
     this.#retired = this.#retired
       .then(() => Promise.all([logClosed, before.close({ readings: "wait" })]))
-      .then(() => removeOldStates(this.#options.directory))
+      .then(() => removeOldStates(this.#options.directory, present.state))
       .catch((error: unknown) => this.#fail(error));
   }
 

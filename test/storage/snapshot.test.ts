@@ -2,7 +2,7 @@
  * This file proves that a snapshot is one moment of a state, that it arrives whole or not at all, and that installing it
  * replaces everything in one step.
  */
-import { cpSync, readdirSync } from "node:fs";
+import { cpSync, mkdirSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { toLogIndex, toNodeId, toTerm } from "../../src/raft/types.ts";
@@ -165,6 +165,21 @@ test("an iteration over the old state survives the install", async () => {
   }
   expect(seen).toEqual(["a", "b", "c"]);
   expect(rowsOf(receiver).length).toBe(100);
+});
+
+test("removing the old state spares the present one while its successor is being published", async () => {
+  await using sender = await filled();
+  const directory = temporaryFolder();
+  await using receiver = await filled(directory);
+  await copy(sender.openSnapshot({ meta: baseAt(2, 3), chunkBytesMax: 100_000 }), receiver.beginSnapshot());
+  // The iteration delays the removal until the next install has renamed its directory, which is not durable yet.
+  for (const _ of receiver.tables.range("requestOrder", {})) {
+    await installed(receiver, { hardState: undefined, entries: [] });
+    mkdirSync(join(directory, "state-00000003"));
+    break;
+  }
+  await receiver.close();
+  expect(states(directory).sort()).toEqual(["state-00000002", "state-00000003"]);
 });
 
 test("many snapshots can be received one after the other", async () => {
