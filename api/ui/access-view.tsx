@@ -1,6 +1,4 @@
-/**
- * This file shows who may do what, and changes it: roles, principals and tokens, with the newest records of the audit trail.
- */
+/** Lists and edits roles, principals and tokens, and shows the latest audit records. */
 
 import { useState } from "preact/hooks";
 import type { Grant } from "../../openapi/client/index.ts";
@@ -14,7 +12,6 @@ import { Ways } from "./parts.tsx";
 const { identity } = client;
 const dayMs = 86_400_000;
 
-/** The view. */
 export function AccessView() {
   const self = usePolled(() => identity.whoami(), "")?.value;
   return (

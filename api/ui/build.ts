@@ -1,6 +1,4 @@
-/**
- * This file makes the pages that every node serves, into the folder that it is given: `tsx api/ui/build.ts dist/ui`. It is replaced as a whole.
- */
+/** Builds the web UI and replaces the given directory with it: `tsx api/ui/build.ts dist/ui`. */
 import { copyFileSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";

@@ -1,6 +1,4 @@
-/**
- * This file shows the cluster: whether it is well, every node, and what this one does at the moment.
- */
+/** Shows cluster health, every node, and this node's current activity. */
 import { useEffect } from "preact/hooks";
 import { followRates, history, nodes } from "./cluster.ts";
 import { healthOf, leaderOf, type NodeView } from "./health.ts";
@@ -8,7 +6,6 @@ import { Ways } from "./parts.tsx";
 import { Sparkline } from "./sparkline.tsx";
 import { count, size } from "./words.ts";
 
-/** The view. */
 export function ClusterView() {
   const { tone, headline, advice } = healthOf(nodes.value);
   const rates = history.value;
@@ -120,7 +117,7 @@ function roleOf({ kind, status }: NodeView): string {
 
 const [width, height] = [208, 132];
 
-/** The nodes as they hang together; the table says the same in words. */
+/** A topology diagram. The table has the same information as text. */
 function Picture({ nodes }: { readonly nodes: readonly NodeView[] }) {
   const leader = leaderOf(nodes);
   const places = nodes.map((node, index) => {

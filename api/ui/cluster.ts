@@ -1,6 +1,4 @@
-/**
- * This file keeps up with the cluster: what the node that served this page says, asked again and again while somebody looks.
- */
+/** Polls cluster state from the node that served the page, while the page is visible. */
 import { signal } from "@preact/signals";
 import { type ClusterNodes, createClient } from "../../openapi/client/index.ts";
 import { jsonAsWritten } from "../../src/base/exact-json.ts";
@@ -10,7 +8,7 @@ import { authorization, isRefused, noteAnswer, token } from "./session.ts";
 
 /** The API of the node that served this page, also behind a proxy that adds a path. */
 export const base = new URL(".", location.href).href.replace(/\/$/, "");
-/** All views share it. */
+/** Shared by all views. */
 export const client = createClient({
   endpoints: [base],
   requestTimeoutMs: 8_000,
@@ -18,17 +16,20 @@ export const client = createClient({
   json: jsonAsWritten,
 });
 
-/** All members, as last heard. Empty before the first answer. */
+/** All members as of the last poll. Empty before the first response. */
 export const nodes = signal<readonly NodeView[]>([]);
-/** Whether the node that served this page answers. */
+/** Whether the node that served this page responds. */
 export const isReached = signal(true);
-/** What it did, oldest first; null where nothing was heard. */
+/** The node's rates, oldest first, with nulls for failed polls. */
 export const history = signal<readonly Rates[]>([]);
 
 const periodMs = 1_000;
 const historyMax = 90;
 
-/** Runs `task` at once and again `ms` after each end, but not while nobody looks at the page. Returns how to stop. */
+/**
+ * Runs `task` now and `ms` after each run, except while the page is hidden. Returns a stop
+ * function.
+ */
 export function repeat(ms: number, task: () => Promise<void>): () => void {
   let timer: ReturnType<typeof setTimeout> | undefined;
   let isStopped = false;
@@ -43,7 +44,7 @@ export function repeat(ms: number, task: () => Promise<void>): () => void {
   };
 }
 
-/** Follows the cluster for as long as the page is open. */
+/** Polls the cluster for as long as the page is open. */
 export function followCluster(): void {
   repeat(periodMs, async () => {
     try {
@@ -56,7 +57,10 @@ export function followCluster(): void {
   });
 }
 
-/** Follows what the node does, until the function returned is called: only where it is shown, for metrics cost the node some work. */
+/**
+ * Polls metrics until the returned function is called. Use it only while they are displayed,
+ * because metrics cost the node CPU time.
+ */
 export function followRates(): () => void {
   let before: Sample | undefined;
   history.value = [];

@@ -1,6 +1,4 @@
-/**
- * This file shows the keys of the store as a tree, or those that a search finds, and beside them the one that was chosen.
- */
+/** Shows the key tree or search results beside the selected key. */
 import { useEffect, useState } from "preact/hooks";
 import { EntryView, NewEntry } from "./entry-view.tsx";
 import { followKeys, heldPrefix, type KeyInfo, keys, keysState } from "./keys.ts";
@@ -9,10 +7,9 @@ import { goTo, linkTo, place } from "./place.ts";
 import { type Branch, treeOf } from "./tree.ts";
 import { count } from "./words.ts";
 
-/** Lines that are drawn at once; the others come when they are asked for. */
+/** Rows rendered initially. The rest are rendered on demand. */
 const linesMax = 250;
 
-/** The view. */
 export function ConfigView() {
   const [search, setSearch] = useState("");
   const [isNew, setNew] = useState(false);
@@ -36,7 +33,7 @@ export function ConfigView() {
             value={search}
             onInput={(event) => setSearch(event.currentTarget.value)}
             onKeyDown={(event) => {
-              // In a store with more keys than are held, what was typed is where to look.
+              // If not all keys are loaded, load those with the typed prefix.
               if (event.key === "Enter" && keysState.value === "partial") heldPrefix.value = search;
             }}
           />
@@ -114,7 +111,7 @@ function Lines<Item>({ items, line }: { readonly items: readonly Item[]; readonl
 
 function BranchLine({ branch, isOpen }: { readonly branch: Branch<KeyInfo>; readonly isOpen: boolean }) {
   const { name, path, item, children } = branch;
-  // The way to the chosen key is open.
+  // The selected key's ancestors start expanded.
   const [isUnfolded, setUnfolded] = useState(isOpen || place.value.what.startsWith(`${path}/`));
   if (children.length === 0 && item !== undefined) return <KeyLine item={item} name={name} />;
   return (
@@ -144,7 +141,7 @@ function KeyLine({ item, name }: { readonly item: KeyInfo; readonly name: string
         href={linkTo("config", item.key)}
         aria-current={isChosen ? "true" : undefined}
         class={item.isFresh === true ? "fresh" : ""}
-        // A new element, so that the mark is drawn again with each change.
+        // A new element restarts the highlight animation on each change.
         key={item.modRevision}
         data-testid={`key-${item.key}`}
       >

@@ -1,13 +1,13 @@
 /**
- * This file counts down what the cluster said was left of something. The cluster is asked again each second, because renewals are no changes;
- * in between the time of this page goes on, which is the same to within moments.
+ * Countdowns for remaining TTLs. Renewals produce no events, so the cluster is polled every second
+ * and the page's clock interpolates in between.
  */
 import { signal, useComputed } from "@preact/signals";
 import { useEffect, useState } from "preact/hooks";
 import { repeat } from "./cluster.ts";
 import { span } from "./words.ts";
 
-/** An answer, and when its question was sent on the clock of this page: what was left then cannot be more now. */
+/** A response and the page time at which it was requested, so a countdown never overstates. */
 export type Heard<Value> = { readonly value: Value; readonly atMs: number };
 
 const periodMs = 1_000;
@@ -19,7 +19,7 @@ setInterval(() => {
   if (!document.hidden) nowMs.value = performance.now();
 }, frameMs);
 
-/** Asks again and again, from the beginning when `subject` changes. Keeps the last answer while there is no new one. */
+/** Polls, restarting when `subject` changes. Keeps the last response until a new one arrives. */
 export function usePolled<Value>(ask: () => Promise<Value | undefined>, subject: string): Heard<Value> | undefined {
   const [heard, setHeard] = useState<Heard<Value>>();
   useEffect(() => {
@@ -37,11 +37,11 @@ export function usePolled<Value>(ask: () => Promise<Value | undefined>, subject:
   return heard;
 }
 
-/** What is left, with a bar when the whole is known. */
+/** The remaining time, with a progress bar if the total is known. */
 export function Remaining(props: { readonly remainingMs: number; readonly heardAtMs: number; readonly ttlMs?: number }) {
   const { remainingMs, heardAtMs, ttlMs } = props;
   const leftMs = () => Math.max(0, remainingMs - Math.max(0, nowMs.value - heardAtMs));
-  // Each writes itself into the page when it has changed, without a new rendering: there may be hundreds.
+  // Signals update the DOM without a re-render, since there may be hundreds of countdowns.
   const text = useComputed(() => span(leftMs()));
   const percent = useComputed(() => Math.round((100 * leftMs()) / (ttlMs ?? 1)));
   return (

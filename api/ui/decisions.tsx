@@ -1,6 +1,6 @@
 /**
- * This file shows what waits for a decision on a key, a rollout or a staged change, and lets people make it. A decision names the version that
- * was shown, so it never counts for one that nobody has seen.
+ * Controls for a key's pending rollout or staged change. Each action names the displayed version,
+ * so it never applies to a version that the user has not seen.
  */
 import { useEffect, useState } from "preact/hooks";
 import type { Rollout } from "../../openapi/client/index.ts";
@@ -13,7 +13,7 @@ type Shown = { readonly name: string; readonly revision: number };
 
 const stagedRoot = "_staged/";
 
-/** Nothing for most keys. */
+/** Renders nothing for most keys. */
 export function Decisions(shown: Shown) {
   return shown.name.startsWith(stagedRoot) ? <Staged {...shown} /> : <RolloutOf {...shown} key={shown.revision} />;
 }

@@ -1,6 +1,6 @@
 /**
- * This file lets people write a value. A save is a compare-and-set: when somebody else was faster, both changes are shown beside what they
- * began with, and nothing is written until the writer has decided.
+ * The value editor. Saving is a compare-and-set. On a conflict it shows both changes beside their
+ * common base, and writes nothing until the user chooses.
  */
 import { useState } from "preact/hooks";
 import { jsonAsWritten } from "../../src/base/exact-json.ts";
@@ -11,7 +11,7 @@ import { Problem } from "./parts.tsx";
 import { readStored, type Stored } from "./stored.ts";
 import { failedWrite } from "./words.ts";
 
-/** Somebody wrote `theirs` after this edit began; undefined when the key is gone. */
+/** `theirs` was written after this edit started. It is undefined if the key was deleted. */
 type Conflict = { readonly theirs: Stored | undefined };
 
 /** An editor for `name`; `stored` undefined creates the key. */
@@ -100,7 +100,7 @@ function ConflictView(props: {
   readonly base: Stored | undefined;
   readonly theirs: Stored | undefined;
   readonly yours: string;
-  /** Goes on from `theirs`, with their text or, when undefined, with what was typed. */
+  /** Rebases on `theirs`, using their text or, if undefined, the user's text. */
   readonly onTake: (text: string | undefined) => void;
 }) {
   const { base, theirs, yours, onTake } = props;

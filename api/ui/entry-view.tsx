@@ -1,6 +1,4 @@
-/**
- * This file shows one key: its value, who wrote it when, and its history; and lets people change it, if they ask for that.
- */
+/** Shows a key's value, last writer and history, with an edit mode. */
 
 import { useEffect, useState } from "preact/hooks";
 import { base, client } from "./cluster.ts";
@@ -14,17 +12,16 @@ import { goTo, linkTo } from "./place.ts";
 import { readStored, type Stored } from "./stored.ts";
 import { count, isUnknown, keyUrl, moment, quoted, size } from "./words.ts";
 
-/** The key `name`. */
 export function EntryView({ name }: { readonly name: string }) {
   const info = keys.value.get(name);
   const [stored, setStored] = useState<Stored>();
   const [mode, setMode] = useState<"view" | "edit" | "delete">("view");
   const [problem, setProblem] = useState<string>();
-  // In a large store not every key is followed, so a rollback has the value read again.
+  // In a large store not every key is watched, so a rollback forces a reload.
   const [rollbacks, setRollbacks] = useState(0);
   const modRevision = info?.modRevision;
   useEffect(() => {
-    // Whoever edits goes on from what he began with; a save finds out about the change.
+    // An edit keeps its base version. Saving detects the conflict.
     if (mode === "edit") return;
     let isWanted = true;
     void readStored(name).then((read) => {
@@ -95,7 +92,7 @@ export function EntryView({ name }: { readonly name: string }) {
   );
 }
 
-/** A key that does not exist yet. `onDone` gets its name, or nothing when it was not made. */
+/** A form for a new key. `onDone` receives its name, or undefined if it was not created. */
 export function NewEntry({ onDone }: { readonly onDone: (name: string | undefined) => void }) {
   const [name, setName] = useState("");
   return (
@@ -118,7 +115,7 @@ export function NewEntry({ onDone }: { readonly onDone: (name: string | undefine
   );
 }
 
-/** Characters. A longer value is shown as it is: in colours, each piece of it would be an element of the page. */
+/** Longer values get no syntax highlighting, which needs one DOM element per token. */
 const colouredMax = 50_000;
 
 function Value({ name, stored }: { readonly name: string; readonly stored: Stored }) {

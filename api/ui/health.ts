@@ -1,15 +1,12 @@
-/**
- * This file says in words how a cluster is: what it survives, and what to do. Pure.
- */
+/** Summarizes cluster health: how many failures it tolerates, and what the operator should do. */
 import type { ClusterNodes } from "../../openapi/client/index.ts";
 
-/** A member, with how it sees itself; without a status it does not answer. */
+/** A member and its own status, which is null if it does not respond. */
 export type NodeView = ClusterNodes["nodes"][number];
 
-/** How the cluster is. */
 export type Health = { readonly tone: "good" | "warn" | "bad"; readonly headline: string; readonly advice: string };
 
-/** The node that leads: of those that say so, the one with the highest term. */
+/** Of the nodes that claim leadership, returns the one with the highest term. */
 export function leaderOf(nodes: readonly NodeView[]): NodeView | undefined {
   const leaders = nodes.filter(({ status }) => status?.role === "leader");
   return leaders.reduce<NodeView | undefined>(
@@ -18,10 +15,9 @@ export function leaderOf(nodes: readonly NodeView[]): NodeView | undefined {
   );
 }
 
-/** What `nodes` mean for whoever depends on them. */
 export function healthOf(nodes: readonly NodeView[]): Health {
   const voters = nodes.filter(({ kind }) => kind === "voter");
-  // A node that brings lost log back votes for nobody.
+  // A quarantined node does not vote.
   const able = voters.filter(({ status }) => status !== null && !status.quarantined);
   const missing = listed(voters.filter((node) => !able.includes(node)).map(({ id }) => id));
   const spare = able.length - (Math.floor(voters.length / 2) + 1);

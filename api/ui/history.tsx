@@ -1,6 +1,6 @@
 /**
- * This file shows the versions that a key had, and how one of them differs from the present one; and lets people bring it back. A rollback
- * expects the revision that was compared, so it never replaces a value that its author has not seen.
+ * A key's versions, their diffs against the current one, and rollback. A rollback is conditional on
+ * the compared revision, so it never replaces a value that the user has not seen.
  */
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { ConfigVersion } from "../../openapi/client/index.ts";
@@ -14,12 +14,12 @@ type Diff = Awaited<ReturnType<typeof client.config.diff>>;
 
 const limit = 10;
 
-/** The history of the key `name`, also of one that was deleted. It is read again when `revision`, that of the present version, changes. */
+/** The history of a key, even a deleted one. Reloads when the current `revision` changes. */
 export function History(props: { readonly name: string; readonly revision: number | undefined; readonly onWritten: () => void }) {
   const { name, revision, onWritten } = props;
   const [cursor, setCursor] = useState<string>();
   const [chosen, setChosen] = useState<ConfigVersion>();
-  const page = useAnswer<Page>(() => client.config.history(name, { limit, ...(cursor && { cursor }) }), `${revision} ${cursor}`);
+  const page = useResponse<Page>(() => client.config.history(name, { limit, ...(cursor && { cursor }) }), `${revision} ${cursor}`);
   const rolledBack = () => {
     setChosen(undefined);
     setCursor(undefined);
@@ -58,8 +58,8 @@ export function History(props: { readonly name: string; readonly revision: numbe
   );
 }
 
-/** Asks once for each `subject`, and keeps the last answer while there is no new one. */
-function useAnswer<Answer>(ask: () => Promise<Answer>, subject: string): Answer | undefined {
+/** Fetches once per `subject`, and keeps the last response until a new one arrives. */
+function useResponse<Answer>(ask: () => Promise<Answer>, subject: string): Answer | undefined {
   const [answer, setAnswer] = useState<Answer>();
   useEffect(() => {
     let isWanted = true;
@@ -105,16 +105,19 @@ function Line(props: {
   );
 }
 
-/** It does not follow the key, or it could change in the moment before a click; a rollback finds out about the change. */
+/**
+ * Does not watch the key, or the diff could change just before a click. A rollback detects the
+ * conflict instead.
+ */
 function Comparison({ version, onWritten }: { readonly version: ConfigVersion; readonly onWritten: () => void }) {
   const { key, modRevision } = version;
   const [mismatches, setMismatches] = useState(0);
-  // The question is about one difference, and goes away when another one arrives.
+  // A confirmation applies to one diff, and closes when another arrives.
   const [asked, setAsked] = useState<Diff>();
   const [problem, setProblem] = useState<string>();
-  const diff = useAnswer<Diff>(() => client.config.diff(key, { from: modRevision }), String(mismatches));
+  const diff = useResponse<Diff>(() => client.config.diff(key, { from: modRevision }), String(mismatches));
   const section = useRef<HTMLElement>(null);
-  // It stands below the list, which may fill the screen.
+  // The diff is below the list, which may fill the screen.
   useEffect(() => section.current?.focus(), [diff]);
   if (diff === undefined) return null;
   if (!diff.ok) return <Problem text={`Cannot compare the versions: ${diff.error.detail}`} />;
@@ -194,7 +197,7 @@ function RollBack(props: {
   );
 }
 
-/** Text of several lines keeps them; as JSON it would be one. */
+/** Preserves line breaks in text, which JSON would escape. */
 function shown(value: unknown) {
   if (value === undefined) return <span class="soft">not set</span>;
   return typeof value === "string" && value.includes("\n") ? value : exactJson.stringify(value);

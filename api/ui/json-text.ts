@@ -1,14 +1,11 @@
-/**
- * This file lays out JSON for people without reading its values: every number keeps its digits. Pure.
- */
+/** Pretty-prints JSON without parsing its values, so that numbers keep all their digits. */
 
-/** A piece of JSON text, and what it is. */
 export type Token = { readonly kind: "name" | "text" | "number" | "word" | "mark" | "space"; readonly text: string };
 
 const pieces = /"(?:[^"\\]|\\.)*"|[{}[\],:]|[^\s{}[\],:"]+/g;
 const lineMax = 72;
 
-/** The pieces of `json` with line breaks and indentation; short lists and objects stay on one line. It must be valid. */
+/** Tokenizes and indents `json`, which must be valid. Short arrays and objects stay on one line. */
 export function tokensOf(json: string): readonly Token[] {
   const found = json.match(pieces) ?? [];
   const tokens: Token[] = [];
@@ -42,7 +39,7 @@ export function tokensOf(json: string): readonly Token[] {
   return tokens;
 }
 
-/** `json` as `tokensOf` lays it out; text that is no JSON stays as it is. */
+/** Formats `json` like `tokensOf`. Invalid JSON is returned unchanged. */
 export function pretty(json: string): string {
   return isJson(json)
     ? tokensOf(json)
@@ -51,7 +48,6 @@ export function pretty(json: string): string {
     : json;
 }
 
-/** Whether `text` can be parsed. */
 export function isJson(text: string): boolean {
   try {
     JSON.parse(text);
@@ -61,7 +57,7 @@ export function isJson(text: string): boolean {
   }
 }
 
-/** Whether what opens at `start` has nothing in it that opens again, and fits a line. */
+/** Whether the array or object at `start` has no nesting and fits on one line. */
 function isOneLine(found: readonly string[], start: number): boolean {
   let length = 0;
   for (let at = start + 1; at < found.length; at++) {

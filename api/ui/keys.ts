@@ -1,26 +1,23 @@
-/**
- * This file holds the keys of the store without their values, and follows what happens to them.
- */
+/** A watched cache of the store's keys, without their values. */
 import { signal } from "@preact/signals";
 import type { ConfigItem, EventsItem } from "../../openapi/client/index.ts";
 import { client } from "./cluster.ts";
 
-/** What is known of a key. */
 export type KeyInfo = Omit<ConfigItem, "value"> & {
-  /** It changed while somebody looked. */
+  /** The key changed while the page was open. */
   readonly isFresh?: true;
 };
 
 /** By key; replaced as a whole with each change. */
 export const keys = signal<ReadonlyMap<string, KeyInfo>>(new Map());
-/** `partial`: there are more than are shown. */
+/** `partial` means that the store has more keys than are loaded. */
 export const keysState = signal<"loading" | "complete" | "partial" | "failed">("loading");
-/** Only keys that begin with it are held; for stores with more keys than a page can show. */
+/** Only keys with this prefix are loaded, for stores too large to show in full. */
 export const heldPrefix = signal("");
 
 const keysMax = 10_000;
 
-/** Begins to follow the keys under `heldPrefix`, until `signal` is aborted. */
+/** Watches the keys under `heldPrefix` until `signal` is aborted. */
 export async function followKeys(signal: AbortSignal): Promise<void> {
   while (!signal.aborted) {
     const revision = await load(signal);
@@ -30,12 +27,12 @@ export async function followKeys(signal: AbortSignal): Promise<void> {
       continue;
     }
     const watch = client.watch({ prefix: heldPrefix.value, from: { revision: revision + 1 }, signal });
-    // It ends by itself only when history was compacted or the store was replaced: then all is read anew.
+    // The watch ends by itself only after compaction or a store replacement. Then reload all keys.
     for await (const item of watch) if (item.kind === "events") take(item);
   }
 }
 
-/** Reads all keys, or the first `keysMax`; the revision at which they were read. */
+/** Loads up to `keysMax` keys and returns the revision of the read. */
 async function load(signal: AbortSignal): Promise<number | undefined> {
   const found = new Map<string, KeyInfo>();
   let next: { readonly cursor?: string } = {};

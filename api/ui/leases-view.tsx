@@ -1,6 +1,4 @@
-/**
- * This file shows the leases, and what ends with each.
- */
+/** Shows the leases and the keys and locks attached to each. */
 import type { Lease } from "../../openapi/client/index.ts";
 import { base, client } from "./cluster.ts";
 import { type Heard, Remaining, usePolled } from "./countdown.tsx";
@@ -9,10 +7,9 @@ import { linkTo } from "./place.ts";
 import { count } from "./words.ts";
 
 const leasesMax = 500;
-/** Of what hangs on a lease; the others are counted. */
+/** Attachments listed per lease. The rest are only counted. */
 const holdingsShown = 4;
 
-/** The view. */
 export function LeasesView() {
   const heard = usePolled(async () => {
     const page = await client.leases.list({ limit: leasesMax });

@@ -1,13 +1,11 @@
-/**
- * This file is a table of named things that follows the cluster page by page, with a button that removes one and a form that adds one.
- */
+/** A paginated, auto-refreshing table of named items, with a remove button and an add form. */
 import { useState } from "preact/hooks";
 import type { Result } from "../../src/base/result.ts";
 import { usePolled } from "./countdown.tsx";
 import { Confirm, Problem } from "./parts.tsx";
 
 type Outcome<Value = unknown> = Promise<Result<Value, { readonly detail: string }>>;
-/** `fields` are labels, each with an example; `run` gets what was entered, in their order. */
+/** `fields` are labels with examples. `run` receives the entered values in the same order. */
 type Form = {
   readonly action: string;
   readonly fields: Readonly<Record<string, string>>;

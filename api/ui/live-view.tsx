@@ -1,6 +1,4 @@
-/**
- * This file shows changes as they are committed, the newest first.
- */
+/** Shows changes as they are committed, newest first. */
 import { useEffect, useState } from "preact/hooks";
 import type { WatchEvent, WatchTarget } from "../../openapi/client/index.ts";
 import { exactJson } from "../../src/base/exact-json.ts";
@@ -13,7 +11,6 @@ type Line = { readonly id: string; readonly revision: number; readonly wallTimeM
 const linesMax = 300;
 const valueMax = 160;
 
-/** The view. */
 export function LiveView() {
   const [prefix, setPrefix] = useState("");
   const [isPaused, setPaused] = useState(false);
@@ -25,7 +22,7 @@ export function LiveView() {
       { kind: "config", prefix },
       { kind: "lock", prefix },
     ];
-    // Leases have no names, and members no prefix: they belong to the whole.
+    // Member events have no key, so they are shown only without a prefix filter.
     if (prefix === "") targets.push({ kind: "member" });
     const watch = client.watch({ targets, from: "now" });
     void (async () => {
@@ -131,7 +128,7 @@ function wordsOf(event: WatchEvent): readonly [verb: string, subject: string, re
   }
 }
 
-/** A page may stay open while its node is upgraded, and then hears of kinds of events that it does not know. */
+/** A page can stay open across a node upgrade, and then receive unknown event kinds. */
 function wordsOfUnknown({ kind, ...fields }: { readonly kind: string }): ReturnType<typeof wordsOf> {
   return [kind, "", shown(fields)];
 }

@@ -1,6 +1,6 @@
 /**
- * This file shows who holds which lock, until when, and who waits for it; and lets an operator ask for a lock or end a hold. Leaders of elections and
- * members of groups are holders like any other.
+ * Shows each lock's holders, expiry and waiters. An operator can request a release or force one.
+ * Election leaders and group members appear as ordinary holders.
  */
 import { useState } from "preact/hooks";
 import type { Lock } from "../../openapi/client/index.ts";
@@ -11,7 +11,6 @@ import { count, isUnknown, moment, quoted } from "./words.ts";
 
 const locksMax = 500;
 
-/** The view. */
 export function LocksView() {
   const [search, setSearch] = useState("");
   const [breaking, setBreaking] = useState<string>();
@@ -175,7 +174,7 @@ function LockRow(props: { readonly lock: Lock; readonly heard: Heard<unknown>; r
   );
 }
 
-/** The polite way: holders hear of it at their next renewal. */
+/** Requests a voluntary release. Holders are notified at their next renewal. */
 function Ask({ lock: { name, holders } }: { readonly lock: Lock }) {
   const [problem, setProblem] = useState<string>();
   if (holders.every(({ releaseAsked }) => releaseAsked !== undefined)) return <span class="soft">release requested</span>;
@@ -193,7 +192,7 @@ function Ask({ lock: { name, holders } }: { readonly lock: Lock }) {
   );
 }
 
-/** A list of locks has no queues; this one is asked for by itself. */
+/** The lock list omits queues, so this fetches one separately. */
 function Queue({ name }: { readonly name: string }) {
   const heard = usePolled(async () => {
     const read = await client.locks.inspect(name);

@@ -1,6 +1,4 @@
-/**
- * This file is the page: its head with the views to choose from, the chosen one, and what is said when the cluster changes.
- */
+/** The app shell: navigation, the selected view, and announcements of cluster changes. */
 
 import { effect, signal } from "@preact/signals";
 import { render } from "preact";
@@ -26,7 +24,7 @@ const parts: { readonly [Name in ViewName]: { readonly title: string; readonly V
   access: { title: "Access", View: AccessView },
 };
 
-/** For those who do not see the map: the last change of it, in words. */
+/** The latest cluster change as text, for screen readers. */
 const news = signal("");
 
 function Page() {
@@ -72,7 +70,7 @@ function Page() {
   );
 }
 
-/** The view, or why there is none. */
+/** The selected view, or the reason that it is unavailable. */
 function Content() {
   const { view } = place.value;
   const { View } = parts[view];
@@ -83,7 +81,7 @@ function Content() {
   return <View key={view} />;
 }
 
-/** The pages of the other nodes show the same cluster. */
+/** Links to the other nodes, which show the same cluster. */
 function Unreached() {
   const others = nodes.value.filter(({ apiUrl }) => apiUrl !== location.origin);
   return (
@@ -98,8 +96,8 @@ function Unreached() {
   );
 }
 
-/** `1` to `6` choose a view, `/` the search; not while somebody writes. */
-function takeKey(event: KeyboardEvent): void {
+/** Keyboard shortcuts, disabled while typing: `1` to `6` select a view, and `/` focuses search. */
+function handleShortcut(event: KeyboardEvent): void {
   const { target, key } = event;
   if (event.ctrlKey || event.metaKey || event.altKey) return;
   if (target instanceof HTMLInputElement || target instanceof HTMLTextAreaElement || document.querySelector("dialog[open]"))
@@ -112,8 +110,8 @@ function takeKey(event: KeyboardEvent): void {
   search.focus();
 }
 
-/** Says who leads and who is away, when that changes. */
-function tellNews(): void {
+/** Announces changes of leader and of unreachable nodes. */
+function announceChanges(): void {
   let before: string | undefined;
   effect(() => {
     if (nodes.value.length === 0) return;
@@ -130,6 +128,6 @@ if (root !== null) {
   root.replaceChildren();
   render(<Page />, root);
 }
-addEventListener("keydown", takeKey);
-tellNews();
+addEventListener("keydown", handleShortcut);
+announceChanges();
 followCluster();

@@ -1,14 +1,12 @@
-/**
- * This file holds the small parts that several views share.
- */
+/** Small components shared by several views. */
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 
-/** A way to do the same elsewhere. */
+/** An equivalent command for another tool. */
 export type Way = { readonly name: string; readonly text: string };
 
-/** Commands that do the same as the view, each to be copied. */
+/** Copyable commands that are equivalent to the view. */
 export function Ways({ title, ways }: { readonly title: string; readonly ways: readonly Way[] }) {
   const [name, setName] = useState(ways[0]?.name);
   const [isCopied, setCopied] = useState(false);
@@ -40,7 +38,7 @@ export function Ways({ title, ways }: { readonly title: string; readonly ways: r
   );
 }
 
-/** What stands where nothing is yet, with the command that changes this. */
+/** An empty state, with a command that creates the first item. */
 export function Empty({ children, command }: { readonly children: ComponentChildren; readonly command?: string }) {
   return (
     <div class="empty">
@@ -50,7 +48,7 @@ export function Empty({ children, command }: { readonly children: ComponentChild
   );
 }
 
-/** Something that went wrong, said at once. */
+/** An error alert. */
 export function Problem({ text }: { readonly text: string | undefined }) {
   return text === undefined ? null : (
     <p class="problem" role="alert">
@@ -59,7 +57,7 @@ export function Problem({ text }: { readonly text: string | undefined }) {
   );
 }
 
-/** Asks before something that cannot be taken back; with `name`, only whoever types it may go on. */
+/** Confirms an irreversible action. With `name`, the user must type that name to continue. */
 export function Confirm(props: {
   readonly title: string;
   readonly children: ComponentChildren;

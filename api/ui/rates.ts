@@ -1,6 +1,4 @@
-/**
- * This file finds out from two looks at `/metrics` what the node did between them. Pure.
- */
+/** Computes a node's rates from two scrapes of `/metrics`. */
 
 /** Counters of a node at one moment. */
 export type Sample = {
@@ -17,12 +15,12 @@ export type Sample = {
 export type Rates = {
   readonly changesPerSecond: number;
   readonly writeMs: number | null;
-  /** How long the disk takes for a write of the log, with its sync. */
+  /** The latency of a log write, including fsync. */
   readonly diskMs: number | null;
   readonly eventLoopMs: number;
 };
 
-/** Reads the text of `/metrics`. */
+/** Parses the output of `/metrics`. */
 export function sampleOf(text: string, atMs: number): Sample {
   const sample = { atMs, revision: 0, writes: 0, writeSeconds: 0, logWrites: 0, logSeconds: 0, eventLoopSeconds: 0 };
   for (const line of text.split("\n")) {
@@ -32,7 +30,7 @@ export function sampleOf(text: string, atMs: number): Sample {
     else if (line.startsWith("keyhold_log_write_seconds ")) sample.logSeconds = value;
     else if (line.startsWith("nodejs_eventloop_lag_p99_seconds ")) sample.eventLoopSeconds = value;
     else if (!/^keyhold_http_request_duration_seconds_(sum|count)\{method="(PUT|POST|DELETE)"/.test(line)) continue;
-    // Those wait for a lock on purpose.
+    // Acquire requests block by design, and would distort the latency.
     else if (line.includes("/acquire")) continue;
     else if (line.includes("_sum{")) sample.writeSeconds += value;
     else sample.writes += value;
@@ -40,7 +38,7 @@ export function sampleOf(text: string, atMs: number): Sample {
   return sample;
 }
 
-/** What the node did from `before` to `now`. A node that was started between them begins at 0 again. */
+/** The rates from `before` to `now`. Counters reset to 0 if the node restarted in between. */
 export function ratesBetween(before: Sample, now: Sample): Rates {
   const seconds = Math.max(0.001, (now.atMs - before.atMs) / 1000);
   const more = (field: Exclude<keyof Sample, "atMs" | "eventLoopSeconds">) => Math.max(0, now[field] - before[field]);

@@ -1,13 +1,13 @@
 /**
- * This file is what the two references, of the API and of the SDK, have in common: one page of plain HTML each, with a menu, which needs no
- * program and no network.
+ * The layout shared by the API and SDK references: one static HTML page with a menu, which needs no
+ * JavaScript or network.
  */
 import { marked } from "marked";
 
-/** A part of a page, and what is in it; `id` is where its link leads. */
+/** A section and its subsections. `id` is the link target. */
 export type MenuItem = { readonly id: string; readonly title: string; readonly inside?: readonly MenuItem[] };
 
-/** What is different about a page. `body` is HTML. */
+/** A page's content. `body` is HTML. */
 export type Reference = {
   readonly path: "docs" | "sdk";
   readonly title: string;
@@ -15,7 +15,6 @@ export type Reference = {
   readonly body: string;
 };
 
-/** The whole page. */
 export function referenceHtml({ path, title, menu, body }: Reference): string {
   const pages = [
     ["ui", "Cluster"],
@@ -53,12 +52,12 @@ function menuHtml({ id, title, inside = [] }: MenuItem): string {
   return `<li><a href="#${id}">${escaped(title)}</a>${deeper}</li>`;
 }
 
-/** Markdown as HTML; nothing for what is no text. */
+/** Renders Markdown as HTML. Anything but a string renders as empty. */
 export function markdown(text: unknown): string {
   return typeof text === "string" ? marked.parse(text, { async: false }) : "";
 }
 
-/** Text that stands for itself in HTML. */
+/** Escapes text for HTML. */
 export function escaped(text: string): string {
   return text.replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll('"', "&quot;");
 }

@@ -1,6 +1,4 @@
-/**
- * This file makes the reference of the API from the document: one page, in which the browser's own search finds everything.
- */
+/** Generates the API reference from the OpenAPI spec, as one page that the browser can search. */
 import { marked } from "marked";
 import { escaped, markdown, referenceHtml } from "./reference-frame.ts";
 import { anchorOf, type Json, listOf, recordOf, textOf, typeText } from "./type-text.ts";
@@ -9,7 +7,6 @@ const verbs = ["get", "put", "patch", "post", "delete"] as const;
 
 type Operation = { readonly verb: string; readonly path: string; readonly about: Json };
 
-/** The whole page. */
 export function referencePage(document: Json): string {
   const info = recordOf(document["info"]);
   const operations = operationsOf(document);
@@ -79,7 +76,7 @@ function answersHtml(document: Json, responses: Json): string {
   return `<dl>${rows.join("")}</dl>`;
 }
 
-/** The messages of the watch protocol, by who sends them. */
+/** The watch protocol's messages, grouped by sender. */
 function watchesHtml(document: Json): string {
   const { path, namespace, serverToClient, clientToServer } = recordOf(document["x-socket-io"]);
   const messages = (sent: unknown) =>
@@ -105,7 +102,7 @@ function parametersHtml(parameters: readonly Json[]): string {
   return `<h4>Parameters</h4><dl>${rows.join("")}</dl>`;
 }
 
-/** The types of a body, each with its example when there is one. */
+/** A body's media types, each with its example if it has one. */
 function contentHtml({ content }: Json): string {
   return Object.entries(recordOf(content))
     .map(([mediaType, about]) => {
@@ -128,7 +125,7 @@ function typeHtml(schema: Json): string {
   return `<code class="type">${typeText(schema, linked)}</code>`;
 }
 
-/** How `typeText` is to write words of the document. */
+/** Makes `typeText` emit HTML with links. */
 const linked = {
   text: escaped,
   comment: (text: string) => `<span class="soft">// ${escaped(text)}</span>`,

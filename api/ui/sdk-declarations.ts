@@ -1,34 +1,32 @@
-/**
- * This file reads from the sources of the SDK what a program can use of it: names, types, docstrings and examples, as an editor shows them.
- */
+/** Extracts the SDK's public names, types, doc comments and examples from its source. */
 import { readdirSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import ts from "typescript";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 const folders = ["openapi/client", "openapi/node", "openapi/redis"];
-/** `keyhold/testing`, the one entry of the service's package. */
+/** `keyhold/testing`, the server package's only entry point. */
 const testing = "src/server/test-cluster.ts";
 
-/** A name that a program can use, or a type that such a name mentions. */
+/** A public name, or a type that one refers to. */
 export type Declaration = {
   readonly name: string;
-  /** The path of its file, from the top. */
+  /** Relative to the repository root. */
   readonly file: string;
-  /** As it stands in the source, without what a function does. */
+  /** The source text, without function bodies. */
   readonly text: string;
   /** Markdown, examples included. */
   readonly about: string;
-  /** Of a class or an object. */
+  /** The members of a class or object. */
   readonly members: readonly Member[];
-  /** The types that it names, of its own file and of others. */
+  /** The types that it refers to, from any file. */
   readonly uses: readonly string[];
 };
 
 /** A method or field. */
 export type Member = Pick<Declaration, "name" | "text" | "about">;
 
-/** All declarations of the SDK, and the names that its entries export. */
+/** Returns all SDK declarations and the names that the entry points export. */
 export function readSdk(): { readonly declarations: readonly Declaration[]; readonly names: readonly string[] } {
   const inFolders = folders.flatMap((folder) => readdirSync(root + folder).map((name) => `${folder}/${name}`));
   const files = [...inFolders.filter((path) => path.endsWith(".ts")), testing];
@@ -57,7 +55,7 @@ function declarationsIn(file: string): readonly Declaration[] {
   });
 }
 
-/** The names that a file gives on from others. */
+/** The names that a file re-exports. */
 function exportsOf(file: string): readonly string[] {
   return parsed(file).statements.flatMap((statement) =>
     ts.isExportDeclaration(statement) && statement.exportClause !== undefined && ts.isNamedExports(statement.exportClause)
@@ -75,7 +73,7 @@ function membersOf(type: ts.TypeAliasDeclaration | ts.ClassDeclaration): readonl
   );
 }
 
-/** What a program sees of it: neither what a function does, nor what is private. */
+/** The types in a node's public signature, ignoring function bodies and private members. */
 function typesIn(node: ts.Node, parameters: Set<string>): readonly string[] {
   if (ts.isTypeParameterDeclaration(node)) parameters.add(node.name.text);
   if (ts.isBlock(node) || ts.isConstructorDeclaration(node) || ts.isPropertyDeclaration(node)) return [];
@@ -90,7 +88,7 @@ function literalsIn(type: ts.TypeNode): readonly ts.TypeLiteralNode[] {
   return ts.isIntersectionTypeNode(type) ? type.types.flatMap(literalsIn) : [];
 }
 
-/** The text of a declaration: `put(key: string, value: unknown): Promise<...>` for whatever can be called. */
+/** A declaration's text. Callables look like `put(key: string, value: unknown): Promise<...>`. */
 function textOf(node: ts.Node): string {
   const isProperty = ts.isPropertySignature(node) || ts.isPropertyDeclaration(node);
   if (isProperty && node.type !== undefined) return signaturesOf(node.name.getText(), node.type).join("\n");
@@ -111,7 +109,7 @@ function signaturesOf(name: string, type: ts.TypeNode): readonly string[] {
   return [dedented(type, `${name}: ${type.getText()}`)];
 }
 
-/** Lines of the source without the indentation of the line on which the node begins. */
+/** Removes the indentation of the node's first line from every line. */
 function dedented(node: ts.Node, text: string): string {
   const { text: source } = node.getSourceFile();
   const [indent = ""] = /^ */.exec(source.slice(source.lastIndexOf("\n", node.getStart()) + 1)) ?? [];

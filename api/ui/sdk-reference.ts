@@ -1,19 +1,19 @@
 /**
- * This file makes the reference of the SDK: one page with each method, its docstring and its example, and every type that they mention.
+ * Generates the SDK reference: one page with every method, its doc comment and example, and the
+ * types that they refer to.
  */
 
 import { escaped, type MenuItem, markdown, referenceHtml } from "./reference-frame.ts";
 import type { Declaration, Member } from "./sdk-declarations.ts";
 import { anchorOf } from "./type-text.ts";
 
-/** What the page is made of. */
 export type SdkSources = {
   readonly declarations: readonly Declaration[];
-  /** The names that a program can import; what they mention follows from them. */
+  /** The importable names. The types that they refer to are included automatically. */
   readonly names: readonly string[];
 };
 
-/** In the order of the page. Types of other files follow at the end. */
+/** In page order. Types from other files come last. */
 const sections: Readonly<Record<string, readonly string[]>> = {
   Client: ["client/client", "client/options", "client/result", "client/errors", "client/pages"],
   Config: ["client/config", "client/value", "client/schema", "client/transactions", "client/rollbacks"],
@@ -29,7 +29,10 @@ const sections: Readonly<Record<string, readonly string[]>> = {
   Testing: ["composition/test-cluster"],
 };
 
-/** The objects that a program is given, as the examples call them: each method is shown by itself. Other types are read best as they are written. */
+/**
+ * The variable names that examples use for SDK objects. Their methods are documented one by one,
+ * while other types are shown as written.
+ */
 const calledBy: Readonly<Record<string, string>> = {
   ...{ KeyholdClient: "client", ConfigClient: "client.config", LockClient: "client.locks", LeaseClient: "client.leases" },
   ...{
@@ -47,7 +50,6 @@ const calledBy: Readonly<Record<string, string>> = {
   },
 };
 
-/** The whole page. */
 export function sdkPage(sources: SdkSources): string {
   const shown = reachable(sources);
   const listed = Object.entries(sections).map(([title, files]) => ({
@@ -68,7 +70,7 @@ export function sdkPage(sources: SdkSources): string {
   return referenceHtml({ path: "sdk", title: "Keyhold SDK", menu, body: `${introduction}\n${body.join("\n")}` });
 }
 
-/** Functions and objects come first, in the order of the sources, and the types that these mention after them. */
+/** Sorts functions and objects first, in source order, followed by the types that they use. */
 function byWeight(one: Declaration, other: Declaration): number {
   const isType = ({ name, text }: Declaration) => Number(calledBy[name] === undefined && !text.startsWith("function"));
   return isType(one) - isType(other);
@@ -77,7 +79,7 @@ function byWeight(one: Declaration, other: Declaration): number {
 const introduction = `<p class="soft">The exports of <code>@keyhold/client</code> (also available as <code>keyhold/client</code>), its
 <code>/node</code> and <code>/redis</code> entry points, and <code>keyhold/testing</code>. Every call returns <code>{ ok: true, value }</code> or <code>{ ok: false, error }</code>.</p>`;
 
-/** The declarations of the names, and of all that they mention, in the order of their files. */
+/** The declarations reachable from the exported names, in file order. */
 function reachable({ declarations, names }: SdkSources): readonly Declaration[] {
   const found = new Set<Declaration>();
   const left = names.map((name) => declarations.find((one) => one.name === name));
@@ -93,13 +95,13 @@ function reachable({ declarations, names }: SdkSources): readonly Declaration[] 
   return declarations.filter((one) => found.has(one));
 }
 
-/** Types are not in the menu: links lead to them. */
+/** Types are reached by links and are not in the menu. */
 function linksTo(one: Declaration): readonly MenuItem[] {
   if (one.text.startsWith("function")) return [{ id: one.name, title: one.name }];
   return methodsOf(one).map(({ name }) => ({ id: `${one.name}.${name}`, title: `${calledBy[one.name]}.${name}` }));
 }
 
-/** What a program can call of the objects that it is given; nothing for any other type. */
+/** The methods of an SDK object. Empty for any other type. */
 export function methodsOf({ name: owner, members }: Declaration): readonly Member[] {
   return calledBy[owner] === undefined ? [] : members.filter(({ name, text }) => /^[(<]/.test(text.slice(name.length)));
 }
@@ -117,7 +119,7 @@ function articles({ name, text, about, members }: Declaration, write: (text: str
   ].join("\n");
 }
 
-/** Writes source text as HTML, in which the names of types lead to them; those of the API are in its own reference. */
+/** Renders source text as HTML with linked type names. API types link to the API reference. */
 function writerFor(shown: readonly Declaration[]): (text: string) => string {
   const names = new Set(shown.map(({ name }) => name));
   return (text) =>

@@ -1,30 +1,32 @@
 /**
- * This file knows who looks at the page, where the cluster asks: a token that is kept for as long as the tab is open, and in no cookie, so that no
- * other page can use it.
+ * Authentication state. The token is kept in session storage and not in a cookie, so it lasts as
+ * long as the tab and no other site can use it.
  */
 import { signal } from "@preact/signals";
 
 const name = "keyhold-token";
 
-/** The token of whoever has signed in here; null before, and where nobody is asked. */
+/** The user's token. Null before sign-in, or if authentication is disabled. */
 export const token = sessionStorage.getItem(name);
-/** Whether the node wants a token, or another one than this (`asked`); or the token does not let see the cluster (`hidden`). */
+/**
+ * `asked`: a valid token is required. `hidden`: the token has no permission to view the cluster.
+ */
 export const access = signal<"open" | "asked" | "hidden">("open");
 
-/** To be told the status of each answer about the cluster. */
+/** Call with the HTTP status of each response about the cluster. */
 export function noteAnswer(status: number): void {
   access.value = status === 401 ? "asked" : status === 403 ? "hidden" : "open";
 }
 
-/** Whether the node answers, and says no. */
+/** Whether the node denies access. */
 export function isRefused(): boolean {
   return access.value !== "open";
 }
 
-/** The headers of a request that this page sends by itself. */
+/** Headers for requests that bypass the SDK. */
 export const authorization: Readonly<Record<string, string>> = token === null ? {} : { authorization: `Bearer ${token}` };
 
-/** Goes on as the owner of `text`. */
+/** Signs in with the token `text`. */
 export function signIn(text: string): void {
   sessionStorage.setItem(name, text.trim());
   location.reload();

@@ -1,10 +1,7 @@
-/**
- * This file asks for a token, where the cluster does.
- */
 import { useState } from "preact/hooks";
 import { signIn, token } from "./session.ts";
 
-/** In place of every view, until a token counts. */
+/** The token prompt. It replaces every view until the user enters a valid token. */
 export function SignIn() {
   const [text, setText] = useState("");
   const submit = (event: Event) => {

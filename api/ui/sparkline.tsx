@@ -1,12 +1,10 @@
-/**
- * This file draws the last minute and a half of a number as a small line.
- */
+/** Plots the last 90 seconds of a value. */
 
 const [width, height] = [160, 32];
-/** The line grows in from the right until there are so many samples; then it is drawn closer. */
+/** The line grows from the right until it has this many samples, and is compressed after that. */
 const samplesMin = 24;
 
-/** The newest value in words, and the line. A null is a gap: there was nothing to measure. */
+/** The latest value as text, and the line. A null sample is drawn as a gap. */
 export function Sparkline(props: { readonly name: string; readonly unit: string; readonly values: readonly (number | null)[] }) {
   const { name, unit, values } = props;
   const known = values.filter((value) => value !== null);

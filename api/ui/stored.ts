@@ -1,23 +1,20 @@
-/**
- * This file reads a value as it is stored, byte for byte: what is edited as text must not lose digits on its way through numbers.
- */
+/** Reads a value's raw bytes, so that editing it as text cannot round its numbers. */
 import { err, ok, type Result } from "../../src/base/result.ts";
 import { base } from "./cluster.ts";
 import { authorization } from "./session.ts";
 import { keyUrl } from "./words.ts";
 
-/** A value and where it stands. */
 export type Stored = {
-  /** Undefined for bytes that are no text. */
+  /** Undefined for binary values. */
   readonly text: string | undefined;
   readonly bytes: number;
   readonly contentType: string;
   readonly isJson: boolean;
-  /** The revision that wrote it, which a save expects. */
+  /** The revision that wrote it. Saving is conditional on this revision. */
   readonly revision: number;
 };
 
-/** The newest value of a key. The error is a sentence. */
+/** Reads a key's current value. The error is a message for display. */
 export async function readStored(key: string): Promise<Result<Stored, string>> {
   try {
     const response = await fetch(`${base}${keyUrl(key, "raw=true")}`, {

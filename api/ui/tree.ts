@@ -1,24 +1,22 @@
-/**
- * This file arranges keys as a tree by their slashes. Pure.
- */
+/** Arranges keys as a tree, splitting them at slashes. */
 
-/** A key, or a part that keys have in common; it may be both. */
+/** A key, a shared prefix, or both. */
 export type Branch<Item> = {
-  /** What stands in its line: `db`, or `db/pool` when nothing else is under `db`. */
+  /** The row's label: `db`, or `db/pool` if nothing else is under `db`. */
   readonly name: string;
   /** Up to and including this part. */
   readonly path: string;
   readonly item: Item | undefined;
   readonly children: readonly Branch<Item>[];
-  /** Keys here and below. */
+  /** The number of keys in this subtree. */
   readonly count: number;
 };
 
 type Keyed = { readonly key: string };
 
-/** The tree of `items`. Parts that branch nowhere share a line. */
+/** Builds the tree. A chain of single children collapses into one row. */
 export function treeOf<Item extends Keyed>(items: readonly Item[]): readonly Branch<Item>[] {
-  // What is under `a` follows it at once, before `a-b`: a slash is the lowest of all characters here.
+  // Sort the slash lowest, so that the children of `a` come before `a-b`.
   const rank = ({ key }: Item) => key.replaceAll("/", "\u0000");
   return branchesOf(
     items

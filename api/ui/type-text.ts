@@ -1,11 +1,9 @@
-/**
- * This file writes a JSON Schema as a type that programmers read at a glance: `{ key: Key, ttlMs: integer 500..86400000 }`. Pure.
- */
+/** Renders a JSON Schema as a readable type: `{ key: Key, ttlMs: integer 500..86400000 }`. */
 
-/** A part of the document. */
+/** An object in the OpenAPI spec. */
 export type Json = Readonly<Record<string, unknown>>;
 
-/** How words of the document are written: as plain text, or as HTML. */
+/** Renders text from the spec as plain text or HTML. */
 export type Writer = {
   readonly text: (text: string) => string;
   /** The name of another schema. */
@@ -30,7 +28,7 @@ export function typeText(schema: Json, write: Writer, indent = ""): string {
     .join(" | ");
 }
 
-/** `a | b` in brackets, so that a list of both is not read as a choice. */
+/** Parenthesizes a union, so that an array of `a | b` is unambiguous. */
 function grouped(type: string): string {
   return type.includes(" | ") && !type.startsWith("{") ? `(${type})` : type;
 }
@@ -58,7 +56,7 @@ function boundsOf(schema: Json, type: unknown): string {
   return `${typeof format === "string" ? ` (${format})` : ""}${maxLength === undefined ? "" : ` up to ${maxLength} characters`}`;
 }
 
-/** Where the reference describes a schema. */
+/** A schema's anchor in the reference page. */
 export function anchorOf(name: string): string {
   return `schema-${name}`;
 }

@@ -1,10 +1,8 @@
-/**
- * This file writes numbers, times and commands for people. Pure, but for the language of the reader.
- */
+/** Formats numbers, times and commands for display. */
 import { isSafeInPath } from "../../openapi/client/names.ts";
 
 const counts = new Intl.NumberFormat("en");
-/** Made once: `toLocaleDateString` with options makes one at each call, for each row of a table. */
+/** Cached, because `toLocaleDateString` with options creates a formatter on every call. */
 const days = new Intl.DateTimeFormat("en-GB", { day: "numeric", month: "short", year: "numeric" });
 
 /** `12,345`. */
@@ -43,7 +41,7 @@ export function clock(iso: string | number): string {
   return new Date(iso).toLocaleTimeString("en-GB");
 }
 
-/** `text` as one word of a shell. */
+/** Quotes `text` as one shell word. */
 export function quoted(text: string): string {
   return /^[\w./:@%+=,-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }
@@ -55,12 +53,12 @@ export function keyUrl(key: string, ...query: readonly string[]): string {
   return `/v1/config/${isSafe ? key : "-"}${search === "" ? "" : `?${search}`}`;
 }
 
-/** Why a write failed. It says that nothing was written only where that is known. */
+/** Describes a failed write. It claims that nothing was written only if that is certain. */
 export function failedWrite(error: { readonly code: string; readonly detail: string }): string {
   return `${isUnknown(error) ? "The write may or may not have been applied" : "Nothing was written"}: ${error.detail}`;
 }
 
-/** Whether a write that failed may have happened all the same. */
+/** Whether a failed write may still have been applied. */
 export function isUnknown({ code }: { readonly code: string }): boolean {
   return code === "outcome_unknown" || code === "aborted" || code === "bad_response";
 }

@@ -1,16 +1,19 @@
 /**
- * This file decides which messages are accepted at all, before any state changes. It refuses instead of asserting,
- * because bytes from the network may say anything.
+ * Validates incoming messages before they change any state. Invalid messages are rejected, never
+ * asserted on, because the network can deliver anything.
  *
- * Who may send what. A node that lags receives messages from nodes that it does not know yet (§4.2.2): a later leader, and
- * candidates that need its vote. So appendEntries, heartbeats, snapshots and vote requests are accepted from every node whose
- * removal is not committed here. Every other message is an answer to this node, or a request to it as leader. It must come from a member
- * of a membership that is in force here or may be again, or (at a follower that lags) from its current leader. A node whose removal
- * is committed cannot win an election any more: a majority of the membership without it holds an entry that it lacks. So its messages
- * are refused, and it disturbs nobody.
+ * Senders. A lagging node receives messages from nodes that it does not know yet (§4.2.2): a later
+ * leader, or a candidate that needs its vote. AppendEntries, heartbeats, snapshots and vote
+ * requests are therefore accepted from any node whose removal is not committed locally. Every other
+ * message is a response to this node or a request to it as leader. Its sender must belong to a
+ * membership that is in effect or could be again after a truncation, or be the current leader of
+ * this lagging follower. A node whose removal is committed can no longer win an election, because a
+ * majority of the new membership has an entry that it lacks. Rejecting its messages keeps it from
+ * disrupting the cluster.
  *
- * What may be claimed. A leader's message names positions and terms. If it contradicts what is committed here, one of the
- * two logs belongs to another history: `logConflict`. Only a member's message proves that; a stranger's is just refused.
+ * Contents. If a leader's indexes and terms contradict locally committed entries, the two logs
+ * belong to different histories (`logConflict`). Only a member's message proves that. The same
+ * message from a non-member is merely rejected.
  */
 import { unreachable } from "../base/assert.ts";
 import { membershipFault, receivedIndexMax, termMax } from "./ceilings.ts";
@@ -23,7 +26,10 @@ import type { Effect, LogIndex, Message, MessageRefusal, NodeId, SnapshotMeta, T
 type Conflict = { readonly index: LogIndex; readonly ownTerm: Term | null; readonly leaderTerm: Term };
 type FromLeader = Extract<Message, { kind: "appendEntries" | "heartbeat" }>;
 
-/** Why `message` must be refused, or null. A conflict that a member has proven stops this node: `raft.conflicted`. */
+/**
+ * Returns why `message` must be rejected, or null if it is valid. A log conflict proven by a member
+ * also sets `raft.conflicted`, which stops this node.
+ */
 export function refusalOf(raft: Raft, message: Message): MessageRefusal | null {
   const { from } = message;
   if (message.to !== raft.options.id || from === raft.options.id) return "notForThisNode";
@@ -59,7 +65,7 @@ export function refusalOf(raft: Raft, message: Message): MessageRefusal | null {
   }
 }
 
-/** As `refusalOf`, for a received snapshot of the leader of `term` that is ready to be installed. */
+/** Like `validateMessage`, for a fully received snapshot from the leader of `term`. */
 export function snapshotRefusal(
   raft: Raft,
   received: { readonly from: NodeId; readonly term: Term; readonly snapshot: SnapshotMeta },
@@ -74,7 +80,7 @@ export function snapshotRefusal(
   return refuseConflict(raft, from, termConflict(raft, index, lastIncludedTerm));
 }
 
-/** Emits `messageRefused`, so that the node counts and logs the refusal. */
+/** Emits `messageRefused`, which the driver counts and logs. */
 export function reportRefused(
   raft: Raft,
   refused: Pick<Extract<Effect, { kind: "messageRefused" }>, "from" | "messageKind" | "reason">,
@@ -82,7 +88,7 @@ export function reportRefused(
   raft.effects.push({ kind: "messageRefused", ...refused });
 }
 
-/** Whether `id` is a member: of the membership that is committed here, or of a later one in this node's log. */
+/** Whether `id` belongs to the committed membership or to a later one in the local log. */
 function isMember(raft: Raft, id: NodeId): boolean {
   if (raft.role.kind === "leader" && raft.role.progress.has(id)) return true;
   for (let i = raft.memberships.length - 1; i >= 0; i--) {
@@ -126,7 +132,7 @@ function mayTalk(raft: Raft, message: Message): boolean {
   }
 }
 
-/** A term has one leader (§3.4): a message that claims a term which another node leads, or this one, is refused. */
+/** Whether the sender claims a term that has another leader. A term has at most one (§3.4). */
 function isSecondLeader(raft: Raft, heard: { readonly from: NodeId; readonly term: Term }): boolean {
   if (heard.term !== raft.currentTerm) return false;
   return raft.role.kind === "leader" || (raft.leaderId !== null && raft.leaderId !== heard.from);
@@ -134,7 +140,8 @@ function isSecondLeader(raft: Raft, heard: { readonly from: NodeId; readonly ter
 
 function conflictOf(raft: Raft, message: FromLeader): Conflict | null {
   if (message.kind === "heartbeat") {
-    // The leader knows by acknowledgements what this node holds: so this node's folder was restored from an older copy since.
+    // A heartbeat's `leaderCommit` never exceeds what this node acknowledged. If the log is
+    // shorter, the data directory was restored from an older copy.
     const isLost = message.leaderCommit > lastIndex(raft) && !isQuarantined(raft);
     return isLost ? { index: message.leaderCommit, ownTerm: null, leaderTerm: message.term } : null;
   }
@@ -148,7 +155,7 @@ function conflictOf(raft: Raft, message: FromLeader): Conflict | null {
   return null;
 }
 
-/** Whether `leaderTerm` at `index` contradicts what is committed here, as far as the own log still knows. */
+/** Compares `leaderTerm` with the committed entry at `index`, unless that entry was compacted. */
 function termConflict(raft: Raft, index: LogIndex, leaderTerm: Term): Conflict | null {
   if (index > raft.commitIndex) return null;
   const ownTerm = termAt(raft, index);

@@ -1,36 +1,47 @@
 /**
- * This file is how a follower finds out what became of proposals that it forwarded to a leader and that may have been lost on the way.
+ * The proposal flush lets a follower learn the outcome of forwarded proposals that may have been
+ * lost in transit. On the wire its messages are `proposeBarrier` and `proposeBarrierReached`.
  *
- * A proposal that is lost with its stream is in no log, but the node that forwarded it cannot know that: it would wait until its deadline
- * and answer that the outcome is unknown. So the follower asks. It raises its epoch (a number that counts up within one run, and that
- * every `proposeRequest` carries) and sends `proposeBarrier` with it. The leader remembers the highest epoch of each run for the rest
- * of its term, ignores requests of lower ones from then on, and answers with the end of its log, i. Once the follower has applied i,
- * every proposal that it placed in this term under a lower epoch, and that was not among the applied entries, is definitely not
- * accepted.
+ * A proposal that is lost with its stream is in no log, but the follower cannot know that. Without
+ * a flush it would wait for the deadline and report an unknown outcome. Instead:
  *
- * Why. Let p be such a proposal, placed in term T. Only the leader of T appends p (`proposals.ts`), and no node leads a term twice. Each
- * copy of the request either reached it before the barrier, and was refused or appended at or before i; or after it, and was ignored. So p
- * is at some j <= i in that leader's log or nowhere. What the follower applied at j is committed, and the same in all logs for ever: if
- * it was not p, p is committed nowhere, whatever became of that leader and its log. This needs nothing of the order in which
- * messages arrive: a request that comes late is ignored, a barrier that comes late or twice lowers no epoch, and its answer names an
- * end of the log that is further on, which is only more cautious. A lost message is repeated by the node, under the same epoch. An ignored
- * request is not refused: it may be the second copy of one that was appended.
+ * - The follower increments its epoch and sends it in `proposeBarrier`. The epoch is a counter per
+ *   incarnation, and every `proposeRequest` carries it.
+ * - For the rest of its term, the leader remembers each incarnation's highest epoch and ignores
+ *   requests with a lower one. It responds with its last log index, i.
+ * - The follower applies up to i. Any proposal that it forwarded in this term with a lower epoch,
+ *   and has not applied, is then definitely not accepted.
+ *
+ * Proof. Let p be such a proposal, forwarded in term T. Only the leader of T appends p
+ * (`proposals.ts`), and no node leads a term twice. A copy of the request that arrived before the
+ * flush was rejected or appended at or before i. A copy that arrived after it was ignored. So p is
+ * either at some j <= i in that leader's log, or nowhere. The entry that the follower applied at j
+ * is committed, and so is permanently the same in every log. If it was not p, then p is never
+ * committed, whatever happens to that leader and its log.
+ *
+ * The proof does not depend on message order. A late request is ignored. A late or duplicate flush
+ * lowers no epoch, and its response names a higher index, which is only more conservative. The
+ * driver retries a lost flush with the same epoch. An ignored request gets no rejection, because it
+ * may be the duplicate of one that was appended.
  */
 import { lastIndex } from "./log.ts";
 import { send } from "./outbox.ts";
 import type { LeaderState, Raft } from "./raft.ts";
 import type { Message } from "./types.ts";
 
-/** Runs of members that asked in one term; more are not answered, and wait for their deadlines. */
+/** Incarnations that a leader tracks per term. Others get no response and wait for deadlines. */
 const runsMax = 1000;
 
-/** Asks the leader what became of the proposals that this node forwarded under epochs below `epoch`. Does nothing without a leader. */
+/** Requests a flush of the proposals forwarded with epochs below `epoch`, if a leader is known. */
 export function askBarrier(raft: Raft, epoch: number): void {
   if (raft.role.kind !== "follower" || raft.leaderId === null) return;
   send(raft, raft.leaderId, { kind: "proposeBarrier", runId: raft.options.runId, epoch });
 }
 
-/** A member asks. Only the leader of the same term answers; in later terms the node's `proposals.ts` finds out by itself. */
+/**
+ * Handles a member's flush request. Only the leader of the same term responds. After a term change,
+ * the follower's driver learns the outcome from the entries that it applies.
+ */
 export function onProposeBarrier(raft: Raft, message: Extract<Message, { kind: "proposeBarrier" }>): void {
   const { from, runId, epoch } = message;
   if (raft.role.kind !== "leader") return;
@@ -41,12 +52,15 @@ export function onProposeBarrier(raft: Raft, message: Extract<Message, { kind: "
   send(raft, from, { kind: "proposeBarrierReached", runId, epoch, index: lastIndex(raft) });
 }
 
-/** Whether the run has already given up requests of `epoch`: such a request must be ignored. */
+/** Whether the sender has already flushed `epoch`. Such a request must be ignored. */
 export function isGivenUp(leader: LeaderState, request: { readonly runId: string; readonly epoch: number }): boolean {
   return request.epoch < (leader.barriers.get(request.runId) ?? 0);
 }
 
-/** The answer, for this run. One of an older term says nothing about this one. */
+/**
+ * Reports a flush response, unless it was meant for an earlier incarnation. It applies only to
+ * proposals of its own term.
+ */
 export function onProposeBarrierReached(raft: Raft, message: Extract<Message, { kind: "proposeBarrierReached" }>): void {
   const { runId, epoch, index, term } = message;
   if (runId === raft.options.runId) raft.effects.push({ kind: "barrierReached", epoch, index, term });

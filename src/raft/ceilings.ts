@@ -1,37 +1,41 @@
 /**
- * This file holds the ceilings of the numbers that travel between nodes. They stand far from the end of the exact integers, so that
- * adding to a received number never leaves them, and further from anything that an honest cluster reaches: at a million
- * terms or entries a second, 2^48 is nine years; as milliseconds it is nine thousand.
+ * Upper limits for numbers in peer messages. They are far below `Number.MAX_SAFE_INTEGER`, so
+ * arithmetic on a received number stays exact. A correct cluster never reaches them: 2^48 is nine
+ * years at a million terms or entries per second, and nine thousand years in milliseconds.
  */
 import type { Membership } from "./types.ts";
 
-/** The last term. A node that is there campaigns no more. */
+/** The highest term. A node that reaches it stops campaigning. */
 export const termMax = 2 ** 48;
 /** No node campaigns or leads with a log this long. */
 export const logIndexMax = 2 ** 48;
-/** The highest index that is accepted in a message: a leader that passes `logIndexMax` within a turn still sends what it appended. */
+/**
+ * The highest index accepted in a message. It exceeds `logIndexMax` because a leader that passes
+ * that limit during a step still sends the entries that it appended.
+ */
 export const receivedIndexMax = 2 * logIndexMax;
-/** Cluster time (ms) stops here; leaders stamp this value again. */
+/** Cluster time stops here: leaders keep stamping this value. */
 export const clusterTimeMsMax = 2 ** 48;
-/** Unix ms, in both directions: what a Date can hold, because people read the wall time of an entry as a date. */
+/** The range of a `Date` in both directions, since an entry's wall time is displayed as a date. */
 export const wallTimeMsMax = 8.64e15;
 /**
- * Members of a cluster, learners included. Each costs the leader a stream and a copy of every entry; more voters make a cluster slower,
- * not safer.
+ * The maximum cluster size, including learners. Each member costs the leader a stream and a copy of
+ * every entry, and more voters make a cluster slower, not safer.
  */
 export const membersMax = 15;
-/** Members of a membership that another node tells of: later versions may take more than this one. */
+/** The limit for a membership received from a peer. Later versions may allow larger clusters. */
 export const membersHeardMax = 64;
 /**
- * Members and removed ids together. Removed ids are kept for ever, in each membership: so many, of 64 characters, are half of a message of
- * one MiB. A cluster that replaces a member every day gets there in 22 years.
+ * The limit for current and removed member IDs together. Every membership carries all removed IDs,
+ * and this many 64-character IDs fill half of a 1 MiB message. A cluster that replaces one member a
+ * day reaches the limit in 22 years.
  */
 export const memberIdsMax = 8_192;
-/** Characters of a peer or API URL: a host name has at most 253. */
+/** The maximum length of a peer or API URL. A host name has at most 253 characters. */
 export const addressLengthMax = 320;
 const addressPattern = /^[\x21-\x7e]*$/;
 
-/** Why `membership` cannot be a cluster's, or null. Everything that `membershipAfter` returns passes. */
+/** Returns why `membership` is invalid, or null. Every result of `membershipAfter` is valid. */
 export function membershipFault(membership: Membership): string | null {
   const { voters, votersOutgoing, learners, learnersNext, removed } = membership;
   if (voters.length === 0) return "a membership without voters";
@@ -49,7 +53,7 @@ export function membershipFault(membership: Membership): string | null {
   const back = [...voting, ...learners, ...learnersNext].find((id) => gone.has(id));
   if (back !== undefined) return `${back} is a member and removed`;
   for (const [id, { peerUrl, apiUrl }] of Object.entries(membership.addresses)) {
-    // It travels in headers, and its length in characters is its weight.
+    // Addresses are sent in HTTP headers, and `entryBytes` counts one byte per character.
     if (!isAddress(peerUrl) || !isAddress(apiUrl))
       return `the address of ${id} is not plain ASCII of at most ${addressLengthMax}`;
   }

@@ -1,12 +1,17 @@
 /**
- * This file holds elections: who may campaign, who may grant a vote, and what the answers decide (§3.4, §3.6.1, §9.6).
+ * Leader election (§3.4), with the election restriction (§3.6.1) and PreVote (§9.6).
  *
- * Two nodes that notice at the same moment that their leader is gone would both win their PreVotes, vote for themselves, and wait for
- * a whole election timeout. Two rules keep that short. A pre-candidate gives way to another one that ranks before it, by the
- * later log, then by the smaller id; the order is total, so one of them goes on. And a candidate that is refused a vote after its
- * PreVote was granted tries again after a short random time, once in each period without a leader: a second refusal may mean that
- * answers take longer than that. Neither rule touches terms or votes, which make elections safe: a node that gives way just stops
- * asking, and another try is an election like any other, PreVote first.
+ * If two nodes detect a leader's failure at the same moment, both win their PreVotes, split the
+ * vote, and wait a full election timeout. Two rules shorten that:
+ *
+ * - A pre-candidate yields to one that outranks it, by the more up-to-date log and then by the
+ *   smaller ID. The order is total, so one of them continues.
+ * - A candidate that is denied a vote after winning its PreVote retries after a short random delay.
+ *   It does so once per leaderless period, because a second denial may mean that the round trip is
+ *   longer than that delay.
+ *
+ * Neither rule affects safety, which rests on terms and votes. A node that yields only stops
+ * requesting votes, and a retry is an ordinary election that starts with a PreVote.
  */
 import { unreachable } from "../base/assert.ts";
 import { logIndexMax, termMax } from "./ceilings.ts";
@@ -23,11 +28,14 @@ import { type LogIndex, type Message, type NodeId, type Term, toTerm } from "./t
 type VoteAsked = Extract<Message, { kind: "preVoteRequest" | "voteRequest" }>;
 type VoteAnswered = Extract<Message, { kind: "preVoteResponse" | "voteResponse" }>;
 
-/** Campaigns: by PreVote first, or at once when the leader hands over. A node that is no voter or is quarantined does nothing. */
+/**
+ * Starts an election: with a PreVote, or directly for a leadership transfer. Does nothing on a
+ * non-voter or a quarantined node.
+ */
 export function campaign(raft: Raft, how: "preVote" | "leadershipTransfer"): void {
   if (!isPromotable(raft) || raft.role.kind === "leader" || isQuarantined(raft)) return;
-  // A vote for itself would break the promise, too. Within one run the election timer waits long enough; a promise of an earlier run
-  // has no timer.
+  // Voting for itself would also break a read lease promise. The election timer outlasts this
+  // incarnation's promises, but no timer covers those of an earlier incarnation.
   if (how === "preVote" && isPromised(raft)) return;
   if (isAtCeiling(raft)) {
     resetElectionTimer(raft);
@@ -50,8 +58,9 @@ export function campaign(raft: Raft, how: "preVote" | "leadershipTransfer"): voi
 }
 
 /**
- * Whether a vote request must be ignored: a leader was heard within an election timeout (§4.2.3), so whoever
- * asks is removed, restarted or cut off. A transfer is the leader's own wish.
+ * Leader stickiness (§4.2.3): whether a vote request must be ignored because a leader made contact
+ * within the election timeout. Such a candidate is removed, restarted or partitioned. A leadership
+ * transfer is exempt, since the leader requested it.
  */
 export function sticksToLeader(raft: Raft, message: VoteAsked): boolean {
   if (message.kind === "voteRequest" && message.leadershipTransfer) return false;
@@ -63,7 +72,10 @@ function hearsLeader(raft: Raft): boolean {
   return raft.leaderId !== null && raft.electionElapsed < raft.options.electionTicks;
 }
 
-/** Answers a vote request of this term (or a later one, for PreVote). A learner answers, too: the candidate may know it as a voter. */
+/**
+ * Handles a vote request for the current term, or a PreVote request for a later one. Learners
+ * respond too, because the candidate may already know them as voters.
+ */
 export function answerVote(raft: Raft, message: VoteAsked): void {
   const preVote = message.kind === "preVoteRequest";
   const mayVote =
@@ -72,15 +84,17 @@ export function answerVote(raft: Raft, message: VoteAsked): void {
     (preVote && message.term > raft.currentTerm);
   const promised = isPromised(raft) && !(message.kind === "voteRequest" && message.leadershipTransfer);
   const upToDate = isUpToDate(raft, message);
-  // While a leader is heard, this node need not campaign. The id of a leader that has long been silent does not count: learners never
-  // forget it.
+  // A learner with a live leader need not campaign. `leaderId` alone does not show that, because
+  // learners never clear it on a timeout.
   if (!upToDate && isLearner(raft) && !hearsLeader(raft)) raft.mayCampaignAsLearner = true;
   const granted = mayVote && !promised && upToDate && !isQuarantined(raft);
   if (preVote) {
     if (granted && raft.role.kind === "preCandidate" && ranksBefore(raft, message)) giveWay(raft);
-    // The asker has no leader either, and cannot win this node's vote. This node may have asked too early, while the other still had one.
+    // The sender has no leader either, and cannot win this node's vote. This node's own PreVote may
+    // have been denied because it came while the sender still had a leader.
     if (!upToDate && raft.role.kind === "preCandidate") campaignEarlyOnce(raft);
-    // A granted answer carries the requested term; a refusal carries the current one, so that a candidate that lags learns it.
+    // A grant carries the requested term. A denial carries the current term, so that a lagging
+    // candidate learns it.
     const term = granted ? message.term : raft.currentTerm;
     raft.held.push({ kind: "preVoteResponse", from: raft.options.id, to: message.from, term, voteGranted: granted });
     return;
@@ -93,7 +107,7 @@ export function answerVote(raft: Raft, message: VoteAsked): void {
   sendDurably(raft, message.from, { kind: "voteResponse", voteGranted: granted });
 }
 
-/** Counts a vote response. Responses to an election that is over change nothing. */
+/** Counts a vote response. Responses to a finished election are ignored. */
 export function countVote(raft: Raft, message: VoteAnswered): void {
   const { role } = raft;
   if (message.kind === "preVoteResponse") {
@@ -102,14 +116,14 @@ export function countVote(raft: Raft, message: VoteAnswered): void {
   } else if (role.kind !== "candidate") {
     return;
   }
-  // The first answer of a voter stands.
+  // Only a voter's first response is counted.
   if (role.kind !== "candidate" && role.kind !== "preCandidate") return;
   if (!role.votes.has(message.from)) role.votes.set(message.from, message.voteGranted);
   if (role.kind === "candidate" && !message.voteGranted) campaignEarlyOnce(raft);
   decide(raft, role.kind, role.votes);
 }
 
-/** This node's vote for itself in `term` is durable. It counts if that election is still on. */
+/** Counts this node's vote for itself, now durable, if the election in `term` is still open. */
 export function countOwnVote(raft: Raft, term: Term): void {
   if (raft.role.kind !== "candidate" || raft.currentTerm !== term) return;
   raft.role.votes.set(raft.options.id, true);
@@ -141,13 +155,16 @@ function runForLeader(raft: Raft, leadershipTransfer: boolean): void {
   }
 }
 
-/** Whether another pre-candidate, whose log holds at least what this one's does, goes first. */
+/** Whether another pre-candidate, whose log is at least as up-to-date, outranks this node. */
 function ranksBefore(raft: Raft, other: VoteAsked): boolean {
   const isSameLog = other.lastLogTerm === lastTerm(raft) && other.lastLogIndex === lastIndex(raft);
   return !isSameLog || other.from < raft.options.id;
 }
 
-/** Stops asking, for half an election timeout at least; then it may try again, because the other one may fail. */
+/**
+ * Stops campaigning for at least half an election timeout. The node retries after that, in case the
+ * other pre-candidate fails.
+ */
 function giveWay(raft: Raft): void {
   becomeFollower(raft, raft.currentTerm, null);
   const half = Math.ceil(raft.options.electionTicks / 2);
@@ -155,7 +172,10 @@ function giveWay(raft: Raft): void {
   raft.electionTimeout = half + nextBelow(raft.random, half);
 }
 
-/** The vote is probably split, or nobody else can win it: draws a short random timeout from now, which differs from that of other candidates. */
+/**
+ * Shortens the election timeout when the vote is probably split or no other node can win. The new
+ * timeout is random, so that candidates do not collide again.
+ */
 function campaignEarlyOnce(raft: Raft): void {
   if (raft.campaignedEarly) return;
   raft.campaignedEarly = true;
@@ -163,12 +183,15 @@ function campaignEarlyOnce(raft: Raft): void {
   raft.electionTimeout = Math.min(raft.electionTimeout, soon);
 }
 
-/** Whether there is no later term to stand in, or no room in the log for what a leader appends. */
+/** Whether the term or the last log index has reached its upper limit. */
 export function isAtCeiling(raft: Raft): boolean {
   return raft.currentTerm >= termMax || lastIndex(raft) >= logIndexMax;
 }
 
-/** Whether the candidate's log holds at least what this one does (§3.6.1): the later last term, then the longer log. */
+/**
+ * Whether the candidate's log is at least as up-to-date as the local one (§3.6.1). The later last
+ * term wins, then the longer log.
+ */
 function isUpToDate(raft: Raft, candidate: { readonly lastLogIndex: LogIndex; readonly lastLogTerm: Term }): boolean {
   const term = lastTerm(raft);
   return candidate.lastLogTerm > term || (candidate.lastLogTerm === term && candidate.lastLogIndex >= lastIndex(raft));
@@ -183,7 +206,7 @@ function otherVoters(raft: Raft): readonly NodeId[] {
   return [...new Set([...voters, ...votersOutgoing])].filter((id) => id !== raft.options.id);
 }
 
-/** Refuses a vote request of an older term, so that its sender learns the current term. */
+/** Denies a PreVote request from a stale term, so that the sender learns the current term. */
 export function refuseOldVote(raft: Raft, message: VoteAsked): void {
   if (message.kind === "preVoteRequest") send(raft, message.from, { kind: "preVoteResponse", voteGranted: false });
 }

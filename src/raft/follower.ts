@@ -1,6 +1,4 @@
-/**
- * This file is what a follower does with what a leader sends (figure 3.1, receiver implementation).
- */
+/** The receiver side of AppendEntries (figure 3.1), heartbeats and InstallSnapshot. */
 import { assert } from "../base/assert.ts";
 import { reportRefused } from "./admission.ts";
 import { agreeIndex, append, clusterTimeAt, lastIndex, restoreLog, termAt, truncate } from "./log.ts";
@@ -10,12 +8,13 @@ import type { Raft } from "./raft.ts";
 import { promise } from "./read-lease.ts";
 import { type Entry, type LogIndex, type Message, type NodeId, type SnapshotMeta, toLogIndex } from "./types.ts";
 
-/** Appends what is new, removes what conflicts, and answers once that is durable. */
+/** Truncates conflicting entries, appends new ones, and responds once they are durable. */
 export function onAppendEntries(raft: Raft, message: Extract<Message, { kind: "appendEntries" }>): void {
   const { from, prevLogIndex, prevLogTerm, entries, leaderCommit } = message;
   noteLeaderCommit(raft, leaderCommit);
   if (prevLogIndex < raft.commitIndex) {
-    // It agrees up to the commit index, as far as this log still knows (`admission.ts`); part of it may be compacted away.
+    // The logs match up to the commit index. `admission.ts` has checked the entries that are not
+    // compacted yet.
     sendDurably(raft, from, { kind: "appendEntriesAccepted", matchIndex: raft.commitIndex });
     return;
   }
@@ -28,21 +27,21 @@ export function onAppendEntries(raft: Raft, message: Extract<Message, { kind: "a
     return;
   }
   appendNew(raft, entries);
-  // Not the own last index: what follows the message's entries may be another leader's (§3.5).
+  // Not the local last index: entries after this message's may be another leader's (§3.5).
   const lastNewIndex = toLogIndex(prevLogIndex + entries.length);
   commitUpTo(raft, toLogIndex(Math.min(leaderCommit, lastNewIndex)));
   sendDurably(raft, from, { kind: "appendEntriesAccepted", matchIndex: lastNewIndex });
 }
 
 /**
- * Resets the election timer and commits. The leader's `leaderCommit` never exceeds what this node acknowledged, unless that was lost
- * here.
+ * Advances the commit index and responds. A heartbeat's `leaderCommit` never exceeds what this node
+ * acknowledged, so it is within the log unless the disk lost entries.
  */
 export function onHeartbeat(raft: Raft, message: Extract<Message, { kind: "heartbeat" }>): void {
   const { from, leaderCommit, round } = message;
   if (isQuarantined(raft) && leaderCommit > lastIndex(raft)) {
-    // The leader counts acknowledgements from before the damage. An idle leader sends no entries, so only this refusal shows it what
-    // was lost.
+    // The leader still counts acknowledgements from before the data loss. An idle leader sends no
+    // AppendEntries, so only this rejection tells it what to resend.
     reject(raft, from, { prevLogIndex: leaderCommit, agree: raft.commitIndex });
   } else {
     commitUpTo(raft, leaderCommit);
@@ -51,15 +50,15 @@ export function onHeartbeat(raft: Raft, message: Extract<Message, { kind: "heart
 }
 
 /**
- * A whole snapshot is ready. Installs it if it is ahead of this node's log; the persist effect of the turn then carries it.
- * In both cases the leader is answered with how far this node's log reaches.
+ * Installs a fully received snapshot if it is ahead of the local log. This step's persist effect
+ * then carries it. Either way, the leader gets an acknowledgement of the commit index.
  */
 export function onSnapshot(raft: Raft, from: NodeId, snapshot: SnapshotMeta): void {
   const { lastIncludedIndex, lastIncludedTerm } = snapshot;
   if (lastIncludedIndex > raft.commitIndex) {
     if (termAt(raft, lastIncludedIndex) === lastIncludedTerm) commitUpTo(raft, lastIncludedIndex);
-    // Also a snapshot whose membership lacks this node: a later entry adds it. The membership follows the log, here as
-    // anywhere: until then this node campaigns no more than its log allows.
+    // This includes a snapshot whose membership lacks this node, which a later entry adds. Until
+    // then the node campaigns only if its log allows it, as always.
     else restoreLog(raft, snapshot);
   }
   sendDurably(raft, from, { kind: "appendEntriesAccepted", matchIndex: raft.commitIndex });
@@ -72,7 +71,7 @@ function reject(raft: Raft, to: NodeId, where: { readonly prevLogIndex: LogIndex
   sendDurably(raft, to, { kind: "appendEntriesRejected", prevLogIndex, hintIndex, hintTerm, quarantined: isQuarantined(raft) });
 }
 
-/** Whether the cluster time of the first new entry is below that of the entry before it; no honest leader sends that. */
+/** Whether the first new entry moves cluster time backwards. No correct leader sends that. */
 function fallsInTime(raft: Raft, entries: readonly Entry[]): boolean {
   const first = entries.find((entry) => termAt(raft, entry.index) !== entry.term);
   return first !== undefined && first.clusterTimeMs < clusterTimeAt(raft, toLogIndex(first.index - 1));
@@ -80,7 +79,8 @@ function fallsInTime(raft: Raft, entries: readonly Entry[]): boolean {
 
 function appendNew(raft: Raft, entries: readonly Entry[]): void {
   for (const entry of entries) {
-    // Same index and term: same entry, and everything before it. Only a real conflict removes anything (§3.5).
+    // Log Matching: the same index and term imply the same entry and the same prefix. Only a real
+    // conflict truncates the log (§3.5).
     if (termAt(raft, entry.index) === entry.term) continue;
     if (entry.index <= lastIndex(raft)) truncate(raft, entry.index);
     append(raft, entry);

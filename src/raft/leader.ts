@@ -1,6 +1,4 @@
-/**
- * This file is what a leader does to its own log: it appends, and it keeps one Progress for every member.
- */
+/** The leader's own log, and its set of one `Progress` per member. */
 import { assert } from "../base/assert.ts";
 import { clusterTimeMs } from "./cluster-clock.ts";
 import { append, durableIndex, lastIndex } from "./log.ts";
@@ -10,11 +8,14 @@ import { type LeaderState, membershipOf, type Raft } from "./raft.ts";
 import { forgetLease } from "./read-lease.ts";
 import { entryBytes, type LogIndex, type Payload, toLogIndex } from "./types.ts";
 
-/** Appends `payload` with the leader's term and time; it is sent at the end of the turn. Returns its index. */
+/**
+ * Appends `payload` with the leader's term and time, and returns its index. Replication happens at
+ * the end of the step.
+ */
 export function appendAsLeader(raft: Raft, leader: LeaderState, payload: Payload): LogIndex {
   const entry = {
     index: toLogIndex(lastIndex(raft) + 1),
-    // Only `step` moves a leader's term, and with it the role: the pair cannot come apart.
+    // Any term change also ends the leader role, so this is the term that `leader` won.
     term: raft.currentTerm,
     clusterTimeMs: clusterTimeMs(raft, leader),
     wallTimeMs: raft.wallTimeMs,
@@ -29,7 +30,10 @@ export function appendAsLeader(raft: Raft, leader: LeaderState, payload: Payload
   return entry.index;
 }
 
-/** Gives new members a Progress. Removed members keep theirs until the removal is committed, so that they receive that entry. */
+/**
+ * Creates a `Progress` for each new member. Removed members keep theirs until the removal is
+ * committed, so that they receive that entry.
+ */
 export function followMembership(raft: Raft, leader: LeaderState): void {
   for (const id of membersOf(membershipOf(raft))) {
     if (!leader.progress.has(id)) leader.progress.set(id, newProgress(lastIndex(raft)));
@@ -44,7 +48,9 @@ export function forgetRemoved(raft: Raft, leader: LeaderState): void {
   }
 }
 
-/** The leader counts itself like any follower: by what is durable (§10.2.1). */
+/**
+ * Updates the leader's own `matchIndex`. As for a follower, only durable entries count (§10.2.1).
+ */
 export function noteOwnProgress(raft: Raft, leader: LeaderState): void {
   const own = leader.progress.get(raft.options.id);
   if (own === undefined) return;

@@ -1,6 +1,6 @@
 /**
- * This file reads and changes the log as the algorithm sees it. Entries above the durable log are kept in memory until
- * `persisted` says that they are there, too.
+ * Raft's view of the log: the durable entries, followed by an unstable suffix that stays in memory
+ * until a `persisted` input confirms it.
  */
 import { assert } from "../base/assert.ts";
 import { at } from "../base/at.ts";
@@ -21,7 +21,7 @@ export function firstIndex(raft: Raft): LogIndex {
   return toLogIndex(raft.log.base.lastIncludedIndex + 1);
 }
 
-/** The last index of the log, whether or not it is durable yet; the base's when the log is empty. */
+/** The last index, durable or not. For an empty log it is the base's index. */
 export function lastIndex(raft: Raft): LogIndex {
   return toLogIndex(raft.log.unstableFrom + raft.log.unstable.length - 1);
 }
@@ -47,7 +47,10 @@ export function lastTerm(raft: Raft): Term {
   return term;
 }
 
-/** Whether an entry of the current term is committed. Before that, a leader's commit index may be lower than an earlier leader's was. */
+/**
+ * Whether an entry of the current term is committed. Until then, a leader's commit index may be
+ * lower than that of an earlier leader.
+ */
 export function hasCommittedInTerm(raft: Raft): boolean {
   return termAt(raft, raft.commitIndex) === raft.currentTerm;
 }
@@ -57,13 +60,16 @@ export function lastClusterTimeMs(raft: Raft): ClusterTimeMs {
   return clusterTimeAt(raft, lastIndex(raft));
 }
 
-/** The cluster time of the entry at `index`, which must be held, or be the base. */
+/** The cluster time at `index`, which must be in the log or be its base. */
 export function clusterTimeAt(raft: Raft, index: LogIndex): ClusterTimeMs {
   if (index === raft.log.base.lastIncludedIndex) return raft.log.base.clusterTimeMs;
   return at(entriesBetween(raft, { from: index, to: index, bytesMax: 1 }), 0).clusterTimeMs;
 }
 
-/** Entries `from` to `to`, both included, at least one, cut after the one that reaches `bytesMax`. */
+/**
+ * Returns entries `from` to `to` inclusive, stopping after the entry that reaches `bytesMax`.
+ * Always returns at least one.
+ */
 export function entriesBetween(
   raft: Raft,
   range: { readonly from: LogIndex; readonly to: LogIndex; readonly bytesMax: number },
@@ -89,7 +95,7 @@ export function entriesBetween(
   return entries;
 }
 
-/** Appends to the end, to be persisted at the end of the turn. */
+/** Appends an entry, which is persisted at the end of the step. */
 export function append(raft: Raft, entry: Entry): void {
   assert(entry.index === lastIndex(raft) + 1, `entry ${entry.index} does not follow ${lastIndex(raft)}`);
   raft.log.unstable.push(entry);
@@ -100,7 +106,7 @@ export function append(raft: Raft, entry: Entry): void {
   }
 }
 
-/** Removes `from` and everything after it, because the leader's log differs there. Asserts that none of it is committed. */
+/** Removes the entries from `from` on, which conflict with the leader's. None may be committed. */
 export function truncate(raft: Raft, from: LogIndex): void {
   assert(from > raft.commitIndex, `truncation at ${from} would lose committed entries up to ${raft.commitIndex}`);
   const { log } = raft;
@@ -111,7 +117,7 @@ export function truncate(raft: Raft, from: LogIndex): void {
     log.unstable.length = from - log.unstableFrom;
   }
   if (log.unsentFrom !== undefined && log.unsentFrom >= from) log.unsentFrom = undefined;
-  // A write under way may still carry the replaced entries; its completion must not count for the new ones.
+  // An in-flight write may carry the old entries. It must not mark the new ones as durable.
   for (const pending of raft.persistPending) {
     if (pending.lastIndex >= from) pending.lastIndex = toLogIndex(from - 1);
   }
@@ -119,11 +125,12 @@ export function truncate(raft: Raft, from: LogIndex): void {
 }
 
 /**
- * Where two logs may agree, as far as this one shows: the last index <= `index` whose term is <= `term` (§5.3 of the paper).
- * Terms never fall along a log, so binary search finds it: after a long partition thousands of entries may conflict.
+ * Returns the highest index at which the two logs may match: the last one <= `index` whose term is
+ * <= `term` (§5.3 of the paper). Terms never decrease along a log, so this is a binary search.
+ * After a long partition, thousands of entries may conflict.
  */
 export function agreeIndex(raft: Raft, index: LogIndex, term: Term): LogIndex {
-  // The base and everything below it count as agreeing: all of it is committed.
+  // Everything up to the base is committed, so it matches.
   let agree = Math.min(index, raft.log.base.lastIncludedIndex);
   let conflict = Math.min(index, lastIndex(raft)) + 1;
   while (agree + 1 < conflict) {
@@ -136,10 +143,10 @@ export function agreeIndex(raft: Raft, index: LogIndex, term: Term): LogIndex {
   return toLogIndex(agree);
 }
 
-/** Describes the state after `index` was applied; `index` must be applied and not below the base. */
+/** Returns the snapshot metadata for `index`, which must be applied and not below the base. */
 export function snapshotMetaAt(raft: Raft, index: LogIndex): SnapshotMeta {
   if (index === raft.log.base.lastIncludedIndex) return raft.log.base;
-  // Entries that were handed out count: the node may have applied them before the core receives `applied`.
+  // Compare with `applyingIndex`: the driver may have applied entries before it reports `applied`.
   assert(index <= raft.applyingIndex, `no state exists for ${index}: ${raft.applyingIndex} were handed out to be applied`);
   const entry = at(entriesBetween(raft, { from: index, to: index, bytesMax: 1 }), 0);
   return {
@@ -150,7 +157,7 @@ export function snapshotMetaAt(raft: Raft, index: LogIndex): SnapshotMeta {
   };
 }
 
-/** Cuts the log up to `base`, whose state is durable in the tables. */
+/** Compacts the log up to `base`. The state machine must be durable up to that index. */
 export function compact(raft: Raft, base: SnapshotMeta): void {
   assert(
     base.lastIncludedIndex <= raft.applyingIndex,
@@ -170,7 +177,7 @@ export function restoreLog(raft: Raft, base: SnapshotMeta): void {
   const next = toLogIndex(base.lastIncludedIndex + 1);
   raft.log = { base, unstable: [], unstableFrom: next, unsentFrom: undefined };
   raft.memberships = [{ index: base.lastIncludedIndex, membership: base.membership }];
-  // The completion of older writes counts for nothing any more: the write of the snapshot replaces what they carried.
+  // The snapshot supersedes in-flight writes, so they must not mark any later entry as durable.
   for (const pending of raft.persistPending) pending.lastIndex = base.lastIncludedIndex;
   raft.commitIndex = base.lastIncludedIndex;
   raft.applyingIndex = base.lastIncludedIndex;

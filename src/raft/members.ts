@@ -1,16 +1,13 @@
-/**
- * This file answers questions about a membership that need nothing else: who is in it, and who votes.
- */
 import type { Membership, NodeId } from "./types.ts";
 
-/** Every member of `membership`, once: voters of both halves and learners. */
+/** Lists every member once: the voters of both configurations, and the learners. */
 export function membersOf(membership: Membership): readonly NodeId[] {
   const { voters, votersOutgoing, learners, learnersNext } = membership;
   if (votersOutgoing.length + learners.length + learnersNext.length === 0) return voters;
   return [...new Set([...voters, ...votersOutgoing, ...learners, ...learnersNext])];
 }
 
-/** Whether `id` votes in `membership`, in either half of a joint one. */
+/** Whether `id` is a voter, in either configuration of a joint membership. */
 export function isVoter(membership: Membership, id: NodeId): boolean {
   return membership.voters.includes(id) || membership.votersOutgoing.includes(id);
 }

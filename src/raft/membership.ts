@@ -1,6 +1,7 @@
 /**
- * This file changes the membership (chapter 4). Every change of voters goes through a joint phase, which the leader that
- * sees it committed ends by itself; learners come and go in one step. One change at a time.
+ * Membership changes (chapter 4), one at a time. Every change of voters uses joint consensus
+ * (§4.3), and the leader that commits the joint membership appends the final one. Adding or
+ * removing a learner takes a single entry.
  */
 import { unreachable } from "../base/assert.ts";
 import { own } from "../base/own.ts";
@@ -11,7 +12,10 @@ import { membersOf } from "./members.ts";
 import { type LeaderState, membershipOf, type Raft } from "./raft.ts";
 import type { MemberAddress, Membership, MembershipChange, MembershipRefusal, NodeId } from "./types.ts";
 
-/** The first membership that `change` leads to, or why it cannot be made now. No other node refuses an entry with the result. */
+/**
+ * Returns the next membership for `change`, or why the change cannot start now. The result passes
+ * every peer's validation.
+ */
 export function membershipAfter(
   raft: Raft,
   leader: LeaderState,
@@ -29,8 +33,8 @@ export function membershipAfter(
 }
 
 /**
- * A membership takes effect when it is appended (§4.1). Without a live majority of the new voters nothing could be committed any more, not
- * even a change back.
+ * Rejects a change whose new voters have no live majority. A membership takes effect when it is
+ * appended (§4.1), so nothing could be committed afterwards, not even a revert.
  */
 function refuseQuorumLoss(raft: Raft, leader: LeaderState, { voters, votersOutgoing }: Membership): MembershipRefusal | null {
   if (votersOutgoing.length === 0) return null;
@@ -47,10 +51,10 @@ function refuseQuorumLoss(raft: Raft, leader: LeaderState, { voters, votersOutgo
   return isTooEarly ? { kind: "changeInProgress" } : { kind: "noLiveMajority", voters, unreachable };
 }
 
-/** Whether `membership`, once it is committed, already is what `change` asks for. */
+/** Whether `membership`, once committed, already has the result that `change` requests. */
 export function isAlready(membership: Membership, change: MembershipChange): boolean {
   const { voters, votersOutgoing, learners, addresses, removed } = membership;
-  // Until a joint phase is over, the old majority is still needed.
+  // A joint membership is not final: it still needs the old majority.
   const votes = (id: NodeId) => votersOutgoing.length === 0 && voters.includes(id);
   switch (change.kind) {
     case "addLearner": {
@@ -76,7 +80,7 @@ function changed(raft: Raft, leader: LeaderState, change: MembershipChange): Res
       if (membersOf(current).includes(change.id)) return err(alreadyMember(current, change.id));
       if (current.removed.includes(change.id)) return err({ kind: "idReused" });
       if (membersOf(current).length >= membersMax) return err({ kind: "tooManyMembers", max: membersMax });
-      // Counted here and not at removals, so that every member can always be removed.
+      // Checked on addition and not on removal, so that a member can always be removed.
       if (membersOf(current).length + current.removed.length >= memberIdsMax) {
         return err({ kind: "tooManyIds", max: memberIdsMax });
       }
@@ -108,8 +112,8 @@ function changed(raft: Raft, leader: LeaderState, change: MembershipChange): Res
 }
 
 /**
- * The membership that ends the joint phase, once its beginning is committed; null when there is nothing to end. Any
- * leader may find itself here, also one that did not begin the change.
+ * Returns the membership that leaves joint consensus, or null unless a joint membership is in
+ * effect and committed. Any leader may finish a change that an earlier leader started.
  */
 export function membershipAfterJoint(raft: Raft): Membership | null {
   const top = raft.memberships[raft.memberships.length - 1];
@@ -127,21 +131,25 @@ export function membershipAfterJoint(raft: Raft): Membership | null {
   };
 }
 
-/** A change may start only when the last one is committed, and an entry of the current term is (the single-server bug found in 2015). */
+/**
+ * A change may start only after the previous change and an entry of the current term are both
+ * committed. The second condition prevents the single-server change bug found in 2015.
+ */
 function isChangeInProgress(raft: Raft): boolean {
   const top = raft.memberships[raft.memberships.length - 1];
   if (top === undefined || top.index > raft.commitIndex || top.membership.votersOutgoing.length > 0) return true;
   return !hasCommittedInTerm(raft);
 }
 
-/** Why `id` cannot become a voter now, as far as the log knows; null when it can. */
+/** Returns why the leader's log and progress do not allow promoting `id` now, or null. */
 export function refusePromotion(raft: Raft, leader: LeaderState, id: NodeId): MembershipRefusal | null {
   const current = membershipOf(raft);
   if (current.voters.includes(id)) return alreadyMember(current, id);
   if (!current.learners.includes(id)) return { kind: "notLearner" };
   const progress = leader.progress.get(id);
   const lagEntries = lastIndex(raft) - (progress?.matchIndex ?? 0);
-  // A new Progress counts as active before the member ever answered; only an answer makes it replicate.
+  // A new `Progress` is active before the member has responded. The `replicate` state proves that
+  // it has.
   const isHeard = progress?.recentActive === true && progress.flow.kind === "replicate";
   const caughtUp = isHeard && lagEntries <= raft.options.promoteLagEntriesMax;
   return caughtUp ? null : { kind: "notCaughtUp", lagEntries };
@@ -152,7 +160,7 @@ function alreadyMember(current: Membership, id: NodeId): MembershipRefusal {
   return { kind: "alreadyMember", as: current.learners.includes(id) ? "learner" : "voter", address };
 }
 
-/** Who has one of these addresses; one that is empty is not known, and nobody's. */
+/** Finds the member that uses either URL. An empty URL means "unknown" and matches no member. */
 function memberAt(current: Membership, { peerUrl, apiUrl }: MemberAddress): NodeId | undefined {
   return membersOf(current).find((id) => {
     const address = own(current.addresses, id);

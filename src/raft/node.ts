@@ -1,6 +1,6 @@
 /**
- * This file is a node of Raft as the other rooms see it: they give it the inputs of its turns, and read what it knows. Its state never
- * leaves this room: a status is a frozen copy, so what was read of it cannot change while it is still used.
+ * The interface between Raft and other modules. The mutable state is never exposed: a status is a
+ * frozen copy, so it cannot change while a caller uses it.
  */
 import { clusterTimeAt } from "./cluster-clock.ts";
 import { durableIndex, entriesBetween, lastClusterTimeMs, lastIndex, snapshotMetaAt, termAt } from "./log.ts";
@@ -27,74 +27,89 @@ import type {
   VoteWithheld,
 } from "./types.ts";
 
-/** What a node knew after its last turn. Frozen. */
+/** A frozen copy of a node's state after its last step. */
 export type RaftStatus = {
   readonly id: NodeId;
   readonly currentTerm: Term;
   readonly role: Role;
   readonly leaderId: NodeId | null;
-  /** To whom a leader hands over right now. */
+  /** The target of a leadership transfer in progress. */
   readonly transferTo: NodeId | null;
   readonly commitIndex: LogIndex;
   readonly appliedIndex: LogIndex;
-  /** The log holds what is after it, up to `lastIndex`. */
+  /** The log has the entries after this index, up to `lastIndex`. */
   readonly baseIndex: LogIndex;
   readonly lastIndex: LogIndex;
-  /** Up to here the log is on disk. */
+  /** The last index that is on disk. */
   readonly durableIndex: LogIndex;
-  /** In force here, committed or not. */
+  /** The membership in effect, committed or not. */
   readonly membership: Membership;
-  /** That of the base and those of the log after it, with their indexes; the last one is in force. */
+  /** The base's membership and those in the log, with their indexes. The last one is in effect. */
   readonly memberships: readonly { readonly index: LogIndex; readonly membership: Membership }[];
-  /** What this node acknowledged and lost; null unless it is quarantined. */
+  /** The acknowledged entries that the disk lost. Null unless the node is quarantined. */
   readonly lostLog: LostLog | null;
   readonly voteWithheld: VoteWithheld | null;
-  /** The clock reading of the last turn, on the monotonic clock; 0 before the first. */
+  /** The last step's monotonic clock reading, or 0 before the first step. */
   readonly monotonicMs: number;
-  /** When a leader was last heard, on that clock; null in a run that heard none. */
+  /** The last contact from a leader, on the same clock. Null if this incarnation has had none. */
   readonly leaderHeardMs: number | null;
 };
 
-/** What a leader knows of a member, itself among them. Frozen. */
+/** A frozen copy of the leader's progress for one member, which may be the leader itself. */
 export type MemberProgress = Readonly<Pick<Progress, "matchIndex" | "nextIndex" | "recentActive" | "silentTicks">> & {
   readonly id: NodeId;
   readonly flow: Flow["kind"];
 };
 
-/** What may be asked of a node of Raft. Nothing of it changes the node, and every answer is as of its last turn. */
+/** A read-only view of a Raft node, as of its last step. */
 export type RaftView = {
   readonly options: RaftOptions;
-  /** The same object until the next turn. */
+  /** The same object until the next step. */
   readonly status: RaftStatus;
-  /** What this node, if it leads, knows of each member, and of those whose removal is not committed yet; else nothing. */
+  /**
+   * The progress of each member, including those whose removal is not committed yet. Empty unless
+   * this node is the leader.
+   */
   progress(): readonly MemberProgress[];
-  /** The cluster time that this node, if it leads, would stamp at `monotonicMs`, which is not before the last turn; else null. */
+  /**
+   * The cluster time that the leader would stamp at `monotonicMs`, which must not precede the last
+   * step. Null unless this node is the leader.
+   */
   clusterTimeMs(monotonicMs: number): ClusterTimeMs | null;
-  /** The cluster time that the log ends with. */
+  /** The cluster time of the last log entry. */
   lastClusterTimeMs(): ClusterTimeMs;
-  /** The term at `index`; undefined where the log was cut, or has not grown to. */
+  /** The term at `index`, or undefined if that entry is compacted or does not exist yet. */
   termAt(index: LogIndex): Term | undefined;
-  /** Entries `from` to `to`, both included and held, at least one, cut after the one that reaches `bytesMax`. */
+  /**
+   * Returns entries `from` to `to` inclusive, which must be in the log. Stops after the entry that
+   * reaches `bytesMax`, and always returns at least one.
+   */
   entries(range: { readonly from: LogIndex; readonly to: LogIndex; readonly bytesMax: number }): readonly Entry[];
-  /** What describes the state after `index` was applied; `index` must have been handed out to be applied, and not be cut. */
+  /** Snapshot metadata for `index`, which must be in an emitted `apply` and not be compacted. */
   snapshotMetaAt(index: LogIndex): SnapshotMeta;
-  /** Why this node, if it leads, would not make `id` a voter now, as far as the log knows; null when it would, or does not lead. */
+  /** Why the leader would not promote `id` now. Null if it would, or if this node is not leader. */
   refusePromotion(id: NodeId): MembershipRefusal | null;
 };
 
-/** A node of Raft, for the code that gives it the inputs of its turns. */
+/** A Raft node, as its driver uses it. */
 export type RaftNode = RaftView & {
-  /** Carries out one turn, and returns the orders that follow: see `step.ts`. */
+  /** Processes a batch of inputs and returns the effects to execute. See `step.ts`. */
   step(inputs: readonly Input[], log: LogReader): readonly Effect[];
 };
 
-/** A node as it comes up (§3.8). Throws InvariantViolation when `validateOptions` refuses its options, or what is remembered contradicts itself. */
+/**
+ * Creates a node from its persisted state (§3.8). Throws `InvariantViolation` if the options fail
+ * `validateOptions` or the persisted state is inconsistent.
+ */
 export function createRaftNode(options: RaftOptions, remembered: Remembered): RaftNode {
-  return new EnclosedRaft(createRaft(options, remembered));
+  return new RaftNodeImpl(createRaft(options, remembered));
 }
 
-/** A class, because V8 keeps an object literal with a getter as a hash table, and `status` is read a dozen times in each turn. */
-class EnclosedRaft implements RaftNode {
+/**
+ * A class, because V8 stores an object literal with a getter as a hash table, and `status` is read
+ * a dozen times per step.
+ */
+class RaftNodeImpl implements RaftNode {
   readonly #raft: Raft;
   #status: RaftStatus | undefined;
 
@@ -107,7 +122,7 @@ class EnclosedRaft implements RaftNode {
   }
 
   get status(): RaftStatus {
-    // Only a turn changes what it is made of.
+    // Only `step` changes the state, so the copy is cached until the next one.
     this.#status ??= statusOf(this.#raft);
     return this.#status;
   }

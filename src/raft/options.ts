@@ -1,28 +1,31 @@
 /**
- * This file declares the settings of a Raft node, and checks which of them fit together. Code that reads settings,
- * or makes a node, calls these checks; nothing compares settings a second time.
+ * Raft's settings and their validation. The settings parser and `createRaft` both call these
+ * checks, so no constraint is implemented twice.
  */
 import { err, ok, type Result } from "../base/result.ts";
 import type { NodeId } from "./types.ts";
 
-/** The settings about time. */
 export type RaftTiming = {
-  /** How long a tick is, by the clock of this node, in ms. Only promises, which are in ms, are compared with it. */
+  /**
+   * The length of a tick on the local clock. It converts tick counts for comparison with durations
+   * in milliseconds.
+   */
   readonly tickMs: number;
-  /** Without a leader for `electionTicks` up to twice that (drawn anew each time), a follower campaigns. */
+  /** The minimum election timeout. Each timeout is drawn at random from up to twice this value. */
   readonly electionTicks: number;
   readonly heartbeatTicks: number;
   /**
-   * For how many ms of its own monotonic clock this node promises, with each answer to a heartbeat, not to help elect anybody else; as a
-   * leader it serves reads on such promises of others. 0: neither. It must have been written down before the node started.
+   * How long each heartbeat response promises not to help elect another leader, on the local
+   * monotonic clock. As leader, the node serves reads based on its peers' promises. 0 disables
+   * both. The value must be persisted before the node starts.
    */
   readonly leasePromiseMs: number;
 };
 
-/** The settings of one run of one node. Counts and sizes are positive integers. */
+/** The settings of one incarnation of a node. Counts and sizes are positive integers. */
 export type RaftOptions = RaftTiming & {
   readonly id: NodeId;
-  /** The id of this run of the process; its proposals carry it. */
+  /** Identifies this incarnation of the process. Its proposals carry the ID. */
   readonly runId: string;
   /** Seeds the random election timeouts; should differ from node to node. */
   readonly seed: number;
@@ -31,15 +34,16 @@ export type RaftOptions = RaftTiming & {
   readonly inFlightMessagesMax: number;
   /** At least `messageBytesMax`. */
   readonly inFlightBytesMax: number;
-  /** A leader refuses proposals beyond this many bytes not yet committed; a first one always fits. */
+  /** A leader rejects proposals beyond this many uncommitted bytes. The first one always fits. */
   readonly uncommittedBytesMax: number;
   /** The target size of one apply effect. */
   readonly applyBytesMax: number;
-  /** A leader refuses proposals while its own state machine lags by this many entries. */
+  /** A leader rejects proposals while its state machine lags by more than this many entries. */
   readonly applyLagEntriesMax: number;
   /**
-   * For how many ms, counted from the first clock reading, an earlier run of this node may have promised that: what was written
-   * down before its first promise. 0 when no run ever promised. Kept whatever `leasePromiseMs` says.
+   * How long a promise by an earlier incarnation may still last, measured from the first clock
+   * reading. This is the `leasePromiseMs` that was persisted before that promise, or 0 if there
+   * never was one. It is honored even if `leasePromiseMs` is now 0.
    */
   readonly earlierPromiseMs: number;
   /** A learner that lags by this many entries or fewer may be promoted. */
@@ -48,14 +52,14 @@ export type RaftOptions = RaftTiming & {
   readonly initialElapsedTicks?: number;
 };
 
-/** Which setting does not fit, and why, in words that can stand after its name. */
+/** An invalid setting. `message` is worded to follow the setting's name. */
 export type OptionsFault = { readonly option: keyof RaftOptions; readonly message: string };
 
-/** The part of a promise that a leader relies on; the rest is far more than clock rates differ. */
+/** The fraction of a promise that a leader relies on. The margin far exceeds clock drift. */
 export const reliedOn = 0.8;
-/** Heartbeats in an election timeout, at least: two may be lost or late before a follower doubts its leader. */
+/** Lets two heartbeats be lost or late before a follower's election timeout expires. */
 const heartbeatsPerElectionMin = 3;
-const counted = [
+const countOptions = [
   "messageBytesMax",
   "inFlightMessagesMax",
   "inFlightBytesMax",
@@ -65,33 +69,33 @@ const counted = [
   "promoteLagEntriesMax",
 ] as const satisfies readonly (keyof RaftOptions)[];
 
-/** Returns `timing` when it fits together, or the first setting that does not. */
+/** Returns `timing` if it is valid, or else the first invalid setting. */
 export function validateTiming<Timing extends RaftTiming>(timing: Timing): Result<Timing, OptionsFault> {
   const { tickMs, electionTicks, heartbeatTicks, leasePromiseMs } = timing;
   if (!(tickMs > 0)) return fault("tickMs", `${tickMs} is not above 0`);
-  const uncounted = notPositive(timing, ["heartbeatTicks", "electionTicks"]);
-  if (uncounted !== undefined) return err(uncounted);
+  const invalidCount = notPositive(timing, ["heartbeatTicks", "electionTicks"]);
+  if (invalidCount !== undefined) return err(invalidCount);
   if (electionTicks < heartbeatsPerElectionMin * heartbeatTicks)
     return fault("electionTicks", `${electionTicks} is less than three times heartbeatTicks (${heartbeatTicks})`);
   if (leasePromiseMs === 0) return ok(timing);
-  // A lease that ends before the next heartbeat can extend it would serve no read for part of every interval.
+  // A lease that expires before the next heartbeat extends it would lapse in every interval.
   const heartbeatMs = heartbeatTicks * tickMs;
   if (!(leasePromiseMs * reliedOn > heartbeatMs))
     return fault("leasePromiseMs", `four fifths of ${leasePromiseMs} do not outlast the ${heartbeatMs} ms between heartbeats`);
-  // While the promise lasts nobody is elected: a longer one would hold up the elections that the timeout sets off.
+  // No leader can be elected during a promise, so a longer one would delay failover.
   const electionMs = electionTicks * tickMs;
   if (leasePromiseMs > electionMs)
     return fault("leasePromiseMs", `${leasePromiseMs} is longer than an election timeout (${electionMs} ms)`);
   return ok(timing);
 }
 
-/** Returns `options` when they fit together, or the first one that does not. */
+/** Returns `options` if they are valid, or else the first invalid setting. */
 export function validateOptions(options: RaftOptions): Result<RaftOptions, OptionsFault> {
   const timing = validateTiming(options);
   if (!timing.ok) return timing;
   if (options.runId === "") return fault("runId", "does not name the run");
-  const uncounted = notPositive(options, counted);
-  if (uncounted !== undefined) return err(uncounted);
+  const invalidCount = notPositive(options, countOptions);
+  if (invalidCount !== undefined) return err(invalidCount);
   const { messageBytesMax, inFlightBytesMax, earlierPromiseMs } = options;
   if (inFlightBytesMax < messageBytesMax)
     return fault("inFlightBytesMax", `${inFlightBytesMax} does not hold one message of messageBytesMax (${messageBytesMax})`);

@@ -1,6 +1,6 @@
 /**
- * This file keeps the durability contract (§3.8): what a message relies on is on disk before the message leaves. All that
- * one turn decided is one persist effect.
+ * The durability contract (§3.8): the state that a message depends on is on disk before the message
+ * is sent. All changes from one step go into one persist effect.
  */
 import { at } from "../base/at.ts";
 import { noteOwnProgress } from "./leader.ts";
@@ -8,7 +8,7 @@ import { durableIndex, lastIndex } from "./log.ts";
 import type { Raft } from "./raft.ts";
 import { type Message, type SnapshotMeta, type Term, toLogIndex } from "./types.ts";
 
-/** Emits one persist effect for what the turn changed; the messages held back in this turn wait for it. */
+/** Emits one persist effect for this step's changes. The step's deferred messages wait for it. */
 export function persistTurn(raft: Raft, snapshot: SnapshotMeta | undefined): void {
   const { log } = raft;
   const from = log.unsentFrom;
@@ -37,8 +37,8 @@ export function persistTurn(raft: Raft, snapshot: SnapshotMeta | undefined): voi
 }
 
 /**
- * Sends the messages that waited for the writes up to `sequence`. Returns the terms in which this node's vote for itself is now
- * durable.
+ * Sends the messages that waited for writes up to `sequence`. Returns the terms in which this
+ * node's vote for itself is now durable.
  */
 export function onPersisted(raft: Raft, sequence: number): readonly Term[] {
   const selfVotes: Term[] = [];
@@ -54,15 +54,15 @@ export function onPersisted(raft: Raft, sequence: number): readonly Term[] {
   return selfVotes;
 }
 
-/** Sends `message`, which waited for the disk. An acknowledgement takes the place of the one before it, if that says less. */
+/** Sends a deferred message. An acknowledgement replaces the preceding one if it subsumes it. */
 function release(raft: Raft, message: Message): void {
   const before = raft.effects[raft.effects.length - 1];
-  if (before?.kind === "send" && says(message, before.message)) raft.effects.pop();
+  if (before?.kind === "send" && subsumes(message, before.message)) raft.effects.pop();
   raft.effects.push({ kind: "send", message });
 }
 
-/** Whether `message` acknowledges to the same leader all that `other` does. */
-function says(message: Message, other: Message): boolean {
+/** Whether `message` acknowledges at least as much as `other`, to the same leader. */
+function subsumes(message: Message, other: Message): boolean {
   if (message.kind !== "appendEntriesAccepted" || other.kind !== message.kind) return false;
   return message.to === other.to && message.term === other.term && message.matchIndex >= other.matchIndex;
 }
@@ -74,7 +74,7 @@ function markDurable(raft: Raft, index: number): void {
   log.unstableFrom = toLogIndex(index + 1);
 }
 
-/** Nothing new to write: the messages rely at most on the newest write that is still under way. */
+/** With nothing new to write, the messages depend at most on the newest in-flight write. */
 function holdForLast(raft: Raft): void {
   const last = raft.persistPending[raft.persistPending.length - 1];
   if (last === undefined) {

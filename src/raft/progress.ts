@@ -1,49 +1,57 @@
-/**
- * This file is a leader's view of one member: what it holds, and how entries may flow to it.
- *
- *   probe      nothing is known: one message at a time until an answer
- *   replicate  the logs agree: messages are pipelined, `nextIndex` runs ahead, up to the in-flight limits
- *   snapshot   the entries it needs are gone: wait until a snapshot was sent
- */
+/** The leader's replication progress and flow control for one member. */
 import { at } from "../base/at.ts";
 import { type LogIndex, toLogIndex } from "./types.ts";
 
 type InFlight = { readonly lastIndex: LogIndex; readonly bytes: number };
 
-/** How entries flow to a member; the states are explained at the top of this file. */
+/**
+ * The replication state of a member:
+ *
+ * - `probe`: the match point is unknown. Send one message at a time, and pause until a response to
+ *   it or to a heartbeat arrives.
+ * - `replicate`: the logs match. Pipeline messages up to the in-flight limits, advancing
+ *   `nextIndex` optimistically.
+ * - `snapshot`: the entries that the member needs are compacted. Wait for the snapshot transfer.
+ */
 export type Flow =
-  | { readonly kind: "probe" /** A message is out; wait for its answer or a heartbeat's. */; readonly paused: boolean }
+  | { readonly kind: "probe"; readonly paused: boolean }
   | { readonly kind: "replicate"; readonly inFlight: readonly InFlight[]; readonly inFlightBytes: number }
   | { readonly kind: "snapshot" };
 
-/** What a leader knows of one member. `matchIndex < nextIndex` always; `commitSent` and `roundAcked` never fall. */
+/** Invariants: `matchIndex < nextIndex`, and `commitSent` and `roundAcked` never decrease. */
 export type Progress = {
-  /** Known to be durable there; falls only when a member says that its disk lost it. */
+  /** The last index known to be durable on the member. Decreases only if its disk loses entries. */
   matchIndex: LogIndex;
   /** The next entry to send; always above `matchIndex`. */
   nextIndex: LogIndex;
-  /** The newest `leaderCommit` that was sent to it. */
+  /** The highest `leaderCommit` sent to the member. */
   commitSent: LogIndex;
-  /** Whether the member answered since the last CheckQuorum. */
+  /** Whether the member has responded since the last CheckQuorum. */
   recentActive: boolean;
-  /** Ticks since its last answer; null before the first one, and from when its stream broke until the next one. */
+  /** Ticks since the last response. Null before the first, and from a broken stream to the next. */
   silentTicks: number | null;
-  /** The newest heartbeat round it answered. */
+  /** The highest heartbeat round that the member has acknowledged. */
   roundAcked: number;
-  /** A heartbeat response showed that it lags: send even an empty message, whose answer shows what was lost. */
+  /** The member lags. Send an AppendEntries even if empty: the response reveals lost messages. */
   nudge: boolean;
-  /** Whether a heartbeat response may cause a repetition: once an interval, else every read round would repeat what is on its way. */
+  /**
+   * Whether a heartbeat response may trigger a retransmission. Set once per heartbeat interval, or
+   * else every read round would resend the entries in flight.
+   */
   mayRepeat: boolean;
   flow: Flow;
 };
 
-/** How many unanswered messages with entries, and how many bytes of entries in them, one member may have. */
+/** Per-member limits on unacknowledged AppendEntries messages and on the entry bytes in them. */
 export type FlowLimits = { readonly inFlightMessagesMax: number; readonly inFlightBytesMax: number };
 
 const idle: Flow = { kind: "probe", paused: false };
 const flowing: Flow = { kind: "replicate", inFlight: [], inFlightBytes: 0 };
 
-/** A member that never answered: probed from the end of this log. It counts as active, else a new leader would step down at once. */
+/**
+ * Starts probing a member at the end of the leader's log. The member starts as active, or else a
+ * new leader would fail its first CheckQuorum.
+ */
 export function newProgress(lastIndex: LogIndex): Progress {
   return {
     matchIndex: toLogIndex(0),
@@ -58,18 +66,18 @@ export function newProgress(lastIndex: LogIndex): Progress {
   };
 }
 
-/** Falls back to one message at a time, from the first entry not known to be there. */
+/** Falls back to one message at a time, starting after `matchIndex`. */
 export function becomeProbe(progress: Progress): void {
   progress.nextIndex = toLogIndex(progress.matchIndex + 1);
   progress.flow = idle;
 }
 
-/** The entries it needs were compacted: sends none until a snapshot transfer has ended. */
+/** Suspends AppendEntries until a snapshot transfer finishes. */
 export function becomeSnapshot(progress: Progress): void {
   progress.flow = { kind: "snapshot" };
 }
 
-/** Whether another message with entries may go out. */
+/** Whether flow control allows another message with entries. */
 export function canSend(progress: Progress, limits: FlowLimits): boolean {
   switch (progress.flow.kind) {
     case "probe":
@@ -81,7 +89,7 @@ export function canSend(progress: Progress, limits: FlowLimits): boolean {
   }
 }
 
-/** Notes that entries up to `lastIndex` (or none, undefined) went out. */
+/** Records a sent AppendEntries. `lastIndex` is undefined if it had no entries. */
 export function noteSent(progress: Progress, sent: { readonly lastIndex: LogIndex | undefined; readonly bytes: number }): void {
   const flow = progress.flow;
   if (flow.kind === "probe") progress.flow = { kind: "probe", paused: true };
@@ -95,37 +103,37 @@ export function noteSent(progress: Progress, sent: { readonly lastIndex: LogInde
   }
 }
 
-/** The member holds everything up to `matchIndex`. Returns whether its `matchIndex` rose. */
+/** Records an acknowledgement up to `matchIndex`. Returns whether `matchIndex` advanced. */
 export function noteAccepted(
   progress: Progress,
   accepted: { readonly matchIndex: LogIndex; readonly firstIndex: LogIndex },
 ): boolean {
   const { matchIndex, firstIndex } = accepted;
-  const news = matchIndex > progress.matchIndex;
-  if (news) progress.matchIndex = matchIndex;
+  const advanced = matchIndex > progress.matchIndex;
+  if (advanced) progress.matchIndex = matchIndex;
   if (progress.nextIndex <= progress.matchIndex) progress.nextIndex = toLogIndex(progress.matchIndex + 1);
   switch (progress.flow.kind) {
     case "probe":
-      if (matchIndex < progress.matchIndex) return news;
+      if (matchIndex < progress.matchIndex) return advanced;
       progress.nextIndex = toLogIndex(progress.matchIndex + 1);
       progress.flow = flowing;
-      return news;
+      return advanced;
     case "snapshot":
-      // However it got there, the log holds what it needs next.
+      // However the member caught up, the leader's log has the next entry that it needs.
       if (progress.matchIndex + 1 >= firstIndex) {
         progress.nextIndex = toLogIndex(progress.matchIndex + 1);
         progress.flow = flowing;
       }
-      return news;
+      return advanced;
     case "replicate":
-      progress.flow = withoutAnswered(progress.flow.inFlight, matchIndex);
-      return news;
+      progress.flow = withoutAcknowledged(progress.flow.inFlight, matchIndex);
+      return advanced;
   }
 }
 
 /**
- * The member refused `prevLogIndex`. Returns whether to try again; false for an answer that later ones overtook.
- * `agreeIndex` is where the logs may agree.
+ * Records that the member rejected `prevLogIndex`. `agreeIndex` is the highest index at which the
+ * logs may match. Returns whether to retry, which is false for a stale rejection.
  */
 export function noteRejected(
   progress: Progress,
@@ -149,43 +157,44 @@ export function noteRejected(
 }
 
 /**
- * The member's disk lost what it held after `agreeIndex`. This is the only case in which `matchIndex` falls. What was committed by
- * counting it stays committed; a late duplicate of the refusal only makes the member acknowledge again.
+ * Records that the member's disk lost the entries after `agreeIndex`. This is the only case in
+ * which `matchIndex` decreases. Entries committed with its acknowledgement stay committed. A late
+ * duplicate of the rejection only makes the member acknowledge them again.
  */
 export function noteLogLost(progress: Progress, agreeIndex: LogIndex): void {
   progress.matchIndex = agreeIndex;
   if (progress.flow.kind !== "snapshot") becomeProbe(progress);
 }
 
-/** The member answered, as a follower of this leader. */
+/** Records a response from the member in this term. */
 export function noteHeard(progress: Progress): void {
   progress.recentActive = true;
   progress.silentTicks = 0;
 }
 
-/** A heartbeat was answered: what was sent before may be lost, so lets one message through. */
+/** Records a heartbeat response. Earlier messages may be lost, so it allows one retransmission. */
 export function noteHeartbeat(progress: Progress, lastIndex: LogIndex): void {
   noteHeard(progress);
   if (!progress.mayRepeat || progress.flow.kind === "snapshot") return;
   if (progress.flow.kind === "replicate" && progress.matchIndex >= lastIndex) return;
   progress.mayRepeat = false;
-  // A probe is repeated even when nothing is missing: only its answer ends the probing.
+  // Resend a probe even if no entry is missing, because only its response ends the probe state.
   if (progress.flow.kind === "probe") progress.flow = idle;
   progress.nudge = true;
 }
 
-/** The end of a snapshot transfer: continues after its index, or tries again when it was not delivered. */
+/** Resumes after the snapshot's index, or retries if the snapshot was not delivered. */
 export function noteSnapshotSent(progress: Progress, sent: { readonly index: LogIndex; readonly delivered: boolean }): void {
   if (progress.flow.kind !== "snapshot") return;
   becomeProbe(progress);
   if (sent.delivered) progress.nextIndex = toLogIndex(Math.max(sent.index + 1, progress.matchIndex + 1));
-  // The receiver has yet to install it: wait for its answer or a heartbeat's.
+  // The member still has to install it. Pause until a response to it or to a heartbeat arrives.
   progress.flow = { kind: "probe", paused: true };
 }
 
-function withoutAnswered(inFlight: readonly InFlight[], matchIndex: LogIndex): Flow {
-  let answered = 0;
-  while (answered < inFlight.length && at(inFlight, answered).lastIndex <= matchIndex) answered++;
-  const left = inFlight.slice(answered);
+function withoutAcknowledged(inFlight: readonly InFlight[], matchIndex: LogIndex): Flow {
+  let acknowledged = 0;
+  while (acknowledged < inFlight.length && at(inFlight, acknowledged).lastIndex <= matchIndex) acknowledged++;
+  const left = inFlight.slice(acknowledged);
   return { kind: "replicate", inFlight: left, inFlightBytes: left.reduce((sum, message) => sum + message.bytes, 0) };
 }

@@ -1,13 +1,14 @@
-/**
- * This file appends proposals, forwards them to the leader, or refuses them. None is dropped silently.
- */
+/** Each proposal is appended, forwarded to the leader, or rejected. None is dropped silently. */
 import { isGivenUp } from "./barrier.ts";
 import { appendAsLeader } from "./leader.ts";
 import { send } from "./outbox.ts";
 import type { LeaderState, Raft } from "./raft.ts";
 import type { Message, Proposal, RefusalReason } from "./types.ts";
 
-/** Proposals of this node. Each ends up in exactly one `proposalsPlaced` or `proposalsRefused` effect. */
+/**
+ * Handles local proposals. Each appears in exactly one `proposalsPlaced` or `proposalsRefused`
+ * effect.
+ */
 export function propose(
   raft: Raft,
   { epoch, proposals }: { readonly epoch: number; readonly proposals: readonly Proposal[] },
@@ -28,7 +29,7 @@ export function propose(
   raft.effects.push({ kind: "proposalsPlaced", sequences, term: raft.currentTerm });
 }
 
-/** Proposals that another node forwarded. Only the leader of the message's term appends them. */
+/** Handles forwarded proposals. Only the leader of the message's term appends them. */
 export function onProposeRequest(raft: Raft, message: Extract<Message, { kind: "proposeRequest" }>): void {
   const { from, proposals } = message;
   const runId = proposals[0]?.id.runId;
@@ -41,7 +42,7 @@ export function onProposeRequest(raft: Raft, message: Extract<Message, { kind: "
   if (refused !== null) send(raft, from, { kind: "proposeRefused", runId, ...refused });
 }
 
-/** Appends in order until a limit is met; everything after that is refused, too, so that the order is kept. */
+/** Appends until a limit is reached. All later proposals are rejected too, to preserve order. */
 function appendAll(
   raft: Raft,
   leader: LeaderState,
@@ -59,7 +60,7 @@ function refusal(raft: Raft, leader: LeaderState, bytes: number): RefusalReason 
   const { uncommittedBytesMax, applyLagEntriesMax } = raft.options;
   if (leader.transferTo !== null) return "leadershipTransfer";
   if (raft.commitIndex - raft.appliedIndex > applyLagEntriesMax) return "applyLag";
-  // A first one always fits, or a command larger than the limit could never be proposed.
+  // The first always fits, or else a command larger than the limit could never be proposed.
   if (leader.uncommittedBytes > 0 && leader.uncommittedBytes + bytes > uncommittedBytesMax) return "uncommittedLimit";
   return null;
 }

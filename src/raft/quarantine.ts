@@ -1,22 +1,26 @@
 /**
- * This file keeps a node whose disk lost part of the log out of elections until it holds all of that again.
+ * Quarantine keeps a node whose disk lost log entries out of elections until it has them again.
  *
- * Every entry that this node acknowledged, and that was or may yet be committed by counting it, lies at or below
- * `lostLog.lastIndex`, and was counted by a leader of a term up to `lostLog.term`. Let entry e be such an entry. A leader
- * of a later term that lacks e would need the vote of a node that acknowledged e: the others refuse it (§3.6.1), and this
- * node votes for nobody, so every later leader holds e. From such leaders alone this node learns what is committed.
- * It therefore holds e again, and its vote refuses as if nothing had happened, as soon as
+ * Let e be an entry that was committed, or may yet be, with this node's acknowledgement. Then e is
+ * at or below `lostLog.lastIndex`, and the leader that counted it had a term of at most
+ * `lostLog.term`. A later leader without e would need a vote from a node that acknowledged e. The
+ * other such nodes deny it (§3.6.1) and this node does not vote, so every later leader has e. This
+ * node learns the commit index only from such leaders. It therefore has e again, and can safely
+ * vote, once either condition holds:
  *
- *   - its commit index has reached `lostLog.lastIndex`, or
- *   - the entry at its commit index is of a term after `lostLog.term`: its leader held e before it appended that.
+ * - Its commit index has reached `lostLog.lastIndex`.
+ * - The entry at its commit index has a term above `lostLog.term`. The leader that appended it
+ *   already had e.
  *
- * The first lets it end under the leader that was there before the damage, the second when the lost log ended in entries
- * that nobody else had. Where both fail, because that leader is still the same and has nothing more to commit, this node
- * asks for a new one: it enters the next term, without standing for election.
+ * The first condition ends the quarantine under the leader from before the loss. The second covers
+ * a lost log that ended in entries that no other node had. Neither becomes true if the same leader
+ * stays and has nothing more to commit. This node then forces an election: it increments its term
+ * without campaigning.
  *
- * Votes given before the damage still count: term and vote were not lost (a node that lost them must not return). What it stores
- * meanwhile it acknowledges like any follower. An acknowledgement from before the damage that still counts at the leader
- * of the same term does no harm, for the reason above; a refusal marked `quarantined` tells that leader to send again.
+ * Votes cast before the loss stay valid, because the term and vote survived. A node that loses
+ * those must not rejoin. A quarantined node acknowledges new entries like any follower. The leader
+ * may still count an acknowledgement from before the loss, which is harmless by the argument above.
+ * A rejection marked `quarantined` makes that leader resend the entries.
  */
 import { termMax } from "./ceilings.ts";
 import { lastIndex, termAt } from "./log.ts";
@@ -24,30 +28,31 @@ import type { Raft } from "./raft.ts";
 import { becomeFollower } from "./roles.ts";
 import { type LogIndex, type LostLog, toLogIndex, toTerm } from "./types.ts";
 
-/** Whether this node must not help to elect anybody, itself included. */
+/** Whether this node must neither vote nor campaign. */
 export function isQuarantined(raft: Raft): boolean {
   return raft.lostLog !== null;
 }
 
 /**
- * Ends the quarantine when what was lost is held again, in the write of this turn: later than the entries it relies on,
- * or together with them. A crash before that write prolongs the quarantine, and no vote leaves before it either.
+ * Ends the quarantine once the lost entries are recovered. The change is persisted in this step's
+ * write, so never before the entries that it depends on. No vote is sent before that write, and a
+ * crash before it only prolongs the quarantine.
  */
 export function endQuarantine(raft: Raft): void {
-  if (raft.lostLog === null || !holdsAllAgain(raft, raft.lostLog)) return;
+  if (raft.lostLog === null || !hasRecovered(raft, raft.lostLog)) return;
   raft.lostLog = null;
   raft.recovery = null;
   raft.hardStateChanged = true;
 }
 
-/** Notes that the leader has committed up to `leaderCommit`, also when its message is refused otherwise. */
+/** Records the leader's commit index, even if the message that carries it is then rejected. */
 export function noteLeaderCommit(raft: Raft, leaderCommit: LogIndex): void {
   if (raft.lostLog === null) return;
-  const heard = raft.recovery?.leaderCommit ?? 0;
-  raft.recovery = { leaderCommit: toLogIndex(Math.max(heard, leaderCommit)), completeTicks: 0 };
+  const known = raft.recovery?.leaderCommit ?? 0;
+  raft.recovery = { leaderCommit: toLogIndex(Math.max(known, leaderCommit)), completeTicks: 0 };
 }
 
-/** One tick. Ends the term of a leader from before the damage that has committed nothing new for two election timeouts. */
+/** Deposes a leader from before the loss that has committed nothing for two election timeouts. */
 export function tickQuarantine(raft: Raft): void {
   const { lostLog, recovery, commitIndex } = raft;
   if (lostLog === null || recovery === null) return;
@@ -55,11 +60,12 @@ export function tickQuarantine(raft: Raft): void {
   recovery.completeTicks = isComplete ? recovery.completeTicks + 1 : 0;
   if (recovery.completeTicks < 2 * raft.options.electionTicks || raft.currentTerm > lostLog.term || raft.currentTerm >= termMax)
     return;
-  // The answer to its next heartbeat tells the leader of the new term; the no-op of the next one ends the quarantine.
+  // The next heartbeat response tells the leader about the new term. The next leader's no-op then
+  // ends the quarantine.
   becomeFollower(raft, toTerm(raft.currentTerm + 1), null);
 }
 
-function holdsAllAgain(raft: Raft, lost: LostLog): boolean {
+function hasRecovered(raft: Raft, lost: LostLog): boolean {
   const term = termAt(raft, raft.commitIndex);
   return raft.commitIndex >= lost.lastIndex || (term !== undefined && term > lost.term);
 }

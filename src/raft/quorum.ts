@@ -1,21 +1,20 @@
 /**
- * This file is the arithmetic of majorities, alone and joint (§4.3): while a membership is joint, nothing is decided
- * without a majority of both halves.
+ * Quorum arithmetic. Under joint consensus (§4.3), every decision needs a majority of both the old
+ * and the new voters.
  */
 import { at } from "../base/at.ts";
 import type { Membership, NodeId } from "./types.ts";
 
-/** How an election stands. */
 export type VoteResult = "won" | "lost" | "pending";
 
-/** The highest value that a majority of every half has reached; `reachedBy` gives each voter's own. */
+/** The highest value that a quorum has reached. `reachedBy` returns each voter's value. */
 export function quorumValue(membership: Membership, reachedBy: (id: NodeId) => number): number {
   const incoming = majorityValue(membership.voters, reachedBy);
   if (membership.votersOutgoing.length === 0) return incoming;
   return Math.min(incoming, majorityValue(membership.votersOutgoing, reachedBy));
 }
 
-/** What `votes` (true granted, false rejected, absent unknown) decide. */
+/** Tallies `votes`: true is granted, false is denied, and a missing voter has not responded. */
 export function voteResult(membership: Membership, votes: ReadonlyMap<NodeId, boolean>): VoteResult {
   const incoming = majorityVote(membership.voters, votes);
   if (membership.votersOutgoing.length === 0) return incoming;
@@ -24,14 +23,14 @@ export function voteResult(membership: Membership, votes: ReadonlyMap<NodeId, bo
   return incoming === "lost" || outgoing === "lost" ? "lost" : "pending";
 }
 
-/** Whether the nodes for which `holds` is true include a majority of every half. */
+/** Whether the voters that satisfy `holds` form a quorum. */
 export function hasQuorum(membership: Membership, holds: (id: NodeId) => boolean): boolean {
   return quorumValue(membership, (id) => (holds(id) ? 1 : 0)) === 1;
 }
 
 function majorityValue(voters: readonly NodeId[], reachedBy: (id: NodeId) => number): number {
   if (voters.length === 0) return 0;
-  // Compared as numbers: the default sort compares text.
+  // The default sort would compare the numbers as strings.
   const values = voters.map(reachedBy).sort((a, b) => b - a);
   return at(values, Math.floor(voters.length / 2));
 }

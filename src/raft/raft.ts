@@ -1,6 +1,6 @@
 /**
- * This file is the state of one Raft node, and how it begins. Only the files of this room change the state,
- * through `step`, and read it; other rooms get copies (`node.ts`).
+ * The state of one Raft node. Only this module reads it, and only `step` changes it. Other modules
+ * get copies from `node.ts`.
  */
 import { assert } from "../base/assert.ts";
 import { at } from "../base/at.ts";
@@ -25,31 +25,34 @@ import {
   toLogIndex,
 } from "./types.ts";
 
-/** A read that the leader confirms: its index was fixed when it arrived, its round began afterwards (§6.4). */
+/**
+ * A read that waits for the leader to confirm its leadership (§6.4). `index` is fixed when the read
+ * arrives, and `round` starts after that.
+ */
 export type PendingRead = { readonly from: NodeId; readonly readId: number; readonly index: LogIndex; readonly round: number };
 
 /** A heartbeat round and when it was sent, on the leader's monotonic clock. */
 export type SentRound = { readonly round: number; readonly sentMs: number };
 
-/** What a leader knows of its lease. */
+/** The leader's read lease (`read-lease.ts`). */
 export type ReadLease = {
-  /** Rounds whose answers may still extend the lease, oldest first. */
+  /** Rounds whose responses may still extend the lease, oldest first. */
   sent: SentRound[];
-  /** Until when, on this node's monotonic clock, it relies on the promise of each member. */
+  /** When the leader stops relying on each member's promise, on the leader's monotonic clock. */
   readonly promisedUntilMs: Map<NodeId, number>;
   untilMs: number;
-  /** A leadership transfer was begun in this term: its election may come at any time, whatever was promised. */
+  /** Set once a leadership transfer starts in this term, since its election ignores promises. */
   void: boolean;
 };
 
-/** What a leader keeps besides its log; made anew by each election (figure 3.1, "volatile state on leaders"). */
+/** Volatile state on leaders (figure 3.1), reinitialized after each election. */
 export type LeaderState = {
   readonly kind: "leader";
-  /** Every member, this node included, and those whose removal is not committed yet. */
+  /** Covers every member, including this node and those whose removal is not committed yet. */
   readonly progress: Map<NodeId, Progress>;
-  /** The no-op with which this leadership began. */
+  /** The index of the no-op that started this term. */
   readonly firstIndex: LogIndex;
-  /** Cluster time at `clockStartMonotonicMs`: the last one in the own log when elected. */
+  /** The cluster time at `clockStartMonotonicMs`: that of the last log entry at election. */
   readonly clockStartMs: ClusterTimeMs;
   readonly clockStartMonotonicMs: number;
   heartbeatElapsed: number;
@@ -57,24 +60,24 @@ export type LeaderState = {
   heartbeatSentMs: number;
   uncommittedBytes: number;
   transferTo: NodeId | null;
-  /** The newest heartbeat round; all reads of rounds up to a confirmed one are answered. */
+  /** The newest heartbeat round. Confirming a round confirms the reads of all earlier ones. */
   round: number;
   reads: PendingRead[];
   readonly lease: ReadLease;
-  /** Arrived before the first commit of this term: their index is not known yet. */
+  /** Reads that arrived before this term's first commit. Their read index is not known yet. */
   earlyReads: { readonly from: NodeId; readonly readId: number }[];
-  /** For each run of a member that asked (`barrier.ts`), the epoch below which its requests come too late. */
+  /** The highest flushed epoch per incarnation (`barrier.ts`). Lower epochs are ignored. */
   readonly barriers: Map<string, number>;
 };
 
-/** The role and what only this role has: the votes so far, or a leader's state. */
+/** The role, with the state that exists only in that role. */
 export type RoleState =
   | { readonly kind: "follower" }
   | { readonly kind: "preCandidate"; readonly votes: Map<NodeId, boolean> }
   | { readonly kind: "candidate"; readonly votes: Map<NodeId, boolean>; readonly leadershipTransfer: boolean }
   | LeaderState;
 
-/** The log as the algorithm sees it: what is on disk, and over it what is on its way there. */
+/** The durable log's base, and the unstable suffix that is still being written. */
 export type RaftLog = {
   base: SnapshotMeta;
   /** The index of the first entry that is not known to be durable. */
@@ -84,73 +87,87 @@ export type RaftLog = {
   unsentFrom: LogIndex | undefined;
 };
 
-/** A persist effect that is not answered yet. Its `messages` are sent after `persisted`. */
+/** An in-flight persist effect. Its `messages` are sent after `persisted`. */
 export type PendingPersist = {
   readonly sequence: number;
-  /** The last entry it makes durable; lowered when entries it carried are replaced before it completes. */
+  /** The last index that it makes durable. Lowered if its entries are truncated meanwhile. */
   lastIndex: LogIndex;
   readonly messages: readonly Message[];
-  /** The term in which the own vote counts once it is durable, or null. */
+  /** The term of the vote for itself that this write makes durable, or null. */
   readonly selfVote: Term | null;
 };
 
-/** The whole state of one node. Changed only by the files of this room, through `step`. */
+/** The complete state of one node. */
 export type Raft = {
   readonly options: RaftOptions;
   readonly random: Random;
-  /** The durable log; set by `step` for the duration of a turn. */
+  /** The durable log, as passed to the current `step`. */
   disk: LogReader;
   effects: Effect[];
 
   currentTerm: Term;
   votedFor: NodeId | null;
   lostLog: LostLog | null;
-  /** While quarantined: how far the leader has committed, and for how many ticks all of that has been held here. */
+  /**
+   * During quarantine: the leader's commit index, and for how many ticks this node has matched it.
+   */
   recovery: { leaderCommit: LogIndex; completeTicks: number } | null;
   role: RoleState;
   leaderId: NodeId | null;
   log: RaftLog;
   commitIndex: LogIndex;
-  /** Handed out to be applied; `appliedIndex` follows. */
+  /** The last index emitted in an `apply` effect. `appliedIndex` trails it. */
   applyingIndex: LogIndex;
   appliedIndex: LogIndex;
-  /** The membership entries of the log above the base, and the base's; the last one is in force (§4.1). */
+  /** The base's membership, then those in the log. The last one is in effect (§4.1). */
   memberships: { readonly index: LogIndex; readonly membership: Membership }[];
 
   monotonicMs: number;
   wallTimeMs: number;
-  /** What is committed here contradicts the cluster's history: this node does not take part any more. */
+  /**
+   * Committed local entries contradict the cluster's history. The node has stopped participating.
+   */
   conflicted: boolean;
-  /** A candidate knows this learner as a voter, and has an older log than it: perhaps no other node can win. */
+  /**
+   * A candidate with an older log treats this learner as a voter. Possibly no other node can win.
+   */
   mayCampaignAsLearner: boolean;
-  /** A split vote was already repeated early in this period without a leader. */
+  /** Whether this leaderless period has already used its early retry after a split vote. */
   campaignedEarly: boolean;
-  /** When a leader was last heard, on the own monotonic clock; null in a run that heard none. */
+  /**
+   * The last contact from a leader, on the monotonic clock. Null if this incarnation has had none.
+   */
   leaderHeardMs: number | null;
   electionElapsed: number;
   electionTimeout: number;
-  /** Until when, on its monotonic clock, this node has promised not to help elect anybody else; null before the first clock reading. */
+  /**
+   * When the promise not to help elect another leader expires, on the monotonic clock. Null before
+   * the first clock reading.
+   */
   promisedUntilMs: number | null;
-  /** Ticks since a persist was emitted or answered while one is pending. */
+  /** Ticks without disk progress. Meaningful only while a persist is in flight. */
   diskElapsed: number;
 
   persistSequence: number;
   persistPending: PendingPersist[];
-  /** The newest persist that carried a hard state: what depends on the term or vote waits for it. */
+  /** The newest persist with a hard state. Messages that depend on the term or vote wait for it. */
   hardStateSequence: number;
   hardStateChanged: boolean;
   selfVote: Term | null;
-  /** Messages of this turn that wait for this turn's persist. */
+  /** Messages that wait for this step's persist. */
   held: Message[];
-  /** Read requests of this node that a leader has not answered, and for how many ticks. */
+  /** Local reads that await the leader's response, with their age in ticks. */
   reads: Map<number, number>;
   reported: { role: Role; term: Term; leaderId: NodeId | null };
 };
 
-/** What a node reads from its disk at start. Its durable tables contain all entries up to `appliedIndex`. */
+/** The state read from disk at startup. The state machine is durable up to `appliedIndex`. */
 export type Remembered = { readonly hardState: HardState; readonly log: LogReader; readonly appliedIndex: LogIndex };
 
-/** A node as it comes up: always a follower, whatever it was before (§3.8). `validateOptions` must hold of its options. */
+/**
+ * Creates the state of a node, which always starts as a follower (§3.8). The options must pass
+ * `validateOptions`.
+ */
 export function createRaft(options: RaftOptions, remembered: Remembered): Raft {
   const { hardState, log, appliedIndex } = remembered;
   const valid = validateOptions(options);
@@ -172,11 +189,11 @@ export function createRaft(options: RaftOptions, remembered: Remembered): Raft {
     role: { kind: "follower" },
     leaderId: null,
     log: { base: log.base, unstableFrom: toLogIndex(log.lastIndex + 1), unstable: [], unsentFrom: undefined },
-    // What was applied was committed.
+    // Applied entries are committed.
     commitIndex: appliedIndex,
     applyingIndex: appliedIndex,
     appliedIndex,
-    memberships: rememberedMemberships(log),
+    memberships: readMemberships(log),
     monotonicMs: 0,
     wallTimeMs: 0,
     conflicted: false,
@@ -198,12 +215,12 @@ export function createRaft(options: RaftOptions, remembered: Remembered): Raft {
   };
   resetElectionTimer(raft);
   raft.electionElapsed = options.initialElapsedTicks ?? 0;
-  // Nobody else could be elected, so there is nobody to wait for.
+  // No other node can be elected, so there is no reason to wait.
   if (isOnlyVoter(raft)) raft.electionTimeout = 1;
   return raft;
 }
 
-/** The membership in force. */
+/** The membership in effect: the last one in the log, committed or not. */
 export function membershipOf(raft: Raft): Membership {
   const last = raft.memberships[raft.memberships.length - 1];
   assert(last !== undefined, "a node without a membership");
@@ -218,9 +235,10 @@ export function resetElectionTimer(raft: Raft): void {
 }
 
 /**
- * Whether this node may become or stay a leader: it is a voter of the membership in force, or of one that is in force
- * again if uncommitted entries are lost. A removed node may be the only one whose log can win (§4.2.2); so may a
- * learner whose promotion is in the log of a candidate that needs its vote, but not in its own.
+ * Whether this node may become or remain leader. It must be a voter in the current membership, or
+ * in one that a truncation of uncommitted entries would restore, because a removed node may have
+ * the only log that can win (§4.2.2). The same holds for a learner whose promotion is missing from
+ * its own log, but is in the log of a candidate that needs its vote.
  */
 export function isPromotable(raft: Raft): boolean {
   if (raft.mayCampaignAsLearner) return true;
@@ -237,7 +255,7 @@ function isOnlyVoter(raft: Raft): boolean {
   return voters.length === 1 && votersOutgoing.length === 0 && voters[0] === raft.options.id;
 }
 
-function rememberedMemberships(log: LogReader): { index: LogIndex; membership: Membership }[] {
+function readMemberships(log: LogReader): { index: LogIndex; membership: Membership }[] {
   const memberships = [{ index: log.base.lastIncludedIndex, membership: log.base.membership }];
   let from = toLogIndex(log.base.lastIncludedIndex + 1);
   while (from <= log.lastIndex) {

@@ -1,45 +1,50 @@
 /**
- * This file is the read lease, an opt-in shortcut (§6.4.1): while a majority has promised not to elect another
- * leader, the leader answers reads without a heartbeat round. Each heartbeat response says for how long its sender promises that, so
- * nodes may have different settings. The sender keeps the promise by its own monotonic clock, also after a restart or a broken
- * connection. It is given after the heartbeat was sent, so the leader counts from the sending. What remains is that clocks may run at
- * different rates: leases are off by default.
+ * The optional read lease (§6.4.1). While a quorum has promised not to elect another leader, the
+ * leader serves reads without a heartbeat round.
+ *
+ * Each heartbeat response states the length of its promise, so nodes may have different settings.
+ * The follower keeps the promise by its own monotonic clock, even across a restart or a broken
+ * connection. The leader measures it from when it sent the heartbeat, which is earlier. Safety
+ * still depends on bounded clock drift, so read leases are off by default.
  */
 import { reliedOn } from "./options.ts";
 import { quorumValue } from "./quorum.ts";
 import { type LeaderState, membershipOf, type Raft, type ReadLease } from "./raft.ts";
 import type { NodeId } from "./types.ts";
 
-/** A lease that allows no reads yet: nobody has promised anything. */
+/** Creates a lease that has no promises yet, and so allows no reads. */
 export function newReadLease(): ReadLease {
   return { sent: [], promisedUntilMs: new Map(), untilMs: 0, void: false };
 }
 
-/** Whether this node promises, and may rely on promises: `leasePromiseMs` is above 0. */
+/** Whether this node makes promises and relies on those of its peers. */
 export function honorsLease(raft: Raft): boolean {
   return raft.options.leasePromiseMs > 0;
 }
 
-/** Promises, in the response that is about to be sent, to elect no other leader. Returns for how many ms from now; 0 for no promise. */
+/**
+ * Promises not to help elect another leader. Returns the duration for the heartbeat response, or 0
+ * for no promise.
+ */
 export function promise(raft: Raft): number {
   const { leasePromiseMs } = raft.options;
   raft.promisedUntilMs = Math.max(raft.promisedUntilMs ?? 0, raft.monotonicMs + leasePromiseMs);
   return leasePromiseMs;
 }
 
-/** Whether a promise of this run or an earlier one still forbids this node to vote. */
+/** Whether a promise by this or an earlier incarnation still forbids voting. */
 export function isPromised(raft: Raft): boolean {
   return raft.promisedUntilMs === null || raft.monotonicMs < raft.promisedUntilMs;
 }
 
-/** Called at the first clock reading of a run: promises of earlier runs count from there. */
+/** Starts timing the promises of earlier incarnations at this one's first clock reading. */
 export function noteFirstReading(raft: Raft): void {
   raft.promisedUntilMs ??= raft.monotonicMs + raft.options.earlierPromiseMs;
 }
 
 /**
- * The membership has changed, so earlier promises no longer come from the majority that counts. Responses to later rounds build the
- * lease up again.
+ * Resets the lease after a membership change, because its promises came from the old quorum.
+ * Responses to later rounds rebuild it.
  */
 export function forgetLease(leader: LeaderState): void {
   leader.lease.untilMs = 0;
@@ -47,41 +52,41 @@ export function forgetLease(leader: LeaderState): void {
   leader.lease.promisedUntilMs.clear();
 }
 
-/** Notes when `round` is sent; promises in its responses count from there. */
+/** Records when the current round is sent. Promises in its responses are measured from then. */
 export function noteRoundSent(raft: Raft, leader: LeaderState): void {
   if (!honorsLease(raft)) return;
   const { lease } = leader;
   lease.sent.push({ round: leader.round, sentMs: raft.monotonicMs });
-  // A promise in a response to a round this old would be over already.
+  // Drop rounds so old that a promise in their responses would already have expired.
   lease.sent = lease.sent.filter(({ sentMs }) => sentMs + raft.options.leasePromiseMs > raft.monotonicMs);
 }
 
-/** `from` has answered `round` and promised: extends the lease to what a majority of each half promises by now. */
+/** Records a member's promise and extends the lease to the time that a quorum has promised. */
 export function extendLease(
   raft: Raft,
   leader: LeaderState,
-  answer: { readonly from: NodeId; readonly round: number; readonly promiseMs: number },
+  response: { readonly from: NodeId; readonly round: number; readonly promiseMs: number },
 ): void {
   const { lease } = leader;
-  const { from, round, promiseMs } = answer;
+  const { from, round, promiseMs } = response;
   const sent = lease.sent.find((one) => one.round === round);
   if (sent === undefined || promiseMs === 0) return;
   const untilMs = sent.sentMs + leaseMs(raft, promiseMs);
   lease.promisedUntilMs.set(from, Math.max(lease.promisedUntilMs.get(from) ?? 0, untilMs));
   const newest = lease.sent[lease.sent.length - 1] ?? sent;
-  // This node helps to elect nobody else while it leads, and does not use the lease once it leads no more.
+  // The leader counts itself: it votes for no other node, and drops the lease on stepping down.
   const ownUntilMs = newest.sentMs + leaseMs(raft, raft.options.leasePromiseMs);
   lease.untilMs = quorumValue(membershipOf(raft), (id) =>
     id === raft.options.id ? ownUntilMs : (lease.promisedUntilMs.get(id) ?? 0),
   );
 }
 
-/** Whether the leader may answer a read now, at the turn's clock reading. */
+/** Whether the lease is valid at this step's clock reading. */
 export function holdsLease(raft: Raft, leader: LeaderState): boolean {
   return honorsLease(raft) && !leader.lease.void && raft.monotonicMs < leader.lease.untilMs;
 }
 
-/** How long a lease of such a promise may last from the sending of its heartbeat; no longer than one of this node's own. */
+/** How long after a heartbeat the leader relies on a promise. Capped by its own setting. */
 function leaseMs(raft: Raft, promiseMs: number): number {
   return Math.floor(Math.min(raft.options.leasePromiseMs, promiseMs) * reliedOn);
 }

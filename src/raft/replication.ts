@@ -1,6 +1,4 @@
-/**
- * This file moves a leader's entries to the other members, and finds out what is committed (§3.5, §3.6.2, §10.2.1).
- */
+/** Log replication and commitment on the leader (§3.5, §3.6.2, §10.2.1). */
 import { appendAsLeader, forgetRemoved } from "./leader.ts";
 import { agreeIndex, entriesBetween, firstIndex, lastIndex, termAt } from "./log.ts";
 import { membershipAfterJoint } from "./membership.ts";
@@ -23,7 +21,7 @@ import { type LeaderState, membershipOf, type Raft } from "./raft.ts";
 import { extendLease, noteRoundSent } from "./read-lease.ts";
 import { entryBytes, type LogIndex, type Message, type NodeId, toLogIndex } from "./types.ts";
 
-/** Sends every member what it may get now: entries as its flow allows, and the newest commit index. */
+/** Sends each member the entries that flow control allows, and the latest commit index. */
 export function replicate(raft: Raft, leader: LeaderState): void {
   for (const [id, progress] of leader.progress) {
     if (id === raft.options.id) continue;
@@ -31,26 +29,26 @@ export function replicate(raft: Raft, leader: LeaderState): void {
   }
 }
 
-/** Sends a heartbeat to all members; their responses confirm the leadership for the reads of the newest round. */
+/** Sends a heartbeat to every member. The responses confirm the reads of the newest round. */
 export function sendHeartbeats(raft: Raft, leader: LeaderState): void {
   leader.heartbeatElapsed = 0;
   leader.heartbeatSentMs = raft.monotonicMs;
   for (const [id, progress] of leader.progress) {
     if (id === raft.options.id) continue;
-    // Never beyond its matchIndex: the rest of its log may differ.
+    // Capped at `matchIndex`, because the rest of the member's log may differ.
     const leaderCommit = toLogIndex(Math.min(progress.matchIndex, raft.commitIndex));
     send(raft, id, { kind: "heartbeat", leaderCommit, round: leader.round });
   }
 }
 
-/** Begins a new heartbeat round: its responses confirm all reads that arrived before now. */
+/** Starts a heartbeat round. Its responses confirm every read that has arrived so far. */
 export function beginRound(raft: Raft, leader: LeaderState): void {
   leader.round++;
   noteRoundSent(raft, leader);
   sendHeartbeats(raft, leader);
 }
 
-/** A member holds more entries. May commit, complete a leadership transfer, and send further messages. */
+/** Records an acknowledgement, and completes a leadership transfer if its target has caught up. */
 export function onAccepted(raft: Raft, leader: LeaderState, message: Extract<Message, { kind: "appendEntriesAccepted" }>): void {
   const progress = leader.progress.get(message.from);
   if (progress === undefined) return;
@@ -62,7 +60,7 @@ export function onAccepted(raft: Raft, leader: LeaderState, message: Extract<Mes
   }
 }
 
-/** A member's log differs: tries again from where the two may agree (§5.3 of the paper). */
+/** Backs up to the highest index at which the logs may match (§5.3 of the paper). */
 export function onRejected(raft: Raft, leader: LeaderState, message: Extract<Message, { kind: "appendEntriesRejected" }>): void {
   const progress = leader.progress.get(message.from);
   if (progress === undefined) return;
@@ -72,7 +70,7 @@ export function onRejected(raft: Raft, leader: LeaderState, message: Extract<Mes
   noteRejected(progress, { prevLogIndex: message.prevLogIndex, agreeIndex: agree });
 }
 
-/** A member confirms a heartbeat round, and with it the leadership; it may extend the read lease. */
+/** Records that a member confirmed a heartbeat round, which may extend the read lease. */
 export function onHeartbeatResponse(
   raft: Raft,
   leader: LeaderState,
@@ -81,22 +79,22 @@ export function onHeartbeatResponse(
   const progress = leader.progress.get(message.from);
   if (progress === undefined) return;
   noteHeartbeat(progress, lastIndex(raft));
-  // Answers may arrive out of order; a round once confirmed stays so.
+  // Responses can arrive out of order, and a confirmed round must stay confirmed.
   const round = Math.min(message.round, leader.round);
   progress.roundAcked = Math.max(progress.roundAcked, round);
   extendLease(raft, leader, message);
 }
 
-/** A message to `peer` was dropped or its stream broke: falls back to probing, one message at a time. */
+/** Falls back to probing after a message to `peer` was dropped or its stream broke. */
 export function onUnreachable(leader: LeaderState, peer: NodeId): void {
   const progress = leader.progress.get(peer);
   if (progress === undefined) return;
   progress.silentTicks = null;
-  // What was in flight is probably lost; without this the pipeline would wait for it.
+  // The messages in flight are probably lost, and would otherwise stall the pipeline.
   if (progress.flow.kind === "replicate") becomeProbe(progress);
 }
 
-/** A snapshot transfer to `to` has ended; `delivered` is false when it failed. */
+/** Handles a finished snapshot transfer. `delivered` is false if it failed. */
 export function onSnapshotSent(
   leader: LeaderState,
   to: NodeId,
@@ -106,12 +104,13 @@ export function onSnapshotSent(
   if (progress !== undefined) noteSnapshotSent(progress, sent);
 }
 
-/** Commits what a majority holds. Returns whether the commit index moved. */
+/** Commits the entries that a quorum has stored. Returns whether the commit index advanced. */
 export function advanceCommit(raft: Raft, leader: LeaderState): boolean {
   const majority = quorumValue(membershipOf(raft), (id) => leader.progress.get(id)?.matchIndex ?? 0);
   const index = toLogIndex(Math.max(majority, raft.commitIndex));
   if (index === raft.commitIndex) return false;
-  // Only an entry of the own term commits by counting (§3.6.2): an older one could still be overwritten.
+  // Only entries of the current term commit by counting replicas (§3.6.2). An older entry could
+  // still be overwritten.
   if (termAt(raft, index) !== raft.currentTerm) return false;
   raft.commitIndex = index;
   const membership = membershipAfterJoint(raft);
@@ -119,7 +118,10 @@ export function advanceCommit(raft: Raft, leader: LeaderState): boolean {
   return true;
 }
 
-/** After a membership is committed: drops the Progress of removed members, once the commit index was sent to them. */
+/**
+ * Drops the `Progress` of removed members once their removal is committed. Call it after
+ * `replicate`, which sends them that commit index.
+ */
 export function settleMembership(raft: Raft, leader: LeaderState): void {
   const top = raft.memberships[raft.memberships.length - 1];
   if (top !== undefined && top.index <= raft.commitIndex) forgetRemoved(raft, leader);
@@ -136,7 +138,7 @@ function sendNext(raft: Raft, to: NodeId, progress: Progress): boolean {
   const prevLogIndex = toLogIndex(progress.nextIndex - 1);
   const prevLogTerm = termAt(raft, prevLogIndex);
   if (prevLogTerm === undefined) {
-    // The entries it needs were compacted. No snapshot is sent while the member does not answer.
+    // The entries that the member needs are compacted. Send a snapshot only if it is responsive.
     if (!progress.recentActive) return false;
     becomeSnapshot(progress);
     raft.effects.push({ kind: "sendSnapshot", to });

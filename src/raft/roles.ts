@@ -1,6 +1,4 @@
-/**
- * This file changes roles. Every role begins here, with the fields that only it has.
- */
+/** Role transitions. Each one creates the state that belongs to the new role. */
 import { assert } from "../base/assert.ts";
 import { startClock } from "./cluster-clock.ts";
 import { appendAsLeader, followMembership, noteOwnProgress } from "./leader.ts";
@@ -10,17 +8,17 @@ import { newReadLease } from "./read-lease.ts";
 import { dropOwnReads, dropReads } from "./reads.ts";
 import { type NodeId, type Term, toLogIndex, toTerm } from "./types.ts";
 
-/** Moves to `term` (never back) as a follower of `leaderId`, null while no leader is known. */
+/** Becomes a follower in `term`, which must not be lower. `leaderId` is null if unknown. */
 export function becomeFollower(raft: Raft, term: Term, leaderId: NodeId | null): void {
   if (raft.role.kind === "leader") dropReads(raft, raft.role);
   moveToTerm(raft, term);
   raft.role = { kind: "follower" };
   setLeader(raft, leaderId);
-  // A candidate with a later term is no leader: the timer starts anew only if it gets the vote.
+  // A higher term from a candidate does not reset the timer. Only granting it the vote does.
   if (leaderId !== null) resetElectionTimer(raft);
 }
 
-/** Begins a PreVote, which changes neither term nor vote (§9.6). Returns the votes, to be filled in. */
+/** Starts a PreVote, which changes neither term nor vote (§9.6). Returns the mutable tally. */
 export function becomePreCandidate(raft: Raft): Map<NodeId, boolean> {
   const votes = new Map([[raft.options.id, true]]);
   raft.role = { kind: "preCandidate", votes };
@@ -29,7 +27,7 @@ export function becomePreCandidate(raft: Raft): Map<NodeId, boolean> {
   return votes;
 }
 
-/** Begins an election in the next term. The vote for itself counts once it is durable. */
+/** Starts an election in the next term. The node's own vote counts once it is durable. */
 export function becomeCandidate(raft: Raft, leadershipTransfer: boolean): void {
   moveToTerm(raft, toTerm(raft.currentTerm + 1));
   raft.votedFor = raft.options.id;
@@ -39,7 +37,10 @@ export function becomeCandidate(raft: Raft, leadershipTransfer: boolean): void {
   resetElectionTimer(raft);
 }
 
-/** Begins a leadership with a no-op: nothing older commits without an entry of the own term (§3.6.2, §6.4). */
+/**
+ * Becomes leader and appends a no-op, since earlier entries commit only together with an entry of
+ * the current term (§3.6.2, §6.4).
+ */
 export function becomeLeader(raft: Raft): void {
   assert(raft.role.kind === "candidate", `a ${raft.role.kind} cannot become leader`);
   const leader: LeaderState = {
@@ -65,7 +66,7 @@ export function becomeLeader(raft: Raft): void {
   appendAsLeader(raft, leader, { kind: "noop" });
 }
 
-/** Notes who leads, null for unknown. Drops this node's reads that were sent to an earlier leader. */
+/** Records the leader, or null if unknown, and drops local reads sent to the previous one. */
 export function setLeader(raft: Raft, leaderId: NodeId | null): void {
   if (leaderId === raft.leaderId) return;
   raft.leaderId = leaderId;
@@ -81,6 +82,6 @@ function moveToTerm(raft: Raft, term: Term): void {
   raft.votedFor = null;
   raft.hardStateChanged = true;
   raft.selfVote = null;
-  // Also when the same node leads the new term: it has dropped the reads of the old one.
+  // Even if the same node leads the new term, it has dropped the old term's reads.
   dropOwnReads(raft);
 }

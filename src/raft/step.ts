@@ -1,6 +1,6 @@
 /**
- * This file is the entry to the core: `step` takes the inputs of one turn and returns the effects that follow. It is
- * synchronous and deterministic: the same state and the same inputs give the same state and the same effects.
+ * The Raft core is one synchronous, deterministic function. `step` takes a batch of inputs and
+ * returns effects. The same state and inputs always produce the same state and effects.
  */
 import { assert, unreachable } from "../base/assert.ts";
 import { err, ok, type Result } from "../base/result.ts";
@@ -52,27 +52,29 @@ import {
 const crashTicksMax = 4;
 
 /**
- * Carries out one turn: takes the inputs in order, the clock first, then does once what follows from all of them. `log` is
- * the durable log as it is now. Throws InvariantViolation when the state contradicts itself; the node must stop then.
+ * Processes the inputs in order, starting with the clock reading, then commits, replicates and
+ * persists once for the whole batch. `log` is the current durable log. Throws `InvariantViolation`
+ * if the state is inconsistent, after which the node must stop.
  */
 export function step(raft: Raft, inputs: readonly Input[], log: LogReader): readonly Effect[] {
-  // A leadership that begins in this turn counts from its reading: an older one would let cluster time run fast.
+  // A leader elected in this step starts its clock at this reading. A stale reading would make
+  // cluster time run fast.
   assert(inputs[0]?.kind === "clock", `a turn begins with ${inputs[0]?.kind}, not with its clock reading`);
   raft.disk = log;
   raft.effects = [];
   let snapshot: SnapshotMeta | undefined;
   for (const input of inputs) {
     const base = raft.log.base;
-    take(raft, input);
+    handleInput(raft, input);
     if (input.kind === "snapshotReceived" && raft.log.base !== base) snapshot = input.snapshot;
   }
   finishTurn(raft, snapshot);
-  // No message of this node can be relied on, neither new ones nor those that waited for the disk.
+  // A conflicted node's messages are unreliable, including those that waited for the disk.
   return raft.conflicted ? raft.effects.filter((effect) => effect.kind !== "send") : raft.effects;
 }
 
-function take(raft: Raft, input: Input): void {
-  // Writes that were begun are completed; everything else is ignored.
+function handleInput(raft: Raft, input: Input): void {
+  // A conflicted node only completes the work that it has already started.
   if (raft.conflicted && !["clock", "persisted", "applied", "compacted"].includes(input.kind)) return;
   switch (input.kind) {
     case "clock":
@@ -146,17 +148,17 @@ function onMessage(raft: Raft, message: Message): void {
   }
   if (message.term > raft.currentTerm) {
     if ((message.kind === "voteRequest" || message.kind === "preVoteRequest") && sticksToLeader(raft, message)) return;
-    const asksOnly = message.kind === "preVoteRequest" || (message.kind === "preVoteResponse" && message.voteGranted);
-    if (!asksOnly) becomeFollower(raft, message.term, isFromLeader(message) ? message.from : null);
+    const isPreVote = message.kind === "preVoteRequest" || (message.kind === "preVoteResponse" && message.voteGranted);
+    if (!isPreVote) becomeFollower(raft, message.term, isFromLeader(message) ? message.from : null);
   } else if (message.term < raft.currentTerm) {
-    answerOldTerm(raft, message);
+    onStaleTerm(raft, message);
     return;
   }
-  if (isFromLeader(message)) hearLeader(raft, message.from);
+  if (isFromLeader(message)) onLeaderContact(raft, message.from);
   handle(raft, message);
 }
 
-/** Does what an accepted message of this term asks for. What is meant for a role that this node does not have (any more) is ignored. */
+/** Dispatches a validated message. Messages for a role that this node does not have are ignored. */
 function handle(raft: Raft, message: Message): void {
   const leader = raft.role.kind === "leader" ? raft.role : null;
   switch (message.kind) {
@@ -196,7 +198,7 @@ function handle(raft: Raft, message: Message): void {
       onProposeBarrierReached(raft, message);
       return;
     case "proposeRefused":
-      // An earlier run of this node counted its proposals with the same numbers.
+      // An earlier incarnation used the same sequence numbers.
       if (message.runId !== raft.options.runId) return;
       raft.effects.push({ kind: "proposalsRefused", sequences: message.sequences, reason: message.reason });
       return;
@@ -211,12 +213,16 @@ function handle(raft: Raft, message: Message): void {
   }
 }
 
-/** A message of an old term has no effect; its sender is answered with the current term where that lets it go on. */
-function answerOldTerm(raft: Raft, message: Message): void {
+/**
+ * Handles a message from a stale term. It changes no state, but some senders need the current term
+ * to make progress.
+ */
+function onStaleTerm(raft: Raft, message: Message): void {
   switch (message.kind) {
     case "appendEntries":
     case "heartbeat":
-      // With PreVote and CheckQuorum no other message would depose an old leader, or free a node that is stuck in a later term.
+      // With PreVote and CheckQuorum, no other message would depose a stale leader or free a node
+      // that is stuck in a higher term.
       send(raft, message.from, { kind: "heartbeatResponse", round: 0, promiseMs: 0 });
       return;
     case "preVoteRequest":
@@ -249,8 +255,8 @@ function isFromLeader(message: Message): boolean {
   return message.kind === "appendEntries" || message.kind === "heartbeat";
 }
 
-/** A message of this term's leader arrived: a candidate becomes a follower, and the election timer restarts. */
-function hearLeader(raft: Raft, leaderId: NodeId): void {
+/** Records contact from this term's leader: becomes its follower and resets the election timer. */
+function onLeaderContact(raft: Raft, leaderId: NodeId): void {
   raft.leaderHeardMs = raft.monotonicMs;
   raft.mayCampaignAsLearner = false;
   if (raft.role.kind === "follower" && raft.leaderId === leaderId) raft.electionElapsed = 0;
@@ -263,17 +269,18 @@ function onPeerUnreachable(raft: Raft, peer: NodeId): void {
     return;
   }
   if (raft.leaderId !== peer || raft.role.kind !== "follower") return;
-  // This node has promised to wait: the leader may be alive although the connection broke, and serve reads on that promise.
+  // The leader may be alive despite the broken connection, and serve reads on this node's promise.
   if (honorsLease(raft) || isPromised(raft)) return;
-  // A dead process closes its connections: no need to wait for silence. If the others still hear the leader, they refuse
-  // the PreVote, and its next heartbeat makes it our leader again. Of those that campaign at the same moment, all but one give way.
+  // A crashed process closes its connections, so there is no need to wait for the election timeout.
+  // If the leader is alive, the other nodes deny the PreVote, and its next heartbeat restores
+  // `leaderId`. If several nodes campaign at once, all but one yield.
   setLeader(raft, null);
   raft.electionElapsed = 0;
   raft.electionTimeout = 1 + nextBelow(raft.random, Math.min(crashTicksMax, Math.ceil(raft.options.electionTicks / 8)));
 }
 
 function onSnapshotReceived(raft: Raft, input: { from: NodeId; term: Term; snapshot: SnapshotMeta }): void {
-  // The sender of this snapshot led another term: the leader of this one will send its own if it is still needed.
+  // The snapshot is from another term. The current leader sends its own if one is still needed.
   if (input.term !== raft.currentTerm) return;
   const reason = snapshotRefusal(raft, input);
   if (reason !== null) {
@@ -281,7 +288,7 @@ function onSnapshotReceived(raft: Raft, input: { from: NodeId; term: Term; snaps
     if (raft.conflicted) becomeFollower(raft, raft.currentTerm, null);
     return;
   }
-  hearLeader(raft, input.from);
+  onLeaderContact(raft, input.from);
   onSnapshot(raft, input.from, input.snapshot);
 }
 
@@ -300,11 +307,11 @@ function proposeMembership(raft: Raft, changeId: number, change: MembershipChang
   raft.effects.push({ kind: "membershipAccepted", changeId, index, term: raft.currentTerm, changed: isChange });
 }
 
-/** The entry that makes `change`; if nothing is to change, a clock entry, which commits only if this node still leads. */
+/** Returns the entry for `change`. If the change is a no-op, that is a clock entry. */
 function payloadFor(raft: Raft, leader: LeaderState, change: MembershipChange): Result<Payload, MembershipRefusal> {
   if (leader.transferTo === null && isAlready(membershipOf(raft), change)) {
     if (leader.uncommittedBytes > raft.options.uncommittedBytesMax) return err({ kind: "changeInProgress" });
-    // Only a new entry proves that this node still leads: the others may have elected another leader already.
+    // Only committing a new entry proves that no other leader has been elected meanwhile.
     return ok({ kind: "clock" });
   }
   const next = membershipAfter(raft, leader, change);
@@ -314,7 +321,7 @@ function payloadFor(raft: Raft, leader: LeaderState, change: MembershipChange): 
 function wantTransfer(raft: Raft, to: NodeId): void {
   if (raft.role.kind !== "leader" || to === raft.options.id || raft.role.transferTo === to) return;
   const progress = raft.role.progress.get(to);
-  // A learner would not campaign, and the cluster would refuse proposals for an election timeout.
+  // A learner would not campaign, and the leader would reject proposals for an election timeout.
   if (progress === undefined || !isVoter(membershipOf(raft), to)) return;
   raft.role.transferTo = to;
   raft.role.lease.void = true;
@@ -322,7 +329,7 @@ function wantTransfer(raft: Raft, to: NodeId): void {
   if (progress.matchIndex === lastIndex(raft)) send(raft, to, { kind: "timeoutNow" });
 }
 
-/** The end of a turn, done once: commit, replicate, confirm reads, persist, apply, report the role. */
+/** Runs once per step: commit, replicate, confirm reads, persist, apply, and report the role. */
 function finishTurn(raft: Raft, snapshot: SnapshotMeta | undefined): void {
   if (raft.role.kind === "leader") {
     const leader = raft.role;
@@ -330,10 +337,10 @@ function finishTurn(raft: Raft, snapshot: SnapshotMeta | undefined): void {
     replicate(raft, leader);
     advanceReads(raft, leader);
     settleMembership(raft, leader);
-    // The entries that only this learner held are committed, so a majority of voters can elect one of themselves.
+    // The entries that only this learner had are now committed, so the voters can elect a leader.
     if (raft.mayCampaignAsLearner && hasCommittedInTerm(raft)) raft.mayCampaignAsLearner = false;
-    // A leader whose removal is committed has sent the others that commit index, and steps down (§4.2.2); so does one whose log is at
-    // its ceiling.
+    // A leader steps down once its removal is committed (§4.2.2), having sent that commit index
+    // above. It also steps down when its log reaches the index limit.
     if (!isPromotable(raft) || isAtCeiling(raft)) becomeFollower(raft, raft.currentTerm, null);
   }
   endQuarantine(raft);
@@ -342,7 +349,7 @@ function finishTurn(raft: Raft, snapshot: SnapshotMeta | undefined): void {
   reportRole(raft);
 }
 
-/** Hands out committed entries, one batch at a time, so that a long backlog does not hold up the node. */
+/** Emits committed entries one batch at a time, so that a long backlog does not block the node. */
 function applyCommitted(raft: Raft): void {
   if (raft.applyingIndex > raft.appliedIndex || raft.applyingIndex >= raft.commitIndex) return;
   const from = toLogIndex(raft.applyingIndex + 1);

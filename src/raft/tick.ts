@@ -1,6 +1,4 @@
-/**
- * This file handles the passing of time: election timeouts, heartbeats, and the checks by which a leader steps down (§6.2).
- */
+/** Timers: election timeouts, heartbeats, and the checks that make a leader step down (§6.2). */
 import { campaign } from "./election.ts";
 import { isQuarantined, tickQuarantine } from "./quarantine.ts";
 import { hasQuorum } from "./quorum.ts";
@@ -18,33 +16,34 @@ export function onTick(raft: Raft): void {
   ageOwnReads(raft);
   tickQuarantine(raft);
   if (raft.role.kind === "leader") tickLeader(raft, raft.role);
-  // Without a disk it could not even vote for itself, but its growing term would depose the leader that the others elect.
+  // A node with a stalled disk cannot persist its own vote, but its rising term would depose the
+  // leader that the other nodes elect.
   else if (raft.electionElapsed >= raft.electionTimeout && !isDiskStalled(raft)) campaign(raft, "preVote");
 }
 
 function tickLeader(raft: Raft, leader: LeaderState): void {
   const { electionTicks, heartbeatTicks } = raft.options;
   for (const progress of leader.progress.values()) if (progress.silentTicks !== null) progress.silentTicks++;
-  // A disk that hangs while heartbeats go on would leave the cluster without progress and without an election.
+  // If heartbeats continued while the disk hangs, there would be neither progress nor an election.
   if (isDiskStalled(raft)) {
     becomeFollower(raft, raft.currentTerm, null);
     return;
   }
   if (raft.electionElapsed >= electionTicks) {
     raft.electionElapsed = 0;
-    // A transfer that took an election timeout has failed (§3.10).
+    // Abort a leadership transfer after an election timeout (§3.10).
     leader.transferTo = null;
-    if (!heardQuorum(raft, leader)) {
+    if (!checkQuorum(raft, leader)) {
       becomeFollower(raft, raft.currentTerm, null);
       return;
     }
   }
   leader.heartbeatElapsed++;
-  // A slow event loop delivers one tick an iteration, however long that takes, so the clock decides as well.
+  // A slow event loop delivers only one tick per iteration, so check the clock as well.
   const isOverdue = raft.monotonicMs - leader.heartbeatSentMs >= 2 * heartbeatTicks * raft.options.tickMs;
   if (leader.heartbeatElapsed < heartbeatTicks && !isOverdue) return;
   for (const progress of leader.progress.values()) progress.mayRepeat = true;
-  // Rounds extend a lease, so each heartbeat begins one; without leases, rounds are only begun for reads.
+  // Rounds extend the read lease, so each heartbeat starts one. Without leases, only reads do.
   if (honorsLease(raft)) beginRound(raft, leader);
   else sendHeartbeats(raft, leader);
 }
@@ -57,14 +56,16 @@ export function voteWithheld(raft: Raft): VoteWithheld | null {
   return raft.options.earlierPromiseMs > 0 && raft.leaderHeardMs === null && isPromised(raft) ? "leasePromise" : null;
 }
 
-/** Whether a write is under way and nothing came back from the disk for an election timeout. */
+/** Whether a write is in flight and the disk has completed nothing for an election timeout. */
 function isDiskStalled(raft: Raft): boolean {
   return raft.persistPending.length > 0 && raft.diskElapsed >= raft.options.electionTicks;
 }
 
-/** CheckQuorum: whether a majority answered since the last call; starts the next interval. */
-function heardQuorum(raft: Raft, leader: LeaderState): boolean {
-  const heard = hasQuorum(membershipOf(raft), (id) => id === raft.options.id || leader.progress.get(id)?.recentActive === true);
+/**
+ * CheckQuorum: returns whether a quorum has responded since the last call, and resets the flags.
+ */
+function checkQuorum(raft: Raft, leader: LeaderState): boolean {
+  const isActive = hasQuorum(membershipOf(raft), (id) => id === raft.options.id || leader.progress.get(id)?.recentActive === true);
   for (const progress of leader.progress.values()) progress.recentActive = false;
-  return heard;
+  return isActive;
 }

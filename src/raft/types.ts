@@ -1,6 +1,7 @@
 /**
- * This file names everything that crosses the border of the Raft core: entries, messages, inputs (facts that happened)
- * and effects (orders to carry out). Names are those of Ongaro's dissertation, figure 3.1; `§` always cites it.
+ * The types at the boundary of the Raft core: entries, messages, inputs (events) and effects
+ * (actions for the driver). Names follow figure 3.1 of Ongaro's dissertation, and `§` in this
+ * module cites the dissertation unless it names the paper.
  */
 
 import { assert, unreachable } from "../base/assert.ts";
@@ -10,30 +11,32 @@ import { type Brand, toCount } from "../base/brand.ts";
 export type Term = Brand<number, "Term">;
 /** A position in the log; the first entry has index 1, 0 is the position before it. */
 export type LogIndex = Brand<number, "LogIndex">;
-/** A member's name, never reused after removal: 1 to 64 of `a-z 0-9 . _ -`, starting with a letter or digit. */
+/**
+ * A member's ID, never reused after removal: 1 to 64 characters of `a-z 0-9 . _ -`, starting with a
+ * letter or digit.
+ */
 export type NodeId = Brand<string, "NodeId">;
-/** Milliseconds of cluster time: starts at 0, is stamped by leaders, never runs faster than real time. */
+/** Cluster time starts at 0, is stamped by leaders, and never runs faster than real time. */
 export type ClusterTimeMs = Brand<number, "ClusterTimeMs">;
 
-/** Makes a Term; throws InvariantViolation unless it is a safe integer >= 0. */
+/** Throws `InvariantViolation` unless `value` is a non-negative safe integer. */
 export function toTerm(value: number): Term {
   return toCount(value, "term") as Term;
 }
-/** Makes a LogIndex; throws InvariantViolation unless it is a safe integer >= 0. */
+/** Throws `InvariantViolation` unless `value` is a non-negative safe integer. */
 export function toLogIndex(value: number): LogIndex {
   return toCount(value, "log index") as LogIndex;
 }
-/** Makes a cluster time of milliseconds; throws InvariantViolation unless it is a safe integer >= 0. */
+/** Throws `InvariantViolation` unless `value` is a non-negative safe integer. */
 export function toClusterTimeMs(value: number): ClusterTimeMs {
   return toCount(value, "cluster time") as ClusterTimeMs;
 }
-/** Lower case, because host names and metrics fold it. */
+/** Lowercase only, because host names and metrics fold case. */
 export const nodeIdPattern = /^[a-z0-9][a-z0-9._-]{0,63}$/;
-/** Whether `value` may name a node; `toNodeId` asserts it. */
 export function isNodeId(value: string): value is NodeId {
   return nodeIdPattern.test(value);
 }
-/** Makes a NodeId; throws InvariantViolation unless `isNodeId` holds. Text from people or the network is checked first. */
+/** Throws `InvariantViolation` for an invalid ID. Check untrusted input with `isNodeId` first. */
 export function toNodeId(value: string): NodeId {
   assert(isNodeId(value), `node id ${JSON.stringify(value)} is not 1 to 64 of a-z 0-9 . _ -`);
   return value;
@@ -43,8 +46,9 @@ export function toNodeId(value: string): NodeId {
 export type MemberAddress = { readonly peerUrl: string; readonly apiUrl: string };
 
 /**
- * Who takes part. `votersOutgoing` is non-empty exactly while the membership is joint (§4.3): then every decision
- * needs a majority of both `voters` and `votersOutgoing`. `learnersNext` become learners when the joint phase ends.
+ * The cluster configuration. `votersOutgoing` is non-empty exactly during joint consensus (§4.3),
+ * when every decision needs a majority of both `voters` and `votersOutgoing`. `learnersNext` become
+ * learners when joint consensus ends.
  */
 export type Membership = {
   readonly voters: readonly NodeId[];
@@ -52,19 +56,24 @@ export type Membership = {
   readonly learners: readonly NodeId[];
   readonly learnersNext: readonly NodeId[];
   readonly addresses: Readonly<Record<string, MemberAddress>>;
-  /** Ids that were members once; they are refused for ever (a wiped node could vote twice). */
+  /** Former members. Their IDs are rejected permanently, because a wiped node could vote twice. */
   readonly removed: readonly NodeId[];
 };
 
-/** Names one proposal for ever: `runId` is one run of a node's process, `sequence` counts its proposals from 1. */
+/**
+ * Globally unique: `runId` identifies an incarnation, and `sequence` counts its proposals from 1.
+ */
 export type ProposalId = { readonly runId: string; readonly sequence: number };
-/** A command on its way into the log; `command` is opaque here. */
+/** A command to be appended to the log. Raft treats `command` as opaque. */
 export type Proposal = { readonly id: ProposalId; readonly command: Uint8Array };
 
-/** What an entry carries. Only commands and memberships change the replicated state; every entry moves its time on. */
+/**
+ * An entry's content. Every entry advances cluster time, but only commands and memberships change
+ * the replicated state.
+ */
 export type Payload =
   | ({ readonly kind: "noop" } & Migrated)
-  /** Carries nothing but its time. */
+  /** Only advances cluster time. */
   | { readonly kind: "clock" }
   | { readonly kind: "command"; readonly id: ProposalId; readonly command: Uint8Array }
   | ({ readonly kind: "membership"; readonly membership: Membership } & Migrated)
@@ -74,7 +83,10 @@ export type Payload =
 /** An entry from storage format 2 carries the rows that it writes, in place of its command. They are opaque here. */
 type Migrated = { readonly migrated?: Uint8Array };
 
-/** One slot of the log. `clusterTimeMs` never falls along a log; `wallTimeMs` (Unix) is for people, no rule reads it. */
+/**
+ * A log entry. `clusterTimeMs` never decreases along a log. `wallTimeMs` is Unix time for display,
+ * and no decision depends on it.
+ */
 export type Entry = {
   readonly index: LogIndex;
   readonly term: Term;
@@ -83,18 +95,21 @@ export type Entry = {
   readonly payload: Payload;
 };
 
-/** What a node must never forget (§3.8). */
+/** The state that must survive a restart (§3.8). */
 export type HardState = {
   readonly currentTerm: Term;
   readonly votedFor: NodeId | null;
-  /** Null unless this node is quarantined, that is until it holds again all that it had acknowledged (`quarantine.ts`). */
+  /** Non-null while the node is quarantined for losing acknowledged entries (`quarantine.ts`). */
   readonly lostLog: LostLog | null;
 };
 
-/** A log that this node acknowledged and lost: it reached at most to `lastIndex`, and the node's term was `term`. */
+/** An upper bound on the acknowledged entries that a node lost, and its term at the time. */
 export type LostLog = { readonly lastIndex: LogIndex; readonly term: Term };
 
-/** Names a state: all entries up to `lastIncludedIndex` are in it. The state before the first entry is one, too. */
+/**
+ * Describes the state after applying all entries up to `lastIncludedIndex`, which is 0 for the
+ * initial state.
+ */
 export type SnapshotMeta = {
   readonly lastIncludedIndex: LogIndex;
   readonly lastIncludedTerm: Term;
@@ -103,26 +118,29 @@ export type SnapshotMeta = {
 };
 
 /**
- * The durable log, read synchronously. Holds indexes `base.lastIncludedIndex + 1` to `lastIndex`. Only what a completed
- * write put there may be visible.
+ * A synchronous reader of the durable log, from `base.lastIncludedIndex + 1` to `lastIndex`. It
+ * must expose only completed writes.
  */
 export interface LogReader {
-  /** Describes the state before the first held entry. */
+  /** The state before the log's first entry. */
   readonly base: SnapshotMeta;
-  /** `base.lastIncludedIndex` when no entry is held. */
+  /** Equals `base.lastIncludedIndex` if the log is empty. */
   readonly lastIndex: LogIndex;
-  /** The term at `index`, also for the base; undefined outside of what is held. */
+  /** The term at `index`, including the base. Undefined outside the log. */
   term(index: LogIndex): Term | undefined;
   /**
-   * Entries `from` to `to`, both included, cut after the one that takes the sum of `entryBytes` to `bytesMax` or past
-   * it; at least one. All must be held.
+   * Returns entries `from` to `to` inclusive, which must be in the log. Stops after the entry that
+   * brings the sum of `entryBytes` to `bytesMax` or more, and always returns at least one.
    */
   entries(range: { readonly from: LogIndex; readonly to: LogIndex; readonly bytesMax: number }): readonly Entry[];
 }
 
 type Header = { readonly from: NodeId; readonly to: NodeId; readonly term: Term };
 
-/** What nodes say to each other. `term` is the sender's current term, but in a PreVote request the term it would take. */
+/**
+ * A message between nodes. `term` is the sender's current term, except in a PreVote request or
+ * grant, where it is the term that the candidate would campaign in.
+ */
 export type Message = Header &
   (
     | { readonly kind: "preVoteRequest"; readonly lastLogIndex: LogIndex; readonly lastLogTerm: Term }
@@ -131,7 +149,7 @@ export type Message = Header &
         readonly kind: "voteRequest";
         readonly lastLogIndex: LogIndex;
         readonly lastLogTerm: Term;
-        /** The leader asked for this election (§3.10), so leader stickiness does not apply. */
+        /** The leader requested this election (§3.10), so leader stickiness does not apply. */
         readonly leadershipTransfer: boolean;
       }
     | { readonly kind: "voteResponse"; readonly voteGranted: boolean }
@@ -147,32 +165,41 @@ export type Message = Header &
         readonly kind: "appendEntriesRejected";
         /** The `prevLogIndex` that did not match. */
         readonly prevLogIndex: LogIndex;
-        /** The follower's best guess of where the logs may agree: its last index with a term <= the leader's there. */
+        /**
+         * Where the logs may match: the follower's last index with a term <= the leader's there.
+         */
         readonly hintIndex: LogIndex;
         readonly hintTerm: Term;
-        /** The sender is quarantined: what it acknowledged beyond the hint is gone. */
+        /**
+         * The sender is quarantined and has lost the entries that it acknowledged after the hint.
+         */
         readonly quarantined: boolean;
       }
-    /** `round` proves leadership to pending reads; it counts up within a term. */
+    /** `round` increases within a term. Its responses confirm leadership for pending reads. */
     | { readonly kind: "heartbeat"; readonly leaderCommit: LogIndex; readonly round: number }
-    /** For `promiseMs` ms of the sender's clock it will not vote for another leader, whatever happens. 0: it promises nothing. */
+    /**
+     * The sender will not vote for another leader for `promiseMs` on its clock. 0 is no promise.
+     */
     | { readonly kind: "heartbeatResponse"; readonly round: number; readonly promiseMs: number }
     | { readonly kind: "readIndexRequest"; readonly readId: number }
-    /** `index` is null when the receiver is not (or no longer) a leader that can answer. */
+    /**
+     * `index` is null if the sender is not, or is no longer, a leader that can confirm the read.
+     */
     | { readonly kind: "readIndexResponse"; readonly readId: number; readonly index: LogIndex | null }
     /**
-     * Forwarded by a follower to the leader of `term`; no other term may append them. This and its refusal are the only
-     * messages that must not arrive twice: every copy would be an entry, or be refused after the first was appended.
+     * Forwarded by a follower to the leader of `term`, and never appended in another term. This and
+     * `proposeRefused` are the only messages that the transport must not duplicate: a copy would be
+     * appended again, or be rejected after the original was appended.
      */
     | { readonly kind: "proposeRequest"; readonly epoch: number; readonly proposals: readonly Proposal[] }
-    /** None of these was appended, and none will be because of the request. */
+    /** The request did not append these proposals, and never will. */
     | {
         readonly kind: "proposeRefused";
         readonly runId: string;
         readonly sequences: readonly number[];
         readonly reason: RefusalReason;
       }
-    /** Asks how far the leader's log reaches, and gives up what the run forwarded under lower epochs (`barrier.ts`). */
+    /** Requests the leader's last index and abandons requests with lower epochs (`barrier.ts`). */
     | { readonly kind: "proposeBarrier"; readonly runId: string; readonly epoch: number }
     | { readonly kind: "proposeBarrierReached"; readonly runId: string; readonly epoch: number; readonly index: LogIndex }
     | { readonly kind: "timeoutNow" }
@@ -182,9 +209,13 @@ export type Message = Header &
 export type RefusalReason = "noLeader" | "leadershipTransfer" | "uncommittedLimit" | "applyLag";
 
 /**
- * Why a message was refused. `notMember`, `removed`: its sender may not send it. `secondLeader`, `notLeader`: it claims a term
- * that another leads. `beyondOwnLog`: it acknowledges what its leader never sent. `logConflict`: it contradicts what is committed
- * here, or counts on what this node does not hold. `fallingTime`, `malformed`, `notForThisNode`: no honest node sends that.
+ * Why a message was rejected:
+ *
+ * - `notMember`, `removed`: the sender is not allowed to send it.
+ * - `secondLeader`, `notLeader`: it claims a term that another node leads.
+ * - `beyondOwnLog`: it acknowledges entries that the leader never sent.
+ * - `logConflict`: it contradicts committed entries, or relies on entries that this node lacks.
+ * - `fallingTime`, `malformed`, `notForThisNode`: no correct node sends it.
  */
 export type MessageRefusal =
   | "notForThisNode"
@@ -197,20 +228,23 @@ export type MessageRefusal =
   | "malformed"
   | "logConflict";
 
-/** What happened, as facts. `step` takes them and returns effects. */
+/** An event for `step` to process. */
 export type Input =
   /**
-   * The first input of every turn: the clocks as read by the driver, once a turn, after the turn's other inputs were collected:
-   * everything stepped in the turn had happened by then. `monotonicMs` never falls within a process; its zero means nothing.
+   * The first input of every step. The driver reads the clocks after collecting the other inputs,
+   * so all of them precede the reading. `monotonicMs` has an arbitrary origin and never decreases
+   * within a process.
    */
   | { readonly kind: "clock"; readonly monotonicMs: number; readonly wallTimeMs: number }
   | { readonly kind: "tick" }
   | { readonly kind: "messageReceived"; readonly message: Message }
-  /** `epoch` never falls within a run. */
+  /** `epoch` never decreases within an incarnation. */
   | { readonly kind: "proposed"; readonly epoch: number; readonly proposals: readonly Proposal[] }
-  /** Asks the leader, if one is known, what became of proposals forwarded under epochs below `epoch`. */
+  /**
+   * Requests a flush of the proposals forwarded with epochs below `epoch`, if a leader is known.
+   */
   | { readonly kind: "barrierWanted"; readonly epoch: number }
-  /** A leader appends an entry that carries nothing but the time; elsewhere it is ignored. */
+  /** Makes a leader append a clock entry. Other roles ignore it. */
   | { readonly kind: "clockEntryWanted" }
   | { readonly kind: "membershipProposed"; readonly changeId: number; readonly change: MembershipChange }
   | { readonly kind: "clusterVersionProposed"; readonly version: number }
@@ -218,7 +252,7 @@ export type Input =
   | { readonly kind: "persisted"; readonly sequence: number }
   /** The state machine has applied everything up to `index`. */
   | { readonly kind: "applied"; readonly index: LogIndex }
-  /** `readId` is unique over all runs of this node: a late answer to an earlier run must not match. */
+  /** `readId` is unique across incarnations, so a late response to an earlier one cannot match. */
   | { readonly kind: "readIndexWanted"; readonly readId: number }
   | { readonly kind: "transferWanted"; readonly to: NodeId }
   | { readonly kind: "campaignWanted" }
@@ -226,16 +260,18 @@ export type Input =
   | { readonly kind: "peerUnreachable"; readonly peer: NodeId }
   /** A liveness signal: the process of `peer` is alive, but its main thread is blocked (`stalls.ts`). */
   | { readonly kind: "peerStalled"; readonly peer: NodeId }
-  /** The state up to `base.lastIncludedIndex` is durable; the log up to there is about to be cut and no longer read. */
+  /**
+   * The state is durable up to `base`. The driver is about to delete the entries that it covers.
+   */
   | { readonly kind: "compacted"; readonly base: SnapshotMeta }
-  /** A whole snapshot from `from`, leader of `term`, lies ready to be installed. */
+  /** A complete snapshot from the leader of `term` is ready to install. */
   | { readonly kind: "snapshotReceived"; readonly from: NodeId; readonly term: Term; readonly snapshot: SnapshotMeta }
-  /** The end of a `sendSnapshot` effect. */
+  /** Completes a `sendSnapshot` effect. */
   | { readonly kind: "snapshotSent"; readonly to: NodeId; readonly index: LogIndex; readonly delivered: boolean };
 
 /**
- * One change of the membership, as an operator requests it. The core turns it into one entry or a joint phase. With `force`, the leader
- * begins it even if it cannot reach a majority of the resulting voters.
+ * A membership change requested by an operator. With `force`, the leader starts it even if it
+ * cannot reach a majority of the resulting voters.
  */
 export type MembershipChange =
   | { readonly kind: "addLearner"; readonly id: NodeId; readonly address: MemberAddress }
@@ -247,15 +283,15 @@ export type MembershipChange =
 /** Why a node cannot grant a vote to any candidate at the moment. */
 export type VoteWithheld = "quarantined" | "diskStalled" | "leasePromise";
 
-/** A node's role. `preCandidate` asks whether it could win before it enters a new term (§9.6). */
+/** A `preCandidate` checks whether it could win before it increments its term (§9.6). */
 export type Role = "follower" | "preCandidate" | "candidate" | "leader";
 
-/** What the node must do, in the order given; `persist` need not be complete before the next one is begun. */
+/** An action for the driver. Start them in order, without waiting for a `persist` to complete. */
 export type Effect =
   | { readonly kind: "send"; readonly message: Message }
   /**
-   * One durable, atomic write. `entries` are contiguous and replace everything stored from the first one's index on.
-   * `snapshot` replaces the whole log and state first. Answered by `persisted`.
+   * One atomic, durable write, completed by `persisted`. `snapshot` first replaces the whole log
+   * and state. `entries` are contiguous and replace all stored entries from their first index on.
    */
   | {
       readonly kind: "persist";
@@ -264,18 +300,26 @@ export type Effect =
       readonly entries: readonly Entry[];
       readonly snapshot: SnapshotMeta | undefined;
     }
-  /** Committed entries, next in order. Answered by `applied`. */
+  /** The next committed entries, in order. Completed by `applied`. */
   | { readonly kind: "apply"; readonly entries: readonly Entry[] }
   /** A linearizable read may be served once `index` is applied here. */
   | { readonly kind: "readReady"; readonly readId: number; readonly index: LogIndex }
   | { readonly kind: "readDropped"; readonly readId: number }
-  /** These may now be in the log of `term`, here or at its leader. Each is then applied, refused, or overtaken by a later term. */
+  /**
+   * These proposals may now be in the log of the leader of `term`. Each is later applied, rejected,
+   * or superseded by a later term.
+   */
   | { readonly kind: "proposalsPlaced"; readonly sequences: readonly number[]; readonly term: Term }
-  /** Once `index` is applied here, what was placed in `term` under an epoch below `epoch` was applied or is definitely not accepted. */
+  /**
+   * A flush response. Once `index` is applied locally, each proposal forwarded in `term` with an
+   * epoch below `epoch` is either applied or definitely not accepted.
+   */
   | { readonly kind: "barrierReached"; readonly epoch: number; readonly term: Term; readonly index: LogIndex }
   /** These are definitely not accepted. */
   | { readonly kind: "proposalsRefused"; readonly sequences: readonly number[]; readonly reason: RefusalReason }
-  /** `changed` is false if nothing was to change: the entry, once committed, only proves that this leader still led when it answered. */
+  /**
+   * `changed` is false for a no-op. Committing its entry only proves that the leader was current.
+   */
   | {
       readonly kind: "membershipAccepted";
       readonly changeId: number;
@@ -284,10 +328,10 @@ export type Effect =
       readonly changed: boolean;
     }
   | { readonly kind: "membershipRefused"; readonly changeId: number; readonly refusal: MembershipRefusal }
-  /** The membership in force changed (it counts from the moment its entry is appended, §4.1). */
+  /** A membership takes effect when its entry is appended, not when it commits (§4.1). */
   | { readonly kind: "membershipChanged"; readonly membership: Membership }
   | { readonly kind: "roleChanged"; readonly role: Role; readonly term: Term; readonly leaderId: NodeId | null }
-  /** A message or a snapshot was refused. To be counted and logged; nothing else follows. */
+  /** A message or snapshot was rejected. The driver only counts and logs it. */
   | {
       readonly kind: "messageRefused";
       readonly from: NodeId;
@@ -295,9 +339,9 @@ export type Effect =
       readonly reason: MessageRefusal;
     }
   /**
-   * What is committed here contradicts the log of a leader that is a member; or that leader counts on entries that
-   * this node acknowledged and does not hold (`ownTerm` null). The node does not take part any more: its data is not of
-   * this history, or was restored from an older copy. Emitted once.
+   * Committed local entries contradict the log of a leader that is a member, or that leader relies
+   * on acknowledged entries that this node lacks (`ownTerm` is null). The data belongs to another
+   * history or was restored from an older copy, so the node stops participating. Emitted once.
    */
   | {
       readonly kind: "logConflict";
@@ -306,26 +350,26 @@ export type Effect =
       readonly leaderTerm: Term;
       readonly leaderId: NodeId;
     }
-  /** The term or the log is at its ceiling (`ceilings.ts`): this node does not stand for election any more. */
+  /** The term or log index has reached its limit (`ceilings.ts`). The node stops campaigning. */
   | { readonly kind: "ceilingReached"; readonly term: Term; readonly lastIndex: LogIndex }
-  /** The follower needs entries that are gone: send it a snapshot. Answered by `snapshotSent`. */
+  /** The follower needs compacted entries. Completed by `snapshotSent`. */
   | { readonly kind: "sendSnapshot"; readonly to: NodeId };
 
-/** Why a change of the membership was not begun. Nothing was appended. */
+/** Why a membership change was rejected. No entry was appended. */
 export type MembershipRefusal =
   | { readonly kind: "notLeader"; readonly leaderId: NodeId | null }
   | { readonly kind: "changeInProgress" }
   | { readonly kind: "leadershipTransfer" }
   | { readonly kind: "idReused" }
   | { readonly kind: "tooManyMembers"; readonly max: number }
-  /** Members and removed ids together are as many as a cluster remembers. Members can still be removed. */
+  /** Current and removed IDs together have reached their limit. Members can still be removed. */
   | { readonly kind: "tooManyIds"; readonly max: number }
   /** The result would not be a valid membership (`membershipFault`). */
   | { readonly kind: "impossible"; readonly fault: string }
   | { readonly kind: "alreadyMember"; readonly as: "voter" | "learner"; readonly address: MemberAddress }
-  /** Two members cannot be reached at one address; `by` has it. */
+  /** The member `by` already uses the address. */
   | { readonly kind: "addressTaken"; readonly by: NodeId }
-  /** It is in no part of the membership; or it is to be replaced, and is no voter. */
+  /** The node is not in the membership, or is to be replaced but is not a voter. */
   | { readonly kind: "notMember" }
   | { readonly kind: "notLearner" }
   | { readonly kind: "notCaughtUp"; readonly lagEntries: number }
@@ -333,18 +377,18 @@ export type MembershipRefusal =
   | { readonly kind: "noLiveMajority"; readonly voters: readonly NodeId[]; readonly unreachable: readonly NodeId[] }
   | { readonly kind: "lastVoter" };
 
-/** Index, term, times and kind, at most, and the checksum of what is stored. */
+/** An upper bound for the index, term, times, kind and stored checksum. */
 const headBytes = 64;
-/** The length of a run's name, the number of a proposal, and the length of a command. */
+/** The run ID's length, the sequence number and the command's length. */
 const proposalBytes = 16;
-/** The lengths of the lists of a membership, and their names. */
+/** The names and lengths of a membership's lists. */
 const membershipBytes = 96;
-/** The lengths of an id and of two URLs. */
+/** The lengths of an ID and two URLs. */
 const addressBytes = 8;
 
 /**
- * The bytes that an entry counts for in every limit: at least what it takes on the wire and on disk, and little more.
- * Run ids, node ids and URLs are ASCII.
+ * An entry's size for all limits: a close upper bound on its size on the wire and on disk. Run IDs,
+ * node IDs and URLs are ASCII.
  */
 export function entryBytes({ payload }: Entry): number {
   switch (payload.kind) {
