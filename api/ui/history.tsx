@@ -19,7 +19,10 @@ export function History(props: { readonly name: string; readonly revision: numbe
   const { name, revision, onWritten } = props;
   const [cursor, setCursor] = useState<string>();
   const [chosen, setChosen] = useState<ConfigVersion>();
-  const page = useResponse<Page>(() => client.config.history(name, { limit, ...(cursor && { cursor }) }), `${revision} ${cursor}`);
+  const page = useResponse<Page>(
+    () => client.config.history(name, { limit, ...(cursor && { cursor }) }),
+    `${revision} ${cursor}`,
+  );
   const rolledBack = () => {
     setChosen(undefined);
     setCursor(undefined);

@@ -21,7 +21,7 @@ import {
   takeText,
   textRoom,
 } from "../base/byte-cursor.ts";
-import { clusterTimeMsMax, membershipFault, receivedIndexMax, termMax, wallTimeMsMax } from "../raft/ceilings.ts";
+import { clusterTimeMsMax, receivedIndexMax, termMax, validateMembership, wallTimeMsMax } from "../raft/ceilings.ts";
 import {
   type Entry,
   isNodeId,
@@ -291,7 +291,7 @@ export function takeMembership(reader: ByteReader): Membership {
     addresses[id] = { peerUrl: takeText(reader), apiUrl: takeText(reader) };
   }
   const membership = { voters, votersOutgoing, learners, learnersNext, addresses, removed };
-  const fault = membershipFault(membership);
+  const fault = validateMembership(membership);
   if (fault !== null) throw new MalformedBytes(fault);
   return membership;
 }

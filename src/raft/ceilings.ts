@@ -24,7 +24,7 @@ export const wallTimeMsMax = 8.64e15;
  */
 export const membersMax = 15;
 /** The limit for a membership received from a peer. Later versions may allow larger clusters. */
-export const membersHeardMax = 64;
+export const receivedMembersMax = 64;
 /**
  * The limit for current and removed member IDs together. Every membership carries all removed IDs,
  * and this many 64-character IDs fill half of a 1 MiB message. A cluster that replaces one member a
@@ -36,12 +36,12 @@ export const addressLengthMax = 320;
 const addressPattern = /^[\x21-\x7e]*$/;
 
 /** Returns why `membership` is invalid, or null. Every result of `membershipAfter` is valid. */
-export function membershipFault(membership: Membership): string | null {
+export function validateMembership(membership: Membership): string | null {
   const { voters, votersOutgoing, learners, learnersNext, removed } = membership;
   if (voters.length === 0) return "a membership without voters";
   const counts = { voters, votersOutgoing, learners, learnersNext };
   for (const [name, ids] of Object.entries(counts)) {
-    if (ids.length > membersHeardMax) return `${ids.length} ${name}`;
+    if (ids.length > receivedMembersMax) return `${ids.length} ${name}`;
     if (new Set(ids).size !== ids.length) return `a node id twice among ${name}`;
   }
   if (removed.length > memberIdsMax) return `${removed.length} removed nodes`;

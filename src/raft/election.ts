@@ -25,8 +25,8 @@ import { isPromised } from "./read-lease.ts";
 import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate } from "./roles.ts";
 import { type LogIndex, type Message, type NodeId, type Term, toTerm } from "./types.ts";
 
-type VoteAsked = Extract<Message, { kind: "preVoteRequest" | "voteRequest" }>;
-type VoteAnswered = Extract<Message, { kind: "preVoteResponse" | "voteResponse" }>;
+type VoteRequest = Extract<Message, { kind: "preVoteRequest" | "voteRequest" }>;
+type VoteResponse = Extract<Message, { kind: "preVoteResponse" | "voteResponse" }>;
 
 /**
  * Starts an election: with a PreVote, or directly for a leadership transfer. Does nothing on a
@@ -62,13 +62,13 @@ export function campaign(raft: Raft, how: "preVote" | "leadershipTransfer"): voi
  * within the election timeout. Such a candidate is removed, restarted or partitioned. A leadership
  * transfer is exempt, since the leader requested it.
  */
-export function sticksToLeader(raft: Raft, message: VoteAsked): boolean {
+export function sticksToLeader(raft: Raft, message: VoteRequest): boolean {
   if (message.kind === "voteRequest" && message.leadershipTransfer) return false;
   if (isPromised(raft)) return true;
-  return hearsLeader(raft);
+  return hasLiveLeader(raft);
 }
 
-function hearsLeader(raft: Raft): boolean {
+function hasLiveLeader(raft: Raft): boolean {
   return raft.leaderId !== null && raft.electionElapsed < raft.options.electionTicks;
 }
 
@@ -76,7 +76,7 @@ function hearsLeader(raft: Raft): boolean {
  * Handles a vote request for the current term, or a PreVote request for a later one. Learners
  * respond too, because the candidate may already know them as voters.
  */
-export function answerVote(raft: Raft, message: VoteAsked): void {
+export function onVoteRequest(raft: Raft, message: VoteRequest): void {
   const preVote = message.kind === "preVoteRequest";
   const mayVote =
     raft.votedFor === message.from ||
@@ -86,10 +86,10 @@ export function answerVote(raft: Raft, message: VoteAsked): void {
   const upToDate = isUpToDate(raft, message);
   // A learner with a live leader need not campaign. `leaderId` alone does not show that, because
   // learners never clear it on a timeout.
-  if (!upToDate && isLearner(raft) && !hearsLeader(raft)) raft.mayCampaignAsLearner = true;
+  if (!upToDate && isLearner(raft) && !hasLiveLeader(raft)) raft.mayCampaignAsLearner = true;
   const granted = mayVote && !promised && upToDate && !isQuarantined(raft);
   if (preVote) {
-    if (granted && raft.role.kind === "preCandidate" && ranksBefore(raft, message)) giveWay(raft);
+    if (granted && raft.role.kind === "preCandidate" && ranksBefore(raft, message)) yieldElection(raft);
     // The sender has no leader either, and cannot win this node's vote. This node's own PreVote may
     // have been denied because it came while the sender still had a leader.
     if (!upToDate && raft.role.kind === "preCandidate") campaignEarlyOnce(raft);
@@ -108,7 +108,7 @@ export function answerVote(raft: Raft, message: VoteAsked): void {
 }
 
 /** Counts a vote response. Responses to a finished election are ignored. */
-export function countVote(raft: Raft, message: VoteAnswered): void {
+export function countVote(raft: Raft, message: VoteResponse): void {
   const { role } = raft;
   if (message.kind === "preVoteResponse") {
     if (role.kind !== "preCandidate") return;
@@ -150,13 +150,13 @@ function decide(raft: Raft, kind: "candidate" | "preCandidate", votes: ReadonlyM
 function runForLeader(raft: Raft, leadershipTransfer: boolean): void {
   becomeCandidate(raft, leadershipTransfer);
   for (const to of otherVoters(raft)) {
-    const asked = { lastLogIndex: lastIndex(raft), lastLogTerm: lastTerm(raft) };
-    sendDurably(raft, to, { kind: "voteRequest", ...asked, leadershipTransfer });
+    const position = { lastLogIndex: lastIndex(raft), lastLogTerm: lastTerm(raft) };
+    sendDurably(raft, to, { kind: "voteRequest", ...position, leadershipTransfer });
   }
 }
 
 /** Whether another pre-candidate, whose log is at least as up-to-date, outranks this node. */
-function ranksBefore(raft: Raft, other: VoteAsked): boolean {
+function ranksBefore(raft: Raft, other: VoteRequest): boolean {
   const isSameLog = other.lastLogTerm === lastTerm(raft) && other.lastLogIndex === lastIndex(raft);
   return !isSameLog || other.from < raft.options.id;
 }
@@ -165,7 +165,7 @@ function ranksBefore(raft: Raft, other: VoteAsked): boolean {
  * Stops campaigning for at least half an election timeout. The node retries after that, in case the
  * other pre-candidate fails.
  */
-function giveWay(raft: Raft): void {
+function yieldElection(raft: Raft): void {
   becomeFollower(raft, raft.currentTerm, null);
   const half = Math.ceil(raft.options.electionTicks / 2);
   raft.electionElapsed = 0;
@@ -207,6 +207,6 @@ function otherVoters(raft: Raft): readonly NodeId[] {
 }
 
 /** Denies a PreVote request from a stale term, so that the sender learns the current term. */
-export function refuseOldVote(raft: Raft, message: VoteAsked): void {
+export function denyStaleVote(raft: Raft, message: VoteRequest): void {
   if (message.kind === "preVoteRequest") send(raft, message.from, { kind: "preVoteResponse", voteGranted: false });
 }

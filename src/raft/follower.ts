@@ -1,19 +1,19 @@
 /** The receiver side of AppendEntries (figure 3.1), heartbeats and InstallSnapshot. */
 import { assert } from "../base/assert.ts";
-import { reportRefused } from "./admission.ts";
 import { agreeIndex, append, clusterTimeAt, lastIndex, restoreLog, termAt, truncate } from "./log.ts";
 import { sendDurably, sendInDurableTerm } from "./outbox.ts";
 import { isQuarantined, noteLeaderCommit } from "./quarantine.ts";
 import type { Raft } from "./raft.ts";
 import { promise } from "./read-lease.ts";
 import { type Entry, type LogIndex, type Message, type NodeId, type SnapshotMeta, toLogIndex } from "./types.ts";
+import { reportRefused } from "./validation.ts";
 
 /** Truncates conflicting entries, appends new ones, and responds once they are durable. */
 export function onAppendEntries(raft: Raft, message: Extract<Message, { kind: "appendEntries" }>): void {
   const { from, prevLogIndex, prevLogTerm, entries, leaderCommit } = message;
   noteLeaderCommit(raft, leaderCommit);
   if (prevLogIndex < raft.commitIndex) {
-    // The logs match up to the commit index. `admission.ts` has checked the entries that are not
+    // The logs match up to the commit index. `validation.ts` has checked the entries that are not
     // compacted yet.
     sendDurably(raft, from, { kind: "appendEntriesAccepted", matchIndex: raft.commitIndex });
     return;
@@ -22,7 +22,7 @@ export function onAppendEntries(raft: Raft, message: Extract<Message, { kind: "a
     reject(raft, from, { prevLogIndex, agree: agreeIndex(raft, prevLogIndex, prevLogTerm) });
     return;
   }
-  if (fallsInTime(raft, entries)) {
+  if (movesTimeBackwards(raft, entries)) {
     reportRefused(raft, { from, messageKind: message.kind, reason: "fallingTime" });
     return;
   }
@@ -72,7 +72,7 @@ function reject(raft: Raft, to: NodeId, where: { readonly prevLogIndex: LogIndex
 }
 
 /** Whether the first new entry moves cluster time backwards. No correct leader sends that. */
-function fallsInTime(raft: Raft, entries: readonly Entry[]): boolean {
+function movesTimeBackwards(raft: Raft, entries: readonly Entry[]): boolean {
   const first = entries.find((entry) => termAt(raft, entry.index) !== entry.term);
   return first !== undefined && first.clusterTimeMs < clusterTimeAt(raft, toLogIndex(first.index - 1));
 }

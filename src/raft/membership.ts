@@ -6,7 +6,7 @@
 import { unreachable } from "../base/assert.ts";
 import { own } from "../base/own.ts";
 import { err, ok, type Result } from "../base/result.ts";
-import { memberIdsMax, membershipFault, membersMax } from "./ceilings.ts";
+import { memberIdsMax, membersMax, validateMembership } from "./ceilings.ts";
 import { hasCommittedInTerm, lastIndex } from "./log.ts";
 import { membersOf } from "./members.ts";
 import { type LeaderState, membershipOf, type Raft } from "./raft.ts";
@@ -25,7 +25,7 @@ export function membershipAfter(
   if (isChangeInProgress(raft)) return err({ kind: "changeInProgress" });
   const next = changed(raft, leader, change);
   if (!next.ok) return next;
-  const fault = membershipFault(next.value);
+  const fault = validateMembership(next.value);
   if (fault !== null) return err({ kind: "impossible", fault });
   const isForced = change.kind !== "addLearner" && change.force === true;
   const refusal = isForced ? null : refuseQuorumLoss(raft, leader, next.value);
@@ -150,8 +150,8 @@ export function refusePromotion(raft: Raft, leader: LeaderState, id: NodeId): Me
   const lagEntries = lastIndex(raft) - (progress?.matchIndex ?? 0);
   // A new `Progress` is active before the member has responded. The `replicate` state proves that
   // it has.
-  const isHeard = progress?.recentActive === true && progress.flow.kind === "replicate";
-  const caughtUp = isHeard && lagEntries <= raft.options.promoteLagEntriesMax;
+  const hasResponded = progress?.recentActive === true && progress.flow.kind === "replicate";
+  const caughtUp = hasResponded && lagEntries <= raft.options.promoteLagEntriesMax;
   return caughtUp ? null : { kind: "notCaughtUp", lagEntries };
 }
 

@@ -7,7 +7,7 @@ import { durableIndex, entriesBetween, lastClusterTimeMs, lastIndex, snapshotMet
 import { refusePromotion } from "./membership.ts";
 import type { RaftOptions } from "./options.ts";
 import type { Flow, Progress } from "./progress.ts";
-import { createRaft, membershipOf, type Raft, type Remembered } from "./raft.ts";
+import { createRaft, membershipOf, type PersistedState, type Raft } from "./raft.ts";
 import { step } from "./step.ts";
 import { voteWithheld } from "./tick.ts";
 import type {
@@ -101,8 +101,8 @@ export type RaftNode = RaftView & {
  * Creates a node from its persisted state (§3.8). Throws `InvariantViolation` if the options fail
  * `validateOptions` or the persisted state is inconsistent.
  */
-export function createRaftNode(options: RaftOptions, remembered: Remembered): RaftNode {
-  return new RaftNodeImpl(createRaft(options, remembered));
+export function createRaftNode(options: RaftOptions, persisted: PersistedState): RaftNode {
+  return new RaftNodeImpl(createRaft(options, persisted));
 }
 
 /**

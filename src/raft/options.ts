@@ -53,7 +53,7 @@ export type RaftOptions = RaftTiming & {
 };
 
 /** An invalid setting. `message` is worded to follow the setting's name. */
-export type OptionsFault = { readonly option: keyof RaftOptions; readonly message: string };
+export type OptionsError = { readonly option: keyof RaftOptions; readonly message: string };
 
 /** The fraction of a promise that a leader relies on. The margin far exceeds clock drift. */
 export const reliedOn = 0.8;
@@ -70,47 +70,47 @@ const countOptions = [
 ] as const satisfies readonly (keyof RaftOptions)[];
 
 /** Returns `timing` if it is valid, or else the first invalid setting. */
-export function validateTiming<Timing extends RaftTiming>(timing: Timing): Result<Timing, OptionsFault> {
+export function validateTiming<Timing extends RaftTiming>(timing: Timing): Result<Timing, OptionsError> {
   const { tickMs, electionTicks, heartbeatTicks, leasePromiseMs } = timing;
-  if (!(tickMs > 0)) return fault("tickMs", `${tickMs} is not above 0`);
+  if (!(tickMs > 0)) return invalid("tickMs", `${tickMs} is not above 0`);
   const invalidCount = notPositive(timing, ["heartbeatTicks", "electionTicks"]);
   if (invalidCount !== undefined) return err(invalidCount);
   if (electionTicks < heartbeatsPerElectionMin * heartbeatTicks)
-    return fault("electionTicks", `${electionTicks} is less than three times heartbeatTicks (${heartbeatTicks})`);
+    return invalid("electionTicks", `${electionTicks} is less than three times heartbeatTicks (${heartbeatTicks})`);
   if (leasePromiseMs === 0) return ok(timing);
   // A lease that expires before the next heartbeat extends it would lapse in every interval.
   const heartbeatMs = heartbeatTicks * tickMs;
   if (!(leasePromiseMs * reliedOn > heartbeatMs))
-    return fault("leasePromiseMs", `four fifths of ${leasePromiseMs} do not outlast the ${heartbeatMs} ms between heartbeats`);
+    return invalid("leasePromiseMs", `four fifths of ${leasePromiseMs} do not outlast the ${heartbeatMs} ms between heartbeats`);
   // No leader can be elected during a promise, so a longer one would delay failover.
   const electionMs = electionTicks * tickMs;
   if (leasePromiseMs > electionMs)
-    return fault("leasePromiseMs", `${leasePromiseMs} is longer than an election timeout (${electionMs} ms)`);
+    return invalid("leasePromiseMs", `${leasePromiseMs} is longer than an election timeout (${electionMs} ms)`);
   return ok(timing);
 }
 
 /** Returns `options` if they are valid, or else the first invalid setting. */
-export function validateOptions(options: RaftOptions): Result<RaftOptions, OptionsFault> {
+export function validateOptions(options: RaftOptions): Result<RaftOptions, OptionsError> {
   const timing = validateTiming(options);
   if (!timing.ok) return timing;
-  if (options.runId === "") return fault("runId", "does not name the run");
+  if (options.runId === "") return invalid("runId", "does not name the run");
   const invalidCount = notPositive(options, countOptions);
   if (invalidCount !== undefined) return err(invalidCount);
   const { messageBytesMax, inFlightBytesMax, earlierPromiseMs } = options;
   if (inFlightBytesMax < messageBytesMax)
-    return fault("inFlightBytesMax", `${inFlightBytesMax} does not hold one message of messageBytesMax (${messageBytesMax})`);
-  if (!(earlierPromiseMs >= 0)) return fault("earlierPromiseMs", `${earlierPromiseMs} is below 0`);
+    return invalid("inFlightBytesMax", `${inFlightBytesMax} does not hold one message of messageBytesMax (${messageBytesMax})`);
+  if (!(earlierPromiseMs >= 0)) return invalid("earlierPromiseMs", `${earlierPromiseMs} is below 0`);
   return ok(options);
 }
 
 function notPositive<Name extends keyof RaftOptions>(
   options: Pick<RaftOptions, Name>,
   names: readonly Name[],
-): OptionsFault | undefined {
+): OptionsError | undefined {
   const option = names.find((name) => !Number.isSafeInteger(options[name]) || Number(options[name]) < 1);
   return option === undefined ? undefined : { option, message: `${options[option]} is not a positive integer` };
 }
 
-function fault(option: keyof RaftOptions, message: string): Result<never, OptionsFault> {
+function invalid(option: keyof RaftOptions, message: string): Result<never, OptionsError> {
   return err({ option, message });
 }

@@ -9,7 +9,7 @@ import type { Raft } from "./raft.ts";
 import { type Message, type SnapshotMeta, type Term, toLogIndex } from "./types.ts";
 
 /** Emits one persist effect for this step's changes. The step's deferred messages wait for it. */
-export function persistTurn(raft: Raft, snapshot: SnapshotMeta | undefined): void {
+export function persistStep(raft: Raft, snapshot: SnapshotMeta | undefined): void {
   const { log } = raft;
   const from = log.unsentFrom;
   const entries = from === undefined ? [] : log.unstable.slice(from - log.unstableFrom);

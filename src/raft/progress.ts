@@ -38,7 +38,7 @@ export type Progress = {
    * Whether a heartbeat response may trigger a retransmission. Set once per heartbeat interval, or
    * else every read round would resend the entries in flight.
    */
-  mayRepeat: boolean;
+  mayRetransmit: boolean;
   flow: Flow;
 };
 
@@ -61,7 +61,7 @@ export function newProgress(lastIndex: LogIndex): Progress {
     silentTicks: null,
     roundAcked: 0,
     nudge: false,
-    mayRepeat: true,
+    mayRetransmit: true,
     flow: idle,
   };
 }
@@ -167,17 +167,17 @@ export function noteLogLost(progress: Progress, agreeIndex: LogIndex): void {
 }
 
 /** Records a response from the member in this term. */
-export function noteHeard(progress: Progress): void {
+export function noteResponse(progress: Progress): void {
   progress.recentActive = true;
   progress.silentTicks = 0;
 }
 
 /** Records a heartbeat response. Earlier messages may be lost, so it allows one retransmission. */
 export function noteHeartbeat(progress: Progress, lastIndex: LogIndex): void {
-  noteHeard(progress);
-  if (!progress.mayRepeat || progress.flow.kind === "snapshot") return;
+  noteResponse(progress);
+  if (!progress.mayRetransmit || progress.flow.kind === "snapshot") return;
   if (progress.flow.kind === "replicate" && progress.matchIndex >= lastIndex) return;
-  progress.mayRepeat = false;
+  progress.mayRetransmit = false;
   // Resend a probe even if no entry is missing, because only its response ends the probe state.
   if (progress.flow.kind === "probe") progress.flow = idle;
   progress.nudge = true;

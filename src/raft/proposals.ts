@@ -1,7 +1,8 @@
 /** Each proposal is appended, forwarded to the leader, or rejected. None is dropped silently. */
-import { isGivenUp } from "./barrier.ts";
+
 import { appendAsLeader } from "./leader.ts";
 import { send } from "./outbox.ts";
+import { isFlushed } from "./proposal-flush.ts";
 import type { LeaderState, Raft } from "./raft.ts";
 import type { Message, Proposal, RefusalReason } from "./types.ts";
 
@@ -35,7 +36,7 @@ export function onProposeRequest(raft: Raft, message: Extract<Message, { kind: "
   const runId = proposals[0]?.id.runId;
   if (runId === undefined) return;
   const isTheirLeader = raft.role.kind === "leader" && message.term === raft.currentTerm;
-  if (raft.role.kind === "leader" && isTheirLeader && isGivenUp(raft.role, { runId, epoch: message.epoch })) return;
+  if (raft.role.kind === "leader" && isTheirLeader && isFlushed(raft.role, { runId, epoch: message.epoch })) return;
   const refused = isTheirLeader
     ? appendAll(raft, raft.role as LeaderState, proposals)
     : { sequences: proposals.map((proposal) => proposal.id.sequence), reason: "noLeader" as const };

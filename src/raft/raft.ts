@@ -66,8 +66,8 @@ export type LeaderState = {
   readonly lease: ReadLease;
   /** Reads that arrived before this term's first commit. Their read index is not known yet. */
   earlyReads: { readonly from: NodeId; readonly readId: number }[];
-  /** The highest flushed epoch per incarnation (`barrier.ts`). Lower epochs are ignored. */
-  readonly barriers: Map<string, number>;
+  /** The highest flushed epoch per incarnation (`proposal-flush.ts`). Lower epochs are ignored. */
+  readonly flushedEpochs: Map<string, number>;
 };
 
 /** The role, with the state that exists only in that role. */
@@ -162,14 +162,14 @@ export type Raft = {
 };
 
 /** The state read from disk at startup. The state machine is durable up to `appliedIndex`. */
-export type Remembered = { readonly hardState: HardState; readonly log: LogReader; readonly appliedIndex: LogIndex };
+export type PersistedState = { readonly hardState: HardState; readonly log: LogReader; readonly appliedIndex: LogIndex };
 
 /**
  * Creates the state of a node, which always starts as a follower (§3.8). The options must pass
  * `validateOptions`.
  */
-export function createRaft(options: RaftOptions, remembered: Remembered): Raft {
-  const { hardState, log, appliedIndex } = remembered;
+export function createRaft(options: RaftOptions, persisted: PersistedState): Raft {
+  const { hardState, log, appliedIndex } = persisted;
   const valid = validateOptions(options);
   assert(valid.ok, valid.ok ? "" : `${valid.error.option}: ${valid.error.message}`);
   assert(

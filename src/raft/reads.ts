@@ -95,7 +95,8 @@ function dropOwnRead(raft: Raft, readId: number): void {
 function receiveRead(raft: Raft, leader: LeaderState, read: { readonly from: NodeId; readonly readId: number }): void {
   // Until this term's first commit, the commit index may lag behind an earlier leader's.
   if (!hasCommittedInTerm(raft)) leader.earlyReads.push(read);
-  else if (holdsLease(raft, leader)) completeRead(raft, { round: leader.round, index: raft.commitIndex, ...read }, raft.commitIndex);
+  else if (holdsLease(raft, leader))
+    completeRead(raft, { round: leader.round, index: raft.commitIndex, ...read }, raft.commitIndex);
   else enqueue(raft, leader, read);
 }
 

@@ -8,10 +8,10 @@ import {
   becomeSnapshot,
   canSend,
   noteAccepted,
-  noteHeard,
   noteHeartbeat,
   noteLogLost,
   noteRejected,
+  noteResponse,
   noteSent,
   noteSnapshotSent,
   type Progress,
@@ -53,7 +53,7 @@ export function onAccepted(raft: Raft, leader: LeaderState, message: Extract<Mes
   const progress = leader.progress.get(message.from);
   if (progress === undefined) return;
   const { matchIndex } = message;
-  noteHeard(progress);
+  noteResponse(progress);
   noteAccepted(progress, { matchIndex, firstIndex: firstIndex(raft) });
   if (leader.transferTo === message.from && progress.matchIndex === lastIndex(raft)) {
     send(raft, message.from, { kind: "timeoutNow" });
@@ -64,7 +64,7 @@ export function onAccepted(raft: Raft, leader: LeaderState, message: Extract<Mes
 export function onRejected(raft: Raft, leader: LeaderState, message: Extract<Message, { kind: "appendEntriesRejected" }>): void {
   const progress = leader.progress.get(message.from);
   if (progress === undefined) return;
-  noteHeard(progress);
+  noteResponse(progress);
   const agree = agreeIndex(raft, message.hintIndex, message.hintTerm);
   if (message.quarantined && agree < progress.matchIndex) noteLogLost(progress, agree);
   noteRejected(progress, { prevLogIndex: message.prevLogIndex, agreeIndex: agree });

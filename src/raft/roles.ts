@@ -56,7 +56,7 @@ export function becomeLeader(raft: Raft): void {
     reads: [],
     lease: newReadLease(),
     earlyReads: [],
-    barriers: new Map(),
+    flushedEpochs: new Map(),
   };
   raft.role = leader;
   raft.electionElapsed = 0;

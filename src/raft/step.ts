@@ -4,16 +4,15 @@
  */
 import { assert, unreachable } from "../base/assert.ts";
 import { err, ok, type Result } from "../base/result.ts";
-import { refusalOf, reportRefused, snapshotRefusal } from "./admission.ts";
-import { askBarrier, onProposeBarrier, onProposeBarrierReached } from "./barrier.ts";
-import { answerVote, campaign, countOwnVote, countVote, isAtCeiling, refuseOldVote, sticksToLeader } from "./election.ts";
+import { campaign, countOwnVote, countVote, denyStaleVote, isAtCeiling, onVoteRequest, sticksToLeader } from "./election.ts";
 import { onAppendEntries, onHeartbeat, onSnapshot } from "./follower.ts";
 import { appendAsLeader } from "./leader.ts";
 import { compact, entriesBetween, hasCommittedInTerm, lastIndex } from "./log.ts";
 import { isVoter } from "./members.ts";
 import { isAlready, membershipAfter } from "./membership.ts";
 import { send } from "./outbox.ts";
-import { onPersisted, persistTurn } from "./persistence.ts";
+import { onPersisted, persistStep } from "./persistence.ts";
+import { onProposeBarrier, onProposeBarrierReached, requestFlush } from "./proposal-flush.ts";
 import { onProposeRequest, propose } from "./proposals.ts";
 import { endQuarantine } from "./quarantine.ts";
 import { isPromotable, type LeaderState, membershipOf, type Raft } from "./raft.ts";
@@ -47,6 +46,7 @@ import {
   type Term,
   toLogIndex,
 } from "./types.ts";
+import { reportRefused, validateMessage, validateSnapshot } from "./validation.ts";
 
 /** A follower whose leader's stream broke starts a PreVote within this many ticks, however long the election timeout is. */
 const crashTicksMax = 4;
@@ -68,7 +68,7 @@ export function step(raft: Raft, inputs: readonly Input[], log: LogReader): read
     handleInput(raft, input);
     if (input.kind === "snapshotReceived" && raft.log.base !== base) snapshot = input.snapshot;
   }
-  finishTurn(raft, snapshot);
+  finishStep(raft, snapshot);
   // A conflicted node's messages are unreliable, including those that waited for the disk.
   return raft.conflicted ? raft.effects.filter((effect) => effect.kind !== "send") : raft.effects;
 }
@@ -93,7 +93,7 @@ function handleInput(raft: Raft, input: Input): void {
       propose(raft, input);
       return;
     case "barrierWanted":
-      askBarrier(raft, input.epoch);
+      requestFlush(raft, input.epoch);
       return;
     case "clockEntryWanted":
       if (raft.role.kind === "leader") appendAsLeader(raft, raft.role, { kind: "clock" });
@@ -140,7 +140,7 @@ function handleInput(raft: Raft, input: Input): void {
 }
 
 function onMessage(raft: Raft, message: Message): void {
-  const reason = refusalOf(raft, message);
+  const reason = validateMessage(raft, message);
   if (reason !== null) {
     reportRefused(raft, { from: message.from, messageKind: message.kind, reason });
     if (raft.conflicted) becomeFollower(raft, raft.currentTerm, null);
@@ -186,7 +186,7 @@ function handle(raft: Raft, message: Message): void {
       return;
     case "preVoteRequest":
     case "voteRequest":
-      answerVote(raft, message);
+      onVoteRequest(raft, message);
       return;
     case "proposeRequest":
       onProposeRequest(raft, message);
@@ -227,7 +227,7 @@ function onStaleTerm(raft: Raft, message: Message): void {
       return;
     case "preVoteRequest":
     case "voteRequest":
-      refuseOldVote(raft, message);
+      denyStaleVote(raft, message);
       return;
     case "proposeRequest":
       onProposeRequest(raft, message);
@@ -282,7 +282,7 @@ function onPeerUnreachable(raft: Raft, peer: NodeId): void {
 function onSnapshotReceived(raft: Raft, input: { from: NodeId; term: Term; snapshot: SnapshotMeta }): void {
   // The snapshot is from another term. The current leader sends its own if one is still needed.
   if (input.term !== raft.currentTerm) return;
-  const reason = snapshotRefusal(raft, input);
+  const reason = validateSnapshot(raft, input);
   if (reason !== null) {
     reportRefused(raft, { from: input.from, messageKind: "snapshot", reason });
     if (raft.conflicted) becomeFollower(raft, raft.currentTerm, null);
@@ -330,7 +330,7 @@ function wantTransfer(raft: Raft, to: NodeId): void {
 }
 
 /** Runs once per step: commit, replicate, confirm reads, persist, apply, and report the role. */
-function finishTurn(raft: Raft, snapshot: SnapshotMeta | undefined): void {
+function finishStep(raft: Raft, snapshot: SnapshotMeta | undefined): void {
   if (raft.role.kind === "leader") {
     const leader = raft.role;
     advanceCommit(raft, leader);
@@ -344,7 +344,7 @@ function finishTurn(raft: Raft, snapshot: SnapshotMeta | undefined): void {
     if (!isPromotable(raft) || isAtCeiling(raft)) becomeFollower(raft, raft.currentTerm, null);
   }
   endQuarantine(raft);
-  persistTurn(raft, snapshot);
+  persistStep(raft, snapshot);
   applyCommitted(raft);
   reportRole(raft);
 }

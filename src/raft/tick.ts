@@ -42,7 +42,7 @@ function tickLeader(raft: Raft, leader: LeaderState): void {
   // A slow event loop delivers only one tick per iteration, so check the clock as well.
   const isOverdue = raft.monotonicMs - leader.heartbeatSentMs >= 2 * heartbeatTicks * raft.options.tickMs;
   if (leader.heartbeatElapsed < heartbeatTicks && !isOverdue) return;
-  for (const progress of leader.progress.values()) progress.mayRepeat = true;
+  for (const progress of leader.progress.values()) progress.mayRetransmit = true;
   // Rounds extend the read lease, so each heartbeat starts one. Without leases, only reads do.
   if (honorsLease(raft)) beginRound(raft, leader);
   else sendHeartbeats(raft, leader);
@@ -65,7 +65,10 @@ function isDiskStalled(raft: Raft): boolean {
  * CheckQuorum: returns whether a quorum has responded since the last call, and resets the flags.
  */
 function checkQuorum(raft: Raft, leader: LeaderState): boolean {
-  const isActive = hasQuorum(membershipOf(raft), (id) => id === raft.options.id || leader.progress.get(id)?.recentActive === true);
+  const isActive = hasQuorum(
+    membershipOf(raft),
+    (id) => id === raft.options.id || leader.progress.get(id)?.recentActive === true,
+  );
   for (const progress of leader.progress.values()) progress.recentActive = false;
   return isActive;
 }

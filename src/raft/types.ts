@@ -199,7 +199,7 @@ export type Message = Header &
         readonly sequences: readonly number[];
         readonly reason: RefusalReason;
       }
-    /** Requests the leader's last index and abandons requests with lower epochs (`barrier.ts`). */
+    /** Requests the leader's last index and abandons requests with lower epochs (`proposal-flush.ts`). */
     | { readonly kind: "proposeBarrier"; readonly runId: string; readonly epoch: number }
     | { readonly kind: "proposeBarrierReached"; readonly runId: string; readonly epoch: number; readonly index: LogIndex }
     | { readonly kind: "timeoutNow" }
@@ -364,7 +364,7 @@ export type MembershipRefusal =
   | { readonly kind: "tooManyMembers"; readonly max: number }
   /** Current and removed IDs together have reached their limit. Members can still be removed. */
   | { readonly kind: "tooManyIds"; readonly max: number }
-  /** The result would not be a valid membership (`membershipFault`). */
+  /** The result would not be a valid membership (`validateMembership`). */
   | { readonly kind: "impossible"; readonly fault: string }
   | { readonly kind: "alreadyMember"; readonly as: "voter" | "learner"; readonly address: MemberAddress }
   /** The member `by` already uses the address. */

@@ -8,7 +8,7 @@ import { itemsMax } from "../codec/entry-codec.ts";
 import * as machine from "../machine/limits.ts";
 import { rowsPerPageMax } from "../machine/reads/page.ts";
 import { waitersLookedAtMax, waitersShownMax } from "../machine/reads/views.ts";
-import { addressLengthMax, memberIdsMax, membersHeardMax, membersMax } from "../raft/ceilings.ts";
+import { addressLengthMax, memberIdsMax, membersMax, receivedMembersMax } from "../raft/ceilings.ts";
 import { proposalsPerMessageMax } from "../service/writes/commands.ts";
 import { historyLengthMax } from "../storage/incarnation-history.ts";
 import { keyBytesMax } from "../storage/writes.ts";
@@ -66,7 +66,7 @@ function betweenNodes(): readonly Relation[] {
     ],
     [
       ["members", membersMax],
-      ["the members accepted in a message", membersHeardMax],
+      ["the members accepted in a message", receivedMembersMax],
     ],
     [
       ["members", membersMax],

@@ -2,7 +2,7 @@
  * This file tests which settings of a node fit together: each row breaks one relation, and no node is made of it.
  */
 import { describe, expect, test } from "vitest";
-import { type OptionsFault, type RaftOptions, validateOptions } from "../../src/raft/options.ts";
+import { type OptionsError, type RaftOptions, validateOptions } from "../../src/raft/options.ts";
 import { createRaft } from "../../src/raft/raft.ts";
 import { toNodeId } from "../../src/raft/types.ts";
 import { createMemoryDisk, readerOf } from "./memory-disk.ts";
@@ -12,7 +12,7 @@ import { defaultOptions } from "./scripted-cluster.ts";
 const n1 = toNodeId("n1");
 const options: RaftOptions = { ...defaultOptions, id: n1, runId: "run", seed: 1 };
 
-const wrong: readonly { readonly given: Partial<RaftOptions>; readonly fault: OptionsFault }[] = [
+const wrong: readonly { readonly given: Partial<RaftOptions>; readonly fault: OptionsError }[] = [
   { given: { tickMs: 0 }, fault: { option: "tickMs", message: "0 is not above 0" } },
   { given: { tickMs: Number.NaN }, fault: { option: "tickMs", message: "NaN is not above 0" } },
   { given: { heartbeatTicks: 0 }, fault: { option: "heartbeatTicks", message: "0 is not a positive integer" } },

@@ -219,7 +219,7 @@ test("within one heartbeat interval only the first answer repeats what may merel
   progress.nudge = false;
   noteHeartbeat(progress, index(12));
   expect([shown(progress), progress.nudge]).toEqual(["probe paused 0 10", false]);
-  progress.mayRepeat = true;
+  progress.mayRetransmit = true;
   noteHeartbeat(progress, index(12));
   expect([shown(progress), progress.nudge]).toEqual(["probe 0 10", true]);
 });

@@ -160,8 +160,8 @@ function fly(run: Run): void {
     return;
   }
   // Transports deliver a forwarded proposal at most once: twice would be two entries. So with its refusal.
-  const mayRepeat = flight.kind === "message" && !["proposeRequest", "proposeRefused"].includes(flight.message.kind);
-  if (mayRepeat && random.chance(rates.duplicate)) cluster.flights = [...cluster.flights, { ...flight } as Flight];
+  const mayDuplicate = flight.kind === "message" && !["proposeRequest", "proposeRefused"].includes(flight.message.kind);
+  if (mayDuplicate && random.chance(rates.duplicate)) cluster.flights = [...cluster.flights, { ...flight } as Flight];
   deliver(cluster, flight);
 }
 

@@ -283,10 +283,10 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "conflict-acknowledged",
     why: "A follower acknowledges entries that contradict committed ones.",
-    caughtBy: "test/raft/admission.test.ts",
+    caughtBy: "test/raft/validation.test.ts",
     edits: [
       {
-        file: "src/raft/admission.ts",
+        file: "src/raft/validation.ts",
         find: "if (index > raft.commitIndex) return null;",
         replace: "if (index >= 0) return null;",
       },

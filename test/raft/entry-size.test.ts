@@ -5,7 +5,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { assert } from "../../src/base/assert.ts";
-import { addressLengthMax, memberIdsMax, membershipFault, receivedIndexMax, termMax } from "../../src/raft/ceilings.ts";
+import { addressLengthMax, memberIdsMax, receivedIndexMax, termMax, validateMembership } from "../../src/raft/ceilings.ts";
 import { membershipAfter } from "../../src/raft/membership.ts";
 import { newProgress } from "../../src/raft/progress.ts";
 import { membershipOf } from "../../src/raft/raft.ts";
@@ -77,7 +77,7 @@ describe("an entry", () => {
     const peerUrl = "h".repeat(addressLengthMax);
     const addresses = Object.fromEntries(voters.map((id) => [id, { peerUrl, apiUrl: peerUrl }]));
     const membership = membershipWith({ voters, votersOutgoing: voters, addresses, removed: longIds(memberIdsMax - 15, 15) });
-    expect(membershipFault(membership)).toBeNull();
+    expect(validateMembership(membership)).toBeNull();
     expect(entryBytes(heaviest({ kind: "membership", membership }))).toBeLessThan(MIB);
   });
 });
@@ -129,7 +129,7 @@ describe("a leader", () => {
     expect(ask(fixture, { kind: "remove", id: toNodeId("n3") })).toContain("accepted");
     const { voters, votersOutgoing, removed } = membershipOf(fixture.raft);
     expect([voters.length, votersOutgoing.length, removed.length]).toEqual([2, 0, memberIdsMax - 2]);
-    expect(membershipFault(membershipOf(fixture.raft))).toBeNull();
+    expect(validateMembership(membershipOf(fixture.raft))).toBeNull();
   });
 
   test("takes no address that other nodes would refuse", () => {
@@ -166,7 +166,7 @@ describe("a leader", () => {
           raft.role.progress.set(learner, { ...newProgress(index(1)), ...caughtUp });
         }
         const next = membershipAfter(raft, raft.role, wanted);
-        if (next.ok) expect(membershipFault(next.value)).toBeNull();
+        if (next.ok) expect(validateMembership(next.value)).toBeNull();
       }),
       { numRuns: 50 },
     );

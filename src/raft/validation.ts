@@ -16,7 +16,7 @@
  * message from a non-member is merely rejected.
  */
 import { unreachable } from "../base/assert.ts";
-import { membershipFault, receivedIndexMax, termMax } from "./ceilings.ts";
+import { receivedIndexMax, termMax, validateMembership } from "./ceilings.ts";
 import { lastIndex, termAt } from "./log.ts";
 import { membersOf } from "./members.ts";
 import { isQuarantined } from "./quarantine.ts";
@@ -30,11 +30,11 @@ type FromLeader = Extract<Message, { kind: "appendEntries" | "heartbeat" }>;
  * Returns why `message` must be rejected, or null if it is valid. A log conflict proven by a member
  * also sets `raft.conflicted`, which stops this node.
  */
-export function refusalOf(raft: Raft, message: Message): MessageRefusal | null {
+export function validateMessage(raft: Raft, message: Message): MessageRefusal | null {
   const { from } = message;
   if (message.to !== raft.options.id || from === raft.options.id) return "notForThisNode";
   if (wasRemoved(raft, from)) return "removed";
-  if (!mayTalk(raft, message)) return "notMember";
+  if (!isAllowedSender(raft, message)) return "notMember";
   switch (message.kind) {
     case "appendEntries":
     case "heartbeat":
@@ -66,7 +66,7 @@ export function refusalOf(raft: Raft, message: Message): MessageRefusal | null {
 }
 
 /** Like `validateMessage`, for a fully received snapshot from the leader of `term`. */
-export function snapshotRefusal(
+export function validateSnapshot(
   raft: Raft,
   received: { readonly from: NodeId; readonly term: Term; readonly snapshot: SnapshotMeta },
 ): MessageRefusal | null {
@@ -76,7 +76,7 @@ export function snapshotRefusal(
   if (wasRemoved(raft, from)) return "removed";
   if (isSecondLeader(raft, received)) return "secondLeader";
   if (term > termMax || index > receivedIndexMax || lastIncludedTerm > term) return "malformed";
-  if (membershipFault(snapshot.membership) !== null) return "malformed";
+  if (validateMembership(snapshot.membership) !== null) return "malformed";
   return refuseConflict(raft, from, termConflict(raft, index, lastIncludedTerm));
 }
 
@@ -105,7 +105,7 @@ function wasRemoved(raft: Raft, id: NodeId): boolean {
   return committed?.membership.removed.includes(id) === true;
 }
 
-function mayTalk(raft: Raft, message: Message): boolean {
+function isAllowedSender(raft: Raft, message: Message): boolean {
   const { kind, from } = message;
   switch (kind) {
     case "appendEntries":
@@ -133,9 +133,9 @@ function mayTalk(raft: Raft, message: Message): boolean {
 }
 
 /** Whether the sender claims a term that has another leader. A term has at most one (§3.4). */
-function isSecondLeader(raft: Raft, heard: { readonly from: NodeId; readonly term: Term }): boolean {
-  if (heard.term !== raft.currentTerm) return false;
-  return raft.role.kind === "leader" || (raft.leaderId !== null && raft.leaderId !== heard.from);
+function isSecondLeader(raft: Raft, claim: { readonly from: NodeId; readonly term: Term }): boolean {
+  if (claim.term !== raft.currentTerm) return false;
+  return raft.role.kind === "leader" || (raft.leaderId !== null && raft.leaderId !== claim.from);
 }
 
 function conflictOf(raft: Raft, message: FromLeader): Conflict | null {

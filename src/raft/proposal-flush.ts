@@ -30,10 +30,10 @@ import type { LeaderState, Raft } from "./raft.ts";
 import type { Message } from "./types.ts";
 
 /** Incarnations that a leader tracks per term. Others get no response and wait for deadlines. */
-const runsMax = 1000;
+const incarnationsMax = 1000;
 
 /** Requests a flush of the proposals forwarded with epochs below `epoch`, if a leader is known. */
-export function askBarrier(raft: Raft, epoch: number): void {
+export function requestFlush(raft: Raft, epoch: number): void {
   if (raft.role.kind !== "follower" || raft.leaderId === null) return;
   send(raft, raft.leaderId, { kind: "proposeBarrier", runId: raft.options.runId, epoch });
 }
@@ -45,16 +45,16 @@ export function askBarrier(raft: Raft, epoch: number): void {
 export function onProposeBarrier(raft: Raft, message: Extract<Message, { kind: "proposeBarrier" }>): void {
   const { from, runId, epoch } = message;
   if (raft.role.kind !== "leader") return;
-  const { barriers } = raft.role;
-  const known = barriers.get(runId);
-  if (known === undefined && barriers.size >= runsMax) return;
-  barriers.set(runId, Math.max(known ?? 0, epoch));
+  const { flushedEpochs } = raft.role;
+  const known = flushedEpochs.get(runId);
+  if (known === undefined && flushedEpochs.size >= incarnationsMax) return;
+  flushedEpochs.set(runId, Math.max(known ?? 0, epoch));
   send(raft, from, { kind: "proposeBarrierReached", runId, epoch, index: lastIndex(raft) });
 }
 
 /** Whether the sender has already flushed `epoch`. Such a request must be ignored. */
-export function isGivenUp(leader: LeaderState, request: { readonly runId: string; readonly epoch: number }): boolean {
-  return request.epoch < (leader.barriers.get(request.runId) ?? 0);
+export function isFlushed(leader: LeaderState, request: { readonly runId: string; readonly epoch: number }): boolean {
+  return request.epoch < (leader.flushedEpochs.get(request.runId) ?? 0);
 }
 
 /**
