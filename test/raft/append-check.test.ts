@@ -1,11 +1,10 @@
 /**
- * This file holds a follower's answers to AppendEntries to tables: the check of figure 3.1, the hints of a rejection, and
- * what is left in the log.
+ * Table tests for AppendEntries: the check in figure 3.1, rejection hints, and the resulting log.
  */
 import fc from "fast-check";
 import { describe, expect, test, vi } from "vitest";
 import { agreeIndex, append, compact, lastIndex, snapshotMetaAt } from "../../src/raft/log.ts";
-import { createFixture, entry, hears, index, n2, term, termsOnDisk, turnDurably } from "./node-fixture.ts";
+import { createFixture, entry, messageFrom, index, n2, term, termsOnDisk, stepDurably } from "./node-fixture.ts";
 
 type Case = {
   readonly name: string;
@@ -45,7 +44,7 @@ const cases: readonly Case[] = [
     commitAfter: 0,
   },
   {
-    name: "nothing new only agrees",
+    name: "an empty message is acknowledged",
     log: [1, 2],
     prev: [2, 2],
     terms: [],
@@ -55,7 +54,7 @@ const cases: readonly Case[] = [
     commitAfter: 1,
   },
   {
-    name: "a gap is refused",
+    name: "a gap is rejected",
     log: [1, 2],
     prev: [4, 3],
     terms: [5],
@@ -65,7 +64,7 @@ const cases: readonly Case[] = [
     commitAfter: 0,
   },
   {
-    name: "another term is refused, and skipped as a whole",
+    name: "another term is rejected, and skipped as a whole",
     log: [1, 4, 4, 4],
     prev: [4, 3],
     terms: [5],
@@ -75,7 +74,7 @@ const cases: readonly Case[] = [
     commitAfter: 0,
   },
   {
-    name: "what has an earlier term may agree",
+    name: "an entry with an earlier term may match",
     log: [1, 2, 2, 2],
     prev: [4, 3],
     terms: [5],
@@ -105,7 +104,7 @@ const cases: readonly Case[] = [
     commitAfter: 0,
   },
   {
-    name: "a repeated message changes nothing",
+    name: "a duplicate message changes nothing",
     log: [1, 5, 5],
     prev: [1, 1],
     terms: [5, 5],
@@ -125,7 +124,7 @@ const cases: readonly Case[] = [
     commitAfter: 2,
   },
   {
-    name: "commit stops at an empty message's place",
+    name: "commit stops at an empty message's position",
     log: [1, 2, 2, 2],
     prev: [2, 2],
     terms: [],
@@ -145,7 +144,7 @@ const cases: readonly Case[] = [
     commitAfter: 3,
   },
   {
-    name: "commit never falls",
+    name: "commit never decreases",
     log: [1, 5, 5],
     committed: 2,
     prev: [3, 5],
@@ -156,7 +155,7 @@ const cases: readonly Case[] = [
     commitAfter: 2,
   },
   {
-    name: "before the commit index all is known to agree",
+    name: "before the commit index all is known to match",
     log: [1, 5, 5],
     committed: 2,
     prev: [1, 1],
@@ -172,9 +171,9 @@ describe("§3.5 the consistency check", () => {
   for (const { name, log, committed, prev, terms, commit, answer, after, commitAfter } of cases) {
     test(name, () => {
       const fixture = createFixture({ log, committed: committed ?? 0, term: 5 });
-      const said = turnDurably(
+      const output = stepDurably(
         fixture,
-        hears(n2, 5, {
+        messageFrom(n2, 5, {
           kind: "appendEntries",
           prevLogIndex: index(prev[0]),
           prevLogTerm: term(prev[1]),
@@ -182,20 +181,20 @@ describe("§3.5 the consistency check", () => {
           leaderCommit: index(commit),
         }),
       );
-      expect(said.filter((line) => line.startsWith("to "))).toEqual([answer]);
+      expect(output.filter((line) => line.startsWith("to "))).toEqual([answer]);
       expect(termsOnDisk(fixture)).toEqual(after);
-      // What is forgotten in memory alone stays on disk, but is acknowledged and counted no more.
+      // Checked in memory too: entries dropped only there would stay on disk but no longer count.
       expect(lastIndex(fixture.raft)).toBe(after.length);
       expect(fixture.raft.commitIndex).toBe(commitAfter);
     });
   }
 });
 
-describe("where two logs may agree: the last index up to a given one with a term up to a given one", () => {
+describe("agreeIndex finds the last index within the given index and term", () => {
   const hints = [
     { name: "in an empty log", log: [], at: 5, upTo: 9, agree: 0 },
     { name: "beyond the end", log: [1, 1], at: 5, upTo: 1, agree: 2 },
-    { name: "at the place itself", log: [1, 2, 3], at: 3, upTo: 3, agree: 3 },
+    { name: "at the index itself", log: [1, 2, 3], at: 3, upTo: 3, agree: 3 },
     { name: "before a whole term", log: [1, 2, 3, 3, 3], at: 5, upTo: 2, agree: 2 },
     { name: "before several terms", log: [1, 2, 3, 4, 5], at: 4, upTo: 1, agree: 1 },
     { name: "nowhere but at the start", log: [4, 4, 4], at: 3, upTo: 2, agree: 0 },
@@ -206,7 +205,7 @@ describe("where two logs may agree: the last index up to a given one with a term
     });
   }
 
-  test("is what a walk down from there finds, in any log, cut or not, durable or not", () => {
+  test("matches a linear search in any log, compacted or not, durable or not", () => {
     const arbitrary = fc.record({
       terms: fc.array(fc.integer({ min: 1, max: 9 }), { maxLength: 40 }).map((terms) => terms.sort((a, b) => a - b)),
       cutShare: fc.double({ min: 0, max: 1, noNaN: true }),
@@ -229,10 +228,10 @@ describe("where two logs may agree: the last index up to a given one with a term
     );
   });
 
-  test("costs few looks into a log of which ten thousand entries conflict", () => {
+  test("reads fewer than 16 terms when ten thousand entries conflict", () => {
     const { raft } = createFixture({ log: [1, ...Array.from({ length: 10_000 }, () => 3)] });
-    const looks = vi.spyOn(raft.disk, "term");
+    const reads = vi.spyOn(raft.disk, "term");
     expect(agreeIndex(raft, index(10_001), term(2))).toBe(1);
-    expect(looks.mock.calls.length).toBeLessThan(16);
+    expect(reads.mock.calls.length).toBeLessThan(16);
   });
 });

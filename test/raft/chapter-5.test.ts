@@ -1,6 +1,4 @@
-/**
- * This file holds the core to chapter 5 of the dissertation: logs that are cut, and snapshots that stand for what is gone.
- */
+/** Chapter 5 of the dissertation: log compaction and snapshots. */
 import { describe, expect, test } from "vitest";
 import { lastIndex, snapshotMetaAt } from "../../src/raft/log.ts";
 import { membershipOf } from "../../src/raft/raft.ts";
@@ -8,7 +6,7 @@ import { type Input, type SnapshotMeta, toClusterTimeMs, toNodeId } from "../../
 import {
   createFixture,
   entry,
-  hears,
+  messageFrom,
   index,
   lead,
   membershipWith,
@@ -17,10 +15,10 @@ import {
   n3,
   term,
   termsOnDisk,
-  turn,
-  turnDurably,
+  stepNode,
+  stepDurably,
 } from "./node-fixture.ts";
-import { sayEffect } from "./talk.ts";
+import { formatEffect } from "./format.ts";
 
 function snapshot(at: number, inTerm: number, voters: readonly string[] = ["n1", "n2", "n3"]): SnapshotMeta {
   return {
@@ -36,9 +34,9 @@ function receives(meta: SnapshotMeta, inTerm: number): Input {
 }
 
 describe("installing a snapshot", () => {
-  test("replaces the whole log when that ends before it", () => {
+  test("replaces a log that is shorter than the snapshot", () => {
     const fixture = createFixture({ log: [1, 1], term: 3 });
-    expect(turnDurably(fixture, receives(snapshot(9, 2), 3))).toEqual([
+    expect(stepDurably(fixture, receives(snapshot(9, 2), 3))).toEqual([
       "membership n1 n2 n3",
       "persist #1: snapshot 9/2",
       "is follower in term 3, leader n2",
@@ -48,41 +46,41 @@ describe("installing a snapshot", () => {
     expect(fixture.raft.appliedIndex).toBe(9);
   });
 
-  test("drops what conflicts after it, too", () => {
+  test("also drops conflicting entries after the snapshot", () => {
     const fixture = createFixture({ log: [1, 1, 1, 1], term: 3 });
-    turnDurably(fixture, receives(snapshot(2, 2), 3));
+    stepDurably(fixture, receives(snapshot(2, 2), 3));
     expect(termsOnDisk(fixture)).toEqual([]);
     expect(lastIndex(fixture.raft)).toBe(2);
     const append = { kind: "appendEntries", prevLogIndex: index(2), prevLogTerm: term(2), leaderCommit: index(2) } as const;
-    turnDurably(fixture, hears(n2, 3, { ...append, entries: [entry(3, 3)] }));
+    stepDurably(fixture, messageFrom(n2, 3, { ...append, entries: [entry(3, 3)] }));
     expect(termsOnDisk(fixture)).toEqual([3]);
   });
 
-  test("only commits when the log holds that state already, and keeps what follows", () => {
+  test("only commits if the log already has its last entry, and keeps later entries", () => {
     const fixture = createFixture({ log: [1, 2, 2], term: 3 });
-    expect(turnDurably(fixture, receives(snapshot(2, 2), 3))).toContain("apply 1/1 noop, 2/2 noop");
+    expect(stepDurably(fixture, receives(snapshot(2, 2), 3))).toContain("apply 1/1 noop, 2/2 noop");
     expect(termsOnDisk(fixture)).toEqual([1, 2, 2]);
   });
 
-  test("changes nothing when it lags behind what is committed", () => {
+  test("changes nothing if it is behind the commit index", () => {
     const fixture = createFixture({ log: [1, 1, 1], committed: 3, term: 3 });
-    expect(turnDurably(fixture, receives(snapshot(2, 1), 3))).toEqual([
+    expect(stepDurably(fixture, receives(snapshot(2, 1), 3))).toEqual([
       "to n2: term 3 appendEntriesAccepted to 3",
       "is follower in term 3, leader n2",
     ]);
     expect(termsOnDisk(fixture)).toEqual([1, 1, 1]);
   });
 
-  test("is refused by a node that is in another term", () => {
+  test("is ignored by a node in another term", () => {
     const fixture = createFixture({ log: [1], term: 3 });
-    turnDurably(fixture, receives(snapshot(9, 2), 2));
+    stepDurably(fixture, receives(snapshot(9, 2), 2));
     expect(fixture.raft.log.base.lastIncludedIndex).toBe(0);
   });
 
-  test("is taken by a node that it does not know yet: what adds it follows", () => {
+  test("succeeds on a node that is not in its membership yet", () => {
     const fixture = createFixture({ log: [1], term: 3 });
-    const said = turnDurably(fixture, receives(snapshot(9, 2, ["n2", "n3"]), 3));
-    expect(said).toContain("to n2: term 3 appendEntriesAccepted to 9");
+    const output = stepDurably(fixture, receives(snapshot(9, 2, ["n2", "n3"]), 3));
+    expect(output).toContain("to n2: term 3 appendEntriesAccepted to 9");
     expect(fixture.raft.log.base.lastIncludedIndex).toBe(9);
   });
 
@@ -91,34 +89,34 @@ describe("installing a snapshot", () => {
     { name: "of entries later than its term", from: n2, meta: snapshot(9, 4), reason: "malformed" },
     { name: "far beyond any log", from: n2, meta: snapshot(2 ** 50, 2), reason: "malformed" },
     { name: "without voters", from: n2, meta: snapshot(9, 2, []), reason: "malformed" },
-  ])("$name is not heard", ({ from, meta, reason }) => {
+  ])("$name is rejected", ({ from, meta, reason }) => {
     const fixture = createFixture({ log: [1], term: 3 });
-    turnDurably(fixture, hears(n2, 3, { kind: "heartbeat", leaderCommit: index(0), round: 0 }));
-    const said = turnDurably(fixture, { kind: "snapshotReceived", from, term: term(3), snapshot: meta });
-    expect(said).toEqual([`does not hear snapshot of ${from}: ${reason}`]);
+    stepDurably(fixture, messageFrom(n2, 3, { kind: "heartbeat", leaderCommit: index(0), round: 0 }));
+    const output = stepDurably(fixture, { kind: "snapshotReceived", from, term: term(3), snapshot: meta });
+    expect(output).toEqual([`does not hear snapshot of ${from}: ${reason}`]);
     expect(fixture.raft.log.base.lastIncludedIndex).toBe(0);
   });
 
-  test("is said only when it is on disk, with the entries of the same turn", () => {
+  test("is acknowledged only once durable, and shares a write with the step's entries", () => {
     const fixture = createFixture({ term: 3 });
     const append = { kind: "appendEntries", prevLogIndex: index(9), prevLogTerm: term(2), leaderCommit: index(9) } as const;
-    const effects = turn(fixture, receives(snapshot(9, 2), 3), hears(n2, 3, { ...append, entries: [entry(10, 3)] }));
-    expect(effects.map(sayEffect)).toEqual([
+    const effects = stepNode(fixture, receives(snapshot(9, 2), 3), messageFrom(n2, 3, { ...append, entries: [entry(10, 3)] }));
+    expect(effects.map(formatEffect)).toEqual([
       "membership n1 n2 n3",
       "persist #1: snapshot 9/2; 10/3 noop",
       "is follower in term 3, leader n2",
     ]);
   });
 
-  test("is on disk before the node that took it asks for a vote", () => {
+  test("is durable before the node requests votes", () => {
     const fixture = createFixture({ term: 3 });
     const asked = (...inputs: Input[]) =>
-      turn(fixture, ...inputs)
+      stepNode(fixture, ...inputs)
         .filter(({ kind }) => kind === "send")
-        .map(sayEffect);
-    turn(fixture, receives(snapshot(9, 2), 3));
-    turn(fixture, { kind: "campaignWanted" });
-    expect(asked(hears(n3, 4, { kind: "preVoteResponse", voteGranted: true }))).toEqual([]);
+        .map(formatEffect);
+    stepNode(fixture, receives(snapshot(9, 2), 3));
+    stepNode(fixture, { kind: "campaignWanted" });
+    expect(asked(messageFrom(n3, 4, { kind: "preVoteResponse", voteGranted: true }))).toEqual([]);
     expect(asked({ kind: "persisted", sequence: 1 })).toEqual(["to n2: term 3 appendEntriesAccepted to 9"]);
     expect(asked({ kind: "persisted", sequence: 2 })).toEqual([
       "to n2: term 4 voteRequest last 9/2",
@@ -126,10 +124,10 @@ describe("installing a snapshot", () => {
     ]);
   });
 
-  test("brings its membership with it", () => {
+  test("restores its membership", () => {
     const fixture = createFixture({ term: 3 });
     const address = { peerUrl: "http://n4:1", apiUrl: "http://n4:2" };
-    // Voters and learners of both halves, and the ids that are used up: without one of them somebody would count wrong.
+    // Every list matters: without any one of them, some node would compute a wrong quorum.
     const membership = {
       voters: [n1, toNodeId("n4")],
       votersOutgoing: [n1, n2],
@@ -138,7 +136,7 @@ describe("installing a snapshot", () => {
       addresses: { n4: address },
       removed: [n3],
     };
-    turnDurably(fixture, receives({ ...snapshot(9, 2), membership }, 3));
+    stepDurably(fixture, receives({ ...snapshot(9, 2), membership }, 3));
     expect(membershipOf(fixture.raft)).toEqual({
       voters: ["n1", "n4"],
       votersOutgoing: ["n1", "n2"],
@@ -149,57 +147,57 @@ describe("installing a snapshot", () => {
     });
   });
 
-  test("is not undone by an older write that completes after it was taken", () => {
+  test("is not undone by an older write that completes later", () => {
     const fixture = createFixture({ term: 2 });
     const append = { kind: "appendEntries", prevLogIndex: index(0), prevLogTerm: term(0), leaderCommit: index(0) } as const;
-    turn(fixture, hears(n2, 2, { ...append, entries: [entry(1, 1), entry(2, 1), entry(3, 1)] }));
-    turn(fixture, receives(snapshot(2, 2), 2));
-    turn(fixture, { kind: "persisted", sequence: 1 });
+    stepNode(fixture, messageFrom(n2, 2, { ...append, entries: [entry(1, 1), entry(2, 1), entry(3, 1)] }));
+    stepNode(fixture, receives(snapshot(2, 2), 2));
+    stepNode(fixture, { kind: "persisted", sequence: 1 });
     expect(fixture.raft.log.unstableFrom).toBe(3);
   });
 });
 
-describe("cutting the log", () => {
-  test("describes the state at the cut with the membership of that time", () => {
+describe("log compaction", () => {
+  test("records the membership as of the compaction index", () => {
     const fixture = createFixture({ log: [1, 1, 1], committed: 3 });
     const meta = snapshotMetaAt(fixture.raft, index(2));
     expect([meta.lastIncludedIndex, meta.lastIncludedTerm, meta.membership.voters]).toEqual([2, 1, ["n1", "n2", "n3"]]);
   });
 
-  test("leaves out a membership after the cut, which may still be lost, although it is in force", () => {
+  test("omits a later membership, which is in effect but may still be truncated", () => {
     const fixture = createFixture({ log: [1, 1], committed: 2 });
     const membership = membershipWith({ voters: [n1, n2] });
     const append = { kind: "appendEntries", prevLogIndex: index(2), prevLogTerm: term(1), leaderCommit: index(2) } as const;
-    turnDurably(fixture, hears(n2, 1, { ...append, entries: [{ ...entry(3, 1), payload: { kind: "membership", membership } }] }));
+    stepDurably(fixture, messageFrom(n2, 1, { ...append, entries: [{ ...entry(3, 1), payload: { kind: "membership", membership } }] }));
     expect(membershipOf(fixture.raft).voters).toEqual(["n1", "n2"]);
     expect(snapshotMetaAt(fixture.raft, index(2)).membership.voters).toEqual(["n1", "n2", "n3"]);
   });
 
-  test("is refused beyond what is applied", () => {
+  test("throws beyond the applied index", () => {
     const fixture = createFixture({ log: [1, 1, 1], committed: 2 });
-    expect(() => turn(fixture, { kind: "compacted", base: snapshot(3, 1) })).toThrow("cannot compact to 3");
+    expect(() => stepNode(fixture, { kind: "compacted", base: snapshot(3, 1) })).toThrow("cannot compact to 3");
   });
 
-  test("an older cut than the last one changes nothing", () => {
+  test("ignores an index below the current base", () => {
     const fixture = createFixture({ log: [1, 1, 1], committed: 3 });
-    turn(fixture, { kind: "compacted", base: snapshot(2, 1) });
-    turn(fixture, { kind: "compacted", base: snapshot(1, 1) });
+    stepNode(fixture, { kind: "compacted", base: snapshot(2, 1) });
+    stepNode(fixture, { kind: "compacted", base: snapshot(1, 1) });
     expect(fixture.raft.log.base.lastIncludedIndex).toBe(2);
   });
 
-  test("a message that begins before the cut is no conflict: all of that is committed", () => {
+  test("a message that starts before the base is no conflict, since that prefix is committed", () => {
     const fixture = createFixture({ log: [1, 1, 1], committed: 3 });
-    turn(fixture, { kind: "compacted", base: snapshot(2, 1) });
+    stepNode(fixture, { kind: "compacted", base: snapshot(2, 1) });
     const append = { kind: "appendEntries", prevLogIndex: index(1), prevLogTerm: term(1), leaderCommit: index(3) } as const;
-    expect(turnDurably(fixture, hears(n2, 1, { ...append, entries: [entry(2, 1), entry(3, 1), entry(4, 1)] }))).toEqual([
+    expect(stepDurably(fixture, messageFrom(n2, 1, { ...append, entries: [entry(2, 1), entry(3, 1), entry(4, 1)] }))).toEqual([
       "to n2: term 1 appendEntriesAccepted to 3",
       "is follower in term 1, leader n2",
     ]);
   });
 
-  test("a member that needs what was cut gets a snapshot once, until that ends", () => {
+  test("a member that needs compacted entries gets one snapshot at a time", () => {
     const fixture = createFixture({ log: [1, 1, 1], committed: 3, voters: [n1, n2, n3] });
-    turn(fixture, { kind: "compacted", base: snapshot(3, 1) });
+    stepNode(fixture, { kind: "compacted", base: snapshot(3, 1) });
     lead(fixture);
     const rejected = {
       kind: "appendEntriesRejected",
@@ -209,10 +207,10 @@ describe("cutting the log", () => {
       quarantined: false,
     } as const;
     const sends = (effects: readonly string[]): readonly string[] => effects.filter((line) => line.startsWith("snapshot"));
-    expect(sends(turnDurably(fixture, hears(n2, 2, rejected)))).toEqual(["snapshot to n2"]);
-    expect(sends(turnDurably(fixture, hears(n2, 2, { kind: "heartbeatResponse", round: 0, promiseMs: 0 })))).toEqual([]);
-    turnDurably(fixture, { kind: "snapshotSent", to: n2, index: index(3), delivered: false }, { kind: "tick" }, { kind: "tick" });
-    expect(sends(turnDurably(fixture, hears(n2, 2, { kind: "heartbeatResponse", round: 0, promiseMs: 0 })))).toEqual([
+    expect(sends(stepDurably(fixture, messageFrom(n2, 2, rejected)))).toEqual(["snapshot to n2"]);
+    expect(sends(stepDurably(fixture, messageFrom(n2, 2, { kind: "heartbeatResponse", round: 0, promiseMs: 0 })))).toEqual([]);
+    stepDurably(fixture, { kind: "snapshotSent", to: n2, index: index(3), delivered: false }, { kind: "tick" }, { kind: "tick" });
+    expect(sends(stepDurably(fixture, messageFrom(n2, 2, { kind: "heartbeatResponse", round: 0, promiseMs: 0 })))).toEqual([
       "snapshot to n2",
     ]);
   });

@@ -1,6 +1,6 @@
 /**
- * This file watches a cluster and objects to the first turn that breaks a promise: the five properties of figure 3.2,
- * what must be durable before it is said, cluster time, reads, and the endings of proposals and reads.
+ * Invariant checks that run after every step: the five properties of figure 3.2, durability before
+ * sending, cluster time, linearizable reads, and the completion of proposals and reads.
  */
 import { assert } from "../../src/base/assert.ts";
 import { at } from "../../src/base/at.ts";
@@ -8,27 +8,27 @@ import { termAt } from "../../src/raft/log.ts";
 import type { Effect, Entry, Membership, Message, NodeId, ProposalId, Term } from "../../src/raft/types.ts";
 import { toLogIndex } from "../../src/raft/types.ts";
 import { lastIndexOf, readerOf } from "./memory-disk.ts";
-import type { Cluster, ClusterNode, Turn } from "./scripted-cluster.ts";
+import type { Cluster, ClusterNode, NodeStep } from "./scripted-cluster.ts";
 
 type Placed = { readonly entry: Entry; readonly previousTerm: Term; readonly bornMs: number };
 type ProposalState = { readonly runId: string; told: "placed" | "refused" | null; term: number; ended: boolean };
 
-/** What the checks remember of a cluster. */
+/** The history that the checks keep for a cluster. */
 export type Checks = {
   readonly cluster: Cluster;
   readonly leaders: Map<Term, NodeId>;
   /** Every entry that was ever in a log, by index and term. */
   readonly entries: Map<string, Placed>;
-  /** What is committed, by index from 1; slot 0 is unused. */
+  /** Committed entries by index. Slot 0 is unused. */
   readonly committed: (Entry | undefined)[];
   readonly commitByRun: Map<string, number>;
   readonly proposals: Map<string, ProposalState>;
   readonly reads: Map<string, { readonly runId: string; readonly atLeast: number; ended: boolean }>;
-  /** How often something worth reaching happened. */
+  /** Coverage counters for interesting events. */
   readonly seen: Map<string, number>;
 };
 
-/** Checks every turn of `cluster` from now on; throws at the first one that breaks a promise. */
+/** Checks every later step of `cluster`, and throws at the first invariant violation. */
 export function watchCluster(cluster: Cluster): Checks {
   const checks: Checks = {
     cluster,
@@ -40,11 +40,11 @@ export function watchCluster(cluster: Cluster): Checks {
     reads: new Map(),
     seen: new Map(),
   };
-  cluster.observe = (turn) => checkTurn(checks, turn);
+  cluster.observe = (step) => checkStep(checks, step);
   return checks;
 }
 
-/** A name for a proposal, as a map key. */
+/** A proposal's map key. */
 export function nameOf(id: ProposalId): string {
   return `${id.runId}/${id.sequence}`;
 }
@@ -54,25 +54,25 @@ export function committedIndex(checks: Checks): number {
   return checks.committed.length - 1;
 }
 
-function checkTurn(checks: Checks, turn: Turn): void {
-  for (const input of turn.inputs) {
+function checkStep(checks: Checks, step: NodeStep): void {
+  for (const input of step.inputs) {
     if (input.kind === "proposed") {
       for (const { id } of input.proposals) {
         checks.proposals.set(nameOf(id), { runId: id.runId, told: null, term: -1, ended: false });
       }
     }
     if (input.kind === "readIndexWanted") {
-      const { runId } = turn.raft.options;
-      checks.reads.set(`${turn.node.id}/${input.readId}`, { runId, atLeast: committedIndex(checks), ended: false });
+      const { runId } = step.raft.options;
+      checks.reads.set(`${step.node.id}/${input.readId}`, { runId, atLeast: committedIndex(checks), ended: false });
     }
   }
-  checkLeader(checks, turn);
-  for (const effect of turn.effects) checkEffect(checks, turn, effect);
-  checkCommit(checks, turn);
+  checkLeader(checks, step);
+  for (const effect of step.effects) checkEffect(checks, step, effect);
+  checkCommit(checks, step);
 }
 
-/** Election safety, and leader completeness: who leads holds all that was committed before. */
-function checkLeader(checks: Checks, { node, raft }: Turn): void {
+/** Election Safety and Leader Completeness. */
+function checkLeader(checks: Checks, { node, raft }: NodeStep): void {
   if (raft.role.kind !== "leader") return;
   const known = checks.leaders.get(raft.currentTerm);
   assert(known === undefined || known === node.id, `term ${raft.currentTerm} has two leaders: ${known} and ${node.id}`);
@@ -86,23 +86,23 @@ function checkLeader(checks: Checks, { node, raft }: Turn): void {
   }
 }
 
-function checkEffect(checks: Checks, turn: Turn, effect: Effect): void {
+function checkEffect(checks: Checks, step: NodeStep, effect: Effect): void {
   switch (effect.kind) {
     case "send":
       note(checks, effect.message.kind);
-      checkSpeech(turn.node, effect.message);
+      checkDurability(step.node, effect.message);
       return;
     case "persist":
       if (effect.snapshot !== undefined) note(checks, "snapshot installed");
-      for (const entry of effect.entries) checkEntry(checks, turn, entry);
+      for (const entry of effect.entries) checkEntry(checks, step, entry);
       return;
     case "apply":
-      for (const entry of effect.entries) checkApplied(checks, turn, entry);
+      for (const entry of effect.entries) checkApplied(checks, step, entry);
       return;
     case "readReady":
     case "readDropped": {
-      const read = checks.reads.get(`${turn.node.id}/${effect.readId}`);
-      assert(read !== undefined && !read.ended, `read ${effect.readId} of ${turn.node.id} ended, but is not open`);
+      const read = checks.reads.get(`${step.node.id}/${effect.readId}`);
+      assert(read !== undefined && !read.ended, `read ${effect.readId} of ${step.node.id} ended, but is not open`);
       read.ended = true;
       note(checks, effect.kind);
       if (effect.kind === "readReady") {
@@ -112,15 +112,15 @@ function checkEffect(checks: Checks, turn: Turn, effect: Effect): void {
     }
     case "proposalsPlaced":
     case "proposalsRefused":
-      checkProposals(checks, turn, effect);
+      checkProposals(checks, step, effect);
       return;
     default:
       note(checks, effect.kind);
   }
 }
 
-/** §3.8: nothing is said that a crash could take back. */
-function checkSpeech({ disk, id }: ClusterNode, message: Message): void {
+/** §3.8: no message claims state that a crash could lose. */
+function checkDurability({ disk, id }: ClusterNode, message: Message): void {
   const { currentTerm, votedFor } = disk.hardState;
   const isCurrent = currentTerm === message.term;
   switch (message.kind) {
@@ -141,8 +141,8 @@ function checkSpeech({ disk, id }: ClusterNode, message: Message): void {
   }
 }
 
-/** Log matching, and time: it never falls along a log and never outruns the real one. */
-function checkEntry(checks: Checks, { node, raft }: Turn, entry: Entry): void {
+/** Log Matching. Also, cluster time never decreases and never outruns real time. */
+function checkEntry(checks: Checks, { node, raft }: NodeStep, entry: Entry): void {
   const previousTerm = termAt(raft, toLogIndex(entry.index - 1));
   assert(previousTerm !== undefined, `${node.id} has ${entry.index}, but nothing before it`);
   const name = `${entry.index}:${entry.term}`;
@@ -162,8 +162,10 @@ function checkEntry(checks: Checks, { node, raft }: Turn, entry: Entry): void {
   assert(advanceMs <= passedMs, `cluster time advances ${advanceMs} ms in ${passedMs} ms at ${name}`);
 }
 
-/** State machine safety: the same entry at the same place, everywhere, and only after it was committed. */
-function checkApplied(checks: Checks, { node, raft }: Turn, entry: Entry): void {
+/**
+ * State Machine Safety: all nodes apply the same entry at an index, and only once it is committed.
+ */
+function checkApplied(checks: Checks, { node, raft }: NodeStep, entry: Entry): void {
   assert(entry.index <= raft.commitIndex, `${node.id} applies ${entry.index} beyond commit ${raft.commitIndex}`);
   commit(checks, node, entry);
   for (const proposal of checks.proposals.values()) {
@@ -175,8 +177,8 @@ function checkApplied(checks: Checks, { node, raft }: Turn, entry: Entry): void 
   proposal.ended = true;
 }
 
-function checkCommit(checks: Checks, turn: Turn): void {
-  const { node, raft } = turn;
+function checkCommit(checks: Checks, step: NodeStep): void {
+  const { node, raft } = step;
   const run = `${node.id}#${node.run}`;
   const before = checks.commitByRun.get(run) ?? 0;
   assert(raft.commitIndex >= before, `${run}: the commit index falls from ${before} to ${raft.commitIndex}`);
@@ -186,7 +188,7 @@ function checkCommit(checks: Checks, turn: Turn): void {
     assert(placed !== undefined, `${node.id} commits ${index}, which nobody wrote`);
     assert(checks.leaders.get(raft.currentTerm) === node.id, `${node.id} is the first to commit ${index}, but does not lead`);
     assert(termAt(raft, raft.commitIndex) === raft.currentTerm, `${node.id} commits an older term's entry by counting`);
-    const held = isOnQuorum(checks.cluster, countedMembership(turn), placed.entry);
+    const held = isOnQuorum(checks.cluster, countedMembership(step), placed.entry);
     assert(held, `${node.id} commits ${index}, which is not on a quorum of disks`);
     commit(checks, node, placed.entry);
   }
@@ -206,11 +208,11 @@ function commit(checks: Checks, node: ClusterNode, entry: Entry): void {
 
 function checkProposals(
   checks: Checks,
-  turn: Turn,
+  step: NodeStep,
   effect: Extract<Effect, { kind: "proposalsPlaced" | "proposalsRefused" }>,
 ): void {
   for (const sequence of effect.sequences) {
-    const name = nameOf({ runId: turn.raft.options.runId, sequence });
+    const name = nameOf({ runId: step.raft.options.runId, sequence });
     const proposal = checks.proposals.get(name);
     assert(proposal !== undefined, `${name} was never proposed`);
     if (effect.kind === "proposalsPlaced") {
@@ -228,8 +230,11 @@ function checkProposals(
   }
 }
 
-/** The membership by which this turn counted: the end of a joint phase that the commit itself brought came after. */
-function countedMembership({ raft, effects }: Turn): Membership {
+/**
+ * The membership that this step committed under. If the commit ended joint consensus, the final
+ * membership was appended only afterwards.
+ */
+function countedMembership({ raft, effects }: NodeStep): Membership {
   const top = at(raft.memberships, raft.memberships.length - 1);
   const previous = raft.memberships[raft.memberships.length - 2];
   const isNew = effects.some((effect) => effect.kind === "persist" && effect.entries.some(({ index }) => index === top.index));

@@ -1,6 +1,6 @@
 /**
- * This file tests that an entry weighs what it takes, on the wire and on disk, and that no membership comes to be which another node
- * would refuse: all limits of bytes are kept by these weights.
+ * Every byte limit relies on `entryBytes` bounding an entry's size on the wire and on disk. A
+ * leader must also never create a membership that its peers would reject.
  */
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
@@ -23,8 +23,8 @@ import {
 } from "../../src/raft/types.ts";
 import { frameBytesMax } from "../../src/transport/frame.ts";
 import { encodeMessage } from "../../src/transport/wire.ts";
-import { carryOut, createMemoryDisk, readerOf } from "./memory-disk.ts";
-import { createFixture, type Fixture, hears, index, lead, membershipWith, n1, n2, turnDurably } from "./node-fixture.ts";
+import { executeWrite, createMemoryDisk, readerOf } from "./memory-disk.ts";
+import { createFixture, type Fixture, messageFrom, index, lead, membershipWith, n1, n2, stepDurably } from "./node-fixture.ts";
 
 const MIB = 1024 * 1024;
 const x1 = toNodeId("x1");
@@ -33,7 +33,7 @@ const longId = (number: number): NodeId => toNodeId(`learner-${number}-`.padEnd(
 const longIds = (count: number, from = 0): NodeId[] => Array.from({ length: count }, (_, i) => longId(from + i));
 
 /** The entry with the largest numbers that an entry can have. */
-function heaviest(payload: Payload, at: number = receivedIndexMax): Entry {
+function largest(payload: Payload, at: number = receivedIndexMax): Entry {
   return { index: toLogIndex(at), term: toTerm(termMax), clusterTimeMs: toClusterTimeMs(termMax), wallTimeMs: 0.1, payload };
 }
 
@@ -61,34 +61,34 @@ const payload: fc.Arbitrary<Payload> = fc.oneof(
 );
 
 describe("an entry", () => {
-  test("weighs at least what it takes on the wire, which is also what it takes on disk, and little more", () => {
+  test("has an entryBytes that closely bounds its size on the wire and on disk", () => {
     fc.assert(
       fc.property(payload, (drawn) => {
-        const held = heaviest(drawn);
-        const sent = frameOf([held, heaviest(drawn, receivedIndexMax + 1)]) - frameOf([held]);
+        const held = largest(drawn);
+        const sent = frameOf([held, largest(drawn, receivedIndexMax + 1)]) - frameOf([held]);
         expect(sent).toBeLessThanOrEqual(entryBytes(held));
         expect(entryBytes(held)).toBeLessThanOrEqual(2 * sent + 200);
       }),
     );
   });
 
-  test("of the largest membership is less than a message holds", () => {
+  test("with the largest possible membership fits in one message", () => {
     const voters = longIds(15);
     const peerUrl = "h".repeat(addressLengthMax);
     const addresses = Object.fromEntries(voters.map((id) => [id, { peerUrl, apiUrl: peerUrl }]));
     const membership = membershipWith({ voters, votersOutgoing: voters, addresses, removed: longIds(memberIdsMax - 15, 15) });
     expect(validateMembership(membership)).toBeNull();
-    expect(entryBytes(heaviest({ kind: "membership", membership }))).toBeLessThan(MIB);
+    expect(entryBytes(largest({ kind: "membership", membership }))).toBeLessThan(MIB);
   });
 });
 
-test("what a follower missed while hundreds of learners came and went fits into the frames that bring it", () => {
+test("the entries from hundreds of learner changes are sent in batches that fit in a frame", () => {
   const disk = createMemoryDisk(membershipWith({ voters: [n1, n2] }));
   const entries = Array.from({ length: 1300 }, (_, i): Entry => {
     const membership = membershipWith({ voters: [n1, n2], removed: longIds(Math.floor(i / 2)) });
-    return { ...heaviest({ kind: "membership", membership }, i + 1), term: toTerm(1) };
+    return { ...largest({ kind: "membership", membership }, i + 1), term: toTerm(1) };
   });
-  carryOut(disk, { kind: "persist", sequence: 1, hardState: undefined, entries, snapshot: undefined });
+  executeWrite(disk, { kind: "persist", sequence: 1, hardState: undefined, entries, snapshot: undefined });
   for (let from = 1; from <= entries.length; ) {
     const batch = readerOf(disk).entries({ from: index(from), to: index(entries.length), bytesMax: MIB });
     expect(batch.length).toBeGreaterThan(0);
@@ -111,36 +111,36 @@ describe("a leader", () => {
     const { raft } = fixture;
     for (let last = 0; last < raft.log.unstableFrom - 1; ) {
       last = raft.log.unstableFrom - 1;
-      turnDurably(fixture, hears(n2, raft.currentTerm, { kind: "appendEntriesAccepted", matchIndex: index(last) }));
+      stepDurably(fixture, messageFrom(n2, raft.currentTerm, { kind: "appendEntriesAccepted", matchIndex: index(last) }));
     }
   }
 
-  function ask(fixture: Fixture, change: MembershipChange): string {
-    const said = turnDurably(fixture, { kind: "membershipProposed", changeId: 1, change });
+  function requestChange(fixture: Fixture, change: MembershipChange): string {
+    const output = stepDurably(fixture, { kind: "membershipProposed", changeId: 1, change });
     commitAll(fixture);
-    return said.find((line) => line.startsWith("membership change")) ?? "";
+    return output.find((line) => line.startsWith("membership change")) ?? "";
   }
 
-  test("takes no member whom it could not remove again, and removes those it has", () => {
+  test("rejects an addition at the ID limit, but still allows removals", () => {
     const fixture = elected({ removed: longIds(memberIdsMax - 4) });
-    expect(ask(fixture, { kind: "addLearner", id: x1, address })).toContain("accepted");
-    expect(ask(fixture, { kind: "addLearner", id: toNodeId("x2"), address })).toBe("membership change refused: tooManyIds");
-    expect(ask(fixture, { kind: "remove", id: x1 })).toContain("accepted");
-    expect(ask(fixture, { kind: "remove", id: toNodeId("n3") })).toContain("accepted");
+    expect(requestChange(fixture, { kind: "addLearner", id: x1, address })).toContain("accepted");
+    expect(requestChange(fixture, { kind: "addLearner", id: toNodeId("x2"), address })).toBe("membership change refused: tooManyIds");
+    expect(requestChange(fixture, { kind: "remove", id: x1 })).toContain("accepted");
+    expect(requestChange(fixture, { kind: "remove", id: toNodeId("n3") })).toContain("accepted");
     const { voters, votersOutgoing, removed } = membershipOf(fixture.raft);
     expect([voters.length, votersOutgoing.length, removed.length]).toEqual([2, 0, memberIdsMax - 2]);
     expect(validateMembership(membershipOf(fixture.raft))).toBeNull();
   });
 
-  test("takes no address that other nodes would refuse", () => {
+  test("rejects an address that its peers would reject", () => {
     const fixture = elected({});
     for (const peerUrl of ["http://\u0142:1", "http://x 1:1", `http://${"h".repeat(addressLengthMax)}`]) {
       const change = { kind: "addLearner", id: x1, address: { ...address, peerUrl } } as const;
-      expect(ask(fixture, change)).toBe("membership change refused: impossible");
+      expect(requestChange(fixture, change)).toBe("membership change refused: impossible");
     }
   });
 
-  test("makes no membership that another node refuses, whatever is asked of it", () => {
+  test("never creates an invalid membership, for any change", () => {
     const ids = ["n1", "n2", "n3", "x1", "x2", "x3"].map(toNodeId);
     const id = fc.constantFrom(...ids);
     const change: fc.Arbitrary<MembershipChange> = fc.oneof(

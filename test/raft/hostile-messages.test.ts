@@ -1,6 +1,7 @@
 /**
- * This file sends everything that the codec lets through to nodes in states that they reach, from members and strangers, in any
- * order: no assertion may be met, no term may get a second leader, and the time in the log may not fall. HOSTILE_RUNS sets the number of lives (default 1500); SEED draws others.
+ * Sends arbitrary decodable messages, from members and non-members and in any order, to nodes in
+ * reachable states. No assertion may fail, no term may get a second leader, and cluster time may
+ * not decrease. HOSTILE_RUNS sets the number of runs (default 1500), and SEED changes the seed.
  */
 import assert from "node:assert/strict";
 import fc from "fast-check";
@@ -21,15 +22,15 @@ import {
 } from "../../src/raft/types.ts";
 import { frameHeaderBytes } from "../../src/transport/frame.ts";
 import { decodeMessage, encodeMessage } from "../../src/transport/wire.ts";
-import { carryOut, type MemoryDisk } from "./memory-disk.ts";
-import { createFixture, membershipWith, n1, turn } from "./node-fixture.ts";
+import { executeWrite, type MemoryDisk } from "./memory-disk.ts";
+import { createFixture, membershipWith, n1, stepNode } from "./node-fixture.ts";
 
 const runs = Number(process.env["HOSTILE_RUNS"] ?? 1500);
-/** A fixed number, with which the last test meets all that it names: the gate tries the same on every machine. */
+/** Fixed, so that CI is reproducible and the last test reaches every case that it lists. */
 const seed = Number(process.env["SEED"] ?? 2);
 
 const id = fc.constantFrom("n1", "n2", "n2", "n3", "n3", "x1", "x9").map(toNodeId);
-/** Near what such short lives reach, and at times at the far end. */
+/** Mostly small values that a short run can reach, and sometimes the upper limit. */
 const number = (max: number) =>
   fc.oneof({ weight: 9, arbitrary: fc.nat(9) }, { weight: 1, arbitrary: fc.constantFrom(max - 1, max) });
 const term = number(termMax).map(toTerm);
@@ -58,7 +59,7 @@ const payload: fc.Arbitrary<Entry["payload"]> = fc.oneof(
 );
 const piece = fc.record({ payload, terms: fc.nat(1), ms: fc.nat(3) });
 
-/** Entries as a leader of a later term could have them, after any position. */
+/** Entries that a leader of a later term could have, after any position. */
 function entriesAfter(
   prevLogIndex: number,
   prevLogTerm: number,
@@ -108,14 +109,14 @@ const bodies: Bodies = {
   timeoutNow: fc.record({}),
 };
 
-/** A message that the codec lets through, or null. */
+/** A message that the codec accepts, or null. */
 const message: fc.Arbitrary<Message | null> = fc
   .constantFrom(...(Object.keys(bodies) as Message["kind"][]))
   .chain((kind) => fc.tuple(fc.constant(kind), id, term, bodies[kind]))
   .map(([kind, from, inTerm, body]) => throughTheCodec({ kind, from, to: n1, term: inTerm, ...body } as Message));
 
 function throughTheCodec(made: Message): Message | null {
-  // What could not be encoded could not have been sent in our layout; the codec has tests of its own for other bytes.
+  // Skip messages that the wire format cannot express. The codec's tests cover malformed bytes.
   if (made.kind === "appendEntries" && made.entries.some((entry) => entry.term > made.term)) return null;
   if (made.kind === "appendEntries" && made.prevLogTerm > made.term) return null;
   try {
@@ -126,7 +127,7 @@ function throughTheCodec(made: Message): Message | null {
   }
 }
 
-/** As `made`, in the node's own term, and where its log ends: what is said at random is seldom that close. */
+/** Moves `made` to the node's term and log end, which random messages rarely hit. */
 function aimed(made: Message, raft: Raft): Message | null {
   const header = { ...made, term: raft.currentTerm };
   if (header.kind !== "appendEntries") return throughTheCodec(header);
@@ -184,10 +185,10 @@ const act: fc.Arbitrary<Act> = fc.oneof(
 
 const seen = new Map<string, number>();
 
-/** What a node may not be talked out of, and what its log may not become. */
-class Beliefs {
+/** Checks that each term has one leader and that cluster time never decreases. */
+class Invariants {
   #term = -1;
-  /** Of that term; null while it has heard of none. */
+  /** The leader of that term, or null if none is known. */
   #leader: NodeId | null = null;
 
   check(raft: Raft): void {
@@ -196,7 +197,7 @@ class Beliefs {
     const leader = raft.role.kind === "leader" ? raft.options.id : raft.leaderId;
     if (leader !== null && this.#leader !== null)
       assert(leader === this.#leader, `term ${this.#term} has two leaders, ${this.#leader} and then ${leader}`);
-    // Whose connection broke is no leader until it is heard again.
+    // A broken connection clears the leader until its next message.
     this.#leader = leader;
     let beforeMs = raft.log.base.clusterTimeMs;
     for (let index = raft.log.base.lastIncludedIndex + 1; index <= lastIndex(raft); index++) {
@@ -207,53 +208,53 @@ class Beliefs {
   }
 }
 
-/** One life of n1: what it is told, what it writes, and honest answers of n2 at times, so that it comes to lead. */
-function live(acts: readonly Act[], given: Parameters<typeof createFixture>[0]): void {
+/** One run of n1: inputs, writes, and occasional correct responses from n2 so that it can lead. */
+function runNode(acts: readonly Act[], given: Parameters<typeof createFixture>[0]): void {
   const fixture = createFixture(given);
   const { raft } = fixture;
-  let writes: Parameters<typeof carryOut>[1][] = [];
-  const beliefs = new Beliefs();
-  const tell = (inputs: Input[]): void => {
-    for (const effect of turn(fixture, ...inputs)) {
+  let writes: Parameters<typeof executeWrite>[1][] = [];
+  const invariants = new Invariants();
+  const feed = (inputs: Input[]): void => {
+    for (const effect of stepNode(fixture, ...inputs)) {
       if (effect.kind === "persist" || effect.kind === "apply") writes.push(effect);
       const what = effect.kind === "messageRefused" ? effect.reason : effect.kind;
       seen.set(what, (seen.get(what) ?? 0) + 1);
     }
     const role = `as ${raft.role.kind}`;
     seen.set(role, (seen.get(role) ?? 0) + 1);
-    beliefs.check(raft);
+    invariants.check(raft);
   };
   const n2: NodeId = toNodeId("n2");
   const answer = (body: object): Input => ({ kind: "messageReceived", message: { from: n2, to: n1, ...body } as Message });
   for (const next of acts) {
     if (next.kind === "aimed") {
       const made = aimed(next.message, raft);
-      if (made !== null) tell([{ kind: "messageReceived", message: made }]);
+      if (made !== null) feed([{ kind: "messageReceived", message: made }]);
     } else if (next.kind === "compact") {
       const { appliedIndex } = fixture.disk;
       if (appliedIndex <= raft.log.base.lastIncludedIndex || raft.appliedIndex !== appliedIndex || writes.length > 0) continue;
       const base = snapshotMetaAt(raft, appliedIndex);
-      tell([{ kind: "compacted", base }]);
+      feed([{ kind: "compacted", base }]);
       writes.push({ kind: "compact", base });
     } else if (next.kind === "write") {
       const [first, ...rest] = writes;
       writes = rest;
-      if (first !== undefined) tell(finish(fixture.disk, first));
+      if (first !== undefined) feed(finish(fixture.disk, first));
     } else if (next.kind === "grant") {
       if (raft.role.kind === "preCandidate")
-        tell([answer({ kind: "preVoteResponse", term: raft.currentTerm + 1, voteGranted: true })]);
-      if (raft.role.kind === "candidate") tell([answer({ kind: "voteResponse", term: raft.currentTerm, voteGranted: true })]);
+        feed([answer({ kind: "preVoteResponse", term: raft.currentTerm + 1, voteGranted: true })]);
+      if (raft.role.kind === "candidate") feed([answer({ kind: "voteResponse", term: raft.currentTerm, voteGranted: true })]);
     } else if (next.kind === "acknowledge") {
       const matchIndex = raft.log.unstableFrom - 1;
-      tell([answer({ kind: "appendEntriesAccepted", term: raft.currentTerm, matchIndex })]);
+      feed([answer({ kind: "appendEntriesAccepted", term: raft.currentTerm, matchIndex })]);
     } else {
-      tell([next]);
+      feed([next]);
     }
   }
 }
 
-function finish(disk: MemoryDisk, write: Parameters<typeof carryOut>[1]): Input[] {
-  carryOut(disk, write);
+function finish(disk: MemoryDisk, write: Parameters<typeof executeWrite>[1]): Input[] {
+  executeWrite(disk, write);
   if (write.kind === "persist") return [{ kind: "persisted", sequence: write.sequence }];
   if (write.kind === "apply") return [{ kind: "applied", index: disk.appliedIndex }];
   return [];
@@ -268,16 +269,16 @@ const givens: readonly NonNullable<Parameters<typeof createFixture>[0]>[] = [
   { voters: [] },
 ];
 
-test("whatever is said to it, in whatever state, a node meets no assertion", { timeout: 600_000 }, () => {
+test("no message in any state makes a node fail an assertion", { timeout: 600_000 }, () => {
   fc.assert(
     fc.property(fc.nat(givens.length - 1), fc.array(act, { minLength: 5, maxLength: 80, size: "max" }), (which, acts) => {
-      live(acts, givens[which]);
+      runNode(acts, givens[which]);
     }),
     { numRuns: runs, seed },
   );
 });
 
-test("such runs lead, follow and refuse", () => {
+test("the runs cover every role and the expected rejections", () => {
   const wanted = ["as leader", "as candidate", "as follower", "persist", "apply", "notMember", "secondLeader", "beyondOwnLog"];
   for (const what of [...wanted, "logConflict", "fallingTime", "notLeader", "malformed", "ceilingReached", "sendSnapshot"]) {
     expect.soft(seen.get(what) ?? 0, what).toBeGreaterThan(0);

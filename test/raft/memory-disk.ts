@@ -1,6 +1,6 @@
 /**
- * This file is a disk for the tests of the core: what is on it survives a crash, what is still queued does not. Writes are
- * carried out one by one, in order, when the test says so.
+ * An in-memory disk. Completed writes survive a crash and queued ones do not. The test executes the
+ * writes one at a time, in order.
  */
 import { assert } from "../../src/base/assert.ts";
 import { at } from "../../src/base/at.ts";
@@ -23,17 +23,17 @@ export type MemoryDisk = {
   hardState: HardState;
   base: SnapshotMeta;
   entries: Entry[];
-  /** How far the state machine's durable state reaches. */
+  /** The state machine's durable applied index. */
   appliedIndex: LogIndex;
 };
 
-/** A write that waits to be carried out. */
+/** A queued write. */
 export type Write =
   | Extract<Effect, { kind: "persist" }>
   | Extract<Effect, { kind: "apply" }>
   | { readonly kind: "compact"; readonly base: SnapshotMeta };
 
-/** A disk on which nothing was ever written: the state before the first entry has `membership`. */
+/** An empty disk whose initial state has `membership`. */
 export function createMemoryDisk(membership: Membership): MemoryDisk {
   const lastIncludedIndex = toLogIndex(0);
   return {
@@ -44,7 +44,6 @@ export function createMemoryDisk(membership: Membership): MemoryDisk {
   };
 }
 
-/** The last index on the disk. */
 export function lastIndexOf(disk: MemoryDisk): LogIndex {
   return toLogIndex(disk.base.lastIncludedIndex + disk.entries.length);
 }
@@ -77,8 +76,8 @@ export function readerOf(disk: MemoryDisk): LogReader {
   };
 }
 
-/** Carries out one write, atomically. */
-export function carryOut(disk: MemoryDisk, write: Write): void {
+/** Executes one write atomically. */
+export function executeWrite(disk: MemoryDisk, write: Write): void {
   switch (write.kind) {
     case "persist":
       persist(disk, write);

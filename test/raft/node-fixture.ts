@@ -1,6 +1,4 @@
-/**
- * This file sets up one node with a given log and hears what it says, for tests that need no cluster around it.
- */
+/** A single node with a given log, for tests that need no cluster. */
 import { assert } from "../../src/base/assert.ts";
 import { createRaftNode } from "../../src/raft/node.ts";
 import { createRaft, type Raft } from "../../src/raft/raft.ts";
@@ -19,14 +17,14 @@ import {
   toNodeId,
   toTerm,
 } from "../../src/raft/types.ts";
-import { carryOut, createMemoryDisk, type MemoryDisk, readerOf } from "./memory-disk.ts";
+import { executeWrite, createMemoryDisk, type MemoryDisk, readerOf } from "./memory-disk.ts";
 import { type Cluster, defaultOptions } from "./scripted-cluster.ts";
-import { sayEffect } from "./talk.ts";
+import { formatEffect } from "./format.ts";
 
 /** One node and its disk. */
 export type Fixture = { readonly raft: Raft; readonly disk: MemoryDisk };
 
-/** How a node begins, where it differs from an empty one. */
+/** Overrides for the node's initial state. */
 export type Given = {
   readonly id?: string;
   readonly voters?: readonly string[];
@@ -39,47 +37,45 @@ export type Given = {
   readonly options?: Partial<Cluster["options"]>;
 };
 
-/** The id of the node under test, unless a test says otherwise. */
+/** The node under test, by default. */
 export const n1 = toNodeId("n1");
-/** The id of the second node. */
 export const n2 = toNodeId("n2");
-/** The id of the third node. */
 export const n3 = toNodeId("n3");
 
-/** A membership that is empty but for `given`. */
+/** An empty membership with the overrides in `given`. */
 export function membershipWith(given: Partial<Membership>): Membership {
   return { voters: [], votersOutgoing: [], learners: [], learnersNext: [], addresses: {}, removed: [], ...given };
 }
 
-/** An entry without content. */
+/** A no-op entry. */
 export function entry(index: number, term: number): Entry {
   const payload = { kind: "noop" } as const;
   return { index: toLogIndex(index), term: toTerm(term), clusterTimeMs: toClusterTimeMs(0), wallTimeMs: 0, payload };
 }
 
-/** A follower that came up with what is given on its disk. */
+/** Starts a follower from the given persisted state. */
 export function createFixture(given: Given = {}): Fixture {
-  const { options, remembered, disk } = settingOf(given);
-  return { raft: createRaft(options, remembered), disk };
+  const { options, persisted, disk } = settingOf(given);
+  return { raft: createRaft(options, persisted), disk };
 }
 
-/** The same as other rooms hold it: its state is out of reach. */
+/** Like `createFixture`, but behind the `RaftNode` interface that other modules use. */
 export function createNodeFixture(given: Given = {}) {
-  const { options, remembered, disk } = settingOf(given);
-  const node = createRaftNode(options, remembered);
-  /** One turn at `monotonicMs`, whose writes are done before the next. */
-  const turn = (monotonicMs: number, ...inputs: Input[]): void => {
+  const { options, persisted, disk } = settingOf(given);
+  const node = createRaftNode(options, persisted);
+  /** Runs one step at `monotonicMs` and completes its writes. */
+  const stepNode = (monotonicMs: number, ...inputs: Input[]): void => {
     for (let next = inputs; next.length > 0; ) {
       const effects = node.step([{ kind: "clock", monotonicMs, wallTimeMs: 0 }, ...next], readerOf(disk));
       next = [];
       for (const effect of effects) {
-        if (effect.kind === "persist" || effect.kind === "apply") carryOut(disk, effect);
+        if (effect.kind === "persist" || effect.kind === "apply") executeWrite(disk, effect);
         if (effect.kind === "persist") next.push({ kind: "persisted", sequence: effect.sequence });
         if (effect.kind === "apply") next.push({ kind: "applied", index: disk.appliedIndex });
       }
     }
   };
-  return { node, disk, turn, lead: () => turn(0, { kind: "campaignWanted" }) };
+  return { node, disk, stepNode, lead: () => stepNode(0, { kind: "campaignWanted" }) };
 }
 
 function settingOf(given: Given) {
@@ -91,46 +87,46 @@ function settingOf(given: Given) {
   const votedFor = given.votedFor === undefined ? null : toNodeId(given.votedFor);
   disk.hardState = { currentTerm: toTerm(given.term ?? log[log.length - 1] ?? 0), votedFor, lostLog: null };
   const options = { ...defaultOptions, ...given.options, id: toNodeId(given.id ?? "n1"), runId: "run-1", seed: 1 };
-  return { options, remembered: { hardState: disk.hardState, log: readerOf(disk), appliedIndex: disk.appliedIndex }, disk };
+  return { options, persisted: { hardState: disk.hardState, log: readerOf(disk), appliedIndex: disk.appliedIndex }, disk };
 }
 
-/** One turn, at time 0; writes stay under way. */
-export function turn({ raft, disk }: Fixture, ...inputs: Input[]): readonly Effect[] {
+/** Runs one step at time 0 and leaves its writes in flight. */
+export function stepNode({ raft, disk }: Fixture, ...inputs: Input[]): readonly Effect[] {
   return step(raft, [{ kind: "clock", monotonicMs: 0, wallTimeMs: 0 }, ...inputs], readerOf(disk));
 }
 
-/** One turn, and all that follows from its writes; in words. */
-export function turnDurably(fixture: Fixture, ...inputs: Input[]): string[] {
-  const said: string[] = [];
-  let effects = turn(fixture, ...inputs);
+/** Runs one step and completes all resulting writes. Returns the formatted effects. */
+export function stepDurably(fixture: Fixture, ...inputs: Input[]): string[] {
+  const output: string[] = [];
+  let effects = stepNode(fixture, ...inputs);
   for (let round = 0; effects.length > 0; round++) {
     assert(round < 20, "one turn leads to another without end");
     const next: Input[] = [];
     for (const effect of effects) {
-      said.push(sayEffect(effect));
-      if (effect.kind === "persist" || effect.kind === "apply") carryOut(fixture.disk, effect);
+      output.push(formatEffect(effect));
+      if (effect.kind === "persist" || effect.kind === "apply") executeWrite(fixture.disk, effect);
       if (effect.kind === "persist") next.push({ kind: "persisted", sequence: effect.sequence });
       if (effect.kind === "apply") next.push({ kind: "applied", index: toLogIndex(fixture.disk.appliedIndex) });
     }
-    effects = next.length > 0 ? turn(fixture, ...next) : [];
+    effects = next.length > 0 ? stepNode(fixture, ...next) : [];
   }
-  return said;
+  return output;
 }
 
 type Without<M> = M extends Message ? Omit<M, "from" | "to" | "term"> : never;
 
 /** A message to the fixture, as an input. */
-export function hears(from: NodeId, term: number, body: Without<Message>): Input {
+export function messageFrom(from: NodeId, term: number, body: Without<Message>): Input {
   const message = { from, to: n1, term: toTerm(term), ...body } as Message;
   return { kind: "messageReceived", message };
 }
 
-/** Makes the fixture the leader of its next term, with n2's vote; its no-op is durable here. */
+/** Elects the fixture in its next term with n2's vote, and makes its no-op durable locally. */
 export function lead(fixture: Fixture): void {
   const term = fixture.raft.currentTerm + 1;
-  turnDurably(fixture, { kind: "campaignWanted" });
-  turnDurably(fixture, hears(n2, term, { kind: "preVoteResponse", voteGranted: true }));
-  turnDurably(fixture, hears(n2, term, { kind: "voteResponse", voteGranted: true }));
+  stepDurably(fixture, { kind: "campaignWanted" });
+  stepDurably(fixture, messageFrom(n2, term, { kind: "preVoteResponse", voteGranted: true }));
+  stepDurably(fixture, messageFrom(n2, term, { kind: "voteResponse", voteGranted: true }));
   assert(fixture.raft.role.kind === "leader", `the fixture is ${fixture.raft.role.kind}`);
 }
 
@@ -139,12 +135,10 @@ export function termsOnDisk({ disk }: Fixture): readonly Term[] {
   return disk.entries.map((held) => held.term);
 }
 
-/** `value` as a log index. */
 export function index(value: number): LogIndex {
   return toLogIndex(value);
 }
 
-/** `value` as a term. */
 export function term(value: number): Term {
   return toTerm(value);
 }

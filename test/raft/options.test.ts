@@ -1,6 +1,3 @@
-/**
- * This file tests which settings of a node fit together: each row breaks one relation, and no node is made of it.
- */
 import { describe, expect, test } from "vitest";
 import { type OptionsError, type RaftOptions, validateOptions } from "../../src/raft/options.ts";
 import { createRaft } from "../../src/raft/raft.ts";
@@ -43,23 +40,23 @@ const wrong: readonly { readonly given: Partial<RaftOptions>; readonly fault: Op
   { given: { earlierPromiseMs: -1 }, fault: { option: "earlierPromiseMs", message: "-1 is below 0" } },
 ];
 
-describe("settings that do not fit together", () => {
+describe("invalid options", () => {
   test.each(wrong)("$fault.option: $fault.message", ({ given, fault }) => {
     expect(validateOptions({ ...options, ...given })).toEqual({ ok: false, error: fault });
   });
 
-  test("make no node", () => {
+  test("make createRaft throw", () => {
     const disk = createMemoryDisk(membershipWith({ voters: [n1] }));
-    const remembered = { hardState: disk.hardState, log: readerOf(disk), appliedIndex: index(0) };
-    expect(() => createRaft({ ...options, electionTicks: 5 }, remembered)).toThrow(
+    const persisted = { hardState: disk.hardState, log: readerOf(disk), appliedIndex: index(0) };
+    expect(() => createRaft({ ...options, electionTicks: 5 }, persisted)).toThrow(
       "electionTicks: 5 is less than three times heartbeatTicks (2)",
     );
   });
 });
 
-test("the bounds themselves fit: a promise as long as an election timeout, or just longer than a heartbeat interval", () => {
+test("the limits are inclusive: a promise may equal the election timeout or just exceed a heartbeat interval", () => {
   for (const leasePromiseMs of [0, 51, 200]) {
-    const fitting = { ...options, tickMs: 20, electionTicks: 10, heartbeatTicks: 2, leasePromiseMs };
-    expect(validateOptions(fitting)).toEqual({ ok: true, value: fitting });
+    const valid = { ...options, tickMs: 20, electionTicks: 10, heartbeatTicks: 2, leasePromiseMs };
+    expect(validateOptions(valid)).toEqual({ ok: true, value: valid });
   }
 });

@@ -1,6 +1,3 @@
-/**
- * This file holds the transitions of a leader's view of one member to tables.
- */
 import { describe, expect, test } from "vitest";
 import {
   becomeProbe,
@@ -28,7 +25,7 @@ function replicating(): Progress {
   return progress;
 }
 
-function flying(): Progress {
+function pipelining(): Progress {
   const progress = replicating();
   noteSent(progress, { lastIndex: index(6), bytes: 10 });
   noteSent(progress, { lastIndex: index(8), bytes: 10 });
@@ -62,7 +59,7 @@ const cases: readonly { name: string; from: () => Progress; act: (progress: Prog
     to: "replicate 0 12 13",
   },
   {
-    name: "a rejected probe goes back to where the logs may agree",
+    name: "a rejected probe goes back to where the logs may match",
     from: paused,
     act: (p) => noteRejected(p, { prevLogIndex: index(9), agreeIndex: index(3) }),
     to: "probe 0 4",
@@ -76,7 +73,7 @@ const cases: readonly { name: string; from: () => Progress; act: (progress: Prog
   {
     name: "a rejected probe never goes back below the match",
     from: () => {
-      const progress = flying();
+      const progress = pipelining();
       becomeProbe(progress);
       return progress;
     },
@@ -90,51 +87,51 @@ const cases: readonly { name: string; from: () => Progress; act: (progress: Prog
     to: "probe paused 0 10",
   },
   {
-    name: "a heartbeat's answer lets the next probe go",
+    name: "a heartbeat response lets the next probe go",
     from: paused,
     act: (p) => noteHeartbeat(p, index(12)),
     to: "probe 0 10",
   },
-  { name: "replicating runs ahead", from: flying, act: () => {}, to: "replicate 2 4 9" },
+  { name: "replicating runs ahead", from: pipelining, act: () => {}, to: "replicate 2 4 9" },
   {
-    name: "an answer takes what it covers out of flight",
-    from: flying,
+    name: "a response takes what it covers out of flight",
+    from: pipelining,
     act: (p) => noteAccepted(p, { matchIndex: index(6), firstIndex: index(1) }),
     to: "replicate 1 6 9",
   },
   {
-    name: "an answer covers what was sent before it",
-    from: flying,
+    name: "a response covers what was sent before it",
+    from: pipelining,
     act: (p) => noteAccepted(p, { matchIndex: index(8), firstIndex: index(1) }),
     to: "replicate 0 8 9",
   },
   {
-    name: "an old answer changes nothing",
-    from: flying,
+    name: "an old response changes nothing",
+    from: pipelining,
     act: (p) => noteAccepted(p, { matchIndex: index(3), firstIndex: index(1) }),
     to: "replicate 2 4 9",
   },
   {
-    name: "an answer from beyond what was sent moves on",
-    from: flying,
+    name: "a response from beyond what was sent moves on",
+    from: pipelining,
     act: (p) => noteAccepted(p, { matchIndex: index(20), firstIndex: index(1) }),
     to: "replicate 0 20 21",
   },
   {
     name: "a rejection beyond the match falls back to it",
-    from: flying,
+    from: pipelining,
     act: (p) => noteRejected(p, { prevLogIndex: index(6), agreeIndex: index(2) }),
     to: "probe 4 5",
   },
   {
     name: "a rejection at or below the match is stale",
-    from: flying,
+    from: pipelining,
     act: (p) => noteRejected(p, { prevLogIndex: index(4), agreeIndex: index(2) }),
     to: "replicate 2 4 9",
   },
-  { name: "a lost connection falls back to the match", from: flying, act: becomeProbe, to: "probe 4 5" },
+  { name: "a lost connection falls back to the match", from: pipelining, act: becomeProbe, to: "probe 4 5" },
   {
-    name: "a delivered snapshot waits for its answer",
+    name: "a delivered snapshot waits for its response",
     from: snapshotting,
     act: (p) => noteSnapshotSent(p, { index: index(40), delivered: true }),
     to: "probe paused 4 41",
@@ -146,13 +143,13 @@ const cases: readonly { name: string; from: () => Progress; act: (progress: Prog
     to: "probe paused 4 5",
   },
   {
-    name: "an answer that the log can follow ends the snapshot",
+    name: "a response that the log can follow ends the snapshot",
     from: snapshotting,
     act: (p) => noteAccepted(p, { matchIndex: index(30), firstIndex: index(31) }),
     to: "replicate 0 30 31",
   },
   {
-    name: "an answer that the log can not follow does not",
+    name: "a response that the log can not follow does not",
     from: snapshotting,
     act: (p) => noteAccepted(p, { matchIndex: index(29), firstIndex: index(31) }),
     to: "snapshot 29 30",
@@ -165,13 +162,13 @@ const cases: readonly { name: string; from: () => Progress; act: (progress: Prog
   },
   {
     name: "the end of a snapshot that is none changes nothing",
-    from: flying,
+    from: pipelining,
     act: (p) => noteSnapshotSent(p, { index: index(40), delivered: false }),
     to: "replicate 2 4 9",
   },
 ];
 
-describe("§10.2.2 a leader's view of a member", () => {
+describe("§10.2.2 progress transitions", () => {
   for (const { name, from, act, to } of cases) {
     test(name, () => {
       const progress = from();
@@ -182,12 +179,12 @@ describe("§10.2.2 a leader's view of a member", () => {
   }
 });
 
-describe("what may be sent", () => {
+describe("flow control", () => {
   const sendable: readonly { name: string; progress: () => Progress; open: boolean }[] = [
     { name: "a fresh probe may", progress: probing, open: true },
     { name: "a second probe may not", progress: paused, open: false },
     { name: "an empty pipeline may", progress: replicating, open: true },
-    { name: "a pipeline full of messages may not", progress: flying, open: false },
+    { name: "a pipeline full of messages may not", progress: pipelining, open: false },
     { name: "entries may not during a snapshot", progress: snapshotting, open: false },
     {
       name: "a pipeline full of bytes may not",
@@ -206,13 +203,13 @@ describe("what may be sent", () => {
   }
 });
 
-test("a heartbeat's answer asks for a message even through a full pipeline, when the member lags", () => {
-  const progress = flying();
+test("a heartbeat response from a lagging member triggers a message even if the pipeline is full", () => {
+  const progress = pipelining();
   noteHeartbeat(progress, index(8));
   expect(progress.nudge).toBe(true);
 });
 
-test("within one heartbeat interval only the first answer repeats what may merely be under way", () => {
+test("only the first response in a heartbeat interval triggers a retransmission", () => {
   const progress = paused();
   noteHeartbeat(progress, index(12));
   noteSent(progress, { lastIndex: index(12), bytes: 10 });
@@ -224,14 +221,14 @@ test("within one heartbeat interval only the first answer repeats what may merel
   expect([shown(progress), progress.nudge]).toEqual(["probe 0 10", true]);
 });
 
-test("a member that holds all and is merely probed is asked, so that the probing ends", () => {
+test("a caught-up member in the probe state still gets a message, which ends the probing", () => {
   const progress = replicating();
   becomeProbe(progress);
   noteHeartbeat(progress, index(4));
   expect(progress.nudge).toBe(true);
 });
 
-test("a heartbeat's answer of a member that holds all asks for nothing", () => {
+test("a heartbeat response from a caught-up member triggers nothing", () => {
   const progress = replicating();
   noteHeartbeat(progress, index(4));
   expect(progress.nudge).toBe(false);

@@ -1,24 +1,21 @@
-/**
- * This file tests what a leader makes of proposals that come after their node has given them up (`barrier.ts`).
- */
 import { expect, test } from "vitest";
 import { lastIndex } from "../../src/raft/log.ts";
-import { createFixture, hears, lead, n2, turn } from "./node-fixture.ts";
+import { createFixture, messageFrom, lead, n2, stepNode } from "./node-fixture.ts";
 
-test("a request of an epoch before the barrier is neither appended nor refused, whenever it comes; one of its epoch is appended", () => {
+test("a request from a flushed epoch is neither appended nor rejected, while the current epoch is appended", () => {
   const fixture = createFixture();
   lead(fixture);
   const { raft } = fixture;
-  const hear = (body: Parameters<typeof hears>[2]) => turn(fixture, hears(n2, raft.currentTerm, body));
+  const receive = (body: Parameters<typeof messageFrom>[2]) => stepNode(fixture, messageFrom(n2, raft.currentTerm, body));
   const request = (runId: string, epoch: number) =>
-    hear({ kind: "proposeRequest", epoch, proposals: [{ id: { runId, sequence: 1 }, command: Uint8Array.of(1) }] });
+    receive({ kind: "proposeRequest", epoch, proposals: [{ id: { runId, sequence: 1 }, command: Uint8Array.of(1) }] });
   const end = lastIndex(raft);
-  const told = hear({ kind: "proposeBarrier", runId: "run", epoch: 2 });
+  const told = receive({ kind: "proposeBarrier", runId: "run", epoch: 2 });
   const answer = { kind: "proposeBarrierReached", epoch: 2, index: end };
   expect(told).toContainEqual({ kind: "send", message: expect.objectContaining(answer) });
   expect(request("run", 1).filter(({ kind }) => kind === "send")).toEqual([]);
-  // An older barrier that comes late does not lower the epoch.
-  hear({ kind: "proposeBarrier", runId: "run", epoch: 1 });
+  // A late flush with an older epoch does not lower the epoch.
+  receive({ kind: "proposeBarrier", runId: "run", epoch: 1 });
   request("run", 1);
   expect(lastIndex(raft)).toBe(end);
   request("run", 2);

@@ -1,7 +1,4 @@
-/**
- * This file holds the quarantine of a node that lost what it had acknowledged: it takes entries and helps elect nobody,
- * until it holds all of that again.
- */
+/** A node that lost acknowledged entries replicates, but does not vote until it has them again. */
 import { expect, test } from "vitest";
 import { lastIndex } from "../../src/raft/log.ts";
 import { type LogIndex, type NodeId, toLogIndex, toNodeId } from "../../src/raft/types.ts";
@@ -17,14 +14,14 @@ import {
   raftOf,
   restart,
   settle,
-  turn,
+  stepNode,
 } from "./scripted-cluster.ts";
 
 const n1 = toNodeId("n1");
 const n2 = toNodeId("n2");
 const n3 = toNodeId("n3");
 
-/** Ends the process and takes its log away, as storage does when it finds it damaged. */
+/** Crashes the node and discards its log, as storage does when it detects corruption. */
 function loseLog(cluster: Cluster, id: NodeId): LogIndex {
   const { disk, raft } = nodeOf(cluster, id);
   if (raft !== null) crash(cluster, id);
@@ -38,10 +35,10 @@ function loseLog(cluster: Cluster, id: NodeId): LogIndex {
   return lastIndex;
 }
 
-/** n1 leads and `count` entries are on all three nodes; n3 knows all to be committed. */
+/** n1 leads, and all three nodes have `count` entries. n3 knows that they are committed. */
 function clusterWith(count: number): Cluster {
   const cluster = createCluster({ voters: ["n1", "n2", "n3"] });
-  turn(cluster, n1, [{ kind: "campaignWanted" }]);
+  stepNode(cluster, n1, [{ kind: "campaignWanted" }]);
   settle(cluster);
   propose(cluster, count);
   settle(cluster);
@@ -54,34 +51,34 @@ let sequence = 0;
 function propose(cluster: Cluster, count: number): void {
   for (let i = 0; i < count; i++) {
     const id = { runId: raftOf(cluster, n1).options.runId, sequence: ++sequence };
-    turn(cluster, n1, [{ kind: "proposed", epoch: 0, proposals: [{ id, command: new Uint8Array(100) }] }]);
+    stepNode(cluster, n1, [{ kind: "proposed", epoch: 0, proposals: [{ id, command: new Uint8Array(100) }] }]);
   }
 }
 
 function heartbeat(cluster: Cluster): void {
-  for (let i = 0; i < 2; i++) turn(cluster, n1, [{ kind: "tick" }]);
+  for (let i = 0; i < 2; i++) stepNode(cluster, n1, [{ kind: "tick" }]);
 }
 
 function tick(cluster: Cluster, id: NodeId, count: number): void {
-  for (let i = 0; i < count; i++) turn(cluster, id, [{ kind: "tick" }]);
+  for (let i = 0; i < count; i++) stepNode(cluster, id, [{ kind: "tick" }]);
 }
 
-test("a quarantined node does not campaign, however long it hears nobody, nor when a leader hands over", () => {
+test("a quarantined node campaigns neither on a timeout nor for a leadership transfer", () => {
   const cluster = clusterWith(3);
   loseLog(cluster, n3);
   restart(cluster, n3);
   const term = raftOf(cluster, n3).currentTerm;
   tick(cluster, n3, 100);
-  turn(cluster, n3, [{ kind: "campaignWanted" }]);
-  turn(cluster, n3, [{ kind: "messageReceived", message: { kind: "timeoutNow", from: n1, to: n3, term } }]);
+  stepNode(cluster, n3, [{ kind: "campaignWanted" }]);
+  stepNode(cluster, n3, [{ kind: "messageReceived", message: { kind: "timeoutNow", from: n1, to: n3, term } }]);
   expect(cluster.flights).toEqual([]);
   expect(raftOf(cluster, n3).role.kind).toBe("follower");
   expect(raftOf(cluster, n3).currentTerm).toBe(term);
 });
 
-test("a quarantined node grants neither votes nor PreVotes, so that without the leader nobody is elected on lost entries", () => {
+test("a quarantined node denies votes and PreVotes, so a node without the lost entries cannot win", () => {
   const cluster = createCluster({ voters: ["n1", "n2", "n3"] });
-  turn(cluster, n1, [{ kind: "campaignWanted" }]);
+  stepNode(cluster, n1, [{ kind: "campaignWanted" }]);
   settle(cluster);
   // n2 misses five entries, which n1 and n3 commit.
   propose(cluster, 5);
@@ -99,11 +96,11 @@ test("a quarantined node grants neither votes nor PreVotes, so that without the 
   const asked = { from: n2, to: n3, lastLogIndex: toLogIndex(99), lastLogTerm: term };
   for (const kind of ["preVoteRequest", "voteRequest"] as const) {
     const later = { ...asked, term: (term + 5) as typeof term, leadershipTransfer: false };
-    turn(cluster, n3, [{ kind: "messageReceived", message: { ...later, kind } }]);
+    stepNode(cluster, n3, [{ kind: "messageReceived", message: { ...later, kind } }]);
     settle(cluster, { isCut: () => true });
   }
   expect(nodeOf(cluster, n3).disk.hardState).toMatchObject({ votedFor: null, lostLog: { lastIndex: 6 } });
-  // With the one who holds them back, a leader is elected, and they are there.
+  // Once the node with those entries returns, it is elected and they survive.
   restart(cluster, n1);
   for (let i = 0; i < 20 && raftOf(cluster, n1).role.kind !== "leader"; i++) {
     tick(cluster, n1, 5);
@@ -113,7 +110,7 @@ test("a quarantined node grants neither votes nor PreVotes, so that without the 
   expect(lastIndexOf(nodeOf(cluster, n2).disk)).toBe(7);
 });
 
-test("the quarantine ends with the entry that the log ended with, not before, and durably", () => {
+test("quarantine ends durably, exactly when the last lost index is committed", () => {
   const cluster = clusterWith(5);
   expect(loseLog(cluster, n3)).toBe(6);
   restart(cluster, n3);
@@ -135,11 +132,11 @@ test("the quarantine ends with the entry that the log ended with, not before, an
   expect(lastIndexOf(nodeOf(cluster, n3).disk)).toBe(6);
 });
 
-test("an idle leader that counts acknowledgements from before the damage sends everything again", () => {
+test("an idle leader that counts acknowledgements from before the loss resends everything", () => {
   const cluster = clusterWith(5);
   loseLog(cluster, n3);
   restart(cluster, n3);
-  // Nobody tells the leader of the restart, and nothing is proposed.
+  // The leader is not notified of the restart, and nothing is proposed.
   heartbeat(cluster);
   settle(cluster);
   expect(raftOf(cluster, n1).role.kind).toBe("leader");
@@ -147,7 +144,7 @@ test("an idle leader that counts acknowledgements from before the damage sends e
   expect(raftOf(cluster, n3).lostLog).toBe(null);
 });
 
-test("a busy leader sends everything again, and counts the new acknowledgements", () => {
+test("a busy leader resends everything and counts the new acknowledgements", () => {
   const cluster = clusterWith(5);
   loseLog(cluster, n3);
   restart(cluster, n3);
@@ -161,12 +158,12 @@ test("a busy leader sends everything again, and counts the new acknowledgements"
   expect(lastIndexOf(nodeOf(cluster, n3).disk)).toBe(9);
 });
 
-test("a restart in quarantine goes on with it", () => {
+test("quarantine survives a restart", () => {
   const cluster = clusterWith(5);
   loseLog(cluster, n3);
   restart(cluster, n3);
   heartbeat(cluster);
-  // All but the commit index arrives.
+  // Everything except the commit index arrives.
   settle(cluster, {
     isCut: (flight) => flight.kind === "message" && flight.message.kind === "appendEntries" && flight.message.leaderCommit > 0,
   });
@@ -178,36 +175,39 @@ test("a restart in quarantine goes on with it", () => {
   expect(raftOf(cluster, n3).role.kind).toBe("follower");
 });
 
-test("a second damage does not shorten the quarantine", () => {
+test("a second loss does not shorten the quarantine", () => {
   const cluster = clusterWith(5);
   loseLog(cluster, n3);
   expect(loseLog(cluster, n3)).toBe(6);
 });
 
-/** n3 led and wrote `count` entries that nobody else got, when it lost its disk; n1 leads the later term, which n3 had heard of or not. */
-function clusterAfterLonelyLeader(options: { readonly count: number; readonly heardOfNext: boolean }): Cluster {
+/**
+ * n3 led and wrote `count` entries that no other node received. n1 leads the next term, and
+ * `knowsNextTerm` says whether n3 has learned that term.
+ */
+function clusterAfterLonelyLeader(options: { readonly count: number; readonly knowsNextTerm: boolean }): Cluster {
   const cluster = createCluster({ voters: ["n1", "n2", "n3"] });
-  turn(cluster, n3, [{ kind: "campaignWanted" }]);
+  stepNode(cluster, n3, [{ kind: "campaignWanted" }]);
   settle(cluster);
   const isCut = (flight: Flight): boolean =>
     flight.kind === "message" && (endsOf(flight).to === n3 || endsOf(flight).from === n3);
   for (let i = 0; i < options.count; i++) {
     const id = { runId: raftOf(cluster, n3).options.runId, sequence: ++sequence };
-    turn(cluster, n3, [{ kind: "proposed", epoch: 0, proposals: [{ id, command: new Uint8Array(100) }] }]);
+    stepNode(cluster, n3, [{ kind: "proposed", epoch: 0, proposals: [{ id, command: new Uint8Array(100) }] }]);
   }
   settle(cluster, { isCut });
-  for (const id of [n1, n2]) turn(cluster, id, [{ kind: "peerUnreachable", peer: n3 }]);
-  turn(cluster, n1, [{ kind: "campaignWanted" }]);
+  for (const id of [n1, n2]) stepNode(cluster, id, [{ kind: "peerUnreachable", peer: n3 }]);
+  stepNode(cluster, n1, [{ kind: "campaignWanted" }]);
   settle(cluster, { isCut });
   const { currentTerm: term } = raftOf(cluster, n1);
   const lags = { kind: "preVoteResponse", from: n2, to: n3, term, voteGranted: false } as const;
-  if (options.heardOfNext) turn(cluster, n3, [{ kind: "messageReceived", message: lags }]);
+  if (options.knowsNextTerm) stepNode(cluster, n3, [{ kind: "messageReceived", message: lags }]);
   settle(cluster, { isCut });
   return cluster;
 }
 
-test("an entry of a later term ends the quarantine, though the lost log was longer than what is there now", () => {
-  const cluster = clusterAfterLonelyLeader({ count: 50, heardOfNext: false });
+test("an entry from a later term ends the quarantine, even if the lost log was longer", () => {
+  const cluster = clusterAfterLonelyLeader({ count: 50, knowsNextTerm: false });
   const lostTerm = raftOf(cluster, n3).currentTerm;
   expect(loseLog(cluster, n3)).toBe(51);
   restart(cluster, n3);
@@ -217,7 +217,7 @@ test("an entry of a later term ends the quarantine, though the lost log was long
     before(done);
     const { commitIndex, lostLog } = done.raft;
     if (done.node.id !== n3) return;
-    // The first entry is of the term of the damage, the second the no-op of the next leader.
+    // The first entry is from the term of the loss. The second is the next leader's no-op.
     if (lostLog === null) endedAt.push(commitIndex);
     else expect(commitIndex).toBeLessThan(2);
   };
@@ -228,20 +228,20 @@ test("an entry of a later term ends the quarantine, though the lost log was long
   expect(nodeOf(cluster, n3).disk.hardState.lostLog).toBe(null);
 });
 
-test("under a leader of the term of the damage that has nothing to add, the next term ends the quarantine", () => {
-  const cluster = clusterAfterLonelyLeader({ count: 50, heardOfNext: true });
+test("under an idle leader from the term of the loss, the node forces a new term to end its quarantine", () => {
+  const cluster = clusterAfterLonelyLeader({ count: 50, knowsNextTerm: true });
   const term = raftOf(cluster, n3).currentTerm;
   expect(raftOf(cluster, n1)).toMatchObject({ currentTerm: term, role: { kind: "leader" } });
   loseLog(cluster, n3);
   restart(cluster, n3);
   const beats = (count: number): void => {
     for (let i = 0; i < count; i++) {
-      for (const id of [n1, n2, n3]) turn(cluster, id, [{ kind: "tick" }]);
+      for (const id of [n1, n2, n3]) stepNode(cluster, id, [{ kind: "tick" }]);
       settle(cluster);
     }
   };
   beats(15);
-  // All that is committed is there again, and for an election timeout and a half nothing came.
+  // All committed entries are back, and nothing new came for 1.5 election timeouts.
   expect(raftOf(cluster, n3)).toMatchObject({ commitIndex: 2, currentTerm: term, lostLog: { lastIndex: 51, term } });
   expect(raftOf(cluster, n1).role.kind).toBe("leader");
   beats(15);
@@ -252,16 +252,16 @@ test("under a leader of the term of the damage that has nothing to add, the next
   expect(nodeOf(cluster, n3).disk.hardState.lostLog).toBe(null);
 });
 
-test("a leader of the term of the damage stays while it has entries to add, or a snapshot to send", () => {
-  const cluster = clusterAfterLonelyLeader({ count: 50, heardOfNext: true });
+test("a leader from the term of the loss stays while it has entries or a snapshot to send", () => {
+  const cluster = clusterAfterLonelyLeader({ count: 50, knowsNextTerm: true });
   const term = raftOf(cluster, n3).currentTerm;
   compactTo(cluster, n1, toLogIndex(2));
   loseLog(cluster, n3);
   restart(cluster, n3);
   const ticks = (): void => {
-    for (const id of [n1, n3]) turn(cluster, id, [{ kind: "tick" }]);
+    for (const id of [n1, n3]) stepNode(cluster, id, [{ kind: "tick" }]);
   };
-  // The snapshot is on its way for long.
+  // The snapshot stays in flight for a long time.
   for (let i = 0; i < 100; i++) {
     ticks();
     settle(cluster, { isSlow: (flight) => flight.kind === "snapshot" });
@@ -283,8 +283,8 @@ for (const candidate of [n2, n3]) {
     heartbeat(cluster);
     settle(cluster);
     crash(cluster, n1);
-    for (const id of [n2, n3]) turn(cluster, id, [{ kind: "peerUnreachable", peer: n1 }]);
-    turn(cluster, candidate, [{ kind: "campaignWanted" }]);
+    for (const id of [n2, n3]) stepNode(cluster, id, [{ kind: "peerUnreachable", peer: n1 }]);
+    stepNode(cluster, candidate, [{ kind: "campaignWanted" }]);
     settle(cluster);
     expect(raftOf(cluster, candidate).role.kind).toBe("leader");
   });

@@ -1,6 +1,3 @@
-/**
- * This file holds the arithmetic of majorities to tables and to brute force.
- */
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { hasQuorum, quorumValue, voteResult } from "../../src/raft/quorum.ts";
@@ -12,7 +9,7 @@ const [a, b, c, d, e] = ids as [NodeId, NodeId, NodeId, NodeId, NodeId, NodeId, 
 
 describe("§3.5 the commit index is what a majority has reached", () => {
   const cases = [
-    { name: "nobody votes", voters: [], outgoing: [], reached: {}, value: 0 },
+    { name: "no voters", voters: [], outgoing: [], reached: {}, value: 0 },
     { name: "one node decides alone", voters: [a], outgoing: [], reached: { a: 5 }, value: 5 },
     { name: "two nodes need both", voters: [a, b], outgoing: [], reached: { a: 5, b: 3 }, value: 3 },
     { name: "the middle of three", voters: [a, b, c], outgoing: [], reached: { a: 7, b: 2, c: 5 }, value: 5 },
@@ -38,15 +35,15 @@ describe("§3.5 the commit index is what a majority has reached", () => {
   }
 });
 
-describe("§3.4 an election is won, lost or open", () => {
+describe("§3.4 an election is won, lost or pending", () => {
   const cases = [
-    { name: "no answer yet", voters: [a, b, c], outgoing: [], yes: [a], no: [], result: "pending" },
+    { name: "no response yet", voters: [a, b, c], outgoing: [], yes: [a], no: [], result: "pending" },
     { name: "two of three", voters: [a, b, c], outgoing: [], yes: [a, c], no: [], result: "won" },
-    { name: "two of three refuse", voters: [a, b, c], outgoing: [], yes: [a], no: [b, c], result: "lost" },
+    { name: "two of three deny", voters: [a, b, c], outgoing: [], yes: [a], no: [b, c], result: "lost" },
     { name: "half of four is not enough", voters: [a, b, c, d], outgoing: [], yes: [a, b], no: [c], result: "pending" },
-    { name: "half of four refuses", voters: [a, b, c, d], outgoing: [], yes: [a, b], no: [c, d], result: "lost" },
-    { name: "a stranger's vote is worth nothing", voters: [a, b, c], outgoing: [], yes: [a, d, e], no: [], result: "pending" },
-    { name: "nobody can win without voters", voters: [], outgoing: [], yes: [a], no: [], result: "lost" },
+    { name: "half of four deny", voters: [a, b, c, d], outgoing: [], yes: [a, b], no: [c, d], result: "lost" },
+    { name: "a non-member's vote is worth nothing", voters: [a, b, c], outgoing: [], yes: [a, d, e], no: [], result: "pending" },
+    { name: "no node can win without voters", voters: [], outgoing: [], yes: [a], no: [], result: "lost" },
     { name: "§4.3 one half won, one open", voters: [a, b, c], outgoing: [c, d, e], yes: [a, b], no: [], result: "pending" },
     { name: "§4.3 one half won, one lost", voters: [a, b, c], outgoing: [c, d, e], yes: [a, b], no: [d, e], result: "lost" },
     { name: "§4.3 both halves", voters: [a, b, c], outgoing: [c, d, e], yes: [a, c, d], no: [b, e], result: "won" },
@@ -65,7 +62,7 @@ const anyMembership = fc
   .record({ voters: fc.subarray(ids, { minLength: 1 }), votersOutgoing: fc.subarray(ids) })
   .map((given) => membershipWith(given));
 
-/** Every way to say "more than half of each half", the long way round. */
+/** A naive reference implementation: more than half of each configuration. */
 function isQuorum({ voters, votersOutgoing }: Membership, holders: readonly NodeId[]): boolean {
   const halves = [voters, votersOutgoing].filter((half) => half.length > 0);
   return halves.every((half) => holders.filter((id) => half.includes(id)).length > half.length / 2);
@@ -88,7 +85,7 @@ test("quorumValue is the highest value that a quorum has reached, for any member
   );
 });
 
-test("voteResult agrees with every way the open votes may still go, for any membership", () => {
+test("voteResult agrees with every outcome of the missing votes, for any membership", () => {
   const anyVotes = fc.array(fc.constantFrom(true, false, undefined), { minLength: ids.length, maxLength: ids.length });
   fc.assert(
     fc.property(anyMembership, anyVotes, (membership, cast) => {

@@ -1,6 +1,6 @@
 /**
- * This file drives a cluster at random: one seed decides who ticks, what arrives, what is lost, who crashes and what is
- * asked for. Then everything heals, and the cluster must get on.
+ * Drives a cluster at random. One seed decides the ticks, deliveries, losses, crashes and requests.
+ * Then all faults heal, and the cluster must make progress.
  */
 import { assert } from "../../src/base/assert.ts";
 import { membersOf } from "../../src/raft/members.ts";
@@ -23,12 +23,12 @@ import {
   raftOf,
   restart,
   settle as settleFlights,
-  turn,
+  stepNode,
 } from "./scripted-cluster.ts";
 
 type Rates = Record<keyof typeof ranges, number>;
 
-/** What may happen besides ticks, deliveries and writes; a run has some of it, at a rate of its own. */
+/** The possible faults. Each run enables some of them, at its own rates. */
 const ranges = {
   lose: { on: 0.6, from: 0.01, to: 0.3 },
   duplicate: { on: 0.5, from: 0.01, to: 0.2 },
@@ -48,18 +48,21 @@ type Run = {
   readonly checks: Checks;
   readonly random: RandomStream;
   readonly rates: Rates;
-  /** Directed: `from>to` of what does not pass now. */
+  /** The blocked links, as directed `from>to` pairs. */
   readonly cut: Set<string>;
   readonly slow: Set<NodeId>;
   sequence: number;
   readId: number;
 };
 
-/** Runs `seed`, with `strangers` who lie all the time; throws InvariantViolation when a promise breaks. */
+/**
+ * Runs `seed`, optionally with forged messages from non-members. Throws `InvariantViolation` if a
+ * check fails.
+ */
 export function runRandomCluster(
   seed: number,
   steps: number,
-  company: { readonly strangers: boolean } = { strangers: false },
+  mode: { readonly nonMembers: boolean } = { nonMembers: false },
 ): Checks {
   const streams = randomStreams(seed);
   const random = streams.workload;
@@ -74,11 +77,11 @@ export function runRandomCluster(
   const rates = sampleSwarm(ranges, streams.swarm);
   const checks = watchCluster(cluster);
   const run: Run = { cluster, checks, random, rates, cut: new Set(), slow: new Set(), sequence: 0, readId: 0 };
-  // An election first: what happens to a cluster without a leader is soon told.
-  if (random.chance(0.8)) calm(run, () => leaderOf(cluster) !== undefined);
+  // Usually elect a leader first, since little happens in a cluster without one.
+  if (random.chance(0.8)) runWithoutFaults(run, () => leaderOf(cluster) !== undefined);
   for (let i = 0; i < steps; i++) {
     act(run);
-    if (company.strangers && streams.net.chance(0.1)) lie(run, streams.net);
+    if (mode.nonMembers && streams.net.chance(0.1)) forgeMessage(run, streams.net);
   }
   heal(run);
   return checks;
@@ -88,20 +91,20 @@ function act(run: Run): void {
   const { cluster, random, rates } = run;
   cluster.nowMs += random.integer(0, 3);
   for (const name of ["crash", "partition", "transfer", "membership", "compact", "campaign", "unreachable"] as const) {
-    if (random.chance(rates[name])) disturb(run, name);
+    if (random.chance(rates[name])) injectFault(run, name);
   }
   const node = random.pick([...cluster.nodes.values()]);
   const roll = random.fraction();
-  if (roll < 0.12) inTurn(run, node, { kind: "tick" });
+  if (roll < 0.12) stepIfUp(run, node, { kind: "tick" });
   else if (roll < 0.2) propose(run, node, random.integer(1, 3));
-  else if (roll < 0.25) inTurn(run, node, { kind: "readIndexWanted", readId: ++run.readId });
-  else if (roll < 0.26) inTurn(run, node, { kind: "clockEntryWanted" });
+  else if (roll < 0.25) stepIfUp(run, node, { kind: "readIndexWanted", readId: ++run.readId });
+  else if (roll < 0.26) stepIfUp(run, node, { kind: "clockEntryWanted" });
   else if (roll < 0.5) write(run, node);
-  else fly(run);
+  else deliverOrLose(run);
 }
 
-/** A stranger says what only members may say, with numbers that would do harm. */
-function lie({ cluster }: Run, random: RandomStream): void {
+/** Sends a members-only message from a non-member, with values that would do harm. */
+function forgeMessage({ cluster }: Run, random: RandomStream): void {
   const node = random.pick([...cluster.nodes.values()]);
   if (node.raft === null) return;
   const term = node.raft.currentTerm + random.integer(0, 2);
@@ -125,11 +128,11 @@ function lie({ cluster }: Run, random: RandomStream): void {
     { kind: "timeoutNow" },
   ]);
   const message = { from: toNodeId("z9"), to: node.id, term, ...body } as Message;
-  turn(cluster, node.id, [{ kind: "messageReceived", message }]);
+  stepNode(cluster, node.id, [{ kind: "messageReceived", message }]);
 }
 
-function inTurn(run: Run, node: ClusterNode, ...inputs: Input[]): void {
-  if (node.raft !== null) turn(run.cluster, node.id, inputs);
+function stepIfUp(run: Run, node: ClusterNode, ...inputs: Input[]): void {
+  if (node.raft !== null) stepNode(run.cluster, node.id, inputs);
 }
 
 function propose(run: Run, node: ClusterNode, count: number): void {
@@ -139,7 +142,7 @@ function propose(run: Run, node: ClusterNode, count: number): void {
     id: { runId, sequence: ++run.sequence },
     command: new Uint8Array(run.random.pick([10, 100, 500])),
   }));
-  turn(run.cluster, node.id, [{ kind: "proposed", epoch: 0, proposals }]);
+  stepNode(run.cluster, node.id, [{ kind: "proposed", epoch: 0, proposals }]);
 }
 
 function write(run: Run, node: ClusterNode): void {
@@ -148,10 +151,10 @@ function write(run: Run, node: ClusterNode): void {
   completeWrite(run.cluster, node.id);
 }
 
-function fly(run: Run): void {
+function deliverOrLose(run: Run): void {
   const { cluster, random, rates, cut } = run;
   if (cluster.flights.length === 0) return;
-  // Old first, so that a connection is ordered; a run with reordering takes from anywhere at times.
+  // Deliver the oldest first, like an ordered connection, unless this run reorders.
   const flight = random.chance(rates.reorder) ? random.pick(cluster.flights) : cluster.flights[0];
   if (flight === undefined) return;
   const { from, to } = endsOf(flight);
@@ -159,13 +162,14 @@ function fly(run: Run): void {
     lose(cluster, flight);
     return;
   }
-  // Transports deliver a forwarded proposal at most once: twice would be two entries. So with its refusal.
+  // The transport never duplicates a forwarded proposal or its rejection. A copy would be a second
+  // entry.
   const mayDuplicate = flight.kind === "message" && !["proposeRequest", "proposeRefused"].includes(flight.message.kind);
   if (mayDuplicate && random.chance(rates.duplicate)) cluster.flights = [...cluster.flights, { ...flight } as Flight];
   deliver(cluster, flight);
 }
 
-function disturb(
+function injectFault(
   run: Run,
   what: "crash" | "partition" | "transfer" | "membership" | "compact" | "campaign" | "unreachable",
 ): void {
@@ -182,12 +186,12 @@ function disturb(
       if (run.rates.slowDisk > 0 && !run.slow.delete(node.id)) run.slow.add(node.id);
       return;
     case "transfer":
-      inTurn(run, node, { kind: "transferWanted", to: random.pick(ids) });
+      stepIfUp(run, node, { kind: "transferWanted", to: random.pick(ids) });
       return;
     case "membership":
-      // Often two at once, of which one is refused at most times.
+      // Often two at once, so that one is usually rejected.
       for (let count = random.integer(1, 2); count > 0; count--) {
-        inTurn(run, leaderOf(cluster) ?? node, { kind: "membershipProposed", changeId: 1, change: randomChange(random, ids) });
+        stepIfUp(run, leaderOf(cluster) ?? node, { kind: "membershipProposed", changeId: 1, change: randomChange(random, ids) });
       }
       return;
     case "compact": {
@@ -198,10 +202,10 @@ function disturb(
       return;
     }
     case "campaign":
-      inTurn(run, node, { kind: "campaignWanted" });
+      stepIfUp(run, node, { kind: "campaignWanted" });
       return;
     case "unreachable":
-      inTurn(run, node, { kind: "peerUnreachable", peer: random.pick(ids) });
+      stepIfUp(run, node, { kind: "peerUnreachable", peer: random.pick(ids) });
       cut.delete(random.pick([...cut, ""]));
   }
 }
@@ -227,13 +231,16 @@ function randomChange(random: RandomStream, ids: readonly NodeId[]): MembershipC
   return { kind, id };
 }
 
-/** Every fault ends. Within 10 election timeouts something new must be committed, and everything asked for must end. */
+/**
+ * Heals all faults. Within 10 election timeouts a new entry must commit and every request must
+ * complete.
+ */
 function heal(run: Run): void {
   const { cluster, checks } = run;
   for (const { id, raft } of cluster.nodes.values()) if (raft === null) restart(cluster, id);
   for (const flight of [...cluster.flights]) lose(cluster, flight);
   const before = committedIndex(checks);
-  const done = calm(run, () => {
+  const done = runWithoutFaults(run, () => {
     if (committedIndex(checks) === before) proposeAtLeader(run);
     return committedIndex(checks) > before;
   });
@@ -242,16 +249,16 @@ function heal(run: Run): void {
   settle(run);
 }
 
-/** Ends the term, so that what was forwarded to nobody is overtaken; then everything must have ended. */
+/** Forces a new term, which supersedes lost proposals. Every request must then be complete. */
 function settle(run: Run): void {
   const { cluster, checks } = run;
-  calm(run, () => false);
+  runWithoutFaults(run, () => false);
   const leader = leaderOf(cluster);
   assert(leader !== undefined, "nobody leads a healthy cluster");
   const term = raftOf(cluster, leader.id).currentTerm;
   crash(cluster, leader.id);
   restart(cluster, leader.id);
-  calm(run, () => false);
+  runWithoutFaults(run, () => false);
   const next = leaderOf(cluster);
   assert(next !== undefined, "nobody leads after a restart of the leader");
   assert(raftOf(cluster, next.id).currentTerm > term, "a new leader without a new term");
@@ -270,12 +277,12 @@ function settle(run: Run): void {
   }
 }
 
-function calm(run: Run, isDone: () => boolean): boolean {
+function runWithoutFaults(run: Run, isDone: () => boolean): boolean {
   const { cluster } = run;
   for (let tick = 0; tick < 10 * cluster.options.electionTicks; tick++) {
     for (const node of cluster.nodes.values()) {
       cluster.nowMs += 1;
-      inTurn(run, node, { kind: "tick" });
+      stepIfUp(run, node, { kind: "tick" });
     }
     settleFlights(cluster);
     if (isDone()) return true;

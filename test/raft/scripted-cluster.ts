@@ -1,6 +1,6 @@
 /**
- * This file is a cluster in which nothing happens by itself: messages wait to be delivered, writes wait to be carried
- * out, time waits to pass. It plays the driver's part for every node, and tells one observer about every turn.
+ * A cluster in which the test drives every delivery, write and tick. It acts as each node's driver
+ * and reports every step to an observer.
  */
 import { assert } from "../../src/base/assert.ts";
 import { at } from "../../src/base/at.ts";
@@ -19,9 +19,9 @@ import {
   type Term,
   toNodeId,
 } from "../../src/raft/types.ts";
-import { carryOut, createMemoryDisk, type MemoryDisk, readerOf, type Write } from "./memory-disk.ts";
+import { executeWrite, createMemoryDisk, type MemoryDisk, readerOf, type Write } from "./memory-disk.ts";
 
-/** Something on its way between two nodes. */
+/** A message or snapshot in flight. */
 export type Flight =
   | { readonly kind: "message"; readonly message: Message }
   | {
@@ -32,40 +32,40 @@ export type Flight =
       readonly snapshot: SnapshotMeta;
     };
 
-/** One machine: its disk, its waiting writes, and its process. */
+/** One machine: its disk, queued writes and process. */
 export type ClusterNode = {
   readonly id: NodeId;
   readonly disk: MemoryDisk;
-  /** Not carried out yet; a crash loses them. */
+  /** Queued writes, which a crash loses. */
   writes: Write[];
   /** Null while the process is down. */
   raft: Raft | null;
-  /** Counts the starts of the process. */
+  /** The incarnation number. */
   run: number;
-  /** Inputs kept for one common turn; null while every input has a turn of its own. */
+  /** Inputs collected for a single step. Null while each input gets its own step. */
   gathered: Input[] | null;
 };
 
-/** One turn of one node. */
-export type Turn = {
+/** One step of one node. */
+export type NodeStep = {
   readonly node: ClusterNode;
   readonly raft: Raft;
   readonly inputs: readonly Input[];
   readonly effects: readonly Effect[];
 };
 
-/** All machines, and the messages under way. */
+/** All machines, and the messages in flight. */
 export type Cluster = {
   nowMs: number;
   readonly nodes: ReadonlyMap<NodeId, ClusterNode>;
   readonly options: Omit<RaftOptions, "id" | "runId" | "seed">;
   readonly seed: number;
   flights: Flight[];
-  /** Called after every turn. */
-  observe: (turn: Turn) => void;
+  /** Called after every step. */
+  observe: (step: NodeStep) => void;
 };
 
-/** Settings of the core with which most scripts run. */
+/** The Raft options that most tests use. */
 export const defaultOptions: Cluster["options"] = {
   tickMs: 20,
   electionTicks: 10,
@@ -81,7 +81,7 @@ export const defaultOptions: Cluster["options"] = {
   earlierPromiseMs: 0,
 };
 
-/** A cluster whose `voters` know each other from the start; `spares` know nobody until they are added. */
+/** Creates a cluster of `voters`. `spares` start with an empty membership until they are added. */
 export function createCluster(given: {
   readonly voters: readonly string[];
   readonly spares?: readonly string[];
@@ -117,7 +117,7 @@ export function raftOf(cluster: Cluster, id: NodeId): Raft {
   return raft;
 }
 
-/** Starts the process from what its disk holds. */
+/** Starts the process from its disk. */
 export function restart(cluster: Cluster, id: NodeId): void {
   const node = nodeOf(cluster, id);
   assert(node.raft === null, `${id} is up`);
@@ -130,15 +130,15 @@ export function restart(cluster: Cluster, id: NodeId): void {
   );
 }
 
-/** Ends the process; what was not written yet is lost. */
+/** Kills the process and loses its queued writes. */
 export function crash(cluster: Cluster, id: NodeId): void {
   const node = nodeOf(cluster, id);
   node.raft = null;
   node.writes = [];
 }
 
-/** One turn of a node's driver. Every run of a process has a monotonic clock with a zero of its own. */
-export function turn(cluster: Cluster, id: NodeId, inputs: readonly Input[]): void {
+/** Runs one step of a node. Each incarnation's monotonic clock has a different origin. */
+export function stepNode(cluster: Cluster, id: NodeId, inputs: readonly Input[]): void {
   const node = nodeOf(cluster, id);
   const raft = raftOf(cluster, id);
   if (node.gathered !== null) {
@@ -158,29 +158,29 @@ export function turn(cluster: Cluster, id: NodeId, inputs: readonly Input[]): vo
   cluster.observe({ node, raft, inputs, effects });
 }
 
-/** Carries out the oldest write of a node and tells it. */
+/** Executes a node's oldest queued write and reports its completion. */
 export function completeWrite(cluster: Cluster, id: NodeId): void {
   const node = nodeOf(cluster, id);
   const write = at(node.writes, 0);
   node.writes = node.writes.slice(1);
-  carryOut(node.disk, write);
-  if (write.kind === "persist") turn(cluster, id, [{ kind: "persisted", sequence: write.sequence }]);
-  if (write.kind === "apply") turn(cluster, id, [{ kind: "applied", index: at(write.entries, write.entries.length - 1).index }]);
+  executeWrite(node.disk, write);
+  if (write.kind === "persist") stepNode(cluster, id, [{ kind: "persisted", sequence: write.sequence }]);
+  if (write.kind === "apply") stepNode(cluster, id, [{ kind: "applied", index: at(write.entries, write.entries.length - 1).index }]);
 }
 
-/** Cuts a node's log up to `index`, which it must have applied. */
+/** Compacts a node's log up to `index`, which it must have applied. */
 export function compactTo(cluster: Cluster, id: NodeId, index: LogIndex): void {
   const base = snapshotMetaAt(raftOf(cluster, id), index);
-  turn(cluster, id, [{ kind: "compacted", base }]);
+  stepNode(cluster, id, [{ kind: "compacted", base }]);
   nodeOf(cluster, id).writes.push({ kind: "compact", base });
 }
 
-/** The sender and the receiver of something under way. */
+/** A flight's sender and receiver. */
 export function endsOf(flight: Flight): { readonly from: NodeId; readonly to: NodeId } {
   return flight.kind === "message" ? flight.message : flight;
 }
 
-/** Brings a flight to its receiver; to a node that is down it is lost. */
+/** Delivers a flight, or loses it if the receiver is down. */
 export function deliver(cluster: Cluster, flight: Flight): void {
   const { from, to } = endsOf(flight);
   if (nodeOf(cluster, to).raft === null) {
@@ -189,12 +189,12 @@ export function deliver(cluster: Cluster, flight: Flight): void {
   }
   remove(cluster, flight);
   if (flight.kind === "message") {
-    turn(cluster, to, [{ kind: "messageReceived", message: flight.message }]);
+    stepNode(cluster, to, [{ kind: "messageReceived", message: flight.message }]);
     return;
   }
-  turn(cluster, to, [{ kind: "snapshotReceived", from, term: flight.term, snapshot: flight.snapshot }]);
+  stepNode(cluster, to, [{ kind: "snapshotReceived", from, term: flight.term, snapshot: flight.snapshot }]);
   if (nodeOf(cluster, from).raft === null) return;
-  turn(cluster, from, [{ kind: "snapshotSent", to, index: flight.snapshot.lastIncludedIndex, delivered: true }]);
+  stepNode(cluster, from, [{ kind: "snapshotSent", to, index: flight.snapshot.lastIncludedIndex, delivered: true }]);
 }
 
 /** Loses a flight. The sender of a snapshot notices. */
@@ -202,12 +202,12 @@ export function lose(cluster: Cluster, flight: Flight): void {
   remove(cluster, flight);
   if (flight.kind === "message" || nodeOf(cluster, flight.from).raft === null) return;
   const { from, to, snapshot } = flight;
-  turn(cluster, from, [{ kind: "snapshotSent", to, index: snapshot.lastIncludedIndex, delivered: false }]);
+  stepNode(cluster, from, [{ kind: "snapshotSent", to, index: snapshot.lastIncludedIndex, delivered: false }]);
 }
 
 /**
- * Delivers and writes until nothing is left, but at most 1000 rounds: talk without end is a failure. What `isCut` names
- * is lost, what `isSlow` names stays on its way; a node in `hung` writes nothing.
+ * Delivers and writes until the cluster is idle, and fails after 1000 rounds. Flights that match
+ * `isCut` are lost, those that match `isSlow` stay in flight, and nodes in `hung` write nothing.
  */
 export function settle(
   cluster: Cluster,

@@ -1,25 +1,25 @@
 /**
- * This file holds the cluster to its transcripts. `UPDATE_TRANSCRIPTS=1 npm test -- test/raft/transcripts.test.ts`
- * rewrites them; the diff is then read line by line, as the explanation of the change.
+ * Golden tests. `UPDATE_TRANSCRIPTS=1 npm test -- test/raft/transcripts.test.ts` rewrites the
+ * transcripts. Review that diff line by line, since it explains the change in behavior.
  */
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { playTranscript } from "./transcript.ts";
+import { runTranscript } from "./transcript.ts";
 
-const folder = new URL("./transcripts/", import.meta.url);
+const directory = new URL("./transcripts/", import.meta.url);
 
-for (const name of readdirSync(folder).sort()) {
-  test(`the cluster still talks as in ${name}`, () => {
-    const file = new URL(name, folder);
+for (const name of readdirSync(directory).sort()) {
+  test(`the output matches ${name}`, () => {
+    const file = new URL(name, directory);
     const expected = readFileSync(file, "utf8");
-    const played = playTranscript(expected);
-    if (process.env["UPDATE_TRANSCRIPTS"] === "1") writeFileSync(file, played);
-    else expect(played).toBe(expected);
+    const actual = runTranscript(expected);
+    if (process.env["UPDATE_TRANSCRIPTS"] === "1") writeFileSync(file, actual);
+    else expect(actual).toBe(expected);
   });
 }
 
 test("no transcript shows a broken invariant", () => {
-  for (const name of readdirSync(folder)) {
-    expect.soft(readFileSync(new URL(name, folder), "utf8"), name).not.toContain("INVARIANT VIOLATION");
+  for (const name of readdirSync(directory)) {
+    expect.soft(readFileSync(new URL(name, directory), "utf8"), name).not.toContain("INVARIANT VIOLATION");
   }
 });

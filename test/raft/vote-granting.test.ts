@@ -1,17 +1,14 @@
-/**
- * This file holds the answers to requests for votes to tables: who may be voted for, with which log, and when.
- */
 import { describe, expect, test } from "vitest";
-import { createFixture, type Given, hears, index, n1, n2, term, turnDurably } from "./node-fixture.ts";
+import { createFixture, type Given, messageFrom, index, n1, n2, term, stepDurably } from "./node-fixture.ts";
 
 type Case = {
   readonly name: string;
   readonly given: Given;
-  /** A leader was heard just before. */
+  /** A leader made contact just before. */
   readonly heard?: boolean;
   readonly ask: readonly [kind: "voteRequest" | "preVoteRequest", term: number, lastIndex: number, lastTerm: number];
   readonly transfer?: boolean;
-  /** What is said to the candidate, and what is written. */
+  /** The expected effects: the write, and the response to the candidate. */
   readonly answer: readonly string[];
 };
 
@@ -58,9 +55,9 @@ const cases: readonly Case[] = [
     ask: ["voteRequest", 3, 3, 2],
     answer: granted3,
   },
-  { name: "an earlier term gets no answer", given: { log, term: 5 }, ask: ["voteRequest", 3, 3, 2], answer: [] },
+  { name: "an earlier term gets no response", given: { log, term: 5 }, ask: ["voteRequest", 3, 3, 2], answer: [] },
   {
-    name: "§4.2.3 a leader was heard: no answer, no new term",
+    name: "§4.2.3 a leader made contact: no response, no new term",
     given: { log },
     heard: true,
     ask: ["voteRequest", 3, 3, 2],
@@ -74,7 +71,7 @@ const cases: readonly Case[] = [
     answer: ["to n2: term 2 voteResponse refused"],
   },
   {
-    name: "§3.10 a leader was heard, and hands over",
+    name: "§3.10 a leader made contact, and hands over",
     given: { log },
     heard: true,
     ask: ["voteRequest", 3, 3, 2],
@@ -88,7 +85,7 @@ const cases: readonly Case[] = [
     answer: granted3,
   },
   {
-    name: "a stranger votes: the candidate may know it as a voter",
+    name: "a non-member votes: the candidate may know it as a voter",
     given: { log, voters: ["n2", "n3"] },
     ask: ["voteRequest", 3, 3, 2],
     answer: granted3,
@@ -112,7 +109,7 @@ const cases: readonly Case[] = [
     answer: ["to n2: term 5 preVoteResponse refused"],
   },
   {
-    name: "§9.6 PreVote while a leader is heard: no answer",
+    name: "§9.6 PreVote with a live leader: no response",
     given: { log },
     heard: true,
     ask: ["preVoteRequest", 3, 3, 2],
@@ -120,15 +117,15 @@ const cases: readonly Case[] = [
   },
 ];
 
-describe("§3.6.1 the vote goes to a log that holds at least as much", () => {
+describe("§3.6.1 a vote goes only to a log that is at least as up-to-date", () => {
   for (const { name, given, heard, ask, transfer, answer } of cases) {
     test(name, () => {
       const fixture = createFixture(given);
-      if (heard) turnDurably(fixture, hears(n2, 2, { kind: "heartbeat", leaderCommit: index(0), round: 0 }));
+      if (heard) stepDurably(fixture, messageFrom(n2, 2, { kind: "heartbeat", leaderCommit: index(0), round: 0 }));
       const [kind, askedTerm, lastIndex, lastTerm] = ask;
       const last = { lastLogIndex: index(lastIndex), lastLogTerm: term(lastTerm) };
       const body = kind === "voteRequest" ? { kind, ...last, leadershipTransfer: transfer === true } : { kind, ...last };
-      expect(turnDurably(fixture, hears(n2, askedTerm, body))).toEqual(answer);
+      expect(stepDurably(fixture, messageFrom(n2, askedTerm, body))).toEqual(answer);
     });
   }
 });

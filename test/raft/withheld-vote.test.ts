@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { voteWithheld } from "../../src/raft/tick.ts";
-import { createFixture, hears, index, n2, term, turn } from "./node-fixture.ts";
+import { createFixture, messageFrom, index, n2, term, stepNode } from "./node-fixture.ts";
 
-const voteRequest = hears(n2, 1, {
+const voteRequest = messageFrom(n2, 1, {
   kind: "voteRequest",
   lastLogIndex: index(0),
   lastLogTerm: term(0),
@@ -11,17 +11,17 @@ const voteRequest = hears(n2, 1, {
 
 test("a vote that waits for the disk for an election timeout is reported as withheld", () => {
   const fixture = createFixture();
-  turn(fixture, voteRequest);
+  stepNode(fixture, voteRequest);
   expect(voteWithheld(fixture.raft)).toBeNull();
-  for (let tick = 0; tick < fixture.raft.options.electionTicks; tick++) turn(fixture, { kind: "tick" });
+  for (let tick = 0; tick < fixture.raft.options.electionTicks; tick++) stepNode(fixture, { kind: "tick" });
   expect(voteWithheld(fixture.raft)).toBe("diskStalled");
 });
 
 test("a read lease from before the restart is reported until it has expired", () => {
   const fixture = createFixture({ options: { earlierPromiseMs: 500 } });
-  turn(fixture);
+  stepNode(fixture);
   expect(voteWithheld(fixture.raft)).toBe("leasePromise");
-  turn(fixture, { kind: "clock", monotonicMs: 500, wallTimeMs: 0 });
+  stepNode(fixture, { kind: "clock", monotonicMs: 500, wallTimeMs: 0 });
   expect(voteWithheld(fixture.raft)).toBeNull();
 });
 

@@ -1,5 +1,6 @@
 /**
- * This file puts what nodes say and do into words, for transcripts. An entry is `index/term payload`, a position `index/term`.
+ * Formats messages, inputs and effects for transcripts. An entry is `index/term payload`, and a log
+ * position is `index/term`.
  */
 import { unreachable } from "../../src/base/assert.ts";
 import { entriesBetween, lastIndex } from "../../src/raft/log.ts";
@@ -8,12 +9,11 @@ import { type Effect, type Entry, type Input, type Membership, type Message, toL
 import { readerOf } from "./memory-disk.ts";
 import type { ClusterNode } from "./scripted-cluster.ts";
 
-/** A message in words, with its term. */
-export function sayMessage(message: Message): string {
-  return `term ${message.term} ${sayBody(message)}`;
+export function formatMessage(message: Message): string {
+  return `term ${message.term} ${formatBody(message)}`;
 }
 
-function sayBody(message: Message): string {
+function formatBody(message: Message): string {
   switch (message.kind) {
     case "preVoteRequest":
       return `preVoteRequest last ${message.lastLogIndex}/${message.lastLogTerm}`;
@@ -25,7 +25,7 @@ function sayBody(message: Message): string {
     case "voteResponse":
       return `${message.kind} ${message.voteGranted ? "granted" : "refused"}`;
     case "appendEntries": {
-      const entries = message.entries.length === 0 ? "nothing" : sayEntries(message.entries);
+      const entries = message.entries.length === 0 ? "nothing" : formatEntries(message.entries);
       return `appendEntries after ${message.prevLogIndex}/${message.prevLogTerm}: ${entries}; commit ${message.leaderCommit}`;
     }
     case "appendEntriesAccepted":
@@ -55,11 +55,10 @@ function sayBody(message: Message): string {
   }
 }
 
-/** An order, or null for one that needs no word. */
-export function sayEffect(effect: Effect): string {
+export function formatEffect(effect: Effect): string {
   switch (effect.kind) {
     case "send":
-      return `to ${effect.message.to}: ${sayMessage(effect.message)}`;
+      return `to ${effect.message.to}: ${formatMessage(effect.message)}`;
     case "persist": {
       const parts = [];
       if (effect.hardState !== undefined) {
@@ -67,11 +66,11 @@ export function sayEffect(effect: Effect): string {
       }
       if (effect.snapshot !== undefined)
         parts.push(`snapshot ${effect.snapshot.lastIncludedIndex}/${effect.snapshot.lastIncludedTerm}`);
-      if (effect.entries.length > 0) parts.push(sayEntries(effect.entries));
+      if (effect.entries.length > 0) parts.push(formatEntries(effect.entries));
       return `persist #${effect.sequence}: ${parts.join("; ")}`;
     }
     case "apply":
-      return `apply ${sayEntries(effect.entries)}`;
+      return `apply ${formatEntries(effect.entries)}`;
     case "readReady":
       return `read ${effect.readId} is ready at ${effect.index}`;
     case "readDropped":
@@ -87,7 +86,7 @@ export function sayEffect(effect: Effect): string {
     case "membershipRefused":
       return `membership change refused: ${effect.refusal.kind}`;
     case "membershipChanged":
-      return `membership ${sayMembership(effect.membership)}`;
+      return `membership ${formatMembership(effect.membership)}`;
     case "roleChanged":
       return `is ${effect.role} in term ${effect.term}, leader ${effect.leaderId ?? "unknown"}`;
     case "messageRefused":
@@ -103,11 +102,10 @@ export function sayEffect(effect: Effect): string {
   }
 }
 
-/** What a turn was told, except messages, which are said with their sender. */
-export function sayInput(input: Input): string {
+export function formatInput(input: Input): string {
   switch (input.kind) {
     case "messageReceived":
-      return `hears ${input.message.from}: ${sayMessage(input.message)}`;
+      return `hears ${input.message.from}: ${formatMessage(input.message)}`;
     case "persisted":
       return `persisted #${input.sequence}`;
     case "applied":
@@ -137,22 +135,22 @@ export function sayInput(input: Input): string {
   }
 }
 
-/** Everything about a node that a reader of a transcript may want. */
-export function sayNode(node: ClusterNode): string {
+/** A node's role, hard state, indexes and log. */
+export function formatNode(node: ClusterNode): string {
   const { id, disk, raft, writes } = node;
   const reader = readerOf(disk);
   const held = reader.lastIndex > disk.base.lastIncludedIndex;
   const range = { from: toLogIndex(disk.base.lastIncludedIndex + 1), to: reader.lastIndex, bytesMax: 1e9 };
-  const onDisk = `disk: ${disk.base.lastIncludedIndex}/${disk.base.lastIncludedTerm} | ${held ? sayEntries(reader.entries(range)) : ""}`;
+  const onDisk = `disk: ${disk.base.lastIncludedIndex}/${disk.base.lastIncludedTerm} | ${held ? formatEntries(reader.entries(range)) : ""}`;
   const { currentTerm, votedFor } = disk.hardState;
   if (raft === null) return `${id} down; term ${currentTerm} vote ${votedFor ?? "nobody"} ${onDisk}`;
-  const pending = writes.length > 0 ? `; ${writes.length} writes under way; memory: ${sayLog(raft)}` : "";
+  const pending = writes.length > 0 ? `; ${writes.length} writes under way; memory: ${formatLog(raft)}` : "";
   const vote = `term ${raft.currentTerm} vote ${raft.votedFor ?? "nobody"}`;
   return `${id} ${raft.role.kind} ${vote} commit ${raft.commitIndex} applied ${raft.appliedIndex}; ${onDisk}${pending}`;
 }
 
-/** A leader's view of the others. */
-export function sayProgress(raft: Raft): string[] {
+/** A leader's progress for each member. */
+export function formatProgress(raft: Raft): string[] {
   if (raft.role.kind !== "leader") return [`${raft.options.id} does not lead`];
   return [...raft.role.progress].map(([id, { matchIndex, nextIndex, flow, recentActive }]) => {
     const more = flow.kind === "replicate" ? ` ${flow.inFlight.length} in flight` : "";
@@ -161,22 +159,22 @@ export function sayProgress(raft: Raft): string[] {
   });
 }
 
-function sayLog(raft: Raft): string {
+function formatLog(raft: Raft): string {
   const from = toLogIndex(raft.log.base.lastIncludedIndex + 1);
   if (lastIndex(raft) < from) return "";
-  return sayEntries(entriesBetween(raft, { from, to: lastIndex(raft), bytesMax: 1e9 }));
+  return formatEntries(entriesBetween(raft, { from, to: lastIndex(raft), bytesMax: 1e9 }));
 }
 
-function sayEntries(entries: readonly Entry[]): string {
-  return entries.map((entry) => `${entry.index}/${entry.term} ${sayPayload(entry)}`).join(", ");
+function formatEntries(entries: readonly Entry[]): string {
+  return entries.map((entry) => `${entry.index}/${entry.term} ${formatPayload(entry)}`).join(", ");
 }
 
-function sayPayload({ payload, clusterTimeMs }: Entry): string {
+function formatPayload({ payload, clusterTimeMs }: Entry): string {
   switch (payload.kind) {
     case "command":
       return text(payload.command);
     case "membership":
-      return `[${sayMembership(payload.membership)}]`;
+      return `[${formatMembership(payload.membership)}]`;
     case "clock":
       return `clock ${clusterTimeMs}`;
     default:
@@ -184,8 +182,7 @@ function sayPayload({ payload, clusterTimeMs }: Entry): string {
   }
 }
 
-/** The voters and learners of a membership in words. */
-export function sayMembership(membership: Membership): string {
+export function formatMembership(membership: Membership): string {
   const { voters, votersOutgoing, learners } = membership;
   const outgoing = votersOutgoing.length > 0 ? ` and ${votersOutgoing.join(" ")}` : "";
   return `${voters.join(" ")}${outgoing}${learners.length > 0 ? ` learning ${learners.join(" ")}` : ""}`;
