@@ -4,7 +4,7 @@
 import fc from "fast-check";
 import { describe, expect, test, vi } from "vitest";
 import { agreeIndex, append, compact, lastIndex, snapshotMetaAt } from "../../src/raft/log.ts";
-import { createFixture, entry, messageFrom, index, n2, term, termsOnDisk, stepDurably } from "./node-fixture.ts";
+import { createFixture, entry, index, messageFrom, n2, stepDurably, term, termsOnDisk } from "./node-fixture.ts";
 
 type Case = {
   readonly name: string;

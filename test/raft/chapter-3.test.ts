@@ -1,9 +1,31 @@
 /** Chapter 3 of the dissertation (the basic algorithm), and figures 7 and 8 of the paper. */
 import { describe, expect, test } from "vitest";
 import type { Input, NodeId } from "../../src/raft/types.ts";
-import { createFixture, entry, messageFrom, index, lead, n1, n2, n3, term, termsOnDisk, stepNode, stepDurably } from "./node-fixture.ts";
-import { crash, createCluster, endsOf, nodeOf, raftOf, restart, settle, stepNode as stepClusterNode } from "./scripted-cluster.ts";
 import { formatEffect } from "./format.ts";
+import {
+  createFixture,
+  entry,
+  index,
+  lead,
+  messageFrom,
+  n1,
+  n2,
+  n3,
+  stepDurably,
+  stepNode,
+  term,
+  termsOnDisk,
+} from "./node-fixture.ts";
+import {
+  crash,
+  createCluster,
+  endsOf,
+  nodeOf,
+  raftOf,
+  restart,
+  settle,
+  stepNode as stepClusterNode,
+} from "./scripted-cluster.ts";
 
 const tick: Input = { kind: "tick" };
 
@@ -246,7 +268,9 @@ describe("§3.8 persisted state", () => {
   test("an AppendEntries rejection and a PreVote response wait until their term is durable", () => {
     const fixture = createFixture({ log: [2, 2] });
     const append = { kind: "appendEntries", prevLogIndex: index(9), prevLogTerm: term(3), entries: [] } as const;
-    expect(stepNode(fixture, messageFrom(n2, 4, { ...append, leaderCommit: index(0) })).filter(({ kind }) => kind === "send")).toEqual([]);
+    expect(
+      stepNode(fixture, messageFrom(n2, 4, { ...append, leaderCommit: index(0) })).filter(({ kind }) => kind === "send"),
+    ).toEqual([]);
     expect(stepNode(fixture, { kind: "persisted", sequence: 1 }).map(formatEffect)).toEqual([
       "to n2: term 4 appendEntriesRejected after 9, may agree at 2/2",
     ]);

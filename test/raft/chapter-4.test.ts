@@ -3,22 +3,32 @@ import { describe, expect, test } from "vitest";
 import { lastTerm } from "../../src/raft/log.ts";
 import { membershipOf } from "../../src/raft/raft.ts";
 import { type Entry, type Input, type MembershipChange, type NodeId, toNodeId } from "../../src/raft/types.ts";
+import { formatMembership } from "./format.ts";
 import {
   createFixture,
   entry,
   type Fixture,
-  messageFrom,
   index,
   lead,
   membershipWith,
+  messageFrom,
   n1,
   n2,
   n3,
-  term,
   stepDurably,
+  term,
 } from "./node-fixture.ts";
-import { type Cluster, crash, createCluster, endsOf, type Flight, raftOf, restart, settle, stepNode } from "./scripted-cluster.ts";
-import { formatMembership } from "./format.ts";
+import {
+  type Cluster,
+  crash,
+  createCluster,
+  endsOf,
+  type Flight,
+  raftOf,
+  restart,
+  settle,
+  stepNode,
+} from "./scripted-cluster.ts";
 
 const n4 = toNodeId("n4");
 const x1 = toNodeId("x1");
@@ -73,7 +83,13 @@ describe("§4.1 safety", () => {
   test("a membership takes effect when appended, and is rolled back when truncated", () => {
     const fixture = createFixture({ log: [1], term: 1 });
     const append = (inTerm: number, entries: readonly Entry[]): Input =>
-      messageFrom(n2, inTerm, { kind: "appendEntries", prevLogIndex: index(1), prevLogTerm: term(1), entries, leaderCommit: index(0) });
+      messageFrom(n2, inTerm, {
+        kind: "appendEntries",
+        prevLogIndex: index(1),
+        prevLogTerm: term(1),
+        entries,
+        leaderCommit: index(0),
+      });
     stepDurably(fixture, append(2, [withMembership(2, 2, ["n1", "n2"])]));
     expect(formatMembership(membershipOf(fixture.raft))).toBe("n1 n2");
     expect(stepDurably(fixture, append(3, [entry(2, 3)]))).toContain("membership n1 n2 n3");

@@ -3,22 +3,22 @@ import { describe, expect, test } from "vitest";
 import { lastIndex, snapshotMetaAt } from "../../src/raft/log.ts";
 import { membershipOf } from "../../src/raft/raft.ts";
 import { type Input, type SnapshotMeta, toClusterTimeMs, toNodeId } from "../../src/raft/types.ts";
+import { formatEffect } from "./format.ts";
 import {
   createFixture,
   entry,
-  messageFrom,
   index,
   lead,
   membershipWith,
+  messageFrom,
   n1,
   n2,
   n3,
+  stepDurably,
+  stepNode,
   term,
   termsOnDisk,
-  stepNode,
-  stepDurably,
 } from "./node-fixture.ts";
-import { formatEffect } from "./format.ts";
 
 function snapshot(at: number, inTerm: number, voters: readonly string[] = ["n1", "n2", "n3"]): SnapshotMeta {
   return {
@@ -168,7 +168,10 @@ describe("log compaction", () => {
     const fixture = createFixture({ log: [1, 1], committed: 2 });
     const membership = membershipWith({ voters: [n1, n2] });
     const append = { kind: "appendEntries", prevLogIndex: index(2), prevLogTerm: term(1), leaderCommit: index(2) } as const;
-    stepDurably(fixture, messageFrom(n2, 1, { ...append, entries: [{ ...entry(3, 1), payload: { kind: "membership", membership } }] }));
+    stepDurably(
+      fixture,
+      messageFrom(n2, 1, { ...append, entries: [{ ...entry(3, 1), payload: { kind: "membership", membership } }] }),
+    );
     expect(membershipOf(fixture.raft).voters).toEqual(["n1", "n2"]);
     expect(snapshotMetaAt(fixture.raft, index(2)).membership.voters).toEqual(["n1", "n2", "n3"]);
   });

@@ -4,7 +4,7 @@
  */
 import { describe, expect, test } from "vitest";
 import type { Input, Proposal } from "../../src/raft/types.ts";
-import { createFixture, type Fixture, messageFrom, index, lead, n2, n3, stepDurably } from "./node-fixture.ts";
+import { createFixture, type Fixture, index, lead, messageFrom, n2, n3, stepDurably } from "./node-fixture.ts";
 
 function proposal(sequence: number, bytes = 10): Proposal {
   return { id: { runId: "run-1", sequence }, command: new Uint8Array(bytes) };
@@ -50,7 +50,9 @@ describe("§6.2 routing requests to the leader", () => {
     const refused = { kind: "proposeRefused", sequences: [1], reason: "noLeader" } as const;
     const fixture = createFixture({ term: 1 });
     expect(stepDurably(fixture, messageFrom(n2, 1, { ...refused, runId: "run-0" }))).toEqual([]);
-    expect(stepDurably(fixture, messageFrom(n2, 1, { ...refused, runId: "run-1" }))).toEqual(["proposals 1 are refused: noLeader"]);
+    expect(stepDurably(fixture, messageFrom(n2, 1, { ...refused, runId: "run-1" }))).toEqual([
+      "proposals 1 are refused: noLeader",
+    ]);
   });
 });
 
@@ -132,7 +134,8 @@ describe("§6.4 reads", () => {
     const fixture = leader();
     stepDurably(fixture, { kind: "readIndexWanted", readId: 1 });
     stepDurably(fixture, { kind: "readIndexWanted", readId: 2 });
-    const answers = (round: number) => stepDurably(fixture, messageFrom(n2, 1, { kind: "heartbeatResponse", round, promiseMs: 0 }));
+    const answers = (round: number) =>
+      stepDurably(fixture, messageFrom(n2, 1, { kind: "heartbeatResponse", round, promiseMs: 0 }));
     // The older response follows the newer one within a single step.
     const newer = messageFrom(n2, 1, { kind: "heartbeatResponse", round: 1, promiseMs: 0 });
     const older = messageFrom(n2, 1, { kind: "heartbeatResponse", round: 0, promiseMs: 0 });

@@ -5,7 +5,7 @@ import { createRaft } from "../../src/raft/raft.ts";
 import { step } from "../../src/raft/step.ts";
 import { type Effect, type Input, toClusterTimeMs } from "../../src/raft/types.ts";
 import { executeWrite, readerOf } from "./memory-disk.ts";
-import { createFixture, entry, type Fixture, messageFrom, index, n2, term } from "./node-fixture.ts";
+import { createFixture, entry, type Fixture, index, messageFrom, n2, term } from "./node-fixture.ts";
 
 function stepAt(fixture: Fixture, monotonicMs: number, ...inputs: Input[]): readonly Effect[] {
   const effects = step(fixture.raft, [{ kind: "clock", monotonicMs, wallTimeMs: 0 }, ...inputs], readerOf(fixture.disk));

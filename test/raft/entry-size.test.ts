@@ -23,8 +23,8 @@ import {
 } from "../../src/raft/types.ts";
 import { frameBytesMax } from "../../src/transport/frame.ts";
 import { encodeMessage } from "../../src/transport/wire.ts";
-import { executeWrite, createMemoryDisk, readerOf } from "./memory-disk.ts";
-import { createFixture, type Fixture, messageFrom, index, lead, membershipWith, n1, n2, stepDurably } from "./node-fixture.ts";
+import { createMemoryDisk, executeWrite, readerOf } from "./memory-disk.ts";
+import { createFixture, type Fixture, index, lead, membershipWith, messageFrom, n1, n2, stepDurably } from "./node-fixture.ts";
 
 const MIB = 1024 * 1024;
 const x1 = toNodeId("x1");
@@ -124,7 +124,9 @@ describe("a leader", () => {
   test("rejects an addition at the ID limit, but still allows removals", () => {
     const fixture = elected({ removed: longIds(memberIdsMax - 4) });
     expect(requestChange(fixture, { kind: "addLearner", id: x1, address })).toContain("accepted");
-    expect(requestChange(fixture, { kind: "addLearner", id: toNodeId("x2"), address })).toBe("membership change refused: tooManyIds");
+    expect(requestChange(fixture, { kind: "addLearner", id: toNodeId("x2"), address })).toBe(
+      "membership change refused: tooManyIds",
+    );
     expect(requestChange(fixture, { kind: "remove", id: x1 })).toContain("accepted");
     expect(requestChange(fixture, { kind: "remove", id: toNodeId("n3") })).toContain("accepted");
     const { voters, votersOutgoing, removed } = membershipOf(fixture.raft);

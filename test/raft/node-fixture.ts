@@ -17,9 +17,9 @@ import {
   toNodeId,
   toTerm,
 } from "../../src/raft/types.ts";
-import { executeWrite, createMemoryDisk, type MemoryDisk, readerOf } from "./memory-disk.ts";
-import { type Cluster, defaultOptions } from "./scripted-cluster.ts";
 import { formatEffect } from "./format.ts";
+import { createMemoryDisk, executeWrite, type MemoryDisk, readerOf } from "./memory-disk.ts";
+import { type Cluster, defaultOptions } from "./scripted-cluster.ts";
 
 /** One node and its disk. */
 export type Fixture = { readonly raft: Raft; readonly disk: MemoryDisk };

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { toClusterTimeMs, toNodeId, toTerm } from "../../src/raft/types.ts";
-import { createNodeFixture, messageFrom, index, n1, n2 } from "./node-fixture.ts";
+import { createNodeFixture, index, messageFrom, n1, n2 } from "./node-fixture.ts";
 
 describe("a status", () => {
   test("reflects the last step and is not changed by the next one", () => {

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { lastIndex } from "../../src/raft/log.ts";
-import { createFixture, messageFrom, lead, n2, stepNode } from "./node-fixture.ts";
+import { createFixture, lead, messageFrom, n2, stepNode } from "./node-fixture.ts";
 
 test("a request from a flushed epoch is neither appended nor rejected, while the current epoch is appended", () => {
   const fixture = createFixture();

@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
 import { step } from "../../src/raft/step.ts";
 import { type Input, toNodeId } from "../../src/raft/types.ts";
-import { executeWrite, readerOf } from "./memory-disk.ts";
-import { createFixture, type Fixture, messageFrom, index, lead, n1, n2, n3 } from "./node-fixture.ts";
 import { formatEffect } from "./format.ts";
+import { executeWrite, readerOf } from "./memory-disk.ts";
+import { createFixture, type Fixture, index, lead, messageFrom, n1, n2, n3 } from "./node-fixture.ts";
 
 /** The lease lasts four fifths of the promise. */
 const leases = { leasePromiseMs: 125, heartbeatTicks: 1 };
@@ -40,7 +40,8 @@ function sendHeartbeat(fixture: Fixture, atMs: number): number {
   return fixture.raft.role.round;
 }
 
-const response = (round: number, promiseMs: number, from = n2) => messageFrom(from, 1, { kind: "heartbeatResponse", round, promiseMs });
+const response = (round: number, promiseMs: number, from = n2) =>
+  messageFrom(from, 1, { kind: "heartbeatResponse", round, promiseMs });
 const read = (readId: number): Input => ({ kind: "readIndexWanted", readId });
 
 describe("§6.4.1 a leader with a lease", () => {
@@ -159,7 +160,10 @@ describe("§6.4.1 a node that has made a promise", () => {
     const fixture = createFixture({ term: 1, options: leases });
     step(
       fixture.raft,
-      [{ kind: "clock", monotonicMs: 0, wallTimeMs: 0 }, messageFrom(n2, 1, { kind: "heartbeat", leaderCommit: index(0), round: 1 })],
+      [
+        { kind: "clock", monotonicMs: 0, wallTimeMs: 0 },
+        messageFrom(n2, 1, { kind: "heartbeat", leaderCommit: index(0), round: 1 }),
+      ],
       readerOf(fixture.disk),
     );
     expect(fixture.raft.effects).toContainEqual({
@@ -208,7 +212,10 @@ describe("§6.4.1 a node that has made a promise", () => {
 
   test("keeps an earlier incarnation's promise even with leases disabled", () => {
     const fixture = createFixture({ term: 1, options: { leasePromiseMs: 0, earlierPromiseMs: 100 } });
-    at(fixture, 0, messageFrom(n2, 1, { kind: "heartbeat", leaderCommit: index(0), round: 1 }), { kind: "peerUnreachable", peer: n2 });
+    at(fixture, 0, messageFrom(n2, 1, { kind: "heartbeat", leaderCommit: index(0), round: 1 }), {
+      kind: "peerUnreachable",
+      peer: n2,
+    });
     expect(fixture.raft.leaderId).toBe("n2");
     at(fixture, 99, ...Array.from({ length: 10 }, () => tick), { kind: "campaignWanted" });
     expect(at(fixture, 99, vote(false), preVote)).toEqual([]);

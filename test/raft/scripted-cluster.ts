@@ -19,7 +19,7 @@ import {
   type Term,
   toNodeId,
 } from "../../src/raft/types.ts";
-import { executeWrite, createMemoryDisk, type MemoryDisk, readerOf, type Write } from "./memory-disk.ts";
+import { createMemoryDisk, executeWrite, type MemoryDisk, readerOf, type Write } from "./memory-disk.ts";
 
 /** A message or snapshot in flight. */
 export type Flight =
@@ -165,7 +165,8 @@ export function completeWrite(cluster: Cluster, id: NodeId): void {
   node.writes = node.writes.slice(1);
   executeWrite(node.disk, write);
   if (write.kind === "persist") stepNode(cluster, id, [{ kind: "persisted", sequence: write.sequence }]);
-  if (write.kind === "apply") stepNode(cluster, id, [{ kind: "applied", index: at(write.entries, write.entries.length - 1).index }]);
+  if (write.kind === "apply")
+    stepNode(cluster, id, [{ kind: "applied", index: at(write.entries, write.entries.length - 1).index }]);
 }
 
 /** Compacts a node's log up to `index`, which it must have applied. */

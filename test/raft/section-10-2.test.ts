@@ -4,10 +4,23 @@
  */
 import { describe, expect, test } from "vitest";
 import type { Input, Proposal } from "../../src/raft/types.ts";
-import { executeWrite } from "./memory-disk.ts";
-import { createFixture, entry, type Fixture, messageFrom, index, lead, n1, n2, n3, term, stepNode, stepDurably } from "./node-fixture.ts";
-import { createCluster, raftOf, settle, stepNode as stepClusterNode } from "./scripted-cluster.ts";
 import { formatEffect } from "./format.ts";
+import { executeWrite } from "./memory-disk.ts";
+import {
+  createFixture,
+  entry,
+  type Fixture,
+  index,
+  lead,
+  messageFrom,
+  n1,
+  n2,
+  n3,
+  stepDurably,
+  stepNode,
+  term,
+} from "./node-fixture.ts";
+import { createCluster, raftOf, settle, stepNode as stepClusterNode } from "./scripted-cluster.ts";
 
 const tick: Input = { kind: "tick" };
 
@@ -22,7 +35,8 @@ function proposes(...sequences: number[]): Input {
 function leader(given: Parameters<typeof createFixture>[0] = {}): Fixture {
   const fixture = createFixture(given);
   lead(fixture);
-  for (const from of [n2, n3]) stepDurably(fixture, messageFrom(from, 1, { kind: "appendEntriesAccepted", matchIndex: index(1) }));
+  for (const from of [n2, n3])
+    stepDurably(fixture, messageFrom(from, 1, { kind: "appendEntriesAccepted", matchIndex: index(1) }));
   return fixture;
 }
 
@@ -141,7 +155,13 @@ describe("responses and the disk", () => {
     const entries = [entry(1, 2)];
     stepNode(
       fixture,
-      messageFrom(n2, 2, { kind: "appendEntries", prevLogIndex: index(0), prevLogTerm: term(0), entries, leaderCommit: index(0) }),
+      messageFrom(n2, 2, {
+        kind: "appendEntries",
+        prevLogIndex: index(0),
+        prevLogTerm: term(0),
+        entries,
+        leaderCommit: index(0),
+      }),
     );
     expect(effectsOf(fixture, beat)).toEqual(["to n2: term 2 heartbeatResponse round 4"]);
   });
@@ -183,7 +203,8 @@ describe("a disk that hangs", () => {
     const fixture = leader();
     for (let sequence = 1; sequence <= 5; sequence++) {
       stepNode(fixture, proposes(sequence));
-      for (let i = 0; i < 9; i++) stepNode(fixture, tick, messageFrom(n2, 1, { kind: "heartbeatResponse", round: 0, promiseMs: 0 }));
+      for (let i = 0; i < 9; i++)
+        stepNode(fixture, tick, messageFrom(n2, 1, { kind: "heartbeatResponse", round: 0, promiseMs: 0 }));
       stepNode(fixture, { kind: "persisted", sequence: 2 + sequence });
     }
     expect(fixture.raft.role.kind).toBe("leader");

@@ -4,7 +4,7 @@
  */
 import { describe, expect, test } from "vitest";
 import type { NodeId } from "../../src/raft/types.ts";
-import { createFixture, messageFrom, index, n1, n2, n3, term, stepDurably } from "./node-fixture.ts";
+import { createFixture, index, messageFrom, n1, n2, n3, stepDurably, term } from "./node-fixture.ts";
 import { type Cluster, createCluster, endsOf, type Flight, raftOf, settle, stepNode } from "./scripted-cluster.ts";
 
 function elected(): Cluster {

@@ -1,7 +1,7 @@
 /** Nodes that detect a leader failure at the same moment must still elect a leader quickly. */
 import { describe, expect, test } from "vitest";
 import { type NodeId, toNodeId } from "../../src/raft/types.ts";
-import { createFixture, messageFrom, index, lead, n2, n3, term, stepDurably } from "./node-fixture.ts";
+import { createFixture, index, lead, messageFrom, n2, n3, stepDurably, term } from "./node-fixture.ts";
 import { crash, createCluster, deliver, raftOf, settle, stepNode } from "./scripted-cluster.ts";
 
 /** A cluster of `size` whose leader n1 has just died. */

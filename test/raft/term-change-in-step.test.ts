@@ -4,8 +4,21 @@
  */
 import { describe, expect, test } from "vitest";
 import type { Input, NodeId, Proposal } from "../../src/raft/types.ts";
-import { createFixture, entry, type Fixture, messageFrom, index, lead, n1, n2, n3, term, stepNode, stepDurably } from "./node-fixture.ts";
 import { formatEffect } from "./format.ts";
+import {
+  createFixture,
+  entry,
+  type Fixture,
+  index,
+  lead,
+  messageFrom,
+  n1,
+  n2,
+  n3,
+  stepDurably,
+  stepNode,
+  term,
+} from "./node-fixture.ts";
 
 function proposals(runId: string, ...words: string[]): readonly Proposal[] {
   return words.map((word, position) => ({ id: { runId, sequence: position + 1 }, command: new TextEncoder().encode(word) }));

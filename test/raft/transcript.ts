@@ -25,6 +25,7 @@
 import { assert, InvariantViolation } from "../../src/base/assert.ts";
 import { at } from "../../src/base/at.ts";
 import { type Input, type MembershipChange, type NodeId, toLogIndex, toNodeId } from "../../src/raft/types.ts";
+import { formatEffect, formatInput, formatMessage, formatNode, formatProgress } from "./format.ts";
 import {
   type Cluster,
   compactTo,
@@ -35,14 +36,13 @@ import {
   endsOf,
   type Flight,
   lose,
+  type NodeStep,
   nodeOf,
   raftOf,
   restart,
   settle as settleCluster,
-  type NodeStep,
   stepNode,
 } from "./scripted-cluster.ts";
-import { formatEffect, formatInput, formatMessage, formatNode, formatProgress } from "./format.ts";
 
 type Script = {
   cluster: Cluster | undefined;
@@ -154,7 +154,8 @@ const handlers: Readonly<Record<string, (call: Call) => void>> = {
   restart: ({ cluster, args }) => restart(cluster, node(args, 0)),
   compact: ({ cluster, args }) => compactTo(cluster, node(args, 0), toLogIndex(Number(args[1]))),
   state: ({ script, cluster, args }) => {
-    for (const shown of cluster.nodes.values()) if (args.length === 0 || args.includes(shown.id)) script.lines.push(formatNode(shown));
+    for (const shown of cluster.nodes.values())
+      if (args.length === 0 || args.includes(shown.id)) script.lines.push(formatNode(shown));
   },
   progress: ({ script, cluster, args }) => {
     script.lines.push(...formatProgress(raftOf(cluster, node(args, 0))));

@@ -2,8 +2,21 @@
 import { describe, expect, test } from "vitest";
 import { logIndexMax, termMax } from "../../src/raft/ceilings.ts";
 import { type Input, type Message, toNodeId } from "../../src/raft/types.ts";
-import { createFixture, entry, type Fixture, messageFrom, index, lead, n1, n2, n3, term, stepNode, stepDurably } from "./node-fixture.ts";
 import { formatEffect } from "./format.ts";
+import {
+  createFixture,
+  entry,
+  type Fixture,
+  index,
+  lead,
+  messageFrom,
+  n1,
+  n2,
+  n3,
+  stepDurably,
+  stepNode,
+  term,
+} from "./node-fixture.ts";
 
 const nonMember = toNodeId("x9");
 const tick: Input = { kind: "tick" };
@@ -42,7 +55,9 @@ describe("a follower whose committed entries contradict its leader's log", () =>
 
   test("acknowledges normally if the terms match or are compacted", () => {
     const fixture = createFixture({ log: [1, 1, 2, 2], committed: 3, term: 3 });
-    expect(effectsOf(fixture, messageFrom(n2, 3, append(2, 1, [entry(3, 2)])))).toContain("to n2: term 3 appendEntriesAccepted to 3");
+    expect(effectsOf(fixture, messageFrom(n2, 3, append(2, 1, [entry(3, 2)])))).toContain(
+      "to n2: term 3 appendEntriesAccepted to 3",
+    );
     fixture.disk.base = { ...fixture.disk.base, lastIncludedIndex: index(3), lastIncludedTerm: term(2) };
     fixture.raft.log.base = fixture.disk.base;
     expect(effectsOf(fixture, messageFrom(n2, 3, append(1, 7)))).toContain("to n2: term 3 appendEntriesAccepted to 3");
@@ -71,7 +86,9 @@ describe("a follower whose committed entries contradict its leader's log", () =>
   test("reports no conflict while quarantined, since its leader cannot know of the loss yet", () => {
     const fixture = createFixture({ term: 3 });
     fixture.raft.lostLog = { lastIndex: index(9), term: term(3) };
-    expect(effectsOf(fixture, messageFrom(n2, 3, heartbeat(9)))).toContain("to n2: term 3 appendEntriesRejected after 9, may agree at 0/0");
+    expect(effectsOf(fixture, messageFrom(n2, 3, heartbeat(9)))).toContain(
+      "to n2: term 3 appendEntriesRejected after 9, may agree at 0/0",
+    );
   });
 });
 
@@ -189,7 +206,8 @@ describe("§4.2.2 a non-member", () => {
 });
 
 describe("a learner whose vote a lagging candidate requested", () => {
-  const preVoteIn = (inTerm: number) => messageFrom(n2, inTerm, { kind: "preVoteRequest", lastLogIndex: index(0), lastLogTerm: term(0) });
+  const preVoteIn = (inTerm: number) =>
+    messageFrom(n2, inTerm, { kind: "preVoteRequest", lastLogIndex: index(0), lastLogTerm: term(0) });
   const learner = () =>
     createFixture({ voters: ["n2", "n3"], membership: { learners: [n1] }, log: [1, 1], committed: 1, term: 3 });
 
@@ -225,7 +243,9 @@ describe("at a numeric limit a node reports it and does not campaign", () => {
     const fixture = createFixture({ log: [1], term: termMax });
     const output = effectsOf(fixture, { kind: "campaignWanted" }, messageFrom(n2, termMax, { kind: "timeoutNow" }));
     expect(new Set(output)).toEqual(new Set([`is at its ceiling: term ${termMax}, last 1`]));
-    expect(effectsOf(fixture, messageFrom(n2, termMax, heartbeat(1)))).toContain(`to n2: term ${termMax} heartbeatResponse round 1`);
+    expect(effectsOf(fixture, messageFrom(n2, termMax, heartbeat(1)))).toContain(
+      `to n2: term ${termMax} heartbeatResponse round 1`,
+    );
   });
 
   test("the log index limit", () => {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { createFixture, type Given, messageFrom, index, n1, n2, term, stepDurably } from "./node-fixture.ts";
+import { createFixture, type Given, index, messageFrom, n1, n2, stepDurably, term } from "./node-fixture.ts";
 
 type Case = {
   readonly name: string;

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { voteWithheld } from "../../src/raft/tick.ts";
-import { createFixture, messageFrom, index, n2, term, stepNode } from "./node-fixture.ts";
+import { createFixture, index, messageFrom, n2, stepNode, term } from "./node-fixture.ts";
 
 const voteRequest = messageFrom(n2, 1, {
   kind: "voteRequest",

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { Input } from "../../src/raft/types.ts";
 import { stalenessMs } from "../../src/service/cluster/status.ts";
-import { createNodeFixture, messageFrom, index, n2 } from "../raft/node-fixture.ts";
+import { createNodeFixture, index, messageFrom, n2 } from "../raft/node-fixture.ts";
 
 describe("the staleness of a node", () => {
   test("is unknown before the first contact with a leader, and then counts from the last contact", () => {
