@@ -221,7 +221,13 @@ export const raftMutants: readonly Mutant[] = [
     name: "read-without-quorum",
     why: "A deposed leader serves a stale read (§6.4).",
     caughtBy: "test/raft/chapter-6.test.ts",
-    edits: [{ file: "src/raft/reads.ts", find: "if (read.round <= confirmed) answer", replace: "if (confirmed >= 0) answer" }],
+    edits: [
+      {
+        file: "src/raft/reads.ts",
+        find: "if (read.round <= confirmed) completeRead",
+        replace: "if (confirmed >= 0) completeRead",
+      },
+    ],
   },
   {
     name: "read-before-own-commit",
