@@ -1,4 +1,4 @@
-# Keyhold. `make` alone lists what can be done.
+# Run `make` without a target to list the targets.
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
 MAKEFLAGS += --no-print-directory
@@ -9,7 +9,7 @@ NODES ?= 3
 BASE_PORT ?= 7000
 TLS ?=
 AUTH ?=
-# For `simulate` and `soak`: make simulate SEED=7; make soak MINUTES=60. Every soak plays other seeds.
+# For `simulate` and `soak`: make simulate SEED=7; make soak MINUTES=60. Every soak uses new seeds.
 SEED ?= 1
 VIRTUAL_SECONDS ?= 60
 # --sdk or --service-only; by default the seed decides how clients reach the nodes.
@@ -26,13 +26,13 @@ BENCH ?= load
 CUTS ?= 20
 
 bin := node_modules/.bin
-# The compiler in native code, ten times as fast; generator and tests need the programmable one, typescript.
+# The native compiler is ten times faster. The generator and tests need the API of `typescript`.
 tsc := node node_modules/typescript-native/bin/tsc
 # From Node.js 22 on, the many processes that tests start share compiled code.
 vitest := NODE_COMPILE_CACHE="$(CURDIR)/node_modules/.cache/compiled" $(bin)/vitest run --config test/vitest.config.ts
-# npm writes it when it has installed everything, so it is the stamp of an installation.
+# npm writes this file last, so it serves as the installation's stamp.
 installed := node_modules/.package-lock.json
-# The versions of Node.js that tests run on; of each, npm installs only the one for this machine, if there is one.
+# The Node.js versions for tests. npm installs only the builds for this platform, if any.
 pinned := test/versions/node_modules/.package-lock.json
 
 .PHONY: test-integration test-long test-versions test-load test-power test-mutants test-soak build-tools

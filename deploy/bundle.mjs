@@ -1,18 +1,23 @@
 /**
- * This file makes `dist/bin` of what the compiler wrote to `dist`: the command, and the packages that it uses, in a few files. A node then starts
- * in half the time, most of which went into finding and opening 800 modules. Run it in the top folder, as `make build` does.
+ * Bundles the compiled CLI and its dependencies from `dist` into a few files in `dist/bin`. This
+ * halves a node's startup time, most of which is otherwise spent resolving and opening 800 modules.
+ * Run it from the repository root, as `make build` does.
  */
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { relative } from "node:path";
 import { build } from "esbuild";
 
 const folder = "dist/bin";
-/** Verbs that scripts call in loops. They are in the first file, with the SDK: each file more takes as long as a fifth of such a verb. */
-const atOnce = /\/src\/cli\/commands\/(get|put|del|ls|lock|status)\.js$/;
+/**
+ * Subcommands that scripts call in loops. They share the entry file with the SDK, because each
+ * extra file adds a fifth to their run time.
+ */
+const eagerCommands = /\/src\/cli\/commands\/(get|put|del|ls|lock|status)\.js$/;
 
 /**
- * An `import` of a module of Node.js reads all that it exports. Of `node:http` that loads the client behind `fetch`: a tenth of the start. `require`
- * does not. And commander needs `node:child_process` for a kind of verbs that there is none of here.
+ * Importing a built-in module evaluates all its exports. For `node:http` that loads the client
+ * behind `fetch`, a tenth of the startup time, which `require` avoids. Also, commander needs
+ * `node:child_process` only for executable subcommands, which the CLI does not use.
  */
 const modulesOfNode = {
   name: "modules of Node.js",
@@ -28,7 +33,7 @@ const modulesOfNode = {
   },
 };
 
-/** What is imported while the command runs, and is not in the first file: its path by the name of its own file. */
+/** The lazily imported modules outside the entry file: their paths by output name. */
 const later = {};
 const leaveForLater = {
   name: "leave for later",
@@ -36,7 +41,7 @@ const leaveForLater = {
     onResolve({ filter: /./ }, async ({ path, kind, importer, resolveDir, pluginData }) => {
       if (kind !== "dynamic-import" || pluginData === "asked") return undefined;
       const found = await resolve(path, { kind, importer, resolveDir, pluginData: "asked" });
-      if (found.errors.length > 0 || atOnce.test(found.path)) return found;
+      if (found.errors.length > 0 || eagerCommands.test(found.path)) return found;
       const name = relative("dist", found.path)
         .replaceAll(/[^\w-]+/g, "-")
         .replace(/^-+|-js$/g, "");
@@ -51,14 +56,14 @@ const settings = {
   format: "esm",
   platform: "node",
   target: "node20",
-  // They load native code from their own folders.
+  // These load native code from their own directories.
   external: ["lmdb", "msgpackr"],
   // The package's default build loads its files in a way that a bundler cannot follow.
   alias: { "jsonc-parser": "jsonc-parser/lib/esm/main.js" },
   inject: ["dist/src/cli/plain-headers.js"],
-  // Packages written for CommonJS ask for modules of Node.js this way.
+  // CommonJS packages load built-in modules with `require`.
   banner: { js: 'import { createRequire as requireOf } from "node:module"; const require = requireOf(import.meta.url);' },
-  // Names stay, and lines stay short, so that a stack trace says where it was.
+  // Keep names and short lines, so that stack traces stay readable.
   minifySyntax: true,
   minifyWhitespace: true,
   lineLimit: 160,
@@ -76,22 +81,25 @@ const first = await build({
 const others = await build({
   ...settings,
   entryPoints: later,
-  // Two folders below dist, as all modules were: `page-files.ts` finds the pages from there.
+  // Two levels below dist, because `page-files.ts` finds the web UI relative to its own location.
   outdir: `${folder}/modules`,
-  // What a verb does not need is in other files, which it does not open.
+  // Code that a subcommand does not need goes into chunks that it never opens.
   splitting: true,
   plugins: [modulesOfNode],
 });
 const outputs = { ...first.metafile.outputs, ...others.metafile.outputs };
 const inputs = Object.keys({ ...first.metafile.inputs, ...others.metafile.inputs });
 
-/** `import("a-package")` would have nothing but `default` then: a module of ours has to import it, and is imported in its place. */
+/**
+ * A dynamic `import("a-package")` would then have only `default`. Import it through one of our
+ * modules instead.
+ */
 const unnamed = Object.values(outputs).flatMap(({ entryPoint = "", exports }) =>
   entryPoint.includes("node_modules/") && String(exports) === "default" ? [entryPoint] : [],
 );
 if (unnamed.length > 0) throw new Error(`written for CommonJS, and imported while the command runs: ${unnamed.join(", ")}`);
 
-/** Which module is in which file, for the test that holds simple verbs to what they need. */
+/** The modules in each file, for the test that checks what simple subcommands load. */
 const modules = Object.entries(outputs).map(([file, { inputs }]) => [file, Object.keys(inputs)]);
 writeFileSync(`${folder}/modules.json`, JSON.stringify(Object.fromEntries(modules)));
 

@@ -1,6 +1,6 @@
 /**
- * This file runs before each file of the unit tests. They share processes, and the modules that were loaded in them; one that replaces a
- * module with `vi.mock` gets modules of its own, and so does the file after it.
+ * Runs before each unit test file. Test files share processes and loaded modules, so a file that
+ * uses `vi.mock` gets fresh modules, and so does the file after it.
  */
 import { readFileSync } from "node:fs";
 import { afterAll, expect, vi } from "vitest";

@@ -1,10 +1,11 @@
-/**
- * This file measures how much memory something keeps alive in the process of a test.
- */
+/** Measures retained memory in the test's process. */
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 
-/** Bytes of the heap that cannot be collected after `fill`, and could before. The caller must use afterwards what `fill` has filled. */
+/**
+ * The heap bytes that `fill` retains. The caller must use the filled data afterwards, to keep it
+ * reachable.
+ */
 export function heapKeptBy(fill: () => void): number {
   setFlagsFromString("--expose-gc");
   const collect: () => void = runInNewContext("gc");
@@ -15,18 +16,20 @@ export function heapKeptBy(fill: () => void): number {
   return process.memoryUsage().heapUsed - before;
 }
 
-/** Bytes of the heap and of buffers that cannot be collected now. Unlike the size of the process, they do not depend on when garbage goes. */
+/** Reachable heap and buffer bytes. Unlike process size, this does not depend on GC timing. */
 export function bytesKept(): number {
   setFlagsFromString("--expose-gc");
   const collect: () => void = runInNewContext("gc");
   collect();
-  // Buffers are freed by another thread, which the next collection waits for.
+  // Another thread frees buffers, and the next collection waits for it.
   collect();
   const { heapUsed, external } = process.memoryUsage();
   return heapUsed + external;
 }
 
-/** `part` as it is cut out of a head of 16 KiB: V8 keeps the whole for as long as the part. */
+/**
+ * Returns `part` as a slice of a 16 KiB header. V8 retains the whole string while a slice lives.
+ */
 export function cutFromHead(part: string): string {
   return Buffer.from(part.padEnd(16 * 1024))
     .toString("latin1")

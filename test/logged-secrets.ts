@@ -1,8 +1,6 @@
-/**
- * This file searches logs for what must never be in one. Every test cluster and every API of a test ends with it.
- */
+/** Scans logs for values and secrets. Every test cluster and test API runs it on shutdown. */
 
-/** Tests write it into values that they expect in no log. */
+/** A marker for values that must not appear in any log. */
 export const privateValue = "only-in-a-value";
 
 const secrets = {
@@ -13,7 +11,7 @@ const secrets = {
   "a value": new RegExp(`${privateValue}|"value":|"type":"Buffer"`),
 };
 
-/** Throws with the line when `log` holds a secret. */
+/** Throws with the offending line if `log` contains a secret. */
 export function refuseSecretsIn(log: string): void {
   for (const [name, pattern] of Object.entries(secrets)) {
     const line = log.split("\n").find((each) => pattern.test(each));

@@ -1,6 +1,6 @@
 /**
- * This file makes one script of a program of the tests and all that it imports, for tests that start it as a process: it begins in a
- * quarter of the processor time that it takes with `--import tsx`.
+ * Bundles a test program into one script, for tests that spawn it. It then starts in a quarter of
+ * the CPU time that `--import tsx` needs.
  */
 import { rmSync } from "node:fs";
 import { basename } from "node:path";
@@ -9,11 +9,11 @@ import { projectRoot } from "./cluster/test-node.ts";
 
 const scripts = new Map<string, string>();
 
-/** The path of a script that is the program at `path`, with its sources as they were at the first call. It goes when this process ends. */
+/** Returns the bundle's path. It is built on the first call and deleted when this process exits. */
 export function oneScript(path: string): string {
   const known = scripts.get(path);
   if (known !== undefined) return known;
-  // Within the project, where packages are found.
+  // Inside the project, so that packages resolve.
   const script = `${projectRoot()}/dist/scripts/${basename(path, ".ts")}-${process.pid}.mjs`;
   buildSync({
     entryPoints: [path],

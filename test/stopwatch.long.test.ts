@@ -1,6 +1,3 @@
-/**
- * This file tests that the stopwatches of other tests count what they are meant to, and no pause.
- */
 import { setTimeout as delay } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { awakeMsOf, setAwakeTimer } from "./stopwatch.ts";
@@ -15,7 +12,7 @@ test("time in which timers run is counted, and a pause is not", async () => {
   expect(await awakeMsOf(() => standStill(100))).toBe(20);
 });
 
-test("after a pause, a timer that does not count it ends after one that does", async () => {
+test("after a pause, a timer that excludes it fires later than one that includes it", async () => {
   const awake = new Promise((resolve) => setAwakeTimer(100, () => resolve("awake")));
   const plain = delay(150, "plain");
   await standStill(160);

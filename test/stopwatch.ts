@@ -1,13 +1,13 @@
 /**
- * This file times work for tests that bound how long it may take. A busy machine can hold a process still for any time, so such a bound is
- * never put on the wall clock.
+ * Timing for tests with a time limit. A busy machine can pause a process for any duration, so these
+ * limits exclude pauses instead of using wall time.
  */
 
 const stepMs = 5;
-/** A step that takes longer was a pause, and counts as this much. */
+/** A longer step is a pause, and counts as only this long. */
 const stepMsMax = 20;
 
-/** Counts milliseconds without the pauses of this process, and tells `onStep` of them; `stop` returns them. */
+/** Counts unpaused milliseconds and reports them to `onStep`. `stop` returns the total. */
 function countAwake(onStep: (awakeMs: number) => void = () => undefined): { stop(): number } {
   let awakeMs = 0;
   let lookedAtMs = performance.now();
@@ -26,7 +26,9 @@ function countAwake(onStep: (awakeMs: number) => void = () => undefined): { stop
   };
 }
 
-/** Milliseconds until `waiting` ends, without the pauses of this process: for work that waits for timers and sockets. */
+/**
+ * The unpaused milliseconds until `waiting` resolves, for work that waits on timers and sockets.
+ */
 export async function awakeMsOf(waiting: () => Promise<unknown>): Promise<number> {
   const count = countAwake();
   await waiting().catch((error: unknown) => {
@@ -36,7 +38,7 @@ export async function awakeMsOf(waiting: () => Promise<unknown>): Promise<number
   return count.stop();
 }
 
-/** A timer for which the pauses of this process do not count, for the side of a race that must lose it. Returns what cancels it. */
+/** A timer that excludes pauses, for the side that must lose a race. Returns a cancel function. */
 export function setAwakeTimer(delayMs: number, callback: () => void): () => void {
   const count = countAwake((awakeMs) => {
     if (awakeMs < delayMs) return;

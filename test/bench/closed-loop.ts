@@ -1,12 +1,12 @@
 /**
- * This file runs operations in a closed loop: every client begins its next one when the last has ended.
+ * A closed-loop load generator: each client starts its next operation when the last one completes.
  */
 import { setTimeout as delay } from "node:timers/promises";
 
-/** One operation of the client with this number; rejects unless it succeeded. */
+/** One operation by the numbered client. Rejects on failure. */
 export type Operation = (client: number) => Promise<void>;
 
-/** How many clients, for how long, and what to read at the beginning and end of the measured time. */
+/** The client count, the duration, and what to sample at the start and end of the measurement. */
 export type LoopOptions<Use> = {
   readonly clients: number;
   readonly warmupSeconds: number;
@@ -14,12 +14,12 @@ export type LoopOptions<Use> = {
   readonly use: () => Use;
 };
 
-/** What the loop did in its measured seconds. */
+/** The results of the measured interval. */
 export type LoopReport<Use> = {
   readonly seconds: number;
-  /** Milliseconds of each operation that succeeded, ascending. */
+  /** The latencies of successful operations, ascending. */
   readonly latenciesMs: Float64Array;
-  /** How many of them ended in each measured second. */
+  /** Successful operations in each measured second. */
   readonly bySecond: readonly number[];
   readonly errors: number;
   readonly firstError: string | null;
@@ -27,7 +27,7 @@ export type LoopReport<Use> = {
   readonly after: Use;
 };
 
-/** Settles when the last operation has ended, which may be after the measured time. */
+/** Resolves when the last operation completes, which may be after the measured interval. */
 export async function closedLoop<Use>(operation: Operation, options: LoopOptions<Use>): Promise<LoopReport<Use>> {
   const latencies: number[] = [];
   const bySecond: number[] = [];
@@ -49,7 +49,7 @@ export async function closedLoop<Use>(operation: Operation, options: LoopOptions
       } catch (error) {
         if (counting) errors += 1;
         firstError ??= error instanceof Error ? error.message : String(error);
-        // What fails at once must not keep the event loop from everything else.
+        // An operation that fails immediately must not starve the event loop.
         await delay(1);
       }
     }
@@ -69,7 +69,7 @@ export async function closedLoop<Use>(operation: Operation, options: LoopOptions
   return { seconds, latenciesMs, bySecond: bySecond.slice(0, Math.round(seconds)), errors, firstError, before, after };
 }
 
-/** The smallest value that at least `share` of the sorted values do not exceed; 0 of nothing. */
+/** The nearest-rank percentile `share` of the sorted values, or 0 if there are none. */
 export function percentile(sorted: Float64Array, share: number): number {
   const value = sorted[Math.max(0, Math.ceil(sorted.length * share) - 1)] ?? 0;
   return Math.round(value * 100) / 100;

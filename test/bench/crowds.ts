@@ -1,6 +1,4 @@
-/**
- * This file measures what many of a kind cost: contenders for one lock, leases that are renewed, and things that only are there.
- */
+/** Measures costs at scale: contenders for one lock, lease renewals, and idle objects. */
 import { Crowd, handOff, hourMs, inWaves, metricOf, type RenewalPlan, renewSteadily } from "../cluster/crowd.ts";
 import { freePorts } from "../cluster/ports.ts";
 import { TestCluster } from "../cluster/test-cluster.ts";
@@ -10,14 +8,14 @@ import { keptBytes, tellingKeptBytes } from "./kept-bytes.ts";
 const environment = { KEYHOLD_LOG_LEVEL: "warn" };
 const print = (report: object) => process.stdout.write(`${JSON.stringify(report)}\n`);
 
-/** Prints handoffs a second; each contender queues again when it has let go. */
+/** Prints handoffs per second. Each contender rejoins the queue after releasing. */
 export async function runHandoffs(options: { readonly contenders: number; readonly handoffs: number }): Promise<void> {
   await using cluster = await TestCluster.start({ environment });
   const { perSecond, entriesEach } = await handOff(cluster, { ...options, again: true });
   print({ command: "handoffs", ...options, perSecond: Math.round(perSecond), entriesEach });
 }
 
-/** Prints the percent of a core that renewals take of the leader. */
+/** Prints the leader's CPU use for renewals, in percent of a core. */
 export async function runRenewals(plan: RenewalPlan): Promise<void> {
   await using cluster = await TestCluster.start({ environment });
   const { idle, renewing } = await renewSteadily(cluster, plan);
@@ -25,7 +23,7 @@ export async function runRenewals(plan: RenewalPlan): Promise<void> {
   print({ command: "renewals", ...plan, idlePercent, leaderPercent });
 }
 
-/** Prints, for one of each kind of thing, the bytes in the memory of a node, and in its state as the quota counts them. */
+/** Prints the memory use and the quota use of one object of each kind. */
 export async function runSizes({ count }: { readonly count: number }): Promise<void> {
   const [port = 0] = await freePorts(1);
   const NODE_OPTIONS = tellingKeptBytes(port);

@@ -1,10 +1,8 @@
-/**
- * This file is what the processes of `watch-delivery` tell each other, and the clock that they share.
- */
+/** The messages between the processes of `watch-delivery`, and their shared clock. */
 
-/** What a process is told to do. */
+/** A request to a child process. */
 export type DeliveryOrder =
-  /** Opens as many watches of `prefix`, spread over the nodes at `ports`. */
+  /** Opens watches of `prefix`, spread over the nodes at `ports`. */
   | {
       readonly kind: "watch";
       readonly ports: readonly number[];
@@ -12,13 +10,13 @@ export type DeliveryOrder =
       readonly each?: number;
       readonly prefix: string;
     }
-  /** Listens, and writes one message to all sockets `rate` times a second once there are as many as `sockets`. */
+  /** Waits for `sockets` connections, then writes one message to all `rate` times a second. */
   | { readonly kind: "write"; readonly port: number; readonly sockets: number; readonly rate: number; readonly seconds: number }
-  /** Answers once so many changes have arrived, over all watchers. */
+  /** Responds once this many changes have arrived, summed over all watchers. */
   | { readonly kind: "await"; readonly arrived: number }
   | { readonly kind: "report" };
 
-/** What it answers. */
+/** A child process's response. */
 export type DeliveryReply =
   /** The watches are open, the server listens, or the changes have arrived. */
   | { readonly kind: "ready" }
@@ -26,19 +24,19 @@ export type DeliveryReply =
       readonly kind: "report";
       /** How many changes arrived, over all watchers. */
       readonly arrived: number;
-      /** In how many messages. */
+      /** The number of messages that carried them. */
       readonly messages: number;
-      /** Milliseconds between the moment that is the value of a change, and its arrival at one watcher. */
+      /** The delay from the timestamp in a change's value to its arrival at a watcher. */
       readonly p50Ms: number;
       readonly p99Ms: number;
       readonly maxMs: number;
-      /** What ended watches before their time. */
+      /** The reasons for watches that closed early. */
       readonly ended: readonly string[];
-      /** Processor time since the watches were open. */
+      /** CPU time since the watches opened. */
       readonly cpuSeconds: number;
     };
 
-/** The present moment, in microseconds of the clock that all processes of a machine share. */
+/** The current time in microseconds, on a clock that all local processes share. */
 export function nowUs(): number {
   return Number(process.hrtime.bigint() / 1000n);
 }

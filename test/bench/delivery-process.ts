@@ -1,6 +1,7 @@
 /**
- * This file is a process of `watch-delivery`: either a thousand watchers that note when each change arrives, or a server that does nothing
- * but write a ready message to a thousand sockets, which shows what the machine and the watchers themselves take.
+ * A child process of `watch-delivery`. It runs either a thousand watchers that time each change, or
+ * a baseline server that only writes a prepared message to their sockets. The baseline shows the
+ * cost of the machine and the watchers alone.
  */
 import { createServer, type Socket } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
@@ -48,7 +49,7 @@ async function watch(order: Extract<DeliveryOrder, { readonly kind: "watch" }>):
   }
 }
 
-/** Speaks just enough of the protocol for `RawWatcher` to believe that its watch is open. */
+/** Implements just enough of the protocol for `RawWatcher` to treat its watch as open. */
 async function write(order: Extract<DeliveryOrder, { readonly kind: "write" }>): Promise<void> {
   const sockets: Socket[] = [];
   const server = createServer({ noDelay: true }, (socket) => {
@@ -64,7 +65,7 @@ async function write(order: Extract<DeliveryOrder, { readonly kind: "write" }>):
 }
 
 async function writeAll(sockets: readonly Socket[], { rate, seconds }: { readonly rate: number; readonly seconds: number }) {
-  // The watchers have noticed by then that all of them are open.
+  // Give the watchers time to see that all watches are open.
   await delay(500);
   const startMs = performance.now();
   for (let sent = 0; sent < rate * seconds; sent++) {

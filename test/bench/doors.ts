@@ -1,18 +1,19 @@
 /**
- * This file measures what users meet first: the size of an installation, the start of a simple verb, and the page of a node.
+ * Measures first impressions: installation size, the startup of a simple subcommand, and the web
+ * UI.
  */
 import { execFileSync, spawnSync } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
-import { secondsOfChildren } from "../cluster/processor-time.ts";
+import { secondsOfChildren } from "../cluster/cpu-time.ts";
 import { call } from "../cluster/rest.ts";
 import { TestCluster } from "../cluster/test-cluster.ts";
 import { keyholdMain, projectRoot } from "../cluster/test-node.ts";
 import { hasBrowser, startBrowser } from "../ui/browser.ts";
 
-/** Prints a line for each number. */
+/** Prints one line per measurement. */
 export async function runDoors({ times, json }: { readonly times: number; readonly json?: boolean }): Promise<void> {
   const installed = [installation("keyhold"), installation("@keyhold/client")];
   const cluster = await TestCluster.start();
@@ -31,7 +32,7 @@ export async function runDoors({ times, json }: { readonly times: number; readon
   }
 }
 
-/** Packs a package of this checkout, and installs it into an empty folder as a user does. */
+/** Packs a package from this checkout and installs it into an empty directory, as a user would. */
 function installation(name: "keyhold" | "@keyhold/client") {
   const folder = mkdtempSync(join(tmpdir(), "keyhold-install-"));
   try {
@@ -53,7 +54,9 @@ function installation(name: "keyhold" | "@keyhold/client") {
   }
 }
 
-/** How much longer a verb takes than Node.js that does nothing; taken in turn, so that both meet the same machine. */
+/**
+ * A subcommand's time beyond an empty Node.js process. The runs alternate, to share machine noise.
+ */
 async function startOfGet(cluster: TestCluster, times: number) {
   const { apiUrl } = await cluster.leader();
   await call(apiUrl, { method: "PUT", path: "/v1/config/k", json: 1 });
@@ -75,7 +78,10 @@ function timesOf(args: readonly string[]): { readonly processor: number; readonl
   return { processor: 1000 * (secondsOfChildren() - processor), wall: performance.now() - wall };
 }
 
-/** What a browser loads, and when the cluster is on the page and the browser has nothing more to do; null without one. */
+/**
+ * The bytes that a browser loads, and the time until the cluster is shown and the page is idle.
+ * Null without a browser.
+ */
 async function pageOf(cluster: TestCluster, times: number) {
   const files = ["ui.html", "main.js", "style.css", "icon.svg"].map((name) => readFileSync(join(projectRoot(), "dist/ui", name)));
   const packedKb = Math.round(files.reduce((sum, file) => sum + gzipSync(file).length, 0) / 100) / 10;

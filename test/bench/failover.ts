@@ -1,13 +1,13 @@
 /**
- * This file measures the gap in writes when the leader goes: killed (from the kill to the acknowledgement of the first write
- * that was sent after it), or asked to stop (the longest silence between two acknowledgements until it is gone).
+ * Measures the write gap when the leader fails. For a kill, it runs until the first write sent
+ * afterwards is acknowledged. For a graceful stop, it is the longest gap between acknowledgements.
  */
 import { call } from "../cluster/rest.ts";
 import { TestCluster } from "../cluster/test-cluster.ts";
 import { until } from "../cluster/until.ts";
 import { percentile } from "./closed-loop.ts";
 
-/** How often the leader ends, and how many clients write meanwhile. */
+/** The number of failovers, and of concurrent writers. */
 export type FailoverOptions = {
   readonly how: "kill" | "stop";
   readonly times: number;
@@ -17,7 +17,7 @@ export type FailoverOptions = {
 
 type Ack = { readonly sentAtMs: number; readonly ackedAtMs: number };
 
-/** Takes the leader away `times` times under writes to the other nodes, and prints the gaps. */
+/** Stops the leader `times` times while writing to the other nodes, and prints the gaps. */
 export async function runFailover(options: FailoverOptions): Promise<void> {
   const { how, times, clients, json } = options;
   await using cluster = await TestCluster.start({ environment: { KEYHOLD_LOG_LEVEL: "warn" } });
@@ -42,7 +42,7 @@ async function leaderGoes(cluster: TestCluster, options: Pick<FailoverOptions, "
     const url = survivors[client % survivors.length]?.apiUrl ?? "";
     while (!stop.signal.aborted) {
       const sentAtMs = performance.now();
-      // Short, so that a write lost with the leader does not keep its client from trying again.
+      // A short timeout, so that a client quickly retries a write that was lost with the leader.
       const reply = await call(url, { method: "PUT", path: `/v1/config/gap/${client}`, json: sentAtMs, timeoutMs: 200 });
       if (reply?.status === 200 || reply?.status === 201) acks.push({ sentAtMs, ackedAtMs: performance.now() });
     }

@@ -1,13 +1,11 @@
-/**
- * This file measures what a newcomer waits, by the README: from nothing, over a fresh clone and `make run`, to the first lock.
- */
+/** Times the README's quick start: a fresh clone, `make run`, and the first lock. */
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { secondsOfChildren } from "../cluster/cpu-time.ts";
 import { freeBasePort } from "../cluster/ports.ts";
-import { secondsOfChildren } from "../cluster/processor-time.ts";
 import { call } from "../cluster/rest.ts";
 import { projectRoot } from "../cluster/test-node.ts";
 import { until } from "../cluster/until.ts";
@@ -50,7 +48,7 @@ export async function runFirstLock(options: { readonly json?: boolean }): Promis
   );
 }
 
-/** Ctrl-C, as a terminal sends it: to make and everything it started. */
+/** Sends Ctrl-C like a terminal, to make's whole process group. */
 async function stopGroup(make: ChildProcess): Promise<void> {
   if (make.pid === undefined || make.exitCode !== null) return;
   const ended = once(make, "exit");

@@ -1,6 +1,3 @@
-/**
- * This file tests the load's own HTTP client: it reads what servers really send, and says when there is no answer.
- */
 import { createServer, type Server } from "node:net";
 import { afterEach, expect, test } from "vitest";
 import { HttpClient } from "./http-client.ts";
@@ -10,14 +7,14 @@ afterEach(() => {
   for (const server of servers.splice(0)) server.close();
 });
 
-/** A client of a server that answers every request with `pieces`, each written on its own, and then does what `after` says. */
+/** A client of a server that responds with `pieces` in separate writes, then does `after`. */
 async function clientOf(pieces: readonly string[], after: "stay" | "close" = "stay"): Promise<HttpClient> {
   const server = createServer({ noDelay: true }, (socket) => {
     socket.on("error", () => undefined);
     socket.on("data", async () => {
       for (const piece of pieces) {
         socket.write(piece);
-        // The next piece comes in a packet of its own.
+        // Put the next piece in its own packet.
         await new Promise((resolve) => setImmediate(resolve));
       }
       if (after === "close") socket.end();
@@ -44,7 +41,7 @@ const answers = [
   { what: "without a body", pieces: ["HTTP/1.1 304 Not Modified\r\nETag: x\r\n\r\n"], status: 304, body: "" },
 ];
 for (const { what, pieces, status, body } of answers) {
-  test(`an answer ${what} is read whole, and the next one on the same connection as well`, async () => {
+  test(`a response ${what} is read completely, and so is the next on the same connection`, async () => {
     const client = await clientOf(pieces);
     expect(await client.send({ method: "GET", path: "/" })).toEqual({ status, body });
     expect(await client.send({ method: "PUT", path: "/", body: "1" })).toEqual({ status, body });
@@ -52,7 +49,7 @@ for (const { what, pieces, status, body } of answers) {
   });
 }
 
-test("a connection that ends before the answer does is an error", async () => {
+test("a connection that closes before the response is complete is an error", async () => {
   const client = await clientOf(["HTTP/1.1 200 OK\r\ncontent-length: 9\r\n\r\nhello"], "close");
   await expect(client.send({ method: "GET", path: "/" })).rejects.toThrow("the connection was closed");
 });

@@ -1,14 +1,13 @@
 /**
- * This file is an HTTP/1.1 client that costs next to nothing, so that the load takes little of the machine that it measures:
- * one request at a time on each of its keep-alive connections, and of an answer only the status and the body.
+ * A minimal HTTP/1.1 client, so that the load generator uses little of the machine that it
+ * measures. Each keep-alive connection has one request at a time, and only status and body are
+ * parsed.
  */
 import { connect, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { lab } from "../security/tls/lab.ts";
 
-/** The status and body of an answer. */
-export type Answer = { readonly status: number; readonly body: string };
-/** One request. */
+export type HttpResponse = { readonly status: number; readonly body: string };
 export type Call = {
   readonly method: string;
   readonly path: string;
@@ -16,9 +15,9 @@ export type Call = {
   readonly headers?: Readonly<Record<string, string>>;
 };
 
-type Waiting = { readonly resolve: (answer: Answer) => void; readonly reject: (error: Error) => void };
+type Waiting = { readonly resolve: (answer: HttpResponse) => void; readonly reject: (error: Error) => void };
 
-/** One node's connections, as many as requests are under way; `close` ends them. */
+/** A connection pool for one node, with one connection per request in flight. */
 export class HttpClient {
   readonly #url: URL;
   /** Sent with each request. */
@@ -31,8 +30,10 @@ export class HttpClient {
     this.#headers = headers;
   }
 
-  /** The whole answer; rejects when the connection fails or nothing comes for `timeoutMs`. */
-  async send({ method, path, body = "", headers = {} }: Call, timeoutMs = 60_000): Promise<Answer> {
+  /**
+   * Returns the complete response. Rejects on a connection error or after `timeoutMs` of silence.
+   */
+  async send({ method, path, body = "", headers = {} }: Call, timeoutMs = 60_000): Promise<HttpResponse> {
     let head = `${method} ${path} HTTP/1.1\r\nhost: ${this.#url.host}\r\n`;
     if (body !== "") head += `content-type: application/json\r\ncontent-length: ${Buffer.byteLength(body)}\r\n`;
     else if (method !== "GET") head += "content-length: 0\r\n";
@@ -80,7 +81,7 @@ class Connection {
     return !this.#socket.destroyed && !this.#socket.readableEnded;
   }
 
-  ask(request: string, timeoutMs: number): Promise<Answer> {
+  ask(request: string, timeoutMs: number): Promise<HttpResponse> {
     return new Promise((resolve, reject) => {
       this.#waiting = { resolve, reject };
       if (this.#socket.timeout !== timeoutMs) this.#socket.setTimeout(timeoutMs);
@@ -94,7 +95,7 @@ class Connection {
 
   #take(chunk: Buffer): void {
     this.#received = this.#received.length === 0 ? chunk : Buffer.concat([this.#received, chunk]);
-    const answer = readAnswer(this.#received);
+    const answer = parseResponse(this.#received);
     if (answer === undefined) return;
     this.#received = Buffer.alloc(0);
     const waiting = this.#waiting;
@@ -103,8 +104,8 @@ class Connection {
   }
 }
 
-/** The answer that `data` holds, or undefined while some of it is missing. */
-function readAnswer(data: Buffer): Answer | undefined {
+/** Parses the response in `data`, or returns undefined if it is incomplete. */
+function parseResponse(data: Buffer): HttpResponse | undefined {
   const headBytes = data.indexOf("\r\n\r\n") + 4;
   if (headBytes < 4) return undefined;
   const head = data.toString("latin1", 0, headBytes);

@@ -1,8 +1,6 @@
-/**
- * This file lets a node that is measured say how much memory it keeps, without its garbage.
- */
+/** Makes a node under test report its retained memory, excluding garbage. */
 
-/** `NODE_OPTIONS` with which a process answers `keptBytes` at `port`. */
+/** The `NODE_OPTIONS` that make a process serve `keptBytes` on `port`. */
 export function tellingKeptBytes(port: number): string {
   const source = `import { createServer } from "node:http";
     createServer((_, response) => {
@@ -14,7 +12,7 @@ export function tellingKeptBytes(port: number): string {
   return `--expose-gc --import=data:text/javascript,${encodeURIComponent(source)}`;
 }
 
-/** Bytes of the heap and of buffers that the process at `port` can still reach. */
+/** The reachable heap and buffer bytes of the process at `port`. */
 export async function keptBytes(port: number): Promise<number> {
   return Number(await (await fetch(`http://127.0.0.1:${port}`)).text());
 }

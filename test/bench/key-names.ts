@@ -1,14 +1,12 @@
-/**
- * This file says which key a load goes to next, for all systems alike.
- */
+/** The key sequence for a load, identical for all systems. */
 import { randomInt } from "node:crypto";
 
-/** A prime, so that every key has its turn before one comes again. */
+/** A prime, so that every key is used once before any repeats. */
 const stride = 1_618_033;
 
 /**
- * Names from `bench/0` to before `bench/<keys>`, each far from the one before and from a random start. In their order, or from the same
- * start each time, a short load on a large store would meet a few pages of it only, and those in a cache.
+ * Yields `bench/0` to `bench/<keys - 1>` with a large stride from a random start. With sequential
+ * keys or a fixed start, a short load on a large store would touch only a few cached pages.
  */
 export function keyNames(keys: number): () => string {
   let number = randomInt(keys);

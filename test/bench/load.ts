@@ -1,5 +1,5 @@
 /**
- * This file runs works in a closed loop and prints throughput, latencies, errors and the processor time of every node.
+ * Runs workloads in a closed loop and prints throughput, latency, errors and each node's CPU time.
  */
 import { at } from "../../src/base/at.ts";
 import { TestCluster } from "../cluster/test-cluster.ts";
@@ -7,7 +7,7 @@ import { closedLoop, percentile } from "./closed-loop.ts";
 import { HttpClient } from "./http-client.ts";
 import { createWork, requestsPer, type WorkName } from "./work.ts";
 
-/** What is measured: works, clients, seconds of warmup and of measurement, and bytes of a value. */
+/** The workloads, client count, warmup and measurement seconds, and value size. */
 export type LoadOptions = {
   readonly work: readonly WorkName[];
   readonly clients: number;
@@ -21,7 +21,7 @@ export type LoadOptions = {
   readonly json?: boolean;
 };
 
-/** What one work took. Latencies are of whole operations (a lock cycle is two requests), in milliseconds. */
+/** One workload's results. Latencies are per operation, and a lock cycle is two requests. */
 export type LoadReport = {
   readonly work: WorkName;
   readonly clients: number;
@@ -32,11 +32,11 @@ export type LoadReport = {
   readonly maxMs: number;
   readonly errors: number;
   readonly firstError: string | null;
-  /** Seconds of processor time over the measured seconds, by node; and of the load generator itself. */
+  /** CPU seconds during the measurement, for each node and for the load generator. */
   readonly cpuSeconds: Readonly<Record<string, number>>;
 };
 
-/** Starts a cluster unless one is named, runs every work, prints. */
+/** Starts a cluster unless one is given, runs every workload, and prints the results. */
 export async function runLoad(options: LoadOptions): Promise<void> {
   const cluster =
     options.target === undefined

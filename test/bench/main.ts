@@ -33,14 +33,14 @@ const bench = new Command("bench").description("Measures Keyhold on this machine
 
 bench
   .command("load")
-  .description("closed loop: every client sends its next request when the last was answered")
+  .description("closed loop: every client sends its next request after the previous response")
   .addOption(new Option("--work <name...>", "what to send").choices([...workNames]).default([...workNames]))
-  .option("--clients <count>", "requests under way at a time", count, 64)
-  .option("--seconds <count>", "how long each work is measured", count, 5)
+  .option("--clients <count>", "concurrent requests", count, 64)
+  .option("--seconds <count>", "how long each workload is measured", count, 5)
   .option("--warmup <count>", "seconds before that", count, 2)
   .option("--bytes <count>", "size of a value", count, 256)
   .option("--nodes <count>", "size of the cluster that is started", count, 3)
-  .option("--data-dir <dir>", "where its data goes, and stays (default: a temporary folder, removed)")
+  .option("--data-dir <dir>", "where its data goes, and stays (default: a temporary directory, removed)")
   .option("--target <url...>", "load these nodes instead of starting a cluster")
   .option("--to <which>", "all: clients spread over the nodes; leader: all to the leader", "all")
   .option("--json", "print one JSON object")
@@ -58,23 +58,23 @@ bench
   .option("--growth", "instead of the usual rows: more clients, keys, nodes, watchers and larger values; takes long")
   .option("--keys <count>", "size of the largest store of --growth", count, 1_000_000)
   .option("--processes <count>", "that share each load", count, 1)
-  .option("--data-dir <dir>", "the disk for all data (default: that of the temporary folder)")
+  .option("--data-dir <dir>", "the disk for all data (default: that of the temporary directory)")
   .option("--json <file>", "write all measurements there")
   .option("--node <path>", "another Node.js for nodes and load")
   .action(runCompare);
 
 bench
   .command("protection")
-  .description("what a put costs with tokens, with TLS, with encrypted folders, and without, on clusters that take turns")
+  .description("what a put costs with tokens, with TLS, with encryption at rest, and without, on alternating clusters")
   .option("--rounds <count>", "measurements of each", count, 5)
-  .option("--clients <count>", "requests under way at a time", count, 64)
+  .option("--clients <count>", "concurrent requests", count, 64)
   .option("--seconds <count>", "how long each is measured", count, 5)
   .option("--warmup <count>", "seconds before that", count, 5)
   .action(runProtectionCost);
 
 bench
   .command("store-size")
-  .description("puts to a store of many keys and to one of 1,000, on clusters that take turns; a million keys take ten minutes")
+  .description("puts to a store of many keys and to one of 1,000, on alternating clusters; a million keys take ten minutes")
   .option("--keys <count>", "of the large store", count, 1_000_000)
   .option("--rounds <count>", "measurements of each", count, 7)
   .option("--seconds <count>", "how long each is measured", count, 4)
@@ -93,8 +93,8 @@ bench
 
 bench
   .command("failover")
-  .description("the leader goes, under writes: how long none is acknowledged")
-  .addOption(new Option("--how <way>", "kill -9, or an orderly stop").choices(["kill", "stop"]).default("kill"))
+  .description("the write gap when the leader fails under load")
+  .addOption(new Option("--how <way>", "kill -9, or a graceful stop").choices(["kill", "stop"]).default("kill"))
   .option("--times <count>", "how often", count, 10)
   .option("--clients <count>", "writers", count, 8)
   .option("--json", "print one JSON object")
@@ -123,14 +123,14 @@ bench
 
 bench
   .command("doors")
-  .description("what the packages weigh, how soon `keyhold get` begins, and how soon the page can be used")
-  .option("--times <count>", "how often what takes moments is measured; medians are printed", count, 20)
+  .description("package sizes, the startup time of `keyhold get`, and the load time of the web UI")
+  .option("--times <count>", "runs of each short measurement; medians are printed", count, 20)
   .option("--json", "print one JSON object")
   .action(runDoors);
 
 bench
   .command("snapshot")
-  .description("how long a large state takes to another node, and what memory that costs both")
+  .description("the time and memory that a large snapshot transfer takes")
   .option("--mib <count>", "size of the values in the store", count, 1024)
   .option("--value-bytes <count>", "size of each", count, 64 * 1024)
   .option("--chunk-bytes <count>", "target size of a chunk", count, 1024 * 1024)
@@ -139,7 +139,7 @@ bench
 
 bench
   .command("watchers")
-  .description("many watches come back at once, and some read nothing: memory of the nodes, and whether the term moves")
+  .description("many watches come back at once, and some read nothing: memory of the nodes, and term changes")
   .option("--sockets <count>", "watches of everything", count, 1000)
   .option("--silent <count>", "as many more that never read", (text) => Number(text), 0)
   .option("--mib <count>", "size of the values in the store", count, 100)
@@ -147,7 +147,7 @@ bench
   .option("--seconds <count>", "how long they may take", count, 900)
   .addOption(new Option("--to <which>", "the node they come to").choices(["leader", "follower"]).default("leader"))
   .addOption(
-    new Option("--from <where>", "the present, or every revision since the first")
+    new Option("--from <where>", "the current state, or every revision since the first")
       .choices(["snapshot", "history"])
       .default("snapshot"),
   )
@@ -163,7 +163,7 @@ bench
   .option("--seconds <count>", "how long", count, 5)
   .option("--nodes <count>", "size of the cluster that is started", count, 3)
   .option("--target <url...>", "watch these nodes instead of starting a cluster")
-  .option("--lockstep", "put the next change when every watcher has the last one: on a busy machine, only processor time counts")
+  .option("--lockstep", "put the next change when every watcher has the last one: on a busy machine, only CPU time counts")
   .option("--bare", "no cluster: processes that do nothing but write a ready message to as many sockets, for comparison")
   .option("--json", "print one JSON object")
   .action(runWatchDelivery);
@@ -190,14 +190,14 @@ bench
 
 bench
   .command("handoffs")
-  .description("contenders for one lock, over Socket.IO: each lets go at once, and queues again")
+  .description("contenders for one lock, over Socket.IO: each releases at once, and queues again")
   .option("--contenders <count>", "how many", count, 64)
   .option("--handoffs <count>", "that are measured", count, 3000)
   .action(runHandoffs);
 
 bench
   .command("renewals")
-  .description("leases are renewed every five seconds: processor time of the leader")
+  .description("leases are renewed every five seconds: CPU time of the leader")
   .option("--leases <count>", "how many", count, 10_000)
   .option("--batch <count>", "in one message", count, 100)
   .option("--seconds <count>", "how long", count, 20)

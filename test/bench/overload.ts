@@ -1,12 +1,16 @@
 /**
- * This file offers a leader many times the puts that it can serve, and measures those that it accepts, and the renewals of a lease beside them.
+ * Offers a leader many times its put capacity, and measures the accepted puts and concurrent lease
+ * renewals.
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { TestCluster } from "../cluster/test-cluster.ts";
 import { closedLoop, percentile } from "./closed-loop.ts";
 import { type Call, HttpClient } from "./http-client.ts";
 
-/** `times` the rate that `clients` reach is offered over at most `connections`; each phase is measured for `seconds`, after `warmup`. */
+/**
+ * Offers `times` the rate that `clients` reach, over at most `connections`. Each phase is measured
+ * for `seconds` after `warmup`.
+ */
 export type OverloadOptions = Readonly<Record<"clients" | "times" | "connections" | "seconds" | "warmup", number>> & {
   /** Stale reads in place of puts. */
   readonly reads?: true;
@@ -17,7 +21,7 @@ const putOf = (number: number): Call => ({ method: "PUT", path: `/v1/config/load
 const callOf = (number: number, { reads }: OverloadOptions): Call =>
   reads ? { method: "GET", path: "/v1/config/load/0?consistency=stale" } : putOf(number);
 
-/** Prints the usual load, and the overload. */
+/** Prints the results under normal load and under overload. */
 export async function runOverload(options: OverloadOptions): Promise<void> {
   const { clients, times, seconds, warmup: warmupSeconds } = options;
   await using cluster = await TestCluster.start({ environment: { KEYHOLD_LOG_LEVEL: "warn" } });
@@ -33,7 +37,8 @@ export async function runOverload(options: OverloadOptions): Promise<void> {
   await succeed(http, putOf(0));
   const usual = await closedLoop((client) => succeed(http, callOf(client, options)), { ...phase, clients });
   const perSecond = usual.latenciesMs.length / usual.seconds;
-  // Node.js accepts one connection in each turn, so under load they would wait in the kernel, where the node does not see them.
+  // Connect first. Node.js accepts one connection per event-loop iteration, so under load they
+  // would queue in the kernel, invisible to the node.
   await Promise.all(Array.from({ length: options.connections }, () => http.send({ method: "GET", path: "/livez" })));
   const before = await term();
   const { leaseId } = await succeed(holder, { method: "POST", path: "/v1/leases", body: '{"ttlMs":5000}' });
@@ -57,7 +62,7 @@ export async function runOverload(options: OverloadOptions): Promise<void> {
   for (const client of [http, holder]) client.close();
 }
 
-/** An open loop, which takes no notice of `Retry-After`. A put that finds all connections in use is given up. */
+/** An open loop that ignores `Retry-After`. A put is dropped if all connections are busy. */
 async function offer(http: HttpClient, perSecond: number, options: OverloadOptions) {
   const { connections, seconds, warmup } = options;
   const newCounts = () => ({ acceptedMs: [] as number[], refused: 0, failed: 0, unsent: 0 });

@@ -1,6 +1,6 @@
 /**
- * This file watches the memory of a cluster's processes while something happens: what belongs to each process itself,
- * without the mapped file, and what the kernel holds of this machine's sockets (Linux).
+ * Samples a cluster's memory: each process's anonymous memory, which excludes the mapped file, and
+ * the kernel's socket buffers (Linux).
  */
 import { readFileSync } from "node:fs";
 import { at } from "../../src/base/at.ts";
@@ -8,22 +8,23 @@ import { call } from "../cluster/rest.ts";
 import type { TestCluster } from "../cluster/test-cluster.ts";
 import type { TestNode } from "../cluster/test-node.ts";
 
-/** Bytes of a mebibyte. */
 export const MIB = 1024 * 1024;
 const sampleMs = 100;
 
-/** MiB of one node. */
+/** One node's memory in MiB. */
 export type MemoryUse = { readonly node: string; readonly before: number; readonly most: number; readonly after: number };
 
-/** The most memory that each process of a cluster took, and how often the term changed. */
+/** Each process's peak memory, and the number of term changes. */
 export type ClusterUse = {
   readonly memoryMib: readonly MemoryUse[];
-  /** The most that the kernel held of all sockets of this machine, both ends of a loopback connection counted. */
+  /**
+   * Peak kernel memory of all sockets on this machine, counting both ends of loopback connections.
+   */
   readonly kernelSocketMibMost: number;
   readonly terms: number;
 };
 
-/** What the nodes use while `work` runs. Garbage is counted as long as nobody has collected it. */
+/** Measures the nodes while `work` runs. Uncollected garbage is included. */
 export async function measureUse<Result>(
   cluster: TestCluster,
   work: () => Promise<Result>,

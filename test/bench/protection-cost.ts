@@ -1,5 +1,6 @@
 /**
- * This file measures what protection costs: puts in an open cluster, and in clusters with tokens, TLS and encrypted folders, each on top of the one before.
+ * Measures the cost of security features on puts, adding tokens, TLS and encryption at rest in that
+ * order.
  */
 
 import { readFileSync, writeFileSync } from "node:fs";
@@ -12,7 +13,7 @@ import { closedLoop } from "./closed-loop.ts";
 import { HttpClient } from "./http-client.ts";
 import { createWork } from "./work.ts";
 
-/** Rounds of measurements, clients of each, and seconds of warmup and measurement. */
+/** The number of rounds and clients, and the warmup and measurement seconds. */
 export type ProtectionCostOptions = {
   readonly rounds: number;
   readonly clients: number;
@@ -22,13 +23,13 @@ export type ProtectionCostOptions = {
 
 const valueBytes = 256;
 
-/** An election under the load of a busy machine would be measured as well. */
+/** A long election timeout, so that an election on a busy machine does not distort the result. */
 const environment = { KEYHOLD_LOG_LEVEL: "warn", KEYHOLD_ELECTION_TICKS: "150" };
 const guarded = { ...environment, KEYHOLD_AUTH: "required" };
 
 type Guarded = { readonly cluster: TestCluster; readonly headers: Readonly<Record<string, string>> };
 
-/** Prints each round, and how each protected cluster compares with the open one: the medians of the rounds. */
+/** Prints each round, then each secured cluster's median relative to the unsecured one. */
 export async function runProtectionCost(options: ProtectionCostOptions): Promise<void> {
   await using openCluster = await TestCluster.start({ environment });
   await using tokenCluster = await TestCluster.start({ environment: guarded });
@@ -46,7 +47,7 @@ export async function runProtectionCost(options: ProtectionCostOptions): Promise
     { name: "tokens, TLS, encrypted folders", ...(await signIn(encryptedCluster)) },
   ].map((row) => ({ ...row, costs: [] as Cost[] }));
   for (let round = 0; round < options.rounds; round += 1) {
-    // After the first round only connections are new.
+    // After the first round, only the connections need warming up.
     for (const row of rows) row.costs.push(await measure(row, round === 0 ? options : { ...options, warmup: 1 }));
     print(rows.map(({ name, costs }) => `${name}: ${text(at(costs, round))}`).join("; "));
   }
@@ -58,7 +59,7 @@ export async function runProtectionCost(options: ProtectionCostOptions): Promise
   }
 }
 
-/** As the first admin, whose token one of the nodes has. */
+/** Authenticates as the first admin, whose token is on one of the nodes. */
 async function signIn(cluster: TestCluster): Promise<Guarded> {
   const dataDirs = cluster.nodes.map(({ dataDir }) => dataDir);
   const file = await adminTokenFileIn(dataDirs, new AbortController().signal);

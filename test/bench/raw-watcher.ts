@@ -1,6 +1,6 @@
 /**
- * This file is a watch client that costs next to nothing, so that one process can be a thousand of them: it reads frames off
- * a socket without looking at more than their beginning, and acknowledges them, or reads nothing at all.
+ * A minimal watch client, so that one process can run a thousand. It parses only the start of each
+ * frame and acknowledges it, or reads nothing at all.
  */
 import { connect, type Socket } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
@@ -10,17 +10,20 @@ export type RawWatcherOptions = {
   readonly port: number;
   /** The message of `watch:open`, without its id. */
   readonly open: object;
-  /** How many such watches; default one. */
+  /** How many copies of the watch to open. Default: 1. */
   readonly each?: number;
-  /** Stops reading once the watch is asked for. */
+  /** Stops reading once it has requested the watch. */
   readonly silent?: boolean;
-  /** Called with the text of every message of events that came in one piece, before it is acknowledged. It is valid during the call. */
+  /**
+   * Receives each events message that arrived in one piece, before it is acknowledged. The buffer
+   * is valid only during the call.
+   */
   readonly onEvents?: (text: Buffer) => void;
 };
 
-/** As much of a message as tells its event and number. */
+/** Enough of a message to contain its event name and number. */
 const headBytes = 200;
-/** One for all sockets: what is read is looked at before the next is. */
+/** Shared by all sockets, since each read is processed before the next. */
 const readBuffer = Buffer.allocUnsafe(256 * 1024);
 const endMsMax = 10_000;
 const eventsHead = '42/watch,["watch:events"';
@@ -30,18 +33,18 @@ export class RawWatcher {
   bytes = 0;
   parts = 0;
   synced = false;
-  /** What ended the watch or the connection. */
+  /** Why the watch or the connection closed. */
   ended: string | null = null;
   readonly #options: RawWatcherOptions;
   readonly #socket: Socket;
   #unsynced: number;
   #upgraded = false;
   #buffered: Buffer = Buffer.alloc(0);
-  /** Of the present frame: bytes still to come, and its beginning. */
+  /** The current frame's remaining bytes, and its start. */
   #remaining = 0;
   #head = "";
-  /** Reads only to see how it ends. */
-  #deaf = false;
+  /** Discards data, and reads only to detect the close. */
+  #isDiscarding = false;
 
   constructor(options: RawWatcherOptions) {
     this.#options = options;
@@ -49,7 +52,7 @@ export class RawWatcher {
     const onread = {
       buffer: readBuffer,
       callback: (bytes: number) => {
-        if (!this.#deaf) this.#take(readBuffer.subarray(0, bytes));
+        if (!this.#isDiscarding) this.#take(readBuffer.subarray(0, bytes));
         return true;
       },
     };
@@ -75,9 +78,12 @@ export class RawWatcher {
     this.#socket.destroy();
   }
 
-  /** Of a silent one: whether the node has ended the connection, which shows after what was sent before. */
+  /**
+   * For a silent watcher, whether the node closed the connection. That shows only after the
+   * buffered data is read.
+   */
   async wasCutOff(): Promise<boolean> {
-    this.#deaf = true;
+    this.#isDiscarding = true;
     this.#socket.resume();
     const endMs = performance.now() + endMsMax;
     while (this.ended === null && performance.now() < endMs) await delay(50);
@@ -132,7 +138,7 @@ export class RawWatcher {
     }
   }
 
-  /** One text frame under a mask of zeros. */
+  /** Sends one text frame with an all-zero mask. */
   #send(text: string): void {
     const payload = Buffer.from(text);
     const long = payload.length > 125;

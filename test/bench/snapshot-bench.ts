@@ -1,6 +1,6 @@
 /**
- * This file measures how a large state travels: one process fills a store and sends it over loopback HTTP, another receives
- * and installs it. The sender is started anew after filling, so that its peak is that of sending.
+ * Measures a large snapshot transfer between two processes over loopback HTTP. The sender restarts
+ * after filling its store, so that its peak memory reflects only the transfer.
  */
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
@@ -80,7 +80,7 @@ function text(result: {
   ].join("\n");
 }
 
-/** A child process that answers orders one at a time. */
+/** A child process that handles one request at a time. */
 class Peer {
   readonly #child: ChildProcess;
   readonly #waiting = new Map<PeerReply["kind"], (reply: PeerReply) => void>();

@@ -1,6 +1,6 @@
 /**
- * This file is one side of the snapshot measurement, in a process of its own: the production storage, transport and
- * transfer, without the driver. It is told what to do by its parent, and tells it what that took.
+ * One side of the snapshot benchmark: a child process with the production storage, transport and
+ * transfer code, but no driver. It executes its parent's requests and reports their cost.
  */
 import { randomBytes, randomUUID } from "node:crypto";
 import { readFileSync } from "node:fs";
@@ -13,19 +13,22 @@ import { realTime } from "../../src/server/real-time.ts";
 import { LmdbStorage } from "../../src/storage/lmdb-storage.ts";
 import { HttpTransport } from "../../src/transport/transport.ts";
 
-/** What the measuring process orders a peer to do, one at a time. */
+/** A request from the parent. */
 export type PeerOrder =
   | { readonly kind: "fill"; readonly bytes: number; readonly valueBytes: number }
   | { readonly kind: "send"; readonly peerUrl: string }
   | { readonly kind: "report" };
-/** The answer to an order. Times are in seconds. */
+/** The response to a request. Times are in seconds. */
 export type PeerReply =
   | { readonly kind: "ready"; readonly peerUrl: string }
   | { readonly kind: "filled"; readonly seconds: number }
   | { readonly kind: "sent"; readonly delivered: boolean; readonly seconds: number; readonly bytes: number }
   | { readonly kind: "installed"; readonly seconds: number }
   | ({ readonly kind: "report" } & PeerReport);
-/** Peaks since the transfer began. `anonMiB` is what the process holds; `residentMiB` counts pages of the file, too. */
+/**
+ * Peaks since the transfer started. `anonMiB` is anonymous memory, and `residentMiB` includes
+ * mapped pages.
+ */
 export type PeerReport = { readonly anonMiB: number; readonly residentMiB: number; readonly stallMsMax: number };
 
 const MIB = 1024 * 1024;
@@ -168,7 +171,7 @@ function install(): void {
   });
 }
 
-/** Linux tells the peak of all resident pages, but not of those that are the process's own. */
+/** Sampled, because Linux reports the peak of resident memory but not of anonymous memory. */
 function watchMemory(): void {
   stalls.enable();
   setInterval(() => {

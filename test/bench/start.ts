@@ -1,12 +1,10 @@
-/**
- * This file measures how long a node takes from the start of its process until its API listens.
- */
+/** Measures the time from a node's process start until its API listens. */
 import { at } from "../../src/base/at.ts";
 import { TestCluster } from "../cluster/test-cluster.ts";
 import { until } from "../cluster/until.ts";
 import { percentile } from "./closed-loop.ts";
 
-/** Starts a lone node with an empty store so many times, and prints the medians. */
+/** Starts a single node with an empty store `times` times, and prints the medians. */
 export async function runStart({ times }: { readonly times: number }): Promise<void> {
   await using cluster = await TestCluster.start({ nodes: 1, environment: { KEYHOLD_LOG_LEVEL: "info" } });
   const node = at(cluster.nodes, 0);

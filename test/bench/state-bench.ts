@@ -20,23 +20,26 @@ import { make } from "../machine/machine-fixture.ts";
 import { optionsFor } from "../storage/storage-options.ts";
 import { keyNames } from "./key-names.ts";
 
-/** How many puts in each of `laps`, to how many keys. */
+/** The puts per lap, and the number of keys. */
 export type StateBenchOptions = { readonly puts: number; readonly laps: number; readonly keys: number; readonly json?: boolean };
 
 /** Entries that are applied together. */
 const together = 20;
 const mapSizeBytes = 2 ** 33;
 const template = make.put("", "x".repeat(256));
-/** What a node with default settings applies between two checkpoints at most. */
+/** The most entries that a node applies between checkpoints by default. */
 const entriesMax = 50_000;
 
-/** Prints processor time, of all threads, and rows for each put, lap by lap; then the time to read all old changes again. */
+/**
+ * Prints the CPU time (all threads) and rows per put for each lap, then the time to read all
+ * history.
+ */
 export async function runStateBench({ puts, laps, keys, json }: StateBenchOptions): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), "keyhold-state-"));
   const storage = await LmdbStorage.open({ ...optionsFor(directory), mapSizeBytes, pinnedFileBytesMax: mapSizeBytes });
   const tables = new StagedTables(storage.tables);
   writeInitialState(tables, { storeId: "bench", membership: storage.log.base.membership });
-  // A put that is refused for want of room would pass for a cheap one.
+  // Raise the quota, since a rejected put would look like a cheap one.
   tables.put("meta", metaKey, { ...readMeta(tables), quotaBytes: mapSizeBytes / 2, clusterVersion: clusterVersionSupported });
   const writes = new Writes(storage, tables);
   const reports: object[] = [];
@@ -99,13 +102,13 @@ export async function runStateBench({ puts, laps, keys, json }: StateBenchOption
   }
 }
 
-/** Writes the state when there is as much of it as a node lets gather. */
+/** Checkpoints the state at the same thresholds as a node. */
 class Writes {
   rows = 0;
   #entries = 0;
   readonly #storage: LmdbStorage;
   readonly #tables: StagedTables;
-  #underWay: Promise<void> | undefined;
+  #inFlight: Promise<void> | undefined;
 
   constructor(storage: LmdbStorage, tables: StagedTables) {
     this.#storage = storage;
@@ -117,21 +120,21 @@ class Writes {
     this.#entries += together;
     const { rowsMax, valueBytesMax } = stateWriteLimits;
     if (accumulatedRows < rowsMax && accumulatedBytes < valueBytesMax && this.#entries < entriesMax) return;
-    await this.#underWay;
+    await this.#inFlight;
     this.#begin();
   }
 
   async finish(): Promise<void> {
-    await this.#underWay;
+    await this.#inFlight;
     this.#begin();
-    await this.#underWay;
+    await this.#inFlight;
   }
 
   #begin(): void {
     const rows = this.#tables.seal();
     this.rows += rows.length;
     this.#entries = 0;
-    this.#underWay = new Promise((resolve) => {
+    this.#inFlight = new Promise((resolve) => {
       this.#storage.writeTables(rows, () => {
         this.#tables.settle();
         resolve();

@@ -1,6 +1,7 @@
 /**
- * This file prints what the transport costs: microseconds to encode and decode, round trips and throughput on loopback.
- * Both ends share one process and so one core: two processes do better. Run with `npx tsx test/bench/transport-bench.ts`.
+ * Measures the transport: encode and decode time, and loopback round trips and throughput. Both
+ * ends share one process and one core, so two processes would be faster. Run it with `npx tsx
+ * test/bench/transport-bench.ts`.
  */
 import { type Entry, type Message, toClusterTimeMs, toLogIndex, toNodeId, toTerm } from "../../src/raft/types.ts";
 import { createFrameReader, readFrames } from "../../src/transport/frame.ts";
@@ -46,7 +47,7 @@ function benchCodec(name: string, message: Message): void {
   report(`${name}: ${frame.byteLength} bytes, encode ${us(encode)} us, decode ${us(decode)} us (framing and CRC included)`);
 }
 
-/** Keeps `window` messages on their way, each answered by a small one, and reports round trips. */
+/** Keeps `window` messages in flight, each with a small response, and reports round trips. */
 async function benchRoundTrips(name: string, options: { message: Message; window: number; total: number }): Promise<void> {
   const { message, window, total } = options;
   const tripMs: number[] = [];

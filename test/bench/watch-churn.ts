@@ -1,6 +1,6 @@
 /**
- * This file opens and closes watches on a cluster again and again, read to the end or given up in the middle, on sockets that
- * stay and on sockets that go, and measures whether the memory of the node comes back and nothing stays open.
+ * Checks for leaks by repeatedly opening and closing watches: fully read or abandoned, on sockets
+ * that stay or disconnect. The node's memory must return and nothing may stay open.
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { call } from "../cluster/rest.ts";
@@ -19,10 +19,13 @@ export type WatchChurnOptions = {
 };
 
 const roundMs = 30_000;
-/** Long enough for sockets to be gone. */
+/** Long enough for sockets to close. */
 const restMs = 2_000;
 
-/** Two laps of `opens` watches each: the first brings the process to its size, the second must add nothing. */
+/**
+ * Runs two laps of `opens` watches. The first warms up the process, and the second must add no
+ * memory.
+ */
 export async function runWatchChurn(options: WatchChurnOptions): Promise<void> {
   const { opens, mib, valueBytes } = options;
   await using cluster = await TestCluster.start({ environment: { KEYHOLD_LOG_LEVEL: "warn" } });
@@ -39,7 +42,10 @@ export async function runWatchChurn(options: WatchChurnOptions): Promise<void> {
   process.stdout.write(`${JSON.stringify({ command: "watch-churn", opens, mib, laps }, null, options.json === true ? 0 : 2)}\n`);
 }
 
-/** Half of the watches are read to their end, half are given up at their first part; a lock and a lease view is open in each. */
+/**
+ * Half of the watches are read fully, and half are abandoned after their first part. Each also
+ * watches a lock and a lease.
+ */
 async function openAndClose(port: number, { opens, atATime }: WatchChurnOptions): Promise<void> {
   const targets = [...config(""), { kind: "lock", prefix: "" }, { kind: "lease", prefix: "" }];
   for (let opened = 0; opened < opens; opened += atATime) {
@@ -53,7 +59,7 @@ async function openAndClose(port: number, { opens, atATime }: WatchChurnOptions)
   }
 }
 
-/** What the node itself counts of what should be gone. */
+/** The node's own counts of resources that should have been released. */
 async function leftOpen(url: string): Promise<Readonly<Record<string, number>>> {
   const reply = await fetch(`${url}/metrics`, { signal: AbortSignal.timeout(10_000) });
   const text = await reply.text();

@@ -1,6 +1,6 @@
 /**
- * This file measures how long a change takes from the beginning of its put to each of many watchers. The watchers are one process of their
- * own, which does next to nothing for a message; `--bare` shows what is left when the cluster is taken away.
+ * Measures the delay from the start of a put to its delivery at each of many watchers. The watchers
+ * run in one separate, lightweight process. `--bare` measures the baseline without a cluster.
  */
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
@@ -13,10 +13,10 @@ import { type DeliveryOrder, type DeliveryReply, nowUs } from "./delivery-clock.
 import { HttpClient } from "./http-client.ts";
 import { anonymousMib } from "./process-memory.ts";
 
-/** How many watchers hear how many changes a second, and of whom. */
+/** The number of watchers, the change rate, and the source of the changes. */
 export type WatchDeliveryOptions = {
   readonly watchers: number;
-  /** Watches of each watcher. */
+  /** Watches per watcher. */
   readonly each: number;
   readonly rate: number;
   readonly seconds: number;
@@ -31,10 +31,10 @@ export type WatchDeliveryOptions = {
 type Report = Extract<DeliveryReply, { readonly kind: "report" }>;
 
 const script = fileURLToPath(import.meta.url).replace(/watch-delivery\.(\w+)$/, "delivery-process.$1");
-/** Changes that are still on their way when the last put was answered. */
+/** Time for the changes still in flight after the last put's response. */
 const afterMs = 1_000;
 
-/** Prints the delays, and the processor time of each process. */
+/** Prints the delays and each process's CPU time. */
 export async function runWatchDelivery(options: WatchDeliveryOptions): Promise<void> {
   const { watchers, each, rate, seconds } = options;
   const { heard, cpuSeconds, memory } = options.bare === true ? await bare(options) : await served(options);
@@ -53,7 +53,7 @@ export async function runWatchDelivery(options: WatchDeliveryOptions): Promise<v
     maxMs: heard.maxMs,
     ended: heard.ended,
     cpuSeconds: { ...cpuSeconds, watchers: heard.cpuSeconds },
-    /** Of the nodes, for each message that reached a watcher. */
+    /** The nodes' CPU time per delivered message. */
     cpuUsPerMessage: Math.round((nodesCpu * 1e7) / heard.messages) / 10,
     ...memory,
   };
@@ -113,7 +113,7 @@ async function served(options: WatchDeliveryOptions): Promise<Measured> {
   }
 }
 
-/** Begins `rate` puts a second, whether or not those before were answered; settles when all were. */
+/** Starts `rate` puts a second in an open loop, and resolves when all have completed. */
 async function atRate(put: (index: number) => Promise<void>, rate: number, seconds: number): Promise<void> {
   const puts: Promise<void>[] = [];
   const startMs = performance.now();

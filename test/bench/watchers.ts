@@ -1,6 +1,6 @@
 /**
- * This file measures what watchers that come back at once, or that read nothing, cost the nodes of a cluster: memory, and
- * whether the term moves.
+ * Measures the memory use and term changes caused by watchers that reconnect together or never
+ * read.
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { call } from "../cluster/rest.ts";
@@ -15,17 +15,20 @@ export type WatchersOptions = {
   readonly mib: number;
   readonly valueBytes: number;
   readonly seconds: number;
-  /** Whether they come to the leader, or to another node. */
+  /** Which node they connect to. */
   readonly to: "leader" | "follower";
-  /** The present as it is, or every revision since the first. */
+  /** Start from the current state, or from the first revision. */
   readonly from: "snapshot" | "history";
   readonly json?: boolean;
 };
 
-/** Those that read nothing have been cut off by then, if others waited for what they hold. */
+/** By then the node has closed the non-reading watchers, if others needed their capacity. */
 const silentMs = 5_000;
 
-/** Fills a cluster, lets the watchers come to one node, waits until those that read have everything, and prints. */
+/**
+ * Fills a cluster, connects the watchers to one node, waits for the readers to catch up, and
+ * prints.
+ */
 export async function runWatchers(options: WatchersOptions): Promise<void> {
   const { sockets, silent, mib, valueBytes, seconds } = options;
   await using cluster = await TestCluster.start({ environment: { KEYHOLD_LOG_LEVEL: "warn" } });
@@ -38,7 +41,7 @@ export async function runWatchers(options: WatchersOptions): Promise<void> {
   );
   await untilAll(idle, seconds);
   const { result, use } = await measureUse(cluster, async () => {
-    // They come back at once.
+    // They all reconnect at once.
     for (const watcher of idle) watcher.close();
     const startedMs = performance.now();
     const open = { targets: config(""), from: options.from === "snapshot" ? "snapshot" : { revision: 1 } };
@@ -84,7 +87,7 @@ export async function fill(cluster: TestCluster, size: { readonly bytes: number;
   await Promise.all(Array.from({ length: size.valueBytes < MIB / 64 ? 32 : 4 }, writer));
 }
 
-/** Settles when every watcher has heard of the present or was ended, or after `seconds`. */
+/** Resolves when every watcher has caught up or closed, or after `seconds`. */
 export async function untilAll(watchers: readonly RawWatcher[], seconds: number): Promise<void> {
   const endMs = performance.now() + seconds * 1000;
   while (performance.now() < endMs && watchers.some((watcher) => !watcher.synced && watcher.ended === null)) await delay(50);

@@ -1,25 +1,23 @@
 /**
- * This file lists the works that the load generator knows. Each is one operation of one client, which throws on any answer that
- * is not a success.
+ * The load generator's workloads. Each is one client operation that throws on any failed response.
  */
 
 import { unreachable } from "../../src/base/assert.ts";
-import type { Answer, Call, HttpClient } from "./http-client.ts";
+import type { Call, HttpClient, HttpResponse } from "./http-client.ts";
 import { keyNames } from "./key-names.ts";
 
-/** The names of all works, as on the command line. */
+/** The workload names, as on the command line. */
 export const workNames = ["put", "cas", "get", "stale-get", "lock", "contended-lock"] as const;
-/** The name of one work. */
 export type WorkName = (typeof workNames)[number];
 
 /** One operation; `client` is the number of the caller. */
 export type Work = (http: HttpClient, client: number) => Promise<void>;
 
-/** What the works write and read. */
+/** The data that the workloads write and read. */
 export type WorkOptions = {
   /** Size of a value. */
   readonly bytes: number;
-  /** Keys that puts and gets go to; by default not one hot key, and few enough that a warm-up writes them all. */
+  /** The number of keys. The default avoids a hot key, yet a warmup writes them all. */
   readonly keys?: number;
 };
 
@@ -51,7 +49,7 @@ export function requestsPer(name: WorkName): number {
   return name === "lock" || name === "contended-lock" ? 2 : 1;
 }
 
-/** Each client writes its own key under the condition that nobody else did: always an If-Match, never a conflict. */
+/** Each client writes its own key with If-Match, so there is never a conflict. */
 function createCas(value: string): Work {
   const revisions = new Map<number, number>();
   return async (http, client) => {
@@ -74,11 +72,11 @@ async function lockCycle(http: HttpClient, name: string, client: number): Promis
   await expectOk(http, { method: "POST", path: `/v1/locks/${name}/release`, body: JSON.stringify({ leaseId, fence }) });
 }
 
-function revisionOf(answer: Answer): number {
+function revisionOf(answer: HttpResponse): number {
   return (JSON.parse(answer.body) as { readonly modRevision: number }).modRevision;
 }
 
-async function expectOk(http: HttpClient, call: Call): Promise<Answer> {
+async function expectOk(http: HttpClient, call: Call): Promise<HttpResponse> {
   const answer = await http.send(call);
   if (answer.status !== 200 && answer.status !== 201) {
     throw new Error(`${call.method} ${call.path} answered ${answer.status} ${answer.body.slice(0, 200)}`);
@@ -86,8 +84,8 @@ async function expectOk(http: HttpClient, call: Call): Promise<Answer> {
   return answer;
 }
 
-/** A key that was not written yet counts as read: the work of the node is the same. */
-async function expectFound(http: HttpClient, call: Call): Promise<Answer> {
+/** A missing key counts as a successful read, since it costs the node the same. */
+async function expectFound(http: HttpClient, call: Call): Promise<HttpResponse> {
   const answer = await http.send(call);
   if (answer.status !== 200 && answer.status !== 404) {
     throw new Error(`${call.method} ${call.path} answered ${answer.status} ${answer.body.slice(0, 200)}`);

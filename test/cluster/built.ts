@@ -1,9 +1,7 @@
-/**
- * This file compiles the service once before suites that start real processes: they run what users run.
- */
+/** Global setup for suites that start real processes, so that they run the same build as users. */
 import { execFileSync } from "node:child_process";
 
-/** Runs `make build`, which does little when nothing changed; throws with the compiler's words when it fails. */
+/** Runs `make build`, which is quick if nothing changed. Throws with the compiler's output. */
 export function setup(): void {
   try {
     execFileSync("make", ["build"], { stdio: "pipe", encoding: "utf8" });

@@ -1,16 +1,12 @@
-/**
- * This file is a client that wants one lock over and over, and writes down when it was in the critical section.
- */
 import { randomUUID } from "node:crypto";
 import { RotatingCaller } from "./rest.ts";
 
-/** One stay in the critical section, in ms of the test's clock. */
+/** One pass through the critical section, timed on the test's clock. */
 export type Hold = { readonly owner: string; readonly fence: number; readonly enteredAtMs: number; readonly leftAtMs: number };
 
-/** One hold in so many of every third contender is left to expire, as that of a holder that died. */
+/** Every third contender lets one in this many holds expire, as if it had crashed. */
 const abandonEvery = 8;
 
-/** The nodes, the lock and the TTL of one contender. */
 export type ContenderOptions = {
   readonly urls: readonly string[];
   readonly index: number;
@@ -18,10 +14,13 @@ export type ContenderOptions = {
   readonly ttlMs: number;
 };
 
-/** Acquires, works for a moment, releases or dies. Repeats of a request carry its id, so a lost answer cannot make a second hold. */
+/**
+ * Repeatedly acquires one lock, works briefly, then releases or abandons it, and records each hold.
+ * Retries reuse the idempotency key, so a lost response cannot create a second hold.
+ */
 export class Contender {
   readonly holds: Hold[] = [];
-  /** Answers that are wrong whatever failed. */
+  /** Responses that no failure can justify. */
   readonly violations: string[] = [];
   readonly #owner: string;
   readonly #path: string;
@@ -52,14 +51,15 @@ export class Contender {
       this.violations.push(`acquire answered ${granted.status} ${JSON.stringify(granted.body)}`);
       return;
     }
-    // The answer may have been under way for longer than the lease lived; a holder renews before it believes.
+    // The lease may have expired while the response was in flight, so renew before trusting it.
     const { fence, leaseId } = granted.body as { readonly fence: number; readonly leaseId: string };
     const renewedAtMs = performance.now();
     const renewed = await this.#caller.repeat({ method: "POST", path: `/v1/leases/${leaseId}/keepalive` });
     const enteredAtMs = performance.now();
     if (renewed.status === 404) return;
     if (renewed.status !== 200) this.violations.push(`keepalive answered ${renewed.status} ${JSON.stringify(renewed.body)}`);
-    // From when it was sent: whatever fails now, the lease cannot end before. Cluster time counts in whole milliseconds.
+    // Measured from sending the renewal, so no failure can expire the lease earlier. Cluster time
+    // has whole milliseconds.
     const validUntilMs = renewedAtMs + this.#ttlMs - 1;
     if (enteredAtMs >= validUntilMs) return;
     await this.#caller.repeat({ path: "/v1/config/work" });
@@ -74,7 +74,7 @@ export class Contender {
   }
 }
 
-/** Holds that began before the one before had ended, or with a fence that is not larger; in a run that keeps the promise none. */
+/** Returns consecutive holds that overlap or whose fencing tokens do not increase. */
 export function wrongHolds(holds: readonly Hold[]): readonly (readonly [Hold, Hold])[] {
   const inOrder = [...holds].sort((a, b) => a.enteredAtMs - b.enteredAtMs);
   return inOrder.flatMap((hold, index): [Hold, Hold][] => {

@@ -1,6 +1,6 @@
 /**
- * This file changes bytes on the disks of real nodes: what was acknowledged is found damaged by its checksum, is not voted
- * over, and comes back from the leader.
+ * Corrupts the disks of real nodes. Checksums must detect it, the node must not vote without its
+ * acknowledged entries, and the leader must restore them.
  */
 import { closeSync, openSync, readdirSync, readFileSync, writeSync } from "node:fs";
 import { join } from "node:path";
@@ -14,7 +14,7 @@ import { until } from "./until.ts";
 const keys = 150;
 const waitMsMax = 20_000;
 
-/** Writes every key; the last revision. */
+/** Writes every key and returns the last revision. */
 async function fill(caller: RotatingCaller): Promise<number> {
   let revision = 0;
   for (let index = 0; index < keys; index += 1) {
@@ -24,45 +24,45 @@ async function fill(caller: RotatingCaller): Promise<number> {
   return revision;
 }
 
-const folderOf = (node: TestNode) => {
+const stateDirOf = (node: TestNode) => {
   const state = readdirSync(node.dataDir).find((name) => /^state-\d{8}$/.test(name));
   return join(node.dataDir, String(state));
 };
 
-/** Changes bytes in place: a node that runs has the file in its memory, and what it writes meanwhile must stay. */
-function change(file: string, placesIn: (bytes: Buffer) => readonly number[]): void {
+/** Flips bits in offset, because a running node has the file mapped and may be writing to it. */
+function change(file: string, offsetsIn: (bytes: Buffer) => readonly number[]): void {
   const bytes = readFileSync(file);
-  const places = placesIn(bytes);
-  expect(places.length).toBeGreaterThan(0);
+  const offsets = offsetsIn(bytes);
+  expect(offsets.length).toBeGreaterThan(0);
   const fd = openSync(file, "r+");
-  for (const place of places) writeSync(fd, Buffer.of(bytes.readUInt8(place) ^ 0x01), 0, 1, place);
+  for (const offset of offsets) writeSync(fd, Buffer.of(bytes.readUInt8(offset) ^ 0x01), 0, 1, offset);
   closeSync(fd);
 }
 
-const placesOf = (bytes: Buffer, text: string) =>
+const offsetsOf = (bytes: Buffer, text: string) =>
   [...bytes.toString("latin1").matchAll(new RegExp(text, "g"))].map((match) => match.index + 3);
 
-/** Changes a byte of every value in the log of a node that does not run. */
+/** Corrupts every value in a stopped node's log. */
 function damageLog(node: TestNode): void {
-  change(join(folderOf(node), "log", "00000001.log"), (bytes) => placesOf(bytes, "x{300}"));
+  change(join(stateDirOf(node), "log", "00000001.log"), (bytes) => offsetsOf(bytes, "x{300}"));
 }
 
-/** Changes a byte of every row of config. */
+/** Corrupts every config row. */
 function damageTables(node: TestNode): void {
-  change(join(folderOf(node), "data.mdb"), (bytes) => placesOf(bytes, "createRevision"));
+  change(join(stateDirOf(node), "data.mdb"), (bytes) => offsetsOf(bytes, "createRevision"));
 }
 
-/** Changes the vote, which is in the head of each record, in the newest one. */
+/** Corrupts the vote in the header of the newest log record. */
 function damageVote(node: TestNode): void {
   const sectorBytes = 512;
-  change(join(folderOf(node), "log", "00000001.log"), (bytes) => {
+  change(join(stateDirOf(node), "log", "00000001.log"), (bytes) => {
     let newest = bytes.byteLength - sectorBytes;
     while (bytes.subarray(newest, newest + sectorBytes).every((byte) => byte === 0)) newest -= sectorBytes;
     return [newest + 25];
   });
 }
 
-/** What `node` itself holds, once it has reached `revision`. */
+/** The node's local keys, once it has reached `revision`. */
 async function held(node: TestNode, revision: number): Promise<readonly (readonly [unknown, unknown])[]> {
   const path = `/v1/config?prefix=keys/&limit=1000&consistency=stale&minRevision=${revision}`;
   const body = await until(`${node.id} has reached ${revision}`, waitMsMax, async () => {
@@ -73,14 +73,14 @@ async function held(node: TestNode, revision: number): Promise<readonly (readonl
   return items.map((item) => [item["key"], item["modRevision"]] as const);
 }
 
-const says = (node: TestNode, text: string) => (node.output.includes(text) ? true : undefined);
+const hasLogged = (node: TestNode, text: string) => (node.output.includes(text) ? true : undefined);
 const ended = "quarantine ended";
 
 for (const { how, environment } of [
   { how: "from its log", environment: {} },
-  { how: "as a snapshot, when its log was cut", environment: { KEYHOLD_LOG_ENTRIES_MAX: "100" } },
+  { how: "as a snapshot, after log compaction", environment: { KEYHOLD_LOG_ENTRIES_MAX: "100" } },
 ]) {
-  test(`a damaged follower helps elect nobody, and gets everything back from the leader ${how}`, async () => {
+  test(`a corrupted follower does not vote, and is restored by the leader ${how}`, async () => {
     await using cluster = await TestCluster.start({ environment: { ...environment, KEYHOLD_REQUEST_TIMEOUT_MS: "3000" } });
     const revision = await fill(new RotatingCaller(cluster.urls, 0));
     const leader = await cluster.leader();
@@ -91,12 +91,13 @@ for (const { how, environment } of [
     damageLog(damaged);
     await leader.kill();
 
-    // Two of three are there, but one of them has nothing: had it a vote, the cluster could go on without what was acknowledged.
+    // Two of three nodes run, but one has lost its log. If it voted, acknowledged writes could be
+    // lost.
     damaged.start();
-    await until("the damage is reported", waitMsMax, () => says(damaged, "moved damaged data aside"));
+    await until("the damage is reported", waitMsMax, () => hasLogged(damaged, "moved damaged data aside"));
     expect(damaged.output).toContain('"table":"log"');
     for (const node of [third, damaged]) {
-      // Longer than many elections take.
+      // Long enough for many elections.
       const refused = await call(node.apiUrl, { method: "PUT", path: "/v1/config/meanwhile", json: 1, timeoutMs: 10_000 });
       expect(refused?.body["code"]).toBe("no_leader");
     }
@@ -104,11 +105,11 @@ for (const { how, environment } of [
     expect(damaged.output).not.toContain(ended);
 
     leader.start();
-    await until("the quarantine has ended", waitMsMax, () => says(damaged, ended));
+    await until("the quarantine has ended", waitMsMax, () => hasLogged(damaged, ended));
     expect(await held(damaged, revision)).toEqual(before);
     expect(readdirSync(damaged.dataDir).filter((name) => name.startsWith("damaged-"))).toEqual(["damaged-00000001"]);
 
-    // It is a voter as any other again: with the leader gone it and the third can go on.
+    // It is a full voter again, and forms a quorum with the third node.
     await (await cluster.leader()).kill();
     const caller = new RotatingCaller(
       cluster.nodes.filter((node) => node.isRunning).map((node) => node.apiUrl),
@@ -119,7 +120,7 @@ for (const { how, environment } of [
   }, 90_000);
 }
 
-test("a follower that is damaged while it is down is served by the leader that still counts on it", async () => {
+test("a follower corrupted while down is restored by a leader that still counts its acknowledgements", async () => {
   await using cluster = await TestCluster.start({ steady: true });
   const revision = await fill(new RotatingCaller(cluster.urls, 0));
   const leader = await cluster.leader();
@@ -131,20 +132,20 @@ test("a follower that is damaged while it is down is served by the leader that s
   await damaged.kill();
   damageLog(damaged);
   damaged.start();
-  // Nothing is written meanwhile: the leader has to find out by itself that its follower holds nothing.
-  await until("the quarantine has ended", waitMsMax, () => says(damaged, ended));
+  // With no writes, the leader has to detect the follower's loss from heartbeats.
+  await until("the quarantine has ended", waitMsMax, () => hasLogged(damaged, ended));
   expect((await held(damaged, revision)).length).toBe(keys);
   expect((await cluster.leader()).id).toBe(leader.id);
 }, 60_000);
 
-test("a row found damaged while a node runs ends it with one clear last line, and the next start repairs it", async () => {
+test("a corrupt row stops a running node with one clear last line, and the next start repairs it", async () => {
   await using cluster = await TestCluster.start();
   const revision = await fill(new RotatingCaller(cluster.urls, 0));
   const damaged = await cluster.follower();
   await held(damaged, revision);
-  const file = join(folderOf(damaged), "data.mdb");
+  const file = join(stateDirOf(damaged), "data.mdb");
   await until("its state is on disk", waitMsMax, () => (readFileSync(file).includes(`keys/${keys - 1}`) ? true : undefined));
-  // Started anew, it has nothing of that in memory.
+  // A restart empties its caches.
   await damaged.stop();
   damaged.start();
   await damaged.untilReady();
@@ -153,17 +154,17 @@ test("a row found damaged while a node runs ends it with one clear last line, an
     await call(damaged.apiUrl, { path: "/v1/config/keys/1?consistency=stale" });
     return damaged.isRunning ? undefined : true;
   });
-  // The log comes through another pipe, and may be read later.
+  // Log lines use another pipe, and may be read later.
   const lines = damaged.output.trim().split("\n");
   expect(lines.filter((line) => !line.startsWith("{")).at(-1)).toMatch(
     /^keyhold: stopping: .* is damaged: corrupt record in \w+ at .* At its next start the node quarantines this data and fetches a new copy from the leader\.$/,
   );
   damaged.start();
-  await until("the quarantine has ended", waitMsMax, () => says(damaged, ended));
+  await until("the quarantine has ended", waitMsMax, () => hasLogged(damaged, ended));
   expect((await held(damaged, revision)).length).toBe(keys);
 }, 60_000);
 
-test("a node whose vote is damaged ends with code 78 at every start: it could vote twice", async () => {
+test("a node with a corrupt vote exits with code 78 on every start, since it could vote twice", async () => {
   await using cluster = await TestCluster.start({ nodes: 1 });
   const node = at(cluster.nodes, 0);
   await node.stop();
@@ -175,7 +176,7 @@ test("a node whose vote is damaged ends with code 78 at every start: it could vo
   expect(node.output.match(/^keyhold: the vote in .* is lost/gm)).toHaveLength(2);
 });
 
-test("a lone node that finds its log damaged says once, and to whoever asks, that nobody can bring it back", async () => {
+test("a single node with a corrupt log reports that it cannot recover, once in the log and in /readyz", async () => {
   await using cluster = await TestCluster.start({ nodes: 1 });
   const node = at(cluster.nodes, 0);
   await fill(new RotatingCaller(cluster.urls, 0));

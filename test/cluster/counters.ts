@@ -1,22 +1,24 @@
-/**
- * This file is a client that counts up in one key by compare-and-set, and notices when an acknowledged step is lost.
- */
 import { type Reply, RotatingCaller } from "./rest.ts";
 
-/** One acknowledged step of a counter. */
+/** One acknowledged increment. */
 export type Step = { readonly sentAtMs: number; readonly ackedAtMs: number; readonly revision: number };
 
-/** One writer with a key of its own. Nobody else writes it, so every refusal must be explained by its own lost answers. */
+/**
+ * Increments its own key by compare-and-set and detects lost writes. No other client writes the
+ * key, so only its own lost responses can explain a conflict.
+ */
 export class Counter {
   readonly path: string;
-  /** Every acknowledged step, in order. */
+  /** Every acknowledged increment, in order. */
   readonly steps: Step[] = [];
-  /** What went against the promises; empty in a run that keeps them. */
+  /** Consistency violations. Empty in a correct run. */
   readonly violations: string[] = [];
   readonly #caller: RotatingCaller;
   #value = 0;
   #etag: string | null = null;
-  /** An attempt on top of the present ETag whose answer was lost: it may still happen, until the ETag changes. */
+  /**
+   * An attempt on the current ETag lost its response. It may still apply until the ETag changes.
+   */
   #attemptIsOpen = false;
 
   constructor(urls: readonly string[], index: number) {
@@ -24,12 +26,14 @@ export class Counter {
     this.#caller = new RotatingCaller(urls, index);
   }
 
-  /** The number that must be in the store: the last one acknowledged, or seen there after a lost answer. */
+  /**
+   * The value that the store must have: the last one acknowledged, or read after a lost response.
+   */
   get value(): number {
     return this.#value;
   }
 
-  /** Counts until `signal`; never rejects for what a failing cluster may do. */
+  /** Counts until `signal` is aborted. Expected cluster failures do not make it reject. */
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) await this.#step();
   }
@@ -54,7 +58,7 @@ export class Counter {
     this.steps.push({ sentAtMs, ackedAtMs: performance.now(), revision: Number(reply.body["modRevision"]) });
   }
 
-  /** After a lost answer: the write of `attempted` is there, or what was there before; anything else is a violation. */
+  /** After a lost response, the store must have either `attempted` or the previous value. */
   async #learn(attempted: number): Promise<void> {
     const reply = await this.#caller.repeat({ path: this.path });
     const found = numberIn(reply);
@@ -67,7 +71,7 @@ export class Counter {
   }
 }
 
-/** The number in an entry; 0 when there is none. */
+/** The counter's value, or 0 if the key does not exist. */
 export function numberIn(reply: Reply): number {
   return reply.status === 404 ? 0 : Number(reply.body["value"]);
 }

@@ -1,6 +1,3 @@
-/**
- * This file tests a lock whose queue is as long as a queue can be.
- */
 import { expect, test } from "vitest";
 import { queueLengthMax } from "../../src/machine/limits.ts";
 import { measureUse } from "../bench/process-memory.ts";
@@ -13,7 +10,7 @@ test("with 10,000 waiters a handoff is one entry and wakes one of them", { timeo
   const { result, use } = await measureUse(cluster, () => handOff(cluster, plan));
   expect(result.fences).toEqual([...new Set(result.fences)].sort((a, b) => a - b));
   expect(result.fences).toHaveLength(plan.handoffs + 1);
-  // The rest carries the time.
+  // The remainder is clock entries.
   expect(result.entriesEach).toBeLessThan(1.5);
   expect(use.memoryMib.filter(({ before, most }) => most - before > 400)).toEqual([]);
 });

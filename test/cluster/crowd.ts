@@ -1,6 +1,4 @@
-/**
- * This file puts crowds on a cluster, over Socket.IO: contenders for one lock, and leases that are renewed.
- */
+/** Socket.IO workloads with many clients: contenders for one lock, and lease renewals. */
 import { setTimeout as delay } from "node:timers/promises";
 import type { Socket } from "socket.io-client";
 import { at } from "../../src/base/at.ts";
@@ -13,7 +11,7 @@ type Grant = { readonly leaseId: string; readonly fence: number };
 
 /** Longer than any measurement. */
 export const hourMs = 3_600_000;
-/** Messages that are sent before their effect is awaited. */
+/** How many messages are sent before waiting for their effect. */
 const wave = 200;
 
 /** Sockets that are spread over the nodes at `urls`. */
@@ -30,7 +28,7 @@ export class Crowd {
     this.#sockets = sockets;
   }
 
-  /** The value in the acknowledgement of a message; throws when it is refused. */
+  /** Sends a message and returns its acknowledgement's value. Throws if it is rejected. */
   async ask<Value>(index: number, event: string, message: object): Promise<Value> {
     const ack = await at(this.#sockets, index % this.#sockets.length).emitWithAck(event, message);
     if (ack.ok !== true) throw new Error(`${event} was refused: ${JSON.stringify(ack)}`);
@@ -41,10 +39,10 @@ export class Crowd {
     return this.ask(index, "lock:acquire", { name, ttlMs: hourMs, waitMs: hourMs });
   }
 
-  /** Lets `count` contenders wait for a lock that is taken, and settles when all are in its queue. */
+  /** Queues `count` contenders for a held lock, and resolves when all are waiting. */
   async queue(name: string, count: number, onGrant: (grant: Grant, index: number) => unknown): Promise<void> {
     for (let index = 0; index < count; index++) {
-      // Who is refused is missed in the queue; who still waits when the sockets close is no failure.
+      // A rejection shows in the queue length. A wait that ends with the socket is no failure.
       this.acquire(index, name).then(
         (grant) => onGrant(grant, index),
         () => undefined,
@@ -62,7 +60,7 @@ export class Crowd {
   }
 }
 
-/** Does `count` things, some at a time. */
+/** Runs `count` tasks in batches. */
 export async function inWaves<Result>(count: number, one: (index: number) => Promise<Result>): Promise<readonly Result[]> {
   const results: Result[] = [];
   for (let from = 0; from < count; from += wave)
@@ -76,10 +74,10 @@ export async function metricOf(url: string, name: string): Promise<number> {
   return Number(new RegExp(`^${name}(?:\\{.*\\})? (.+)$`, "m").exec(text)?.[1]);
 }
 
-/** How many contend, how many handoffs are measured, and whether who has let go queues again. */
+/** With `again`, a contender rejoins the queue after it releases the lock. */
 export type HandoffPlan = { readonly contenders: number; readonly handoffs: number; readonly again: boolean };
 
-/** Each contender lets go as soon as it has the lock. */
+/** Measures handoffs. Each contender releases the lock as soon as it is granted. */
 export async function handOff(cluster: TestCluster, { contenders, handoffs, again }: HandoffPlan) {
   using crowd = await Crowd.connect(cluster.urls, Math.min(contenders, 99));
   const { apiUrl } = await cluster.leader();
@@ -110,10 +108,13 @@ export async function handOff(cluster: TestCluster, { contenders, handoffs, agai
   return { fences, perSecond: (handoffs * 1000) / (ended - startedAtMs), entriesEach: entries / handoffs };
 }
 
-/** How many leases are renewed every five seconds, how many in one message, and for how long. */
+/** Renews `leases` every five seconds, `batch` per message, for `seconds`. */
 export type RenewalPlan = { readonly leases: number; readonly batch: number; readonly seconds: number };
 
-/** The share of a core that the leader takes, and took before it had a lease. Messages are spread evenly over time, and all go to the leader. */
+/**
+ * Returns the leader's CPU use, as a fraction of a core, when idle and under renewals. Messages are
+ * evenly spaced and all go to the leader.
+ */
 export async function renewSteadily(cluster: TestCluster, { leases, batch, seconds }: RenewalPlan) {
   const everyMs = 5_000;
   const leader = await cluster.leader();
@@ -127,10 +128,10 @@ export async function renewSteadily(cluster: TestCluster, { leases, batch, secon
   const renewFor = async (ms: number) => {
     const [startedAtMs, cpuBefore] = [performance.now(), leader.cpuSeconds()];
     const sent: Promise<unknown>[] = [];
-    for (let turn = 0; turn < (ms / everyMs) * messages; turn++) {
-      const index = turn % messages;
+    for (let sequence = 0; sequence < (ms / everyMs) * messages; sequence++) {
+      const index = sequence % messages;
       sent.push(crowd.ask(index, "lease:keepalive", { leaseIds: ids.slice(index * batch, (index + 1) * batch) }));
-      const aheadMs = startedAtMs + ((turn + 1) * everyMs) / messages - performance.now();
+      const aheadMs = startedAtMs + ((sequence + 1) * everyMs) / messages - performance.now();
       if (aheadMs > 0) await delay(aheadMs);
     }
     await Promise.all(sent);

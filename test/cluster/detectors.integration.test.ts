@@ -1,25 +1,22 @@
-/**
- * This file proves that the clients of the cluster tests notice what they are there for: each is set on a server that
- * breaks one promise.
- */
+/** Checks that the cluster tests' clients detect violations, using deliberately faulty servers. */
 import { createServer, type IncomingMessage, type Server } from "node:http";
 import { afterEach, expect, test } from "vitest";
 import { Contender, wrongHolds } from "./contenders.ts";
 import { Counter } from "./counters.ts";
 import { until } from "./until.ts";
 
-type Answer = { readonly status: number; readonly etag?: string; readonly body: unknown };
+type FakeResponse = { readonly status: number; readonly etag?: string; readonly body: unknown };
 const servers: Server[] = [];
 afterEach(() => {
   for (const server of servers.splice(0)) server.close();
 });
 
-/** A server that answers what `answer` says. */
-async function serve(answer: (request: IncomingMessage, body: string) => Answer): Promise<string> {
+/** A server that responds with the result of `respond`. */
+async function serve(respond: (request: IncomingMessage, body: string) => FakeResponse): Promise<string> {
   const server = createServer(async (request, response) => {
     let body = "";
     for await (const chunk of request) body += String(chunk);
-    const { status, etag, body: reply } = answer(request, body);
+    const { status, etag, body: reply } = respond(request, body);
     response.writeHead(status, etag === undefined ? {} : { etag });
     response.end(JSON.stringify(reply));
   });
@@ -29,10 +26,10 @@ async function serve(answer: (request: IncomingMessage, body: string) => Answer)
   return `http://127.0.0.1:${typeof address === "object" ? address?.port : 0}`;
 }
 
-/** A key with compare-and-set; it acknowledges the writes of `lost` without keeping them. */
+/** A compare-and-set key that acknowledges the values in `lost` without storing them. */
 function createKey(lost: ReadonlySet<number>) {
   let kept = { value: 0, etag: "" };
-  return (request: IncomingMessage, body: string): Answer => {
+  return (request: IncomingMessage, body: string): FakeResponse => {
     if (request.method === "GET") {
       return kept.etag === "" ? { status: 404, body: {} } : { status: 200, etag: kept.etag, body: kept };
     }
@@ -43,7 +40,7 @@ function createKey(lost: ReadonlySet<number>) {
   };
 }
 
-test("a counter finds nothing wrong with a store that keeps everything", async () => {
+test("a counter reports no violation for a correct store", async () => {
   const counter = new Counter([await serve(createKey(new Set()))], 0);
   const stop = new AbortController();
   const run = counter.run(stop.signal);
@@ -63,7 +60,7 @@ test("a counter notices an acknowledged write that was lost", async () => {
   expect(violation).toBe("/v1/config/counters/0: 7 was acknowledged, 8 tried, and 6 is there");
 });
 
-test("a contender does not enter when its lease has ended by the time it heard of it", async () => {
+test("a contender does not enter if its lease expired before the grant arrived", async () => {
   let fence = 0;
   const url = await serve((request) => {
     if (request.url?.includes("/acquire")) fence += 1;
@@ -85,7 +82,7 @@ const orders = [
   { name: "a hold that begins after the one before ended, with a larger fence, is right", next: { fence: 6, at: 21 }, wrong: 0 },
   { name: "two holders at one time are wrong", next: { fence: 6, at: 19 }, wrong: 1 },
   { name: "a fence that repeats is wrong", next: { fence: 5, at: 21 }, wrong: 1 },
-  { name: "a fence that falls is wrong", next: { fence: 4, at: 21 }, wrong: 1 },
+  { name: "a fence that decreases is wrong", next: { fence: 4, at: 21 }, wrong: 1 },
 ];
 for (const { name, next, wrong } of orders) {
   test(name, () => {

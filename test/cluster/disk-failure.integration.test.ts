@@ -1,6 +1,6 @@
 /**
- * This file lets the disk of a real node fail under load: it ends with one clear line, the same way every time, and what
- * it had acknowledged is there when it starts again.
+ * When its disk fails under load, a node must always exit with the same clear message, and must
+ * have every acknowledged write after a restart.
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -13,12 +13,12 @@ import { call, RotatingCaller } from "./rest.ts";
 import { keyholdMain, TestNode } from "./test-node.ts";
 
 test.each([1, 2, 3])(
-  "a file that cannot grow ends the node with one clear last line, and loses nothing (run %d)",
+  "a file that cannot grow stops the node with one clear last line, and loses nothing (run %d)",
   async () => {
-    const folder = mkdtempSync(join(tmpdir(), "keyhold-test-"));
+    const directory = mkdtempSync(join(tmpdir(), "keyhold-test-"));
     const [apiPort = 0, peerPort = 0] = await freePorts(2);
     const apiUrl = `http://127.0.0.1:${apiPort}`;
-    const dataDir = join(folder, "n1");
+    const dataDir = join(directory, "n1");
     const environment = {
       KEYHOLD_NODE_ID: "n1",
       KEYHOLD_DATA_DIR: dataDir,
@@ -26,7 +26,7 @@ test.each([1, 2, 3])(
       KEYHOLD_PEER_PORT: String(peerPort),
       KEYHOLD_INITIAL_CLUSTER: `n1=http://127.0.0.1:${peerPort}|${apiUrl}`,
     };
-    // Every file of this process may have 3 MiB: the next write fails, as on a full disk.
+    // Limits every file to 3 MiB, so that a write fails as on a full disk.
     const limited = spawn("bash", ["-c", `ulimit -f 3072; exec "$0" "$@"`, process.execPath, keyholdMain, "server"], {
       env: { ...process.env, ...environment },
       stdio: ["ignore", "ignore", "pipe"],
@@ -35,11 +35,11 @@ test.each([1, 2, 3])(
     onTestFinished(async () => {
       limited.kill("SIGKILL");
       await restarted.kill();
-      rmSync(folder, { recursive: true, force: true });
+      rmSync(directory, { recursive: true, force: true });
     });
-    let lastWords = "";
+    let stderr = "";
     limited.stderr.on("data", (chunk: Buffer) => {
-      lastWords += chunk.toString();
+      stderr += chunk.toString();
     });
     const closed = once(limited, "close");
 
@@ -53,12 +53,12 @@ test.each([1, 2, 3])(
     }
     const [code] = await closed;
     expect(code).toBe(73);
-    expect(lastWords.trim().split("\n").at(-1)).toMatch(/^keyhold: stopping: writing to .*n1 failed: .* cannot grow beyond/);
+    expect(stderr.trim().split("\n").at(-1)).toMatch(/^keyhold: stopping: writing to .*n1 failed: .* cannot grow beyond/);
     expect(acknowledged).toBeGreaterThan(10);
 
     restarted.start();
     await restarted.untilReady();
-    // A page ends by what was looked at for it, values included.
+    // Page size is limited by the bytes scanned, including values, so follow the cursor.
     let found = 0;
     for (let cursor: unknown = ""; typeof cursor === "string"; ) {
       const list = await call(apiUrl, { path: `/v1/config?prefix=k/&keysOnly=true&limit=1000${cursor}` });

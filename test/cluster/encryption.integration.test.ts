@@ -1,5 +1,6 @@
 /**
- * This file takes a cluster with encrypted folders through a rotation under writes, a crash of all nodes, a wrong key, a backup and a restore.
+ * Encryption at rest through key rotation under load, a full crash, a wrong key, backup and
+ * restore.
  */
 import { chmodSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -13,9 +14,9 @@ import { filesWith } from "../storage/files-with.ts";
 import { temporaryFolder } from "../storage/temporary-folder.ts";
 import { TestCluster } from "./test-cluster.ts";
 
-test("no value reaches a disk in clear, and none is lost when the key is replaced", async () => {
-  const folder = temporaryFolder();
-  const [keyFile, saved] = [join(folder, "master.key"), join(folder, "saved")];
+test("no value reaches a disk in plaintext, and none is lost in a key rotation", async () => {
+  const directory = temporaryFolder();
+  const [keyFile, saved] = [join(directory, "master.key"), join(directory, "saved")];
   const setKeys = (...keys: readonly Buffer[]) =>
     writeFileSync(keyFile, keys.map((key) => key.toString("hex")).join("\n"), { mode: 0o600 });
   const [old, next] = [newKey(), newKey()];
@@ -40,18 +41,18 @@ test("no value reaches a disk in clear, and none is lost when the key is replace
   await Promise.all(cluster.nodes.map((node) => node.kill()));
 
   const first = at(cluster.nodes, 0);
-  const refusal = async () => {
+  const exitCodeOfStart = async () => {
     first.start();
     return first.untilEnded(60_000);
   };
   setKeys(old);
-  expect(await refusal()).toBe(78);
+  expect(await exitCodeOfStart()).toBe(78);
   setKeys(next);
   chmodSync(keyFile, 0o644);
-  expect(await refusal()).toBe(2);
+  expect(await exitCodeOfStart()).toBe(2);
   chmodSync(keyFile, 0o640);
   chmodSync(first.dataDir, 0o755);
-  expect(await refusal()).toBe(78);
+  expect(await exitCodeOfStart()).toBe(78);
   chmodSync(first.dataDir, 0o700);
   await cluster.startAll();
   await expectAll();
@@ -65,11 +66,11 @@ test("no value reaches a disk in clear, and none is lost when the key is replace
   });
   await Promise.all(cluster.nodes.map((node) => node.kill()));
   const members = cluster.nodes.map(({ id, apiUrl }, i) => `${id}=${cluster.peerUrls[i]}|${apiUrl}`).join();
-  expect(await snapshot("restore", saved, "--to", folder, "--members", members)).toMatchObject({ status: 0 });
-  expect([folder, dirname(first.dataDir)].flatMap((each) => filesWith(each, privateValue))).toEqual([]);
+  expect(await snapshot("restore", saved, "--to", directory, "--members", members)).toMatchObject({ status: 0 });
+  expect([directory, dirname(first.dataDir)].flatMap((each) => filesWith(each, privateValue))).toEqual([]);
   for (const { id, dataDir } of cluster.nodes) {
     rmSync(dataDir, { recursive: true });
-    renameSync(join(folder, id), dataDir);
+    renameSync(join(directory, id), dataDir);
   }
   await cluster.startAll();
   await expectAll();

@@ -1,6 +1,6 @@
 /**
- * This file takes the leadership from nodes of a cluster of real processes under load: it kills, freezes, stops and relieves leaders, measures
- * for how long writes wait, and holds the answers that clients got against what is there afterwards.
+ * Kills, freezes, stops and transfers the leader of a real cluster under load. Measures write
+ * latency, and compares the clients' responses with the final state.
  */
 import { expect, test } from "vitest";
 import { createClient } from "../../openapi/client/index.ts";
@@ -15,7 +15,7 @@ import { until } from "./until.ts";
 const gapMsMax = 2000;
 const kills = 3;
 
-test("kill -9 of the leader loses no acknowledged compare-and-set, and writes go on within two seconds", async () => {
+test("kill -9 of the leader loses no acknowledged compare-and-set, and writes resume within two seconds", async () => {
   await using cluster = await TestCluster.start();
   const counters = Array.from({ length: 6 }, (_, index) => new Counter(cluster.urls, index));
   const stop = new AbortController();
@@ -44,7 +44,7 @@ test("kill -9 of the leader loses no acknowledged compare-and-set, and writes go
   }
 });
 
-test("kill -9 of the leader under handoffs never makes two holders, nor a fence that repeats or falls", async () => {
+test("kill -9 of the leader during handoffs never yields two holders or a non-increasing fence", async () => {
   await using cluster = await TestCluster.start();
   const contenders = Array.from(
     { length: 6 },
@@ -69,7 +69,7 @@ test("kill -9 of the leader under handoffs never makes two holders, nor a fence 
   expect(wrongHolds(holds())).toEqual([]);
 });
 
-test("a leader that was frozen answers no linearizable read with the past after it wakes", async () => {
+test("a frozen leader serves no stale linearizable read after it resumes", async () => {
   await using cluster = await TestCluster.start();
   const frozen = await cluster.leader();
   const others = cluster.nodes.filter((node) => node !== frozen).map((node) => node.apiUrl);
@@ -84,7 +84,7 @@ test("a leader that was frozen answers no linearizable read with the past after 
   expect(reply.servedBy).toBe(frozen.id);
 });
 
-test("a node that stops in order while it leads delays writes no longer than a failover", async () => {
+test("a graceful stop of the leader delays writes no longer than a failover", async () => {
   await using cluster = await TestCluster.start();
   const leader = await cluster.leader();
   const others = cluster.nodes.filter((node) => node !== leader).map((node) => node.apiUrl);
@@ -94,14 +94,14 @@ test("a node that stops in order while it leads delays writes no longer than a f
   expect(performance.now() - startedAtMs).toBeLessThan(2000);
 });
 
-test("a transfer moves the leadership where it was asked to, and writes wait for less than an election", async () => {
+test("a transfer moves leadership to its target, and delays writes for less than an election", async () => {
   // Two seconds: a pause of the machine must not cause an election.
   await using cluster = await TestCluster.start({ environment: { KEYHOLD_ELECTION_TICKS: "100" } });
   const urls = cluster.urls;
   const client = createClient({ endpoints: urls });
   const stop = new AbortController();
   const ackedAtMs: number[] = [];
-  /** What each write took, without the pauses of the machine. */
+  /** Each write's latency, excluding pauses of the machine. */
   const waitedMs: number[] = [];
   const writing = (async () => {
     const caller = new RotatingCaller([at(urls, 0)], 0);
@@ -111,9 +111,9 @@ test("a transfer moves the leadership where it was asked to, and writes wait for
     }
   })();
   const gapsMs: number[] = [];
-  for (let turn = 0; turn < 5; turn += 1) {
+  for (let round = 0; round < 5; round += 1) {
     const to = await cluster.follower();
-    await until("writes are under way", 10_000, () => (ackedAtMs.length > 20 * (turn + 1) ? true : undefined));
+    await until("writes are under way", 10_000, () => (ackedAtMs.length > 20 * (round + 1) ? true : undefined));
     const fromMs = performance.now();
     const moved = await client.cluster.transfer({ to: to.id });
     expect(moved.ok ? moved.value.leaderId : moved.error).toBe(to.id);

@@ -1,6 +1,6 @@
 /**
- * This file tests that clients who send more than a node can take in at once are slowed down, and nobody else: the leader
- * leads on, and whoever behaves is answered. FLOOD=full sends what is said in brackets.
+ * Clients that flood a node must be throttled without affecting others: the leader keeps its term,
+ * and a well-behaved client is served. FLOOD=full uses the numbers in parentheses.
  */
 
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -59,15 +59,15 @@ test("full batches from eighty clients at once", async () => {
   const batch = { method: "POST", path: "/v1/batch", body: JSON.stringify({ operations }) };
   const { result } = await underFlood("batches", async (url) => {
     const http = new HttpClient(url);
-    // The connections first, so that the batches arrive together.
+    // Connect first, so that the batches arrive together.
     await Promise.all(Array.from({ length: 80 }, () => http.send({ method: "GET", path: "/livez" })));
-    const answers = await Promise.all(Array.from({ length: 80 }, () => http.send(batch))).finally(() => http.close());
-    return answers.filter(({ status }) => status === 200).length;
+    const responses = await Promise.all(Array.from({ length: 80 }, () => http.send(batch))).finally(() => http.close());
+    return responses.filter(({ status }) => status === 200).length;
   });
   expect(result).toBeGreaterThan(0);
 });
 
-/** Floods the leader; whoever behaves is answered meanwhile, and the term stays. */
+/** Floods the leader, and checks that a well-behaved client is served and the term is unchanged. */
 async function underFlood<Result>(
   name: string,
   flood: (url: string) => Promise<Result>,
@@ -89,7 +89,7 @@ async function underFlood<Result>(
 
 function termOf({ id, apiUrl }: TestNode): Promise<number> {
   return until(`${id} says its term`, 10_000, async () => {
-    const answer = await get(`${apiUrl}/v1/cluster`);
-    return answer === undefined ? undefined : JSON.parse(answer.text).term;
+    const response = await get(`${apiUrl}/v1/cluster`);
+    return response === undefined ? undefined : JSON.parse(response.text).term;
   });
 }

@@ -1,20 +1,20 @@
-/**
- * This file sends a node more than it can take in at once, within bounds that are given: pipelined requests,
- * connections, large values, and renewals of many leases.
- */
+/** Bounded floods: pipelined requests, connections, large values and bulk lease renewals. */
 import { connect } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 import { io, type Socket } from "socket.io-client";
 import { call } from "./rest.ts";
 
-/** Writes `requests` copies of a request on each of `sockets` connections at once; settles with the number of answers, after `msMax`. */
+/**
+ * Pipelines `requests` requests on each of `sockets` connections. Returns the number of responses
+ * within `msMax`.
+ */
 export async function pipeline(
   url: string,
   flood: { readonly sockets: number; readonly requests: number; readonly path: string; readonly msMax: number },
 ): Promise<number> {
   const { host, hostname, port } = new URL(url);
   const bytes = Buffer.from(`GET ${flood.path} HTTP/1.1\r\nHost: ${host}\r\n\r\n`.repeat(flood.requests));
-  let answers = 0;
+  let responses = 0;
   const one = (): Promise<void> =>
     new Promise((resolve) => {
       const socket = connect(Number(port), hostname, () => socket.write(bytes));
@@ -27,15 +27,15 @@ export async function pipeline(
       socket.on("error", () => undefined);
       socket.on("close", () => {
         clearTimeout(timer);
-        answers += own;
+        responses += own;
         resolve();
       });
     });
   await Promise.all(Array.from({ length: flood.sockets }, one));
-  return answers;
+  return responses;
 }
 
-/** Opens `perSecond` connections a second, each for one request; settles with the number of those that were answered. */
+/** Opens `perSecond` single-request connections a second. Returns how many got a response. */
 export async function connectOften(
   url: string,
   flood: { readonly perSecond: number; readonly seconds: number; readonly path: string },
@@ -45,10 +45,10 @@ export async function connectOften(
   const tickMs = 20;
   const perTick = Math.ceil((flood.perSecond * tickMs) / 1000);
   let answered = 0;
-  const under: Promise<void>[] = [];
+  const inFlight: Promise<void>[] = [];
   for (let tick = 0; tick < (flood.seconds * 1000) / tickMs; tick++) {
     for (let i = 0; i < perTick; i++) {
-      under.push(
+      inFlight.push(
         new Promise((resolve) => {
           const socket = connect(Number(port), hostname, () => socket.write(request));
           socket.setTimeout(10_000, () => socket.destroy());
@@ -63,11 +63,13 @@ export async function connectOften(
     }
     await delay(tickMs);
   }
-  await Promise.all(under);
+  await Promise.all(inFlight);
   return answered;
 }
 
-/** Writes values of `bytes` to one key from `clients` at once, over and over for `ms`; settles with how many were written. */
+/**
+ * Writes values of `bytes` to one key from concurrent `clients` for `ms`. Returns the write count.
+ */
 export async function putLarge(
   url: string,
   flood: { readonly clients: number; readonly bytes: number; readonly ms: number },
@@ -79,7 +81,7 @@ export async function putLarge(
     while (performance.now() < endMs) {
       const reply = await call(url, { method: "PUT", path: "/v1/config/large", json: value, timeoutMs: 10_000 });
       if (reply !== undefined && reply.status < 300) written += 1;
-      // Refused, with Retry-After.
+      // Rejected with Retry-After.
       else await delay(100);
     }
   };
@@ -87,7 +89,7 @@ export async function putLarge(
   return written;
 }
 
-/** Grants `count` leases of an hour. */
+/** Grants `count` leases with a one-hour TTL. */
 export async function grantLeases(url: string, count: number): Promise<readonly string[]> {
   const leaseIds: string[] = [];
   const one = async (): Promise<void> => {
@@ -98,7 +100,10 @@ export async function grantLeases(url: string, count: number): Promise<readonly 
   return leaseIds;
 }
 
-/** Sends `messages` keepalives of all `leaseIds` at once, over some sockets; settles with how many were answered within `msMax`. */
+/**
+ * Sends `messages` concurrent keepalives for all `leaseIds`, and counts successes and failures
+ * within `msMax`.
+ */
 export async function keepAlive(
   url: string,
   flood: { readonly messages: number; readonly leaseIds: readonly string[]; readonly sockets: number; readonly msMax: number },
@@ -120,7 +125,7 @@ export async function keepAlive(
   return { renewed, refused };
 }
 
-/** A socket of the watch namespace. */
+/** Connects a socket to the watch namespace. */
 export function connected(url: string): Promise<Socket> {
   const socket = io(`${url}/watch`, { path: "/v1/socket.io", transports: ["websocket"], reconnection: false, forceNew: true });
   return new Promise((resolve, reject) => {
@@ -129,7 +134,7 @@ export function connected(url: string): Promise<Socket> {
   });
 }
 
-/** What a client that behaves went through. Milliseconds. */
+/** A well-behaved client's request counts, and its latencies in milliseconds. */
 export type Latencies = {
   readonly count: number;
   readonly failed: number;
@@ -138,16 +143,16 @@ export type Latencies = {
   readonly max: number;
 };
 
-/** Writes and reads one key of `url` now and then, until `signal`. */
+/** Writes and reads one key at a modest rate until `signal` is aborted. */
 export async function behave(url: string, signal: AbortSignal): Promise<Latencies> {
   const taken: number[] = [];
   let failed = 0;
-  for (let turn = 0; !signal.aborted; turn++) {
+  for (let round = 0; !signal.aborted; round++) {
     const startedMs = performance.now();
     const path = "/v1/config/behaves";
     const reply = await call(
       url,
-      turn % 2 === 0 ? { method: "PUT", path, json: turn, timeoutMs: 10_000 } : { path, timeoutMs: 10_000 },
+      round % 2 === 0 ? { method: "PUT", path, json: round, timeoutMs: 10_000 } : { path, timeoutMs: 10_000 },
     );
     taken.push(performance.now() - startedMs);
     if (reply === undefined || reply.status >= 400) failed += 1;

@@ -1,6 +1,3 @@
-/**
- * This file gives a node a log that its cluster never had, and looks at how it ends.
- */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -15,10 +12,10 @@ import type { TestNode } from "./test-node.ts";
 import { until } from "./until.ts";
 
 const endMsMax = 20_000;
-/** More than the others can have written between the stop of the node and their next term. */
+/** More than the other nodes can append between this node's stop and their next term. */
 const foreignEntries = 500;
 
-/** Adds entries to the log of a node that does not run, as if they were committed and applied. */
+/** Appends entries to a stopped node's log and marks them as committed and applied. */
 async function addForeignEntries(node: TestNode): Promise<void> {
   const identity = readIdentity(node.dataDir);
   if (identity?.standing.kind !== "established") throw new Error(`${node.id} has not taken part`);
@@ -49,7 +46,7 @@ async function addForeignEntries(node: TestNode): Promise<void> {
   await new Promise<void>((resolve) => storage.writeTables([{ table: "meta", key: "state", record: applied }], resolve));
 }
 
-test("a node whose committed log is not of its cluster's history acknowledges nothing, says so and ends with 78", async () => {
+test("a node with committed entries from another history acknowledges nothing and exits with code 78", async () => {
   await using cluster = await TestCluster.start();
   const caller = new RotatingCaller(cluster.urls, 0);
   await caller.repeat({ method: "PUT", path: "/v1/config/kept", json: "kept" });
@@ -59,7 +56,7 @@ test("a node whose committed log is not of its cluster's history acknowledges no
   await until("its state is on disk", endMsMax, () => (readFileSync(tables).includes("kept") ? true : undefined));
   await node.stop();
   await addForeignEntries(node);
-  // What they write from now on is of a later term.
+  // Restart the others, so that their next entries have a later term.
   await Promise.all(others.map((other) => other.kill()));
   for (const other of others) other.start();
   await Promise.all(others.map((other) => other.untilReady()));

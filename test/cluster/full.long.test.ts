@@ -1,6 +1,6 @@
 /**
- * This file fills a cluster with the smallest map to its quota while a follower is down: writes are refused with what is used,
- * everything else goes on, and deleting makes room.
+ * Fills a minimum-size cluster to its quota while a follower is down. Writes are rejected with the
+ * usage, everything else keeps working, and deletes free space.
  */
 import { randomBytes } from "node:crypto";
 import { expect, test } from "vitest";
@@ -11,24 +11,25 @@ import { until } from "./until.ts";
 
 const MIB = 1024 * 1024;
 const catchUpMsMax = 60_000;
-/** The smallest map that a node takes; what it can hold of state is planned in src/storage/budget.ts. */
+/** The smallest LMDB map that a node accepts. src/storage/budget.ts derives the quota from it. */
 const environment = { KEYHOLD_MAP_BYTES_MAX: String(512 * MIB), KEYHOLD_LOG_LEVEL: "info" };
 const writers = 2;
 
-/** A string in JSON that comes to 1 MiB with its quotes. */
+/** A JSON string of 1 MiB including its quotes. */
 const large = randomBytes(MIB / 2 - 1).toString("hex");
 
-/** The answer; a node that is busy is asked again. */
-function answered(node: TestNode, request: Parameters<typeof call>[1]): Promise<Reply> {
+/** Sends a request, and retries while the node is busy. */
+function callWithRetry(node: TestNode, request: Parameters<typeof call>[1]): Promise<Reply> {
   return until(`${node.id} answers ${request.path}`, 30_000, async () => {
     const reply = await call(node.apiUrl, { timeoutMs: 15_000, ...request });
     return reply === undefined || reply.status === 503 || reply.status === 504 ? undefined : reply;
   });
 }
 
-const put = (node: TestNode, key: string, json: unknown) => answered(node, { method: "PUT", path: `/v1/config/${key}`, json });
+const put = (node: TestNode, key: string, json: unknown) =>
+  callWithRetry(node, { method: "PUT", path: `/v1/config/${key}`, json });
 
-/** Writes values of 1 MiB until one is refused; that answer, and the keys that were written. */
+/** Writes 1 MiB values until one is rejected. Returns that response and the written keys. */
 async function fill(node: TestNode): Promise<{ readonly refused: Reply; readonly keys: readonly string[] }> {
   const keys: string[] = [];
   let next = 0;
@@ -45,15 +46,15 @@ async function fill(node: TestNode): Promise<{ readonly refused: Reply; readonly
   return { refused, keys };
 }
 
-const termOf = async (node: TestNode) => Number((await answered(node, { path: "/v1/cluster" })).body["term"]);
+const termOf = async (node: TestNode) => Number((await callWithRetry(node, { path: "/v1/cluster" })).body["term"]);
 
-test("a full cluster refuses what grows, serves everything else, restarts, and takes writes after deletes", async () => {
+test("a full cluster rejects growth, serves everything else, restarts, and accepts writes after deletes", async () => {
   await using cluster = await TestCluster.start({ environment });
   const leader = await cluster.leader();
   const behind = await cluster.follower();
   const term = await termOf(leader);
-  const lease = await answered(leader, { method: "POST", path: "/v1/leases", json: { ttlMs: 600_000 } });
-  const held = await answered(leader, { method: "POST", path: "/v1/locks/held/acquire", json: { ttlMs: 600_000 } });
+  const lease = await callWithRetry(leader, { method: "POST", path: "/v1/leases", json: { ttlMs: 600_000 } });
+  const held = await callWithRetry(leader, { method: "POST", path: "/v1/locks/held/acquire", json: { ttlMs: 600_000 } });
   const { leaseId, fence } = held.body;
   await behind.kill();
 
@@ -65,7 +66,7 @@ test("a full cluster refuses what grows, serves everything else, restarts, and t
   expect(Number(used)).toBeGreaterThan(Number(limit) - 3 * MIB);
 
   const statusOf = async (method: "GET" | "PUT" | "POST" | "DELETE", path: string, json?: object | string) =>
-    (await answered(leader, { method, path, ...(json === undefined ? {} : { json }) })).status;
+    (await callWithRetry(leader, { method, path, ...(json === undefined ? {} : { json }) })).status;
   const [first = "", second = "", third = ""] = keys;
   expect(await statusOf("GET", `/v1/config/${first}`)).toBe(200);
   expect(await statusOf("POST", `/v1/leases/${String(lease.body["leaseId"])}/keepalive`)).toBe(200);
@@ -78,7 +79,7 @@ test("a full cluster refuses what grows, serves everything else, restarts, and t
   expect(await statusOf("PUT", "/v1/config/again", large)).toBe(201);
   const { revision } = await put(leader, "last", 1);
 
-  // The log does not reach back to where it was stopped: it gets the whole state, and restarts with it.
+  // The follower's entries are compacted, so it installs a snapshot and then restarts from it.
   for (let starts = 0; starts < 2; starts++) {
     behind.start();
     await until(`${behind.id} has revision ${revision}`, catchUpMsMax, async () => {

@@ -1,6 +1,6 @@
 /**
- * This file takes data folders away from a cluster of real processes, brings old ones back and runs them twice: nothing that was
- * acknowledged may be lost, and a node that must not take part says so and stops.
+ * Deletes, restores and clones the data directories of a real cluster. No acknowledged write may be
+ * lost, and a node that must not participate reports why and exits.
  */
 import { execFileSync, spawnSync } from "node:child_process";
 import { rmSync } from "node:fs";
@@ -16,8 +16,10 @@ import { until } from "./until.ts";
 
 const endMsMax = 20_000;
 
-/** As an operator would. `cpSync` of Node.js 24 opens folders to others, and a node refuses those for that reason. */
-const copyFolder = (from: string, to: string) => execFileSync("cp", ["-a", from, to]);
+/**
+ * Uses `cp -a` like an operator. `cpSync` in Node.js 24 loosens permissions, which nodes reject.
+ */
+const copyDataDir = (from: string, to: string) => execFileSync("cp", ["-a", from, to]);
 
 async function put(nodes: readonly TestNode[], key: string): Promise<void> {
   const caller = new RotatingCaller(
@@ -36,11 +38,11 @@ async function read(nodes: readonly TestNode[], key: string): Promise<unknown> {
   return (await caller.repeat({ path: `/v1/config/${key}` })).body["value"];
 }
 
-async function untilSays(node: TestNode, text: string): Promise<void> {
-  await until(`${node.id} says ${text}`, endMsMax, () => (node.lastOutput.includes(text) ? true : undefined));
+async function untilLogged(node: TestNode, text: string): Promise<void> {
+  await until(`${node.id} message ${text}`, endMsMax, () => (node.lastOutput.includes(text) ? true : undefined));
 }
 
-test("a write that two of three acknowledged outlives a replaced disk, whoever starts first", async () => {
+test("a write acknowledged by two of three nodes survives a replaced disk, in any start order", async () => {
   await using cluster = await TestCluster.start();
   const [n1, n2, n3] = [at(cluster.nodes, 0), at(cluster.nodes, 1), at(cluster.nodes, 2)];
   await n2.kill();
@@ -49,8 +51,8 @@ test("a write that two of three acknowledged outlives a replaced disk, whoever s
   rmSync(n3.dataDir, { recursive: true });
   n3.start();
   n2.start();
-  // Between the two of them they would be a majority.
-  await untilSays(n3, "n3 is registered with a different data directory");
+  // These two would form a majority.
+  await untilLogged(n3, "n3 is registered with a different data directory");
   expect(await n3.untilEnded(endMsMax)).toBe(78);
   n1.start();
   await Promise.all([n1.untilReady(), n2.untilReady()]);
@@ -58,23 +60,23 @@ test("a write that two of three acknowledged outlives a replaced disk, whoever s
   await put([n1, n2], "goes-on");
 });
 
-test("a folder in use needs no initial cluster, takes no other one, and asks for the secret all the same", async () => {
+test("an existing data directory needs no initial cluster, rejects a different one, and still requires the secret", async () => {
   await using cluster = await TestCluster.start();
   const n1 = at(cluster.nodes, 0);
   expect(await n1.stop()).toBe(0);
-  for (const { environment, code, says } of [
+  for (const { environment, code, message } of [
     // With this home directory the node cannot generate a secret either.
-    { environment: { KEYHOLD_INITIAL_CLUSTER: "", KEYHOLD_PEER_SECRET: "", HOME: "/dev/null" }, code: 78, says: "peerSecret" },
+    { environment: { KEYHOLD_INITIAL_CLUSTER: "", KEYHOLD_PEER_SECRET: "", HOME: "/dev/null" }, code: 78, message: "peerSecret" },
     {
       environment: { KEYHOLD_INITIAL_CLUSTER: `n1=http://127.0.0.1:9|${n1.apiUrl},n9=http://127.0.0.1:8|http://127.0.0.1:7` },
       code: 2,
-      says: "KEYHOLD_INITIAL_CLUSTER",
+      message: "KEYHOLD_INITIAL_CLUSTER",
     },
   ]) {
     const wrong = n1.with({ environment });
     wrong.start();
     expect(await wrong.untilEnded(endMsMax)).toBe(code);
-    expect(wrong.lastOutput).toContain(says);
+    expect(wrong.lastOutput).toContain(message);
   }
   const without = n1.with({ environment: { KEYHOLD_INITIAL_CLUSTER: "" } });
   without.start();
@@ -82,7 +84,7 @@ test("a folder in use needs no initial cluster, takes no other one, and asks for
   expect(await without.stop()).toBe(0);
 });
 
-test("two members that lost their disks begin nothing beside a slow third, which keeps what it has", async () => {
+test("two members with lost disks do not form a new cluster while the third is slow, and it keeps its data", async () => {
   await using cluster = await TestCluster.start();
   const [n1, n2, n3] = [at(cluster.nodes, 0), at(cluster.nodes, 1), at(cluster.nodes, 2)];
   await put(cluster.nodes, "kept");
@@ -91,7 +93,7 @@ test("two members that lost their disks begin nothing beside a slow third, which
     rmSync(node.dataDir, { recursive: true });
     node.start();
   }
-  await Promise.all([untilSays(n1, "waiting for n3"), untilSays(n2, "waiting for n3")]);
+  await Promise.all([untilLogged(n1, "waiting for n3"), untilLogged(n2, "waiting for n3")]);
   expect([n1.isRunning, n2.isRunning]).toEqual([true, true]);
   n3.start();
   for (const node of [n1, n2]) {
@@ -101,13 +103,13 @@ test("two members that lost their disks begin nothing beside a slow third, which
   expect(n3.isRunning).toBe(true);
 });
 
-test("a node can be stopped while it waits for others, and the cluster begins when all have come", async () => {
+test("a node can be stopped while it waits for its peers, and the cluster forms once all have started", async () => {
   await using cluster = await TestCluster.start();
   await Promise.all(cluster.nodes.map((node) => node.kill()));
   for (const node of cluster.nodes) rmSync(node.dataDir, { recursive: true });
   const [n1, n2, n3] = [at(cluster.nodes, 0), at(cluster.nodes, 1), at(cluster.nodes, 2)];
   n1.start();
-  await untilSays(n1, "waiting for n2, n3");
+  await untilLogged(n1, "waiting for n2, n3");
   const probe = async (path: string) => until(`${path} responds`, endMsMax, () => get(`${n1.apiUrl}${path}`));
   expect(await probe("/readyz")).toMatchObject({ status: 503, text: expect.stringContaining("waiting for n2, n3") });
   expect((await probe("/livez")).status).toBe(200);
@@ -116,7 +118,7 @@ test("a node can be stopped while it waits for others, and the cluster begins wh
   expect(await n1.stop()).toBe(0);
   n1.start();
   n2.start();
-  await untilSays(n2, "waiting for n3");
+  await untilLogged(n2, "waiting for n3");
   await n1.kill();
   n3.start();
   n1.start();
@@ -124,14 +126,14 @@ test("a node can be stopped while it waits for others, and the cluster begins wh
   await put(cluster.nodes, "begun");
 });
 
-test("a folder that is restored from an older copy is refused by those that saw it later", async () => {
+test("a data directory restored from an older copy is rejected by peers that saw a later incarnation", async () => {
   await using cluster = await TestCluster.start();
   const node = await cluster.follower();
   const others = cluster.nodes.filter((other) => other !== node);
   await node.stop();
   const copy = `${node.dataDir}.copy`;
-  copyFolder(node.dataDir, copy);
-  // Two starts that the copy knows nothing of.
+  copyDataDir(node.dataDir, copy);
+  // Two incarnations that the copy does not know of.
   for (let start = 0; start < 2; start += 1) {
     node.start();
     await node.untilReady();
@@ -139,11 +141,11 @@ test("a folder that is restored from an older copy is refused by those that saw 
     await node.stop();
   }
   rmSync(node.dataDir, { recursive: true });
-  copyFolder(copy, node.dataDir);
+  copyDataDir(copy, node.dataDir);
   node.start();
   expect(await node.untilEnded(endMsMax)).toBe(78);
   expect(node.output).toContain("never run on a copied or restored data directory");
-  // A supervisor that starts it again and again does not make it a later start than those that were seen.
+  // Repeated restarts by a supervisor must not make it look newer than the known incarnations.
   for (let start = 0; start < 4; start += 1) {
     node.start();
     expect(await node.untilEnded(endMsMax)).toBe(78);
@@ -152,23 +154,23 @@ test("a folder that is restored from an older copy is refused by those that saw 
   expect(await read(others, "later/1")).toBe("later/1");
 }, 120_000);
 
-test("an older copy never gets in, also when it was started ten times while nobody was there to refuse it", async () => {
+test("an older copy is rejected even after ten starts with no peer running", async () => {
   await using cluster = await TestCluster.start();
   const node = await cluster.follower();
   const others = cluster.nodes.filter((other) => other !== node);
   await node.stop();
   const copy = `${node.dataDir}.copy`;
-  copyFolder(node.dataDir, copy);
+  copyDataDir(node.dataDir, copy);
   node.start();
   await node.untilReady();
   await put(cluster.nodes, "later");
   await node.stop();
   await Promise.all(others.map((other) => other.stop()));
   rmSync(node.dataDir, { recursive: true });
-  copyFolder(copy, node.dataDir);
+  copyDataDir(copy, node.dataDir);
   for (let start = 0; start < 10; start += 1) {
     node.start();
-    await untilSays(node, '"started"');
+    await untilLogged(node, '"started"');
     await node.kill();
   }
   for (const other of others) other.start();
@@ -179,15 +181,15 @@ test("an older copy never gets in, also when it was started ten times while nobo
   expect(await read(others, "later")).toBe("later");
 }, 120_000);
 
-test("with five nodes, an older copy is refused also by those that never met the runs after it", async () => {
-  // Five processes share what cores there are.
+test("with five nodes, an older copy is rejected even by peers that never met the later incarnations", async () => {
+  // Longer ticks, because five processes share the cores.
   await using cluster = await TestCluster.start({ nodes: 5, environment: { KEYHOLD_TICK_MS: "60" } });
   const node = await cluster.follower();
   const others = cluster.nodes.filter((other) => other !== node);
   const [knowing, absent] = [others.slice(0, 2), others.slice(2)];
   await node.stop();
   const copy = `${node.dataDir}.copy`;
-  copyFolder(node.dataDir, copy);
+  copyDataDir(node.dataDir, copy);
   await Promise.all(absent.map((other) => other.kill()));
   for (let start = 0; start < 2; start += 1) {
     node.start();
@@ -196,8 +198,8 @@ test("with five nodes, an older copy is refused also by those that never met the
     await node.stop();
   }
   rmSync(node.dataDir, { recursive: true });
-  copyFolder(copy, node.dataDir);
-  // The two that were away speak with those that know, and with nobody who could be a majority beside the copy.
+  copyDataDir(copy, node.dataDir);
+  // The two absent nodes learn the incarnations from the others, then are left alone with the copy.
   for (const other of absent) other.start();
   await Promise.all(absent.map((other) => other.untilReady()));
   await Promise.all(knowing.map((other) => other.kill()));
@@ -217,12 +219,12 @@ test("two of three members elect a leader after all have lost their PEERS files"
   expect(await read(majority, "kept")).toBe("kept");
 }, 120_000);
 
-test("a second live copy of a folder is refused, the first serves on, and nothing is lost", async () => {
+test("a second live copy of a data directory is rejected, the first keeps serving, and nothing is lost", async () => {
   await using cluster = await TestCluster.start();
   const node = await cluster.follower();
   await node.stop();
   const twin = await cluster.twinOf(node);
-  copyFolder(node.dataDir, twin.dataDir);
+  copyDataDir(node.dataDir, twin.dataDir);
   node.start();
   await node.untilReady();
   twin.start();
@@ -236,7 +238,7 @@ test("a second live copy of a folder is refused, the first serves on, and nothin
   for (let index = 0; index < 50; index += 10) expect(await read([node], `beside/${index}`)).toBe(`beside/${index}`);
 });
 
-test("a cluster that is wiped and made again is another store: a kept watch starts over, and fences are told apart", async () => {
+test("a wiped and recreated cluster is a new store: saved watches restart, and fences are distinguishable", async () => {
   await using cluster = await TestCluster.start();
   const client = createClient({ endpoints: cluster.urls });
   const options = { prefix: "app/", resync: true };
@@ -256,28 +258,24 @@ test("a cluster that is wiped and made again is another store: a kept watch star
   for (let index = 0; index < 30; index += 1) await put(cluster.nodes, `app/after/${index}`);
   const expected = Array.from({ length: 30 }, (_, index) => `app/after/${index}`);
 
-  // The watch that was open all the time.
-  await until(
-    "the open watch tells the last of the new ones",
-    endMsMax,
-    () => keysOf(seen.items).has("app/after/29") || undefined,
-  );
+  // The watch that stayed open.
+  await until("the open watch delivers the last new key", endMsMax, () => keysOf(seen.items).has("app/after/29") || undefined);
   const again = seen.items.findLastIndex(({ kind }) => kind === "snapshot");
   expect(again).toBeGreaterThan(0);
   expect([...keysOf(seen.items.slice(again))].sort()).toEqual(expected.toSorted());
   expect(live.storeId()).not.toBe(kept.storeId);
 
-  // One that was kept over a restart of its process: it says so, or starts over if it may.
+  // A watch resumed from a saved position fails, or restarts if `resync` allows it.
   const { revision, storeId } = kept;
-  const stubborn = collect(client.watch({ prefix: "app/", from: { revision }, storeId }));
-  await until("a kept watch ends", endMsMax, () => (stubborn.items.length > 0 ? true : undefined));
-  expect(stubborn.items).toMatchObject([{ kind: "failed", error: { code: "store_changed", storeId: live.storeId() } }]);
+  const withoutResync = collect(client.watch({ prefix: "app/", from: { revision }, storeId }));
+  await until("a kept watch ends", endMsMax, () => (withoutResync.items.length > 0 ? true : undefined));
+  expect(withoutResync.items).toMatchObject([{ kind: "failed", error: { code: "store_changed", storeId: live.storeId() } }]);
   const resumed = collect(client.watch({ ...options, from: { revision }, storeId }));
   await until("a kept watch has started over", endMsMax, () => keysOf(resumed.items).has("app/after/29") || undefined);
   expect(resumed.items[0]?.kind).toBe("snapshot");
   expect([...keysOf(resumed.items)].sort()).toEqual(expected.toSorted());
 
-  // Fences count from the beginning again; what stands beside them tells which is later.
+  // Fencing tokens restart, and only the store ID distinguishes them.
   const next = await client.locks.acquire("one", { ttlMs: 600_000 });
   if (!next.ok) throw new Error(next.error.code);
   expect(next.value.storeId).toBe(live.storeId());
@@ -285,7 +283,7 @@ test("a cluster that is wiped and made again is another store: a kept watch star
   client.close();
 });
 
-/** What a watch tells, as it comes; it ends with its client. */
+/** Collects a watch's items until its client closes. */
 function collect(watch: Watch): { readonly items: readonly WatchItem[] } {
   const items: WatchItem[] = [];
   void (async () => {
@@ -294,7 +292,7 @@ function collect(watch: Watch): { readonly items: readonly WatchItem[] } {
   return { items };
 }
 
-/** The config keys that were told. */
+/** The config keys that the watch delivered. */
 function keysOf(items: readonly WatchItem[]): ReadonlySet<string> {
   const keys = new Set<string>();
   for (const item of items) {

@@ -1,6 +1,6 @@
 /**
- * This file tries the classes of weaknesses that were published for etcd, Consul and Socket.IO, each by its name, on a process with
- * certificates, tokens and an identity provider.
+ * Tests for classes of vulnerabilities published for etcd, Consul and Socket.IO, against a real
+ * process with TLS, tokens and an identity provider.
  */
 
 import { once } from "node:events";
@@ -30,10 +30,10 @@ let admin: string;
 const ann = provider.tokenOf();
 const base64 = (plain: string) => Buffer.from(plain).toString("base64");
 
-type Asked = RequestOptions & { readonly token?: string; readonly json?: unknown; readonly url?: string };
+type SendOptions = RequestOptions & { readonly token?: string; readonly json?: unknown; readonly url?: string };
 
 /** `line` is a method and a path. */
-async function ask(line: string, { token = ann, json, url = node.apiUrl, headers, ...options }: Asked = {}) {
+async function send(line: string, { token = ann, json, url = node.apiUrl, headers, ...options }: SendOptions = {}) {
   const [method, path] = line.split(" ");
   const sent = request(url + path, {
     ...{ method, ca: lab.cert, servername: "localhost", agent: false, ...options },
@@ -62,19 +62,19 @@ beforeAll(async () => {
     ["config/mine", { $ref: "keyhold:mine-not" }],
     ["config/mine-not", privateValue],
   ] as const)
-    expect((await ask(`PUT /v1/${path}`, { token: admin, json })).status).toBeLessThan(300);
+    expect((await send(`PUT /v1/${path}`, { token: admin, json })).status).toBeLessThan(300);
 });
 afterAll(() => cluster?.[Symbol.asyncDispose]());
 
-/** The admin is shown the hidden value in this way, and Ann is not. */
+/** Checks that this request shows the hidden value to the admin and not to Ann. */
 async function expectHidden(line: string, json?: object): Promise<void> {
   const shown = new RegExp(`${privateValue}|${base64(JSON.stringify(privateValue))}`);
-  expect((await ask(line, { json, token: admin })).text, line).toMatch(shown);
-  expect((await ask(line, { json })).text, line).not.toMatch(shown);
+  expect((await send(line, { json, token: admin })).text, line).toMatch(shown);
+  expect((await send(line, { json })).text, line).not.toMatch(shown);
 }
 
 test("a check that is missing on one path of the API (etcd, 2026)", async () => {
-  expect((await ask("GET /v1/config/mine")).status).toBe(200);
+  expect((await send("GET /v1/config/mine")).status).toBe(200);
   for (const path of [
     "config/mine-not",
     "config/mine-not?consistency=stale",
@@ -92,14 +92,14 @@ test("a check that differs in a nested operation (etcd, 2026)", async () => {
   await expectHidden("POST /v3/kv/txn", { success: [{ request_range: { key: base64("mine-not") } }] });
 });
 
-test("a right to one key that opens a range (etcd, 2026)", async () => {
+test("a permission for one key that opens a range (etcd, 2026)", async () => {
   await expectHidden("GET /v1/config?prefix=mine");
   await expectHidden("POST /v3/kv/range", { key: base64("mine"), range_end: base64("minf") });
 });
 
 test("DNS rebinding (etcd, CVE-2018-1099)", async () => {
-  // With TLS the certificate lacks the attacker's name; without it the node looks at the Host.
-  await expect(ask("GET /v1/config/mine", { servername: "attacker.example" })).rejects.toThrow("does not match");
+  // With TLS, the certificate lacks the attacker's name. Without it, the node checks Host.
+  await expect(send("GET /v1/config/mine", { servername: "attacker.example" })).rejects.toThrow("does not match");
   const plain = await startApi();
   onTestFinished(() => plain.stop());
   const host = `attacker.example:${plain.api.port}`;
@@ -109,10 +109,10 @@ test("DNS rebinding (etcd, CVE-2018-1099)", async () => {
 
 test("credentials in the log (etcd, CVE-2021-28235)", async () => {
   for (const token of [admin, ann, newProvider("one").tokenOf()]) {
-    await ask("POST /v3/auth/authenticate", { json: { name: "admin", password: token } });
-    await ask(`GET /v1/config/mine?access_token=${token}`, { token });
+    await send("POST /v3/auth/authenticate", { json: { name: "admin", password: token } });
+    await send(`GET /v1/config/mine?access_token=${token}`, { token });
   }
-  await ask("GET /livez", { headers: { "keyhold-request-id": "the-last-one" } });
+  await send("GET /livez", { headers: { "keyhold-request-id": "the-last-one" } });
   await expect.poll(() => node.output).toContain("the-last-one");
   refuseSecretsIn(node.output);
   for (const secret of [admin, ann, privateValue]) expect(() => refuseSecretsIn(secret)).toThrow("was logged");
@@ -127,10 +127,10 @@ test("a second listener that does not check certificates (etcd, GHSA-3wh4)", asy
     await certificateOf("n1", { validity: expired }),
   ])
     for (const line of ["GET /raft/v1/genesis", "POST /raft/v1/stream", "POST /raft/v1/snapshot"])
-      expect((await ask(line, { ...shown, url: at(cluster.peerUrls, 0) })).text, line).toContain("certificate_");
+      expect((await send(line, { ...shown, url: at(cluster.peerUrls, 0) })).text, line).toContain("certificate_");
 });
 
-test("connections without a bound before authentication (Consul, CVE-2020-7219)", async () => {
+test("unlimited connections before authentication (Consul, CVE-2020-7219)", async () => {
   const ports = [node.apiUrl, at(cluster.peerUrls, 0)].map((url) => Number(new URL(url).port));
   const silent = ports.flatMap((port) =>
     Array.from({ length: 200 }, () =>
@@ -139,7 +139,7 @@ test("connections without a bound before authentication (Consul, CVE-2020-7219)"
         .resume(),
     ),
   );
-  expect((await ask("GET /v1/config/mine")).status).toBe(200);
+  expect((await send("GET /v1/config/mine")).status).toBe(200);
   await expect.poll(() => silent.filter((socket) => !socket.destroyed).length).toBe(0);
 });
 
@@ -165,6 +165,6 @@ test("an uncaught exception for a crafted packet (Socket.IO)", async () => {
     socket.io.engine.write(packet);
     // Either way the node has read the packet.
     await new Promise((resolve) => socket.once("disconnect", resolve).emit("watch:close", { watchId: "w" }, resolve));
-    expect((await ask("GET /v1/config/mine")).status, packet).toBe(200);
+    expect((await send("GET /v1/config/mine")).status, packet).toBe(200);
   }
 });

@@ -1,6 +1,6 @@
 /**
- * This file lets many leases, each of which holds a lock, end at the same moment, and watches what that does to a cluster: how
- * long its event loops stand still, whether its term moves, and whether a holder with a short TTL keeps its lock.
+ * Expires many lock-holding leases at once, and measures event-loop stalls, term changes, and
+ * whether a holder with a short TTL keeps its lock.
  */
 
 import { setTimeout as delay } from "node:timers/promises";
@@ -10,31 +10,31 @@ import { keepAlive } from "./flood.ts";
 import { call } from "./rest.ts";
 import type { TestCluster } from "./test-cluster.ts";
 
-/** What the end of many leases did to a cluster. Times are in ms. */
+/** The effects of a mass expiry. */
 export type LeaseEnds = {
   readonly leases: number;
-  /** From the moment they were due until nothing ended any more. */
+  /** From their deadline until the last expiry. */
   readonly endedWithinMs: number;
-  /** Changes that were published meanwhile: each lease ends, and each lock is released, in one of its own or with others. */
+  /** Revisions published meanwhile. Expiries and releases may share a revision. */
   readonly revisions: number;
   /** How far the term rose. */
   readonly terms: number;
-  /** The longest that the event loop of each node stood still while they ended, in milliseconds. */
+  /** Each node's longest event-loop stall during the expiry. */
   readonly stoodStillMs: readonly number[];
   readonly holder: { readonly ttlMs: number; readonly renewals: number; readonly slowestMs: number; readonly kept: boolean };
 };
 
 const holderTtlMs = 2_000;
-/** Leases of one socket. */
+/** Leases per socket. */
 const perSocket = 1_000;
-/** Nothing has ended for so long: all have. */
+/** After this long without an expiry, all leases have expired. */
 const quietMs = 1_500;
 const clients = 64;
 
-/** Renewed together they end together. A third of `ttlMs` must be enough to renew all of them. */
+/** Leases renewed together expire together. Renewing all must take under a third of `ttlMs`. */
 export type LeaseEndsPlan = { readonly leases: number; readonly ttlMs: number };
 
-/** Settles when the last lease has ended. */
+/** Resolves when the last lease has expired. */
 export async function endLeasesTogether(cluster: TestCluster, plan: LeaseEndsPlan): Promise<LeaseEnds> {
   const { ttlMs } = plan;
   const url = (await cluster.leader()).apiUrl;
@@ -45,7 +45,7 @@ export async function endLeasesTogether(cluster: TestCluster, plan: LeaseEndsPla
   const over = new AbortController();
   const holding = hold(url, over.signal);
   await delay(ttlMs - 1_000);
-  // Each scrape begins a new measurement.
+  // Each scrape resets the measurement.
   await Promise.all(cluster.urls.map(stoodStillMs));
   let [last, lastAtMs] = [before.revision, dueAtMs];
   while (performance.now() < lastAtMs + quietMs) {
@@ -67,7 +67,7 @@ export async function endLeasesTogether(cluster: TestCluster, plan: LeaseEndsPla
   };
 }
 
-/** Takes a lock of its own for each of `count` leases; renews those that are there while the others are on their way. */
+/** Acquires one lock per lease, and renews the earlier leases while it acquires the rest. */
 async function acquireMany(url: string, { leases: count, ttlMs }: LeaseEndsPlan): Promise<readonly string[]> {
   const client = new HttpClient(url);
   const leaseIds: string[] = [];
@@ -77,9 +77,9 @@ async function acquireMany(url: string, { leases: count, ttlMs }: LeaseEndsPlan)
   const one = async (): Promise<void> => {
     for (let index = next++; index < count; index = next++) {
       const path = `/v1/locks/many/${index}/acquire`;
-      const answer = await client.send({ method: "POST", path, body: JSON.stringify({ ttlMs }) });
-      if (answer.status !== 200) throw new Error(`acquire answered ${answer.status}: ${answer.body}`);
-      leaseIds.push((JSON.parse(answer.body) as { leaseId: string }).leaseId);
+      const response = await client.send({ method: "POST", path, body: JSON.stringify({ ttlMs }) });
+      if (response.status !== 200) throw new Error(`acquire answered ${response.status}: ${response.body}`);
+      leaseIds.push((JSON.parse(response.body) as { leaseId: string }).leaseId);
       if (performance.now() - renewedAtMs < ttlMs / 3) continue;
       renewedAtMs = performance.now();
       renewing = renewing.then(() => renewAll(url, [...leaseIds], ttlMs));
@@ -101,7 +101,7 @@ async function renewAll(url: string, leaseIds: readonly string[], ttlMs: number)
   if (renewed.some(({ refused }) => refused > 0)) throw new Error("leases were not renewed");
 }
 
-/** Holds a lock with a short TTL and renews it, as the client library does, until `signal`. */
+/** Holds a lock with a short TTL and renews it like the SDK, until `signal` is aborted. */
 async function hold(url: string, signal: AbortSignal): Promise<LeaseEnds["holder"]> {
   const acquired = await call(url, { method: "POST", path: "/v1/locks/healthy/acquire", json: { ttlMs: holderTtlMs } });
   const { leaseId, fence } = acquired?.body ?? {};
@@ -122,10 +122,10 @@ async function positionOf(url: string): Promise<{ readonly revision: number; rea
   return { revision: Number(reply?.body["revision"]), term: Number(reply?.body["term"]) };
 }
 
-/** The longest delay of the event loop since the last time that somebody asked. */
+/** The longest event-loop delay since the previous scrape. */
 async function stoodStillMs(url: string): Promise<number> {
   const response = await fetch(`${url}/metrics`, { signal: AbortSignal.timeout(10_000) });
   const found = /^nodejs_eventloop_lag_max_seconds (\S+)$/m.exec(await response.text());
-  // The gauge says how late a tick was, and the loop may have stood still from the tick before.
+  // The gauge reports how late a tick was, and the stall may have started one tick earlier.
   return Math.round(Number(found?.[1]) * 1000) + options.tickMs.default;
 }

@@ -1,6 +1,6 @@
 /**
- * This file changes who belongs to a cluster of real processes while it serves: it grows, loses and replaces members, and
- * refuses those who must not come (back).
+ * Membership changes in a real, serving cluster: growth, removal, replacement, and the rejection of
+ * nodes that must not join or rejoin.
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -23,14 +23,14 @@ function clientOf(cluster: TestCluster, except?: TestNode): KeyholdClient & Disp
   return { ...client, [Symbol.dispose]: client.close };
 }
 
-/** `n1 voter`, ... by the word of any node, which may not have heard of the last change yet. */
+/** Lists `n1 voter`, ... according to any node, which may not know the latest change yet. */
 async function membersOf(client: KeyholdClient): Promise<readonly string[]> {
   const status = await client.cluster.status();
   if (!status.ok) throw new Error(status.error.detail);
   return status.value.members.map(({ id, kind }) => `${id} ${kind}`).sort();
 }
 
-/** Promotes as soon as the learner has caught up, and has said on which folder it runs. */
+/** Promotes the learner once it has caught up and registered its data directory. */
 async function promote(client: KeyholdClient, id: string): Promise<void> {
   await until(`${id} is promoted`, 20_000, async () => {
     const promoted = await client.cluster.promote(id);
@@ -53,11 +53,11 @@ async function write(cluster: TestCluster, except: TestNode | undefined, key: st
   expect([200, 201]).toContain(reply.status);
 }
 
-test("a node may be called what every plain object has", async () => {
+test("a node ID may be the name of an Object.prototype property", async () => {
   await using cluster = await TestCluster.start({ nodes: 1 });
   using client = clientOf(cluster);
   const { node, member } = await cluster.newcomer("constructor");
-  // Before anybody has heard of it: it finds itself in no list of members, folders or addresses.
+  // Start it before it is added, so that it looks itself up in maps that do not contain it.
   node.start();
   await until("it waits to be added", 20_000, () => (node.output.includes('"msg":"started"') ? true : undefined));
   expect((await client.cluster.addLearner(member)).ok).toBe(true);
@@ -70,8 +70,8 @@ test("a node may be called what every plain object has", async () => {
   expect(await membersOf(client)).toEqual(["constructor voter", "n1 voter"]);
 });
 
-test("a cluster grows from three to five: a learner votes only when it has caught up, and watchers see it all", async () => {
-  // The log is cut long before the newcomers come: they are sent a state.
+test("a cluster grows from three to five: learners are promoted only once caught up, and watchers see each change", async () => {
+  // The log is compacted before the new nodes join, so they need a snapshot.
   await using cluster = await TestCluster.start({ environment: { KEYHOLD_LOG_ENTRIES_MAX: "100" } });
   using client = clientOf(cluster);
   const seen: string[] = [];
@@ -87,10 +87,10 @@ test("a cluster grows from three to five: a learner votes only when it has caugh
   })();
   await until("the watch is live", endMsMax, () => isSynced || undefined);
   await cluster.leaveBehind(300, (index) => ({ key: `before/${index}`, json: `before/${index}` }));
-  // Asked now: later a newcomer may lead.
+  // Look it up now, because a new node may lead later.
   const leader = await cluster.leader();
 
-  // Added first, started then.
+  // Added first, then started.
   const fourth = await cluster.newcomer("n4");
   const added = await client.cluster.addLearner(fourth.member);
   expect(added.ok && added.value.changed).toBe(true);
@@ -100,24 +100,24 @@ test("a cluster grows from three to five: a learner votes only when it has caugh
   fourth.node.start();
   await fourth.node.untilReady();
   await promote(client, "n4");
-  // It remembers whose it is, with whatever it was started.
+  // It remembers its cluster across a restart, whatever its settings say.
   await fourth.node.kill();
   fourth.node.start();
   await fourth.node.untilReady();
 
-  // Started first, added then.
+  // Started first, then added.
   const fifth = await cluster.newcomer("n5");
   fifth.node.start();
   await until("n5 listens", 20_000, async () => {
-    const answer = await fetch(`${fifth.member.apiUrl}/livez`).catch(() => undefined);
-    return answer?.status === 200 ? true : undefined;
+    const response = await fetch(`${fifth.member.apiUrl}/livez`).catch(() => undefined);
+    return response?.status === 200 ? true : undefined;
   });
   expect((await client.cluster.addLearner(fifth.member)).ok).toBe(true);
   await fifth.node.untilReady();
   await promote(client, "n5");
   await expect.poll(() => membersOf(client)).toEqual(["n1 voter", "n2 voter", "n3 voter", "n4 voter", "n5 voter"]);
 
-  // The newcomers count: two of the first three may go.
+  // The new voters count toward quorum, so two of the original three can fail.
   const others = cluster.nodes.filter((node) => node !== leader);
   await Promise.all(others.map((node) => node.kill()));
   const reply = await new RotatingCaller([fourth.node.apiUrl, fifth.node.apiUrl], 0).repeat({ path: "/v1/config/before/249" });
@@ -126,7 +126,7 @@ test("a cluster grows from three to five: a learner votes only when it has caugh
   expect(seen).toEqual(["memberAdded n4", "memberPromoted n4", "memberAdded n5", "memberPromoted n5"]);
 });
 
-test("a dead voter is replaced, and when it comes back it is told, stops by itself and disturbs nobody", async () => {
+test("a dead voter is replaced, and on its return learns of its removal and exits without disruption", async () => {
   await using cluster = await TestCluster.start({ steady: true });
   const dead = await cluster.follower();
   using client = clientOf(cluster, dead);
@@ -148,7 +148,7 @@ test("a dead voter is replaced, and when it comes back it is told, stops by itse
   expect(dead.output).toContain(`${dead.id} was removed from the cluster`);
   const after = await client.cluster.status();
   expect(after.ok && after.value.term).toBe(before.ok && before.value.term);
-  // Its id is used up, also for an empty folder.
+  // Its ID cannot be reused, even with an empty data directory.
   const again = await client.cluster.addLearner({
     ...fourth.member,
     id: dead.id,
@@ -163,7 +163,7 @@ test("a dead voter is replaced, and when it comes back it is told, stops by itse
   expect(returning.node.output).toContain(`${dead.id} was removed from this cluster and its id cannot be reused`);
 });
 
-test("a voter that was down while others came, and one of them leads, finds its way back", async () => {
+test("a voter that was down while a new member joined and became leader can rejoin", async () => {
   await using cluster = await TestCluster.start();
   const absent = await cluster.follower();
   using client = clientOf(cluster, absent);
@@ -175,7 +175,7 @@ test("a voter that was down while others came, and one of them leads, finds its 
   const moved = await client.cluster.transfer({ to: "n4" });
   expect(moved.ok ? moved.value.leaderId : moved.error).toBe("n4");
   await write(cluster, absent, "unheard");
-  // Nothing that it knows says where n4 is.
+  // It has no address for n4.
   absent.start();
   await absent.untilReady();
   const reply = await new RotatingCaller([absent.apiUrl], 0).repeat({ path: "/v1/config/unheard" });
@@ -198,7 +198,7 @@ test("three of four voters serve when one missed the addition of another that ha
   await write(cluster, n1, "with-three-of-four");
 });
 
-test("removing a live voter while another is down is refused, and with --force completes when that one returns", async () => {
+test("removing a live voter while another is down is rejected, and with --force completes when that one returns", async () => {
   await using cluster = await TestCluster.start({ steady: true });
   const [down, leader, live] = [at(cluster.nodes, 0), at(cluster.nodes, 1), at(cluster.nodes, 2)];
   using client = clientOf(cluster, down);
@@ -222,7 +222,7 @@ test("removing a live voter while another is down is refused, and with --force c
   await write(cluster, live, "after-the-change");
 });
 
-test("a leader that is removed answers, stops by itself, and writes go on", async () => {
+test("a leader that removes itself responds and exits, and writes continue", async () => {
   await using cluster = await TestCluster.start();
   const leader = await cluster.leader();
   using client = clientOf(cluster, leader);
@@ -234,7 +234,7 @@ test("a leader that is removed answers, stops by itself, and writes go on", asyn
   expect(await membersOf(client)).toEqual(cluster.nodes.filter((node) => node !== leader).map((node) => `${node.id} voter`));
 });
 
-test("a voter whose folder was wiped is not let in again, whatever it is told", async () => {
+test("a voter with a wiped data directory cannot rejoin, whatever its settings", async () => {
   await using cluster = await TestCluster.start();
   const wiped = await cluster.follower();
   using client = clientOf(cluster, wiped);
@@ -252,7 +252,7 @@ test("a voter whose folder was wiped is not let in again, whatever it is told", 
   await write(cluster, wiped, "goes-on");
 });
 
-test("a wiped voter that starts before anybody can tell it waits for them, and is refused when they come", async () => {
+test("a wiped voter that starts first waits for its peers, and is rejected when they start", async () => {
   await using cluster = await TestCluster.start();
   const wiped = await cluster.follower();
   await Promise.all(cluster.nodes.map((node) => node.kill()));

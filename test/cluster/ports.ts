@@ -1,21 +1,21 @@
 /**
- * This file finds ports that are free. Tests close a port and have a process take it, also a second time after a restart, so
- * ports come from where the system takes none for connections, and each worker of the test runner has a part of its own.
+ * Finds free ports. Tests close a port before a process binds it, and reuse it after a restart.
+ * Ports therefore come from below the ephemeral range, and each test worker has its own block.
  */
 import { randomInt } from "node:crypto";
 import { createServer, type Server } from "node:net";
 
-/** Linux takes ports for connections from 32768 on. */
+/** Linux's ephemeral range starts at 32768. */
 const firstPort = 20_000;
 const workersMax = 6;
 const portsOfWorker = 2_000;
 
-/** Of a process that the test runner did not start, 0. */
+/** 0 outside the test runner. */
 const worker = Number(process.env["VITEST_POOL_ID"] ?? 0) % workersMax;
-// Another run on this machine begins elsewhere.
+// A random start avoids collisions with other test runs on this machine.
 let next = randomInt(portsOfWorker);
 
-/** `count` different ports that were free on loopback a moment ago. All are held until the last is known. */
+/** Returns `count` distinct loopback ports that were just free. Holds each until all are found. */
 export async function freePorts(count: number): Promise<readonly number[]> {
   const ports: number[] = [];
   const servers: Server[] = [];
@@ -32,7 +32,7 @@ export async function freePorts(count: number): Promise<readonly number[]> {
   return ports;
 }
 
-/** Below those of single nodes, and of the system. */
+/** Below both the range for single nodes and the ephemeral range. */
 const basePortMin = 10_000;
 const basePortMax = 19_800;
 
@@ -49,7 +49,7 @@ export async function freeBasePort(nodes: number): Promise<number> {
   throw new Error("no base port is free");
 }
 
-/** Null when somebody has the port. */
+/** Resolves with null if the port is in use. */
 function listen(port: number): Promise<Server | null> {
   return new Promise((resolve, reject) => {
     const server = createServer();

@@ -1,6 +1,4 @@
-/**
- * This file looks at a node as a process: what it prints, what it refuses, how it ends.
- */
+/** A node as a process: its output, startup errors and exit codes. */
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -29,29 +27,29 @@ test("no value, comment or secret appears in what a node prints, at any level", 
   expect(output).not.toContain("sesame");
 });
 
-test("a node refuses the data of another cluster with code 78 and a sentence, and leaves it as it was", async () => {
-  const folder = mkdtempSync(join(tmpdir(), "keyhold-foreign-"));
+test("a node rejects another cluster's data with exit code 78 and a message, and leaves it unchanged", async () => {
+  const directory = mkdtempSync(join(tmpdir(), "keyhold-foreign-"));
   try {
-    const first = await TestCluster.start({ nodes: 1, dataDir: folder, keepData: true });
+    const first = await TestCluster.start({ nodes: 1, dataDir: directory, keepData: true });
     await new RotatingCaller(first.urls, 0).repeat({ method: "PUT", path: "/v1/config/k", json: 1 });
     await first[Symbol.asyncDispose]();
-    const env = { ...process.env, KEYHOLD_DATA_DIR: join(folder, "n1"), KEYHOLD_CLUSTER_NAME: "another" };
+    const env = { ...process.env, KEYHOLD_DATA_DIR: join(directory, "n1"), KEYHOLD_CLUSTER_NAME: "another" };
     const { status, stderr } = spawnSync(process.execPath, [keyholdMain, "server"], { env, encoding: "utf8", timeout: 20_000 });
     expect(status).toBe(78);
     expect(stderr).toMatch(/^keyhold: .*cluster/);
   } finally {
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
   }
 });
 
-test("a second signal ends a node at once, and its data is whole", async () => {
+test("a second signal exits immediately, and the data is intact", async () => {
   await using cluster = await TestCluster.start({ nodes: 1 });
   const node = at(cluster.nodes, 0);
   const caller = new RotatingCaller(cluster.urls, 0);
   await caller.repeat({ method: "PUT", path: "/v1/config/k", json: "kept" });
   const held = await caller.repeat({ method: "POST", path: "/v1/locks/l/acquire", json: { ttlMs: 60_000 } });
   expect(held.status).toBe(200);
-  // A request that waits keeps the first signal's way busy.
+  // A waiting request prolongs the graceful shutdown from the first signal.
   const waiting = caller.once({ method: "POST", path: "/v1/locks/l/acquire", json: { ttlMs: 60_000, waitMs: 60_000 } });
   await until("it waits", 5000, async () => {
     const lock = await caller.repeat({ path: "/v1/locks/l" });
@@ -65,10 +63,10 @@ test("a second signal ends a node at once, and its data is whole", async () => {
   expect((await caller.repeat({ path: "/v1/config/k" })).body["value"]).toBe("kept");
 });
 
-test("a signal that comes while a node starts ends it in order, on a new folder and on one in use", async () => {
-  const folder = mkdtempSync(join(tmpdir(), "keyhold-starting-"));
+test("a signal during startup stops a node gracefully, with a new or an existing data directory", async () => {
+  const directory = mkdtempSync(join(tmpdir(), "keyhold-starting-"));
   const [apiPort = 0, peerPort = 0] = await freePorts(2);
-  const dataDir = join(folder, "n1");
+  const dataDir = join(directory, "n1");
   const environment = {
     KEYHOLD_DATA_DIR: dataDir,
     KEYHOLD_API_PORT: String(apiPort),
@@ -83,17 +81,17 @@ test("a signal that comes while a node starts ends it in order, on a new folder 
         expect(await node.stop()).toBe(0);
       }
       node.start();
-      // From here on the folder is the node's, and its ports are not open yet.
+      // At this point the node has locked the directory, but has not opened its ports.
       await until("the node starts", 20_000, () => (existsSync(join(dataDir, "LOCK")) ? true : undefined));
       expect(await node.stop()).toBe(0);
     }
   } finally {
     await node.kill();
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
   }
 });
 
-test("a request that waits for a lock gets an answer when its node is told to stop", async () => {
+test("a request that waits for a lock gets a response when its node stops", async () => {
   await using cluster = await TestCluster.start({ nodes: 1 });
   const node = at(cluster.nodes, 0);
   const caller = new RotatingCaller(cluster.urls, 0);

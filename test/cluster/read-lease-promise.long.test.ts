@@ -4,7 +4,7 @@ import { readIdentity } from "../../src/storage/identity-file.ts";
 import { TestCluster } from "./test-cluster.ts";
 import { until } from "./until.ts";
 
-test("what was promised with read leases on is kept by a next run with leases off, and by no run after that", async () => {
+test("a read lease promise is kept by the next incarnation even with leases off, and then cleared", async () => {
   await using cluster = await TestCluster.start({ nodes: 1 });
   const node = at(cluster.nodes, 0);
   await node.kill();
@@ -21,7 +21,7 @@ test("what was promised with read leases on is kept by a next run with leases of
   }
   const promiseLeftMs = () => readIdentity(node.dataDir)?.leasePromiseMs;
   expect(promiseLeftMs()).toBe(promiseMs);
-  // With its own settings it would lead after a second at most; the promise binds its own vote as well.
+  // It would otherwise lead within a second, but the promise also forbids voting for itself.
   const startedAtMs = performance.now();
   node.start();
   await node.untilReady();

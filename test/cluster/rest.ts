@@ -1,10 +1,8 @@
-/**
- * This file speaks plain REST to one node at a time, and moves on to the next when a node does not answer.
- */
+/** A minimal REST client that uses one node at a time and fails over to the next. */
 import { setTimeout as delay } from "node:timers/promises";
 import { at } from "../../src/base/at.ts";
 
-/** The answer of a node, with the headers that tests look at. */
+/** A response, with the headers that tests check. */
 export type Reply = {
   readonly status: number;
   readonly etag: string | null;
@@ -13,7 +11,6 @@ export type Reply = {
   readonly body: Readonly<Record<string, unknown>>;
 };
 
-/** One request. */
 export type Call = {
   readonly method?: "GET" | "PUT" | "POST" | "DELETE";
   readonly path: string;
@@ -23,7 +20,10 @@ export type Call = {
   readonly timeoutMs?: number;
 };
 
-/** One request to one node; undefined when no whole answer came (so a write may or may not have happened). */
+/**
+ * Sends one request. Returns undefined without a complete response, so a write's outcome is
+ * unknown.
+ */
 export async function call(
   baseUrl: string,
   { method = "GET", path, headers = {}, json, timeoutMs = 3000 }: Call,
@@ -50,7 +50,7 @@ export async function call(
 
 const putsAtOnce = 10;
 
-/** Keeps to one node while it answers; afterwards the next. */
+/** Uses one node for as long as it responds, then the next. */
 export class RotatingCaller {
   readonly #urls: readonly string[];
   #index: number;
@@ -64,17 +64,19 @@ export class RotatingCaller {
     return at(this.#urls, this.#index % this.#urls.length);
   }
 
-  /** One attempt; undefined, and another node the next time, when no answer came or a node said that it cannot (503, 504). */
+  /**
+   * Makes one attempt. On no response, 503 or 504, returns undefined and moves to the next node.
+   */
   async once(request: Call): Promise<Reply | undefined> {
     const index = this.#index;
     const reply = await call(this.url, request);
     if (reply !== undefined && reply.status !== 503 && reply.status !== 504) return reply;
-    // Requests that fail together move on by one node.
+    // Concurrent failures advance by only one node.
     if (this.#index === index) this.#index += 1;
     return undefined;
   }
 
-  /** Repeats on one node after the other until an answer comes; only for requests that may be repeated. */
+  /** Retries across the nodes until one responds. Only for idempotent requests. */
   async repeat(request: Call, withinMs = 10_000): Promise<Reply> {
     const deadline = performance.now() + withinMs;
     for (;;) {
@@ -82,12 +84,12 @@ export class RotatingCaller {
       if (reply !== undefined) return reply;
       if (performance.now() > deadline)
         throw new Error(`${request.method ?? "GET"} ${request.path}: no answer within ${withinMs} ms`);
-      // A node that has just died refuses at once; asking again at once would only burn the processor.
+      // A dead node refuses connections immediately, so an immediate retry would only burn CPU.
       await delay(10);
     }
   }
 
-  /** Makes `count` puts, ten at a time: each is an entry, and the nodes take a fraction of the time. The last revision. */
+  /** Makes `count` puts, ten at a time for speed, and returns the last revision. */
   async putMany(count: number, put: (index: number) => { readonly key: string; readonly json: unknown }): Promise<number> {
     let revision = 0;
     for (let first = 0; first < count; first += putsAtOnce) {

@@ -1,6 +1,4 @@
-/**
- * This file restarts nodes of a cluster of real processes, one and all, in order and without.
- */
+/** Restarts one or all nodes of a real cluster, gracefully and after a crash. */
 import { expect, test } from "vitest";
 import { at } from "../../src/base/at.ts";
 import { call, RotatingCaller } from "./rest.ts";
@@ -34,7 +32,7 @@ for (const how of ["kill", "stop"] as const) {
   });
 }
 
-test("a node that is told to stop ends with code 0", async () => {
+test("a graceful stop exits with code 0", async () => {
   await using cluster = await TestCluster.start({ nodes: 1 });
   expect(await at(cluster.nodes, 0).stop()).toBe(0);
 });
@@ -59,7 +57,7 @@ test("a follower that was down catches up with what it missed", async () => {
   expect(items.map((item) => item.value).sort((a, b) => a - b)).toEqual(Array.from({ length: 30 }, (_, index) => 270 + index));
 });
 
-test("two nodes down stop writes with an answer, and one coming back lets them go on", async () => {
+test("with two nodes down writes fail with an error, and they resume when one returns", async () => {
   await using cluster = await TestCluster.start({ environment: { KEYHOLD_REQUEST_TIMEOUT_MS: "700" } });
   const [survivor, second, third] = [at(cluster.nodes, 0), at(cluster.nodes, 1), at(cluster.nodes, 2)];
   await Promise.all([second.kill(), third.kill()]);
@@ -75,7 +73,7 @@ test("two nodes down stop writes with an answer, and one coming back lets them g
   expect([200, 201]).toContain(reply.status);
 });
 
-test("a follower that was down for longer than the log is kept gets the whole state, and then the log", async () => {
+test("a follower that was down past log compaction gets a snapshot, and then the log", async () => {
   await using cluster = await TestCluster.start({ environment: { KEYHOLD_LOG_ENTRIES_MAX: "100" } });
   const follower = await cluster.follower();
   await follower.kill();

@@ -1,12 +1,13 @@
 /**
- * This file sends whole states between real processes and kills them in the middle: a snapshot arrives whole or not at all.
+ * Kills real nodes during snapshot transfers. A snapshot must be installed completely or not at
+ * all.
  */
 import { randomBytes } from "node:crypto";
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { at } from "../../src/base/at.ts";
-import { PeerGate } from "./peer-gate.ts";
+import { PeerProxy } from "./peer-proxy.ts";
 import { call, RotatingCaller } from "./rest.ts";
 import { TestCluster } from "./test-cluster.ts";
 import { keyholdMain, type TestNode } from "./test-node.ts";
@@ -15,11 +16,11 @@ import { until } from "./until.ts";
 const MIB = 1024 * 1024;
 const largeKeys = 64;
 const valueChars = MIB / 2;
-/** The log is cut after so many entries, so a few small writes leave a node behind. */
+/** A short log, so that a few small writes leave a node behind. */
 const environment = { KEYHOLD_LOG_ENTRIES_MAX: "100" };
 const catchUpMsMax = 40_000;
 
-/** 32 MiB in large values: a transfer has many chunks, between which it can be held. */
+/** Writes 32 MiB, so that a transfer has many chunks and can be paused between them. */
 async function fill(caller: RotatingCaller): Promise<void> {
   const write = async (index: number) => {
     const json = randomBytes(valueChars / 2).toString("hex");
@@ -28,35 +29,36 @@ async function fill(caller: RotatingCaller): Promise<void> {
   for (let index = 0; index < largeKeys; index += 4) await Promise.all([0, 1, 2, 3].map((offset) => write(index + offset)));
 }
 
-/** So many small writes that the log does not reach back to before them; the last revision. */
+/** Writes until the earlier log is compacted, and returns the last revision. */
 function leaveBehind(cluster: TestCluster): Promise<number> {
-  // The log reaches back to the last but one state on disk, and as many entries further as it may keep.
+  // The log is kept back to the second newest checkpoint, plus the configured number of entries.
   return cluster.leaveBehind(400, (index) => ({ key: `small/${index % 20}`, json: index }));
 }
 
 const urlsBut = (cluster: TestCluster, ...but: readonly TestNode[]) =>
   cluster.nodes.filter((node) => !but.includes(node)).map((node) => node.apiUrl);
 
-/** Bytes of the state that a node is putting together; 0 when there is none. */
+/** The size of the snapshot that a node is receiving, or 0 if there is none. */
 function incomingBytes(dataDir: string): number {
   if (!existsSync(dataDir)) return 0;
-  const folder = readdirSync(dataDir).find((name) => name.endsWith(".new"));
-  const file = folder === undefined ? undefined : join(dataDir, folder, "data.mdb");
+  const directory = readdirSync(dataDir).find((name) => name.endsWith(".new"));
+  const file = directory === undefined ? undefined : join(dataDir, directory, "data.mdb");
   return file === undefined ? 0 : (statSync(file, { throwIfNoEntry: false })?.size ?? 0);
 }
 
 const publishedStates = (dataDir: string) => readdirSync(dataDir).filter((name) => /^state-\d{8}$/.test(name));
 
-const gateOf = (cluster: TestCluster, node: TestNode) => PeerGate.open(at(cluster.peerUrls, cluster.nodes.indexOf(node)));
+const proxyOf = (cluster: TestCluster, node: TestNode) => PeerProxy.open(at(cluster.peerUrls, cluster.nodes.indexOf(node)));
 
 /**
- * Starts `node` and settles when so much of a state has come in; what an earlier life left there does not count. The gate holds the rest back.
+ * Starts `node`, and resolves once it has received `bytes` of a new snapshot. Leftovers from an
+ * earlier incarnation do not count. The proxy pauses the rest.
  */
-async function startUntilIncoming(node: TestNode, gate: PeerGate, bytes: number): Promise<void> {
+async function startUntilIncoming(node: TestNode, proxy: PeerProxy, bytes: number): Promise<void> {
   const before = countOf(node, began);
-  // With room for the chunk that is under way, and for one that was meant for an earlier life.
-  gate.holdAfter(bytes + 6 * MIB);
-  node.start(keyholdMain, gate.environment);
+  // Allow for the chunk in flight, and for one that was meant for an earlier incarnation.
+  proxy.holdAfter(bytes + 6 * MIB);
+  node.start(keyholdMain, proxy.environment);
   await until(`${node.id} has received ${bytes} bytes of a state`, catchUpMsMax, () =>
     countOf(node, began) > before && incomingBytes(node.dataDir) >= bytes ? true : undefined,
   );
@@ -66,8 +68,8 @@ const countOf = (node: TestNode, text: string) => node.output.split(text).length
 const began = '"transfer":"receivingStarted"';
 const taken = '"reason":null,"transfer":"receivingEnded"';
 
-/** What `node` itself holds of every key once it has reached `revision`: names and versions, and one large value. */
-async function holdings(node: TestNode, revision: number): Promise<unknown> {
+/** The node's local keys and versions, and one large value, once it has reached `revision`. */
+async function localState(node: TestNode, revision: number): Promise<unknown> {
   const local = `consistency=stale&minRevision=${revision}`;
   const get = (path: string) =>
     until(`${node.id} answers ${path}`, catchUpMsMax, async () => {
@@ -90,8 +92,8 @@ test("kill -9 of a receiver in the middle of a snapshot leaves the old state, an
   for (const bytes of [1, 4 * MIB, 16 * MIB]) {
     const before = publishedStates(receiver.dataDir);
     const takenBefore = countOf(receiver, taken);
-    await using gate = await gateOf(cluster, receiver);
-    await startUntilIncoming(receiver, gate, bytes);
+    await using proxy = await proxyOf(cluster, receiver);
+    await startUntilIncoming(receiver, proxy, bytes);
     await receiver.kill();
     expect(countOf(receiver, taken)).toBe(takenBefore);
     expect(publishedStates(receiver.dataDir)).toEqual(before);
@@ -99,10 +101,10 @@ test("kill -9 of a receiver in the middle of a snapshot leaves the old state, an
   receiver.start();
   await receiver.untilReady();
   const leader = await cluster.leader();
-  expect(await holdings(receiver, revision)).toEqual(await holdings(leader, revision));
+  expect(await localState(receiver, revision)).toEqual(await localState(leader, revision));
   expect(countOf(receiver, taken)).toBe(1);
 
-  // Around the moment of the install, wherever it falls: the old state or the new one, never anything else.
+  // Kill it around the install. It must have either the old state or the new one.
   for (const delayMs of [0, 10]) {
     await receiver.kill();
     revision = await leaveBehind(cluster);
@@ -114,7 +116,7 @@ test("kill -9 of a receiver in the middle of a snapshot leaves the old state, an
     expect(publishedStates(receiver.dataDir).length).toBeGreaterThanOrEqual(1);
     receiver.start();
     await receiver.untilReady();
-    expect(await holdings(receiver, revision)).toEqual(await holdings(leader, revision));
+    expect(await localState(receiver, revision)).toEqual(await localState(leader, revision));
     expect(publishedStates(receiver.dataDir)).toHaveLength(1);
   }
 }, 180_000);
@@ -126,12 +128,12 @@ test("kill -9 of the sender in the middle of a snapshot: the next leader sends i
   await receiver.kill();
   const revision = await leaveBehind(cluster);
 
-  await using gate = await gateOf(cluster, receiver);
-  await startUntilIncoming(receiver, gate, 4 * MIB);
+  await using proxy = await proxyOf(cluster, receiver);
+  await startUntilIncoming(receiver, proxy, 4 * MIB);
   const sender = await cluster.leader();
   await sender.kill();
   expect(countOf(receiver, taken)).toBe(0);
-  gate.release();
+  proxy.release();
 
   const next = await cluster.leader(sender);
   expect(next.id).not.toBe(receiver.id);
@@ -140,14 +142,14 @@ test("kill -9 of the sender in the middle of a snapshot: the next leader sends i
   const written = await caller.repeat({ method: "PUT", path: "/v1/config/after", json: 1, timeoutMs: 10_000 }, catchUpMsMax);
   expect(written.revision).toBeGreaterThan(revision);
   expect(countOf(receiver, taken)).toBe(1);
-  expect(await holdings(receiver, written.revision)).toEqual(await holdings(next, written.revision));
+  expect(await localState(receiver, written.revision)).toEqual(await localState(next, written.revision));
 
   sender.start();
   await sender.untilReady();
-  expect(await holdings(sender, written.revision)).toEqual(await holdings(next, written.revision));
+  expect(await localState(sender, written.revision)).toEqual(await localState(next, written.revision));
 }, 120_000);
 
-test("writes go on while a snapshot is on its way, and the receiver ends with all of them", async () => {
+test("writes continue during a snapshot transfer, and the receiver gets all of them", async () => {
   await using cluster = await TestCluster.start({ environment });
   await fill(new RotatingCaller(cluster.urls, 0));
   const receiver = await cluster.follower();
@@ -155,17 +157,17 @@ test("writes go on while a snapshot is on its way, and the receiver ends with al
   const caller = new RotatingCaller(urlsBut(cluster, receiver), 0);
   await leaveBehind(cluster);
 
-  await using gate = await gateOf(cluster, receiver);
-  await startUntilIncoming(receiver, gate, 1);
+  await using proxy = await proxyOf(cluster, receiver);
+  await startUntilIncoming(receiver, proxy, 1);
   let revision = 0;
   let writes = 0;
   while (countOf(receiver, taken) === 0 || writes < 400) {
     revision = (await caller.repeat({ method: "PUT", path: `/v1/config/meanwhile/${writes % 50}`, json: writes })).revision;
     writes += 1;
-    // So one write at least is acknowledged while the snapshot is on its way.
-    gate.release();
+    // Released only now, so at least one write is acknowledged during the transfer.
+    proxy.release();
   }
   const leader = await cluster.leader();
-  expect(await holdings(receiver, revision)).toEqual(await holdings(leader, revision));
+  expect(await localState(receiver, revision)).toEqual(await localState(leader, revision));
   expect(countOf(receiver, taken)).toBe(1);
 }, 120_000);

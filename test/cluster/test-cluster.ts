@@ -1,6 +1,4 @@
-/**
- * This file starts clusters of real processes on loopback, each node with a data folder of its own.
- */
+/** Starts clusters of real processes on loopback, each node with its own data directory. */
 
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -15,26 +13,28 @@ import { TestNode } from "./test-node.ts";
 import { get, tlsSettings } from "./tls-files.ts";
 import { until } from "./until.ts";
 
-/** How the processes of a cluster are started. */
 export type ClusterOptions = {
-  /** How many nodes; default 3. */
+  /** Default: 3. */
   readonly nodes?: number;
-  /** Whether clients and nodes use TLS: with certificates instead of the secret; default no. */
+  /**
+   * Use TLS for clients and peers, with certificates in place of the peer secret. Default: false.
+   */
   readonly tls?: boolean;
   /**
-   * For tests that need one leader in one term; default no. All nodes but the first bear seconds of silence, and one of those leads. The first keeps
-   * the usual timeouts, so that the cluster begins as soon as any; it is the `follower`.
+   * Keeps one leader in one term. Default: false. All nodes but the first get an election timeout
+   * of seconds, and one of them leads. The first keeps the default, so that the cluster starts
+   * quickly, and then becomes the `follower`.
    */
   readonly steady?: boolean;
   /** Settings on top of the defaults, for every node. */
   readonly environment?: Readonly<Record<string, string>>;
-  /** Default: a temporary folder. */
+  /** Default: a temporary directory. */
   readonly dataDir?: string;
-  /** Whether the data stays at the end; default no. */
+  /** Keep the data on dispose. Default: false. */
   readonly keepData?: boolean;
 };
 
-/** A node on its way into the cluster. */
+/** A node that is about to join the cluster. */
 export type Newcomer = {
   readonly node: TestNode;
   readonly member: { readonly id: string; readonly peerUrl: string; readonly apiUrl: string };
@@ -43,32 +43,32 @@ export type Newcomer = {
 const leaderMsMax = 10_000;
 /** Three seconds. */
 const steadyElectionTicks = 150;
-/** Known to all nodes of all test clusters, unless a test says otherwise. */
+/** The default peer secret of all test clusters. */
 export const testPeerSecret = "known-to-all-nodes-of-the-test-clusters";
 
-/** A running cluster; disposing it ends every process and removes its data. */
+/** A running cluster. Disposing it kills every process and removes the data. */
 export class TestCluster {
   readonly nodes: readonly TestNode[];
-  /** Where each node listens for the others, in the same order. */
+  /** The peer URL of each node, in the same order. */
   readonly peerUrls: readonly string[];
   readonly #joined: TestNode[] = [];
-  /** To be removed at the end; undefined when the data stays. */
-  readonly #folder: string | undefined;
+  /** Removed on dispose. Undefined if the data is kept. */
+  readonly #directory: string | undefined;
 
-  private constructor(nodes: readonly TestNode[], peerUrls: readonly string[], folder: string | undefined) {
+  private constructor(nodes: readonly TestNode[], peerUrls: readonly string[], directory: string | undefined) {
     this.nodes = nodes;
     this.peerUrls = peerUrls;
-    this.#folder = folder;
+    this.#directory = directory;
   }
 
-  /** Settles once every node serves. */
+  /** Resolves once every node is ready. */
   static async start(options: ClusterOptions = {}): Promise<TestCluster> {
-    const folder = options.dataDir ?? mkdtempSync(join(tmpdir(), "keyhold-test-"));
-    const { nodes, peerUrls } = await planNodes(options, folder);
-    const cluster = new TestCluster(nodes, peerUrls, options.keepData === true ? undefined : folder);
+    const directory = options.dataDir ?? mkdtempSync(join(tmpdir(), "keyhold-test-"));
+    const { nodes, peerUrls } = await planNodes(options, directory);
+    const cluster = new TestCluster(nodes, peerUrls, options.keepData === true ? undefined : directory);
     try {
       await cluster.startAll();
-      if (options.steady === true) await cluster.#relieveFirst();
+      if (options.steady === true) await cluster.#transferToSecond();
     } catch (error) {
       await cluster[Symbol.asyncDispose]();
       throw error;
@@ -80,7 +80,7 @@ export class TestCluster {
     return this.nodes.map((node) => node.apiUrl);
   }
 
-  /** A node that is not a member yet, and what the cluster is told to make it one. It has an empty folder and does not run. */
+  /** Creates a stopped non-member with an empty data directory, and the request that adds it. */
   async newcomer(id: string): Promise<Newcomer> {
     const [apiPort = 0, peerPort = 0] = await freePorts(2);
     const dataDir = join(at(this.nodes, 0).dataDir, "..", id);
@@ -93,7 +93,7 @@ export class TestCluster {
       KEYHOLD_API_PORT: String(apiPort),
       KEYHOLD_PEER_PORT: String(peerPort),
       KEYHOLD_JOIN: this.peerUrls.join(","),
-      ...(await trustOf({ isTls, id, dataDir })),
+      ...(await peerAuthOf({ isTls, id, dataDir })),
       KEYHOLD_LOG_LEVEL: "info",
     };
     const node = new TestNode({ id, apiUrl, dataDir, environment });
@@ -101,7 +101,7 @@ export class TestCluster {
     return { node, member: { id, peerUrl: at127(peerPort), apiUrl } };
   }
 
-  /** A node under the id of `node`, on ports and a folder of its own; it does not run, and its folder is not there. */
+  /** Creates a stopped node with the ID of `node`, its own ports, and no data directory yet. */
   async twinOf(node: TestNode): Promise<TestNode> {
     const [apiPort = 0, peerPort = 0] = await freePorts(2);
     const dataDir = `${node.dataDir}.twin`;
@@ -114,13 +114,13 @@ export class TestCluster {
     return twin;
   }
 
-  /** Starts the nodes that do not run, and waits until all serve. */
+  /** Starts the stopped nodes and waits until all are ready. */
   async startAll(): Promise<void> {
     for (const node of this.nodes) if (!node.isRunning) node.start();
     await Promise.all(this.nodes.map((node) => node.untilReady()));
   }
 
-  /** The node that leads, by its own word; `except` is not asked. */
+  /** The node that reports itself as leader, ignoring `except`. */
   async leader(except?: TestNode): Promise<TestNode> {
     return until("a node leads", leaderMsMax, async () => {
       for (const node of this.nodes) {
@@ -131,7 +131,7 @@ export class TestCluster {
     });
   }
 
-  /** Some node that does not lead. */
+  /** Any running node other than the leader. */
   async follower(): Promise<TestNode> {
     const leader = await this.leader();
     return at(
@@ -140,7 +140,10 @@ export class TestCluster {
     );
   }
 
-  /** Makes `count` puts, and settles when no node that runs can serve one that is down, or new, from its log. The last revision. */
+  /**
+   * Makes `count` puts, and waits until every running node has compacted the entries that a stopped
+   * or new node would need. Returns the last revision.
+   */
   async leaveBehind(count: number, put: Parameters<RotatingCaller["putMany"]>[1]): Promise<number> {
     const running = this.nodes.filter((node) => node.isRunning);
     const { lastIndex } = await statusOf(await this.leader());
@@ -149,10 +152,10 @@ export class TestCluster {
     let revision = 0;
     // One at a time, because concurrent writes would share log entries.
     for (let index = 0; index < count; index++) revision = await caller.putMany(1, () => put(index));
-    // A leader keeps the entries of a follower until it has missed it for an election timeout.
+    // A leader keeps a follower's entries until that follower is silent for an election timeout.
     for (const node of running) {
-      const isCut = async () => Number((await statusOf(node))["firstIndex"]) > Number(lastIndex) + 1;
-      await until(`${node.id} has cut its log`, leaderMsMax, async () => ((await isCut()) ? true : undefined));
+      const isCompacted = async () => Number((await statusOf(node))["firstIndex"]) > Number(lastIndex) + 1;
+      await until(`${node.id} has cut its log`, leaderMsMax, async () => ((await isCompacted()) ? true : undefined));
     }
     return revision;
   }
@@ -162,12 +165,12 @@ export class TestCluster {
     for (const node of nodes) node.resume();
     await Promise.all(nodes.map((node) => node.kill()));
     const logs = nodes.map((node) => node.output);
-    if (this.#folder !== undefined) rmSync(this.#folder, { recursive: true, force: true });
+    if (this.#directory !== undefined) rmSync(this.#directory, { recursive: true, force: true });
     for (const log of logs) refuseSecretsIn(log);
   }
 
-  /** Settles when all nodes know that the second one leads. */
-  async #relieveFirst(): Promise<void> {
+  /** Transfers leadership to the second node, and waits until all nodes know it. */
+  async #transferToSecond(): Promise<void> {
     const { id, apiUrl } = at(this.nodes, 1);
     const client = createClient({ endpoints: this.urls, ...(apiUrl.startsWith("https:") ? { ca: lab.cert } : {}) });
     await until(`${id} leads`, leaderMsMax, async () => {
@@ -178,14 +181,14 @@ export class TestCluster {
   }
 }
 
-/** By what a node shows the others that it belongs. */
-function trustOf({ isTls, id, dataDir }: { readonly isTls: boolean; readonly id: string; readonly dataDir: string }) {
+/** The settings with which a node authenticates to its peers. */
+function peerAuthOf({ isTls, id, dataDir }: { readonly isTls: boolean; readonly id: string; readonly dataDir: string }) {
   return isTls ? tlsSettings(join(dataDir, "..", "tls"), id) : { KEYHOLD_PEER_SECRET: testPeerSecret };
 }
 
 async function planNodes(
   options: ClusterOptions,
-  folder: string,
+  directory: string,
 ): Promise<{ readonly nodes: readonly TestNode[]; readonly peerUrls: readonly string[] }> {
   const count = options.nodes ?? 3;
   const ports = await freePorts(2 * count);
@@ -197,16 +200,16 @@ async function planNodes(
   const isTls = options.tls === true;
   const local = `${isTls ? "https" : "http"}://127.0.0.1`;
   const members = addresses.map((a) => `${a.id}=${local}:${a.peerPort}|${local}:${a.apiPort}`).join(",");
-  const trust = await Promise.all(addresses.map(({ id }) => trustOf({ isTls, id, dataDir: join(folder, id) })));
+  const trust = await Promise.all(addresses.map(({ id }) => peerAuthOf({ isTls, id, dataDir: join(directory, id) })));
   const nodes = addresses.map(
     ({ id, apiPort, peerPort }, index) =>
       new TestNode({
         id,
         apiUrl: `${local}:${apiPort}`,
-        dataDir: join(folder, id),
+        dataDir: join(directory, id),
         environment: {
           KEYHOLD_NODE_ID: id,
-          KEYHOLD_DATA_DIR: join(folder, id),
+          KEYHOLD_DATA_DIR: join(directory, id),
           KEYHOLD_API_PORT: String(apiPort),
           KEYHOLD_PEER_PORT: String(peerPort),
           KEYHOLD_INITIAL_CLUSTER: members,
@@ -220,8 +223,8 @@ async function planNodes(
   return { nodes, peerUrls: addresses.map(({ peerPort }) => `${local}:${peerPort}`) };
 }
 
-/** Empty when the node does not answer. */
+/** Empty if the node does not respond. */
 async function statusOf(node: TestNode): Promise<Readonly<Record<string, unknown>>> {
-  const answer = await get(`${node.apiUrl}/v1/cluster`);
-  return answer === undefined ? {} : (JSON.parse(answer.text) as Record<string, unknown>);
+  const response = await get(`${node.apiUrl}/v1/cluster`);
+  return response === undefined ? {} : (JSON.parse(response.text) as Record<string, unknown>);
 }

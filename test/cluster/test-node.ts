@@ -1,16 +1,12 @@
-/**
- * This file runs one node as a process that tests can kill, pause and start again on the same data.
- */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { appendFileSync, existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { processorSeconds } from "./processor-time.ts";
+import { cpuSecondsOf } from "./cpu-time.ts";
 import { get } from "./tls-files.ts";
 import { until } from "./until.ts";
 
-/** How one node is started. */
 export type NodePlan = {
   readonly id: string;
   readonly apiUrl: string;
@@ -21,23 +17,22 @@ export type NodePlan = {
 const readyMsMax = 60_000;
 const stopMsMax = 15_000;
 
-/** The `keyhold` command as built; its folder is found from sources and from compiled tests alike. */
+/** The built CLI. The path works from both source and compiled tests. */
 export const keyholdMain = join(projectRoot(), "dist/bin/keyhold.js");
 
-/** The folder of the project. */
 export function projectRoot(): string {
-  let folder = dirname(fileURLToPath(import.meta.url));
-  while (!existsSync(join(folder, "package.json"))) folder = dirname(folder);
-  return folder;
+  let directory = dirname(fileURLToPath(import.meta.url));
+  while (!existsSync(join(directory, "package.json"))) directory = dirname(directory);
+  return directory;
 }
 
-/** One node; not running until `start`. */
+/** A node process that tests can kill, pause and restart on the same data. Call `start` first. */
 export class TestNode {
   readonly id: string;
   readonly apiUrl: string;
   readonly #plan: NodePlan;
   #child: ChildProcess | undefined;
-  /** Whether the process is gone and all that it printed was read: its exit can be heard of before its last words. */
+  /** Whether the process has exited and its output is fully read. The exit event can come first. */
   #isClosed = true;
   #outputBefore = 0;
 
@@ -47,12 +42,12 @@ export class TestNode {
     this.#plan = plan;
   }
 
-  /** Another node that is planned like this one, but for what is given. */
+  /** A new node with the same plan, except for the given overrides. */
   with({ environment, ...rest }: Partial<NodePlan>): TestNode {
     return new TestNode({ ...this.#plan, ...rest, environment: { ...this.#plan.environment, ...environment } });
   }
 
-  /** Once it is false, `output` is whole. */
+  /** Once this is false, `output` is complete. */
   get isRunning(): boolean {
     return !this.#isClosed;
   }
@@ -67,28 +62,31 @@ export class TestNode {
     return pid;
   }
 
-  /** Settles with the exit code once the process has ended by itself. */
+  /** Waits for the process to exit on its own, and returns the exit code. */
   async untilEnded(withinMs: number): Promise<number | null> {
     await until(`${this.id} ends by itself`, withinMs, () => (this.isRunning ? undefined : true));
     return this.#child?.exitCode ?? null;
   }
 
-  /** What the node printed, over all its lives. */
+  /** The output of all incarnations. */
   get output(): string {
     return existsSync(this.#outputPath) ? readFileSync(this.#outputPath, "utf8") : "";
   }
 
-  /** What it printed since it was started last. */
+  /** The output since the last start. */
   get lastOutput(): string {
     return this.output.slice(this.#outputBefore);
   }
 
-  /** Starts the process, of the build that `main` belongs to, with `environment` for this life only; it serves only after `untilReady`. */
+  /**
+   * Starts the build that `main` belongs to. `environment` applies to this incarnation only. Use
+   * `untilReady` before sending requests.
+   */
   start(main: string = keyholdMain, environment: NodePlan["environment"] = {}): void {
     if (this.isRunning) throw new Error(`${this.id} runs already`);
     this.#outputBefore = this.output.length;
     const child = spawn(process.execPath, [main, "server"], {
-      env: { ...foreignEnvironment(), ...this.#plan.environment, ...environment },
+      env: { ...cleanEnvironment(), ...this.#plan.environment, ...environment },
       stdio: ["ignore", "pipe", "pipe", "ipc"],
     });
     for (const stream of [child.stdout, child.stderr])
@@ -100,7 +98,7 @@ export class TestNode {
     });
   }
 
-  /** Settles once the node says that it has a leader and serves; throws with its last words when it ends before. */
+  /** Resolves once the node has a leader and is ready. Throws with its output if it exits first. */
   async untilReady(): Promise<void> {
     await until(`${this.id} is ready`, readyMsMax, async () => {
       if (!this.isRunning) throw new Error(`${this.id} ended: ${this.output.slice(-2000)}`);
@@ -108,12 +106,12 @@ export class TestNode {
     });
   }
 
-  /** SIGKILL; settles when the process is gone. */
+  /** Sends SIGKILL and waits for the exit. */
   async kill(): Promise<void> {
     await this.#end("SIGKILL");
   }
 
-  /** SIGTERM; the exit code. Throws when the node does not end in time. */
+  /** Sends SIGTERM and returns the exit code. Throws on a timeout. */
   async stop(): Promise<number | null> {
     return this.#end("SIGTERM");
   }
@@ -127,9 +125,9 @@ export class TestNode {
     this.#child?.kill("SIGCONT");
   }
 
-  /** Seconds of processor time that the present process has used (Linux). */
+  /** CPU seconds used by the current process (Linux). */
   cpuSeconds(): number {
-    return processorSeconds(this.pid);
+    return cpuSecondsOf(this.pid);
   }
 
   get #outputPath(): string {
@@ -147,7 +145,7 @@ export class TestNode {
   }
 }
 
-/** The environment without settings of whoever runs the tests. */
-function foreignEnvironment(): NodeJS.ProcessEnv {
+/** The test runner's environment without its Keyhold settings. */
+function cleanEnvironment(): NodeJS.ProcessEnv {
   return Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith("KEYHOLD_")));
 }

@@ -1,6 +1,4 @@
-/**
- * This file gives processes of tests their certificates, in files, and asks them questions by TLS.
- */
+/** Certificate files for test nodes, and an HTTP client that trusts them. */
 import { mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { request as httpRequest } from "node:http";
 import { request as httpsRequest, Agent as TlsAgent } from "node:https";
@@ -9,12 +7,12 @@ import { createSecureContext } from "node:tls";
 import type { Issued } from "../../src/security/ca/issuer.ts";
 import { certificateOf, lab } from "../security/tls/lab.ts";
 
-/** Writes the certificate of node `id` into `folder`, and returns the settings that name it. */
-export async function tlsSettings(folder: string, id: string): Promise<Record<string, string>> {
-  mkdirSync(folder, { recursive: true });
-  const [ca, cert, key] = [join(folder, "ca.crt"), join(folder, `${id}.crt`), join(folder, `${id}.key`)];
+/** Writes the certificate of node `id` into `directory`, and returns the settings that use it. */
+export async function tlsSettings(directory: string, id: string): Promise<Record<string, string>> {
+  mkdirSync(directory, { recursive: true });
+  const [ca, cert, key] = [join(directory, "ca.crt"), join(directory, `${id}.crt`), join(directory, `${id}.key`)];
   writeFileSync(ca, lab.cert);
-  writeCertificate(folder, id, await certificateOf(id));
+  writeCertificate(directory, id, await certificateOf(id));
   return {
     KEYHOLD_CLUSTER_CA_FILE: ca,
     ...{ KEYHOLD_PEER_CERT_FILE: cert, KEYHOLD_PEER_KEY_FILE: key },
@@ -22,21 +20,24 @@ export async function tlsSettings(folder: string, id: string): Promise<Record<st
   };
 }
 
-/** Puts another certificate in the place of that of node `id`; each file as a whole, one after the other. */
-export function writeCertificate(folder: string, id: string, { cert, key }: Issued): void {
+/** Replaces the key and then the certificate of node `id`, each atomically. */
+export function writeCertificate(directory: string, id: string, { cert, key }: Issued): void {
   for (const [name, text] of [
     [`${id}.key`, key],
     [`${id}.crt`, cert],
   ] as const) {
-    writeFileSync(join(folder, `${name}.new`), text, { mode: 0o600 });
-    renameSync(join(folder, `${name}.new`), join(folder, name));
+    writeFileSync(join(directory, `${name}.new`), text, { mode: 0o600 });
+    renameSync(join(directory, `${name}.new`), join(directory, name));
   }
 }
 
-/** Kept connections: tests ask nodes that start again and again, and on a busy machine handshakes would take the time that a start needs. */
+/**
+ * Keep-alive, because tests poll restarting nodes, and handshakes would slow them on a busy
+ * machine.
+ */
 const tlsAgent = new TlsAgent({ keepAlive: true, secureContext: createSecureContext({ ca: lab.cert }) });
 
-/** The status and the body of an answer; undefined when none comes within a second. Nodes of tests are trusted by their CA. */
+/** Returns the status and body, or undefined after one second. Trusts the test CA. */
 export function get(url: string): Promise<{ readonly status: number; readonly text: string } | undefined> {
   return new Promise((resolve) => {
     const timeout = 1000;

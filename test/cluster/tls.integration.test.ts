@@ -1,6 +1,4 @@
-/**
- * This file runs clusters whose clients and nodes use TLS: what they do together, what strangers reach, and how certificates are replaced.
- */
+/** Clusters with TLS for clients and peers: normal operation, wrong certificates and rotation. */
 import { writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
@@ -17,7 +15,7 @@ test("nodes with certificates need no secret, forward to the leader, and let a n
   const follower = await cluster.follower();
   const client = createClient({ endpoints: [follower.apiUrl], ca: lab.cert });
   expect(await client.config.put("a", "b")).toMatchObject({ ok: true });
-  // The follower asks the leader's API for it.
+  // The follower forwards this to the leader's API.
   const { node, member } = await cluster.newcomer("n4");
   expect(await client.cluster.addLearner(member)).toMatchObject({ ok: true });
   node.start();
@@ -28,40 +26,40 @@ test("nodes with certificates need no secret, forward to the leader, and let a n
   joined.close();
 });
 
-test("a node with a wrong certificate gets nowhere, the others say why, and the right one needs no restart", async () => {
+test("a node with a wrong certificate is rejected with a logged reason, and the right one needs no restart", async () => {
   await using cluster = await TestCluster.start({ tls: true, steady: true });
   const victim = await cluster.follower();
   const tls = join(dirname(victim.dataDir), "tls");
   await victim.stop();
   const leader = await cluster.leader(victim);
   const { term } = await statusAt(leader);
-  const untilSaid = (node: TestNode, what: string) =>
+  const untilLogged = (node: TestNode, what: string) =>
     until(`${node.id} says ${what}`, 20_000, () => node.output.includes(what) || undefined);
 
-  // It would refuse the certificate of another node as its own.
+  // The node itself rejects another node's certificate.
   writeCertificate(tls, victim.id, await certificateOf("n9"));
   victim.start();
   expect(await victim.untilEnded(20_000)).toBe(2);
   expect(victim.lastOutput).toContain("belongs to node n9");
 
-  // What it finds right itself, because it has another CA beside that of the cluster.
+  // This one passes its own check, because it trusts a second CA.
   writeCertificate(tls, victim.id, await certificateOf(victim.id, { authority: foreign }));
   writeFileSync(join(tls, "other-ca.crt"), foreign.cert + lab.cert);
-  const impostor = victim.with({ environment: { KEYHOLD_CLUSTER_CA_FILE: join(tls, "other-ca.crt") } });
-  impostor.start();
-  await untilSaid(leader, "certificate_refused");
-  await impostor.kill();
+  const foreignNode = victim.with({ environment: { KEYHOLD_CLUSTER_CA_FILE: join(tls, "other-ca.crt") } });
+  foreignNode.start();
+  await untilLogged(leader, "certificate_refused");
+  await foreignNode.kill();
 
   writeCertificate(tls, victim.id, await certificateOf(victim.id, { validity: expired }));
   victim.start();
-  await untilSaid(leader, "CERT_HAS_EXPIRED");
+  await untilLogged(leader, "CERT_HAS_EXPIRED");
   expect((await statusAt(leader)).term).toBe(term);
   writeCertificate(tls, victim.id, await certificateOf(victim.id));
   process.kill(victim.pid, "SIGHUP");
   await victim.untilReady();
 });
 
-test("certificates are replaced under load: no write fails, and the term stays", async () => {
+test("certificates are rotated under load with no failed write or term change", async () => {
   await using cluster = await TestCluster.start({ tls: true, steady: true });
   const tls = join(dirname(at(cluster.nodes, 0).dataDir), "tls");
   const client = createClient({ endpoints: cluster.urls, ca: lab.cert });

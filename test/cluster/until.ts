@@ -1,12 +1,11 @@
-/**
- * This file waits for conditions of the outside world, which cannot call us when they come true.
- */
 import { setTimeout as delay } from "node:timers/promises";
 
-/** A look costs both sides a request, so what has not come soon is looked for less often: after a tenth of the time so far. */
+/** Each poll costs a request, so the interval backs off to a tenth of the time waited so far. */
 const pollMs = { min: 10, max: 100, share: 0.1 };
 
-/** The first result of `attempt` that is not undefined; throws after `withinMs` and names what was waited for. */
+/**
+ * Polls `attempt` until it returns a value. After `withinMs`, throws an error that names `what`.
+ */
 export async function until<T>(
   what: string,
   withinMs: number,

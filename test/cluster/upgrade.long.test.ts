@@ -1,6 +1,6 @@
 /**
- * This file upgrades a cluster of real processes node by node, while it is written to, from the build under test to a copy
- * of it that supports one cluster version more.
+ * A rolling upgrade under writes, from the current build to a copy that supports the next cluster
+ * version.
  */
 import { execFileSync } from "node:child_process";
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
@@ -21,32 +21,32 @@ const waitMsMax = 20_000;
 
 /** The build with the newer version; its `main` starts it. */
 class NewerBuild implements Disposable {
-  readonly #folder = mkdtempSync(join(tmpdir(), "keyhold-newer-"));
-  readonly main = join(this.#folder, "dist/bin/keyhold.js");
+  readonly #directory = mkdtempSync(join(tmpdir(), "keyhold-newer-"));
+  readonly main = join(this.#directory, "dist/bin/keyhold.js");
 
   constructor() {
     const root = projectRoot();
-    // Not what other tests write and remove there meanwhile.
+    // Skip the directories that other tests change concurrently.
     const filter = (path: string) => !/\/dist\/(pages|scripts)$/.test(path);
-    cpSync(join(root, "dist"), join(this.#folder, "dist"), { recursive: true, filter });
-    for (const name of ["node_modules", "openapi", "package.json"]) symlinkSync(join(root, name), join(this.#folder, name));
-    const file = join(this.#folder, "dist/src/machine/versions.js");
+    cpSync(join(root, "dist"), join(this.#directory, "dist"), { recursive: true, filter });
+    for (const name of ["node_modules", "openapi", "package.json"]) symlinkSync(join(root, name), join(this.#directory, name));
+    const file = join(this.#directory, "dist/src/machine/versions.js");
     const parts = readFileSync(file, "utf8").split(`clusterVersionSupported = ${older};`);
     expect(parts).toHaveLength(2);
     writeFileSync(file, parts.join(`clusterVersionSupported = ${newer};`));
-    execFileSync(process.execPath, [join(root, "deploy/bundle.mjs")], { cwd: this.#folder });
+    execFileSync(process.execPath, [join(root, "deploy/bundle.mjs")], { cwd: this.#directory });
   }
 
   [Symbol.dispose](): void {
-    rmSync(this.#folder, { recursive: true, force: true });
+    rmSync(this.#directory, { recursive: true, force: true });
   }
 }
 
-/** Writes one key after the other, each until it is acknowledged. */
+/** Writes keys sequentially, retrying each until it is acknowledged. */
 class LightWriter implements AsyncDisposable {
   /** The keys that were acknowledged, in order. */
   readonly keys: string[] = [];
-  /** Of the last one. */
+  /** The revision of the last acknowledged write. */
   revision = 0;
   readonly failures: unknown[] = [];
   readonly #caller: RotatingCaller;
@@ -58,7 +58,7 @@ class LightWriter implements AsyncDisposable {
     this.#running = this.#run();
   }
 
-  /** Settles when `count` more writes were acknowledged. */
+  /** Resolves after `count` more acknowledged writes. */
   async more(count: number): Promise<void> {
     const wanted = this.keys.length + count;
     await until(`${count} more writes`, waitMsMax, () => (this.keys.length >= wanted ? true : undefined));
@@ -92,12 +92,12 @@ async function statusOf(node: TestNode): Promise<Readonly<Record<string, unknown
   return until(`${node.id} answers`, waitMsMax, async () => (await call(node.apiUrl, { path: "/v1/cluster" }))?.body);
 }
 
-/** By the word of each node. */
+/** The cluster version that each node reports. */
 async function clusterVersions(cluster: TestCluster): Promise<readonly unknown[]> {
   return Promise.all(cluster.nodes.map(async (node) => (await statusOf(node))["clusterVersion"]));
 }
 
-/** Settles when the members have said, by the word of `node`, that they support these versions. */
+/** Waits until `node` reports these supported versions for the members. */
 async function untilSupported(node: TestNode, supported: readonly number[]): Promise<void> {
   await until(`${supported} are supported`, waitMsMax, async () => {
     const members = (await statusOf(node))["members"] as readonly { readonly version: number | null }[];
@@ -110,7 +110,7 @@ function clientOf(nodes: readonly TestNode[]): KeyholdClient & Disposable {
   return { ...client, [Symbol.dispose]: client.close };
 }
 
-/** Every key that `node` itself holds, once it has reached `revision`. */
+/** The node's local keys, once it has reached `revision`. */
 async function keysOn(node: TestNode, revision: number): Promise<readonly string[]> {
   using client = clientOf([node]);
   const list = { prefix: "upgrade/", limit: 1000, keysOnly: true, consistency: "stale", minRevision: revision } as const;
@@ -133,7 +133,7 @@ test("a rolling upgrade loses no write, raises the cluster version with the last
   await untilSupported(first, [older, older, older]);
   for (const { node, main, supported } of [
     { node: first, main: build.main, supported: [newer, older, older] },
-    // There is a way back as long as one of the others is older.
+    // A downgrade is possible while another node still runs the older build.
     { node: first, main: keyholdMain, supported: [older, older, older] },
     { node: first, main: build.main, supported: [newer, older, older] },
     { node: second, main: build.main, supported: [newer, newer, older] },
@@ -152,7 +152,8 @@ test("a rolling upgrade loses no write, raises the cluster version with the last
   });
   await writer.more(50);
 
-  // Who joins with the old software meets the version in the log; a member finds it there as well, or in its own state.
+  // With the old build, a joining node finds the version in the log. A member finds it there or in
+  // its state.
   const { node: fourth, member } = await cluster.newcomer("n4");
   using client = clientOf(cluster.nodes);
   fourth.start();

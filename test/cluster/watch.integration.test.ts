@@ -1,6 +1,4 @@
-/**
- * This file watches a cluster of real processes through the client while the node it is connected to dies.
- */
+/** SDK watches on a real cluster while the connected node dies. */
 import { randomUUID } from "node:crypto";
 import { expect, test } from "vitest";
 import { createClient, type EventsItem, type Watch } from "../../openapi/client/index.ts";
@@ -10,7 +8,7 @@ import { TestCluster } from "./test-cluster.ts";
 import type { TestNode } from "./test-node.ts";
 import { until } from "./until.ts";
 
-/** What a watch has told so far; reads on in the background. */
+/** Collects a watch's items in the background. */
 function collect(watch: Watch) {
   const seen = { synced: false, events: [] as EventsItem[], failure: undefined as unknown };
   const done = (async () => {
@@ -23,21 +21,21 @@ function collect(watch: Watch) {
   return { seen, done };
 }
 
-/** Random numbers for the client, but for the first one, by which it chooses the endpoint to begin with. */
+/** A random source whose first value is 0, so that the client starts at its first endpoint. */
 function startAtFirst(): () => number {
-  let asked = false;
+  let isStarted = false;
   return () => {
-    const answer = asked ? Math.random() : 0;
-    asked = true;
-    return answer;
+    const value = isStarted ? Math.random() : 0;
+    isStarted = true;
+    return value;
   };
 }
 
-/** Writes `count` numbers in a row to one key, and gives the revision of each. */
+/** Writes `count` numbers to one key in sequence, and returns their revisions. */
 async function write(caller: RotatingCaller, count: number): Promise<readonly number[]> {
   const revisions: number[] = [];
   for (let index = 0; index < count; index += 1) {
-    // A repeat under the same id cannot make two changes out of one write.
+    // The idempotency key keeps a retry from creating a second change.
     const headers = { "idempotency-key": randomUUID() };
     const reply = await caller.repeat({ method: "PUT", path: "/v1/config/app/number", json: index, headers });
     revisions.push(Number(reply.body["modRevision"]));
@@ -50,7 +48,7 @@ const victims = [
   { name: "the leader", choose: (cluster: TestCluster) => cluster.leader() },
 ];
 for (const { name, choose } of victims) {
-  test(`a watch through ${name} survives its death without a gap and without a repeat`, async () => {
+  test(`a watch through ${name} survives its death with no gap or duplicate`, async () => {
     await using cluster = await TestCluster.start();
     const victim: TestNode = await choose(cluster);
     const others = cluster.nodes.filter((node) => node !== victim).map((node) => node.apiUrl);
@@ -90,7 +88,7 @@ test("a watch resumes from a revision on a node that was not there when it began
   expect(seen.events.map((item) => item.revision)).toEqual(written.slice(5));
 });
 
-/** How many watches each of the nodes has open, the asked one first. */
+/** The number of open watches on each node, starting with `first`. */
 async function openWatches(cluster: TestCluster, first: TestNode): Promise<readonly number[]> {
   const nodes = [first, ...cluster.nodes.filter((node) => node !== first)];
   return Promise.all(

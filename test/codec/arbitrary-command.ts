@@ -9,7 +9,7 @@ const count = fc.oneof(fc.nat(300), fc.maxSafeNat());
 const signed = fc.oneof(fc.integer({ min: -300, max: 300 }), fc.maxSafeInteger());
 const positive = count.map((value) => Math.max(1, value));
 const text = fc.oneof(fc.string({ maxLength: 60 }), fc.string({ unit: "grapheme", maxLength: 30 }), fc.constant("x".repeat(130)));
-/** Names hold no control characters. */
+/** Names contain no control characters. */
 const name = fc.oneof(fc.stringMatching(/^[!-~]{1,130}$/), fc.stringMatching(/^[ -~¡-힣]{1,60}$/));
 const textOrNull = fc.option(text);
 const leaseId = positive.map((number) => leaseIdAt(toRevision(number)));
@@ -30,7 +30,7 @@ const grant: fc.Arbitrary<Grant> = fc
     return { kind: of, verbs: granted, ...(isExact ? { exact: found } : { prefix: found }) };
   });
 
-/** Who may have asked for a command. */
+/** A command's caller. */
 export const arbitraryCaller: fc.Arbitrary<PrincipalCaller | null> = fc.option(
   fc.record(
     {
@@ -45,7 +45,7 @@ export const arbitraryCaller: fc.Arbitrary<PrincipalCaller | null> = fc.option(
   ),
 );
 
-/** What may have come out when its values were held against their schemas. */
+/** A schema validation result for a command's values. */
 export const arbitraryCheck: fc.Arbitrary<Pick<NewCommand, "checked">> = fc.oneof(
   fc.constant({}),
   fc
@@ -79,7 +79,7 @@ const writes = fc.uniqueArray(write, { maxLength: 6, selector: ({ key }) => key 
 
 type Rows = { readonly [Kind in CommandBody["kind"]]: fc.Arbitrary<Omit<Extract<CommandBody, { kind: Kind }>, "kind">> };
 
-// One row for each kind: the compiler asks for the row of a new one.
+// One row per kind, so that the compiler requires a row for a new kind.
 const rows: Rows = {
   configPut: fc.record(
     {
@@ -188,13 +188,13 @@ export const arbitraryBody: fc.Arbitrary<CommandBody> = fc.oneof(
   ...Object.entries(rows).map(([kind, row]) => row.map((fields) => ({ kind, ...fields }) as CommandBody)),
 );
 
-/** From where a command for the audit trail may have been sent. */
+/** A command's origin for the audit log. */
 export const arbitraryOrigin: fc.Arbitrary<Origin> = fc.record(
   { address: name, requestId: identityName },
   { noNullPrototype: true },
 );
 
-/** By what a client may name a request. */
+/** A client's request ID. */
 export const arbitraryName: fc.Arbitrary<CommandName> = fc
   .record({ id: name.filter((id) => id.length < 40), since: fc.option(fc.record({ storeId: fc.uuid(), index: count })) })
   .map(({ id, since }) => ({ id, since: since && { storeId: since.storeId, index: toLogIndex(since.index) } }));

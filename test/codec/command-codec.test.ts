@@ -15,7 +15,7 @@ const name: CommandName = { id: "r-1", since: { storeId: "s", index: toLogIndex(
 const put = make.put("k", "1");
 const acquire = make.acquire("a");
 
-/** True when the bytes hold a command; throws for anything but MalformedCommand. */
+/** Whether the bytes decode. Rethrows any error other than `MalformedCommand`. */
 function holdsCommand(written: Uint8Array): boolean {
   try {
     decodeCommand(written);
@@ -26,7 +26,7 @@ function holdsCommand(written: Uint8Array): boolean {
   }
 }
 
-/** The bytes of a command without those of its name. */
+/** A command's encoding without its request ID. */
 function bodyBytes(body: CommandBody): Uint8Array {
   return encodeCommand({ caller: null, request: null, body }).subarray(0, -1);
 }
@@ -151,14 +151,14 @@ describe("the encoder rejects", () => {
     });
   }
 
-  test("a wrong name", () => {
+  test("an invalid request ID", () => {
     expect(() => encodeCommand({ caller: null, request: { id: "r\n", since: null }, body: put })).toThrow("request.id is not");
     const since = { storeId: "s", index: -1 as never };
     expect(() => encodeCommand({ caller: null, request: { id: "r", since }, body: put })).toThrow("request.since.index is not");
   });
 });
 
-/** Bytes that nothing has checked: integers, texts, and bytes as they are. */
+/** Encodes integers, strings and bytes without validation. */
 function raw(kind: number, ...fields: readonly (number | string | Uint8Array)[]): Buffer {
   const writer = createWriter(commandBytesMax + 100);
   putByte(writer, 2);
@@ -240,7 +240,7 @@ describe("the decoder rejects", () => {
   test("mutated commands that are not a canonical encoding", {
     timeout: 120_000,
   }, () => {
-    // Most of the time would be spent on stacks of errors that nobody reads.
+    // Capturing unused stack traces would take most of the time.
     const { stackTraceLimit } = Error;
     Error.stackTraceLimit = 0;
     onTestFinished(() => {
@@ -260,7 +260,7 @@ describe("the decoder rejects", () => {
       taken += 1;
       if (taken % 20 === 0) expectCanonical(written);
     }
-    // Both ends are met: most of what a text holds may be changed, and most lengths may not.
+    // Both outcomes occur: most mutations of text stay valid, and most mutations of lengths do not.
     expect(taken).toBeGreaterThan(10_000);
     expect(taken).toBeLessThan(90_000);
   });

@@ -1,6 +1,4 @@
-/**
- * This file makes the small values that tests of storage write.
- */
+/** Small fixtures for storage tests. */
 import { metaKey } from "../../src/machine/state/keys.ts";
 import { initialMeta } from "../../src/machine/state/meta.ts";
 import type { TableWrite } from "../../src/machine/state/tables.ts";
@@ -15,7 +13,7 @@ import {
 } from "../../src/raft/types.ts";
 import type { LogWrite } from "../../src/replica/ports.ts";
 
-/** In a joint phase: two voters, two that were, a learner and one that is to be, one that left. Each must survive. */
+/** A joint membership with every list populated, since each must survive storage. */
 export const membership: Membership = {
   voters: [toNodeId("a"), toNodeId("b")],
   votersOutgoing: [toNodeId("b"), toNodeId("d")],
@@ -25,12 +23,12 @@ export const membership: Membership = {
   removed: [toNodeId("z")],
 };
 
-/** A write of the log that holds what is given and nothing else. */
+/** A log write with only the given parts. */
 export function logWrite(parts: Partial<LogWrite>): LogWrite {
   return { hardState: undefined, entries: [], compactTo: undefined, ...parts };
 }
 
-/** The row that says that the tables were written up to `base`: the log is cut only after such a one. */
+/** The row that marks the tables as applied up to `base`. Compaction requires it. */
 export function appliedAt({ lastIncludedIndex: appliedIndex, lastIncludedTerm: appliedTerm }: SnapshotMeta): TableWrite {
   return { table: "meta", key: metaKey, record: { ...initialMeta({ storeId: "s" }), appliedIndex, appliedTerm } };
 }
@@ -46,7 +44,7 @@ export function noop(index: number, term: number): Entry {
   };
 }
 
-/** An entry whose weight is 64 and `bytes`. */
+/** An entry of 64 bytes plus `bytes`. */
 export function command(index: number, term: number, bytes: number): Entry {
   const id = { runId: "run-1", sequence: index };
   return { ...noop(index, term), payload: { kind: "command", id, command: new Uint8Array(bytes).fill(index) } };

@@ -1,12 +1,9 @@
-/**
- * This file is the network without a network: a hub that delivers one message at a time, when told to. Same calls, same
- * order of deliveries.
- */
+/** A deterministic in-memory network. A hub delivers one message at a time, on request. */
 
 import type { MemberAddress, Message, NodeId } from "../../src/raft/types.ts";
 import type { Network } from "../../src/replica/ports.ts";
 
-/** What a node does with a message, and with the news that a peer is unreachable. */
+/** A node's handlers for messages and for unreachable peers. */
 export type MemoryHandlers = {
   readonly onMessage: (message: Message) => void;
   readonly onUnreachable: (peer: NodeId) => void;
@@ -16,15 +13,15 @@ type Delivery =
   | { readonly kind: "message"; readonly message: Message }
   | { readonly kind: "unreachable"; readonly at: NodeId; readonly peer: NodeId };
 
-/** More than this waiting for one hub is a test that forgot to deliver. */
+/** A longer queue means that a test forgot to deliver. */
 const queueLengthMax = 1_000_000;
 
-/** Joins memory networks; they reach each other by node id. */
+/** Connects in-memory networks by node ID. */
 export class MemoryHub {
   readonly #nodes = new Map<NodeId, MemoryHandlers & { peers: ReadonlySet<NodeId> }>();
   #queue: Delivery[] = [];
 
-  /** A node's network; `close` is its death, which the others notice. */
+  /** Opens a node's network. `close` simulates a crash, which its peers detect. */
   open(id: NodeId, handlers: MemoryHandlers): Network & { close(): void } {
     const node = { ...handlers, peers: new Set<NodeId>() as ReadonlySet<NodeId> };
     this.#nodes.set(id, node);
@@ -45,7 +42,7 @@ export class MemoryHub {
     };
   }
 
-  /** Delivers the oldest message or report; false when there is none. */
+  /** Delivers the oldest message or report. Returns false if there is none. */
   deliverOne(): boolean {
     const delivery = this.#queue.shift();
     if (delivery === undefined) return false;

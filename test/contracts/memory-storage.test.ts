@@ -1,6 +1,4 @@
-/**
- * This file runs the storage contract on the disk in memory, and checks its crashes.
- */
+/** Runs the storage contract on the in-memory disk, and tests its crash simulation. */
 import { expect, test } from "vitest";
 import { toLogIndex } from "../../src/raft/types.ts";
 import { logWrite, membership, noop } from "./entries.ts";
@@ -33,7 +31,7 @@ const outcomes = [
   { writesUnderWay: "kept", lastIndex: 2, found: "v" },
 ] as const;
 
-test.each(outcomes)("a crash leaves the writes under way $writesUnderWay, and they never call back", (outcome) => {
+test.each(outcomes)("a crash leaves in-flight writes $writesUnderWay, and they never call back", (outcome) => {
   const completions: (() => void)[] = [];
   const schedule = (complete: () => void) => completions.push(complete);
   const storage = new MemoryStorage({ image: emptyImage(membership), schedule });

@@ -1,6 +1,6 @@
 /**
- * This file is a disk in memory, for unit tests. A write waits until its scheduler completes it; then
- * it is durable and visible in one step, as on LMDB. A crash gives back what a restart would find.
+ * An in-memory disk for unit tests. A write waits for its scheduler, then becomes durable and
+ * visible atomically, as in LMDB. A crash returns the state that a restart would find.
  */
 import { assert } from "../../src/base/assert.ts";
 import { type TableReader, type TableWrite, tableNames } from "../../src/machine/state/tables.ts";
@@ -22,10 +22,10 @@ import { checkLogWrite } from "../../src/storage/log/log-write.ts";
 import { checkTableWrites } from "../../src/storage/writes.ts";
 import { MemoryTables, writeAll } from "./memory-tables.ts";
 
-/** What survives a crash. Belongs to one storage at a time, which changes it. */
+/** The state that survives a crash. One storage at a time owns and mutates it. */
 export type DurableImage = { hardState: HardState; readonly log: MemoryLog; readonly tables: MemoryTables };
 
-/** What a new node starts from. */
+/** A new node's initial state. */
 export function emptyImage(initialMembership: Membership): DurableImage {
   const base: SnapshotMeta = {
     lastIncludedIndex: toLogIndex(0),
@@ -40,19 +40,22 @@ export function emptyImage(initialMembership: Membership): DurableImage {
   };
 }
 
-/** A whole state on its way between nodes. */
+/** A snapshot in transit between nodes. */
 export type MemorySnapshot = { readonly meta: SnapshotMeta; readonly tables: MemoryTables };
 
-/** The disk of one run on `image`; several runs may follow each other on one image. */
+/** One incarnation's disk. Successive incarnations can share an `image`. */
 export class MemoryStorage implements Disk {
   readonly #image: DurableImage;
   readonly #schedule: (complete: () => void) => void;
-  /** Each makes its write durable. */
-  readonly #underWay = new Map<"log" | "tables", () => void>();
+  /** The function that makes each in-flight write durable. */
+  readonly #inFlight = new Map<"log" | "tables", () => void>();
   #received: MemorySnapshot | undefined;
   #crashed = false;
 
-  /** `schedule` is given the completion of each write and calls it when the write is to be on disk; never, to stall. */
+  /**
+   * `schedule` receives each write's completion, and calls it to finish the write or never to
+   * stall.
+   */
   constructor(options: { readonly image: DurableImage; readonly schedule: (complete: () => void) => void }) {
     this.#image = options.image;
     this.#schedule = options.schedule;
@@ -77,25 +80,25 @@ export class MemoryStorage implements Disk {
   writeLog(write: LogWrite, done: () => void): void {
     checkLogWrite(write, this.#image.log);
     const { hardState, entries, compactTo } = write;
-    const carryOut = () => {
+    const execute = () => {
       if (hardState !== undefined) this.#image.hardState = hardState;
       this.#image.log.append(entries);
       if (compactTo !== undefined) this.#image.log.compact(compactTo);
     };
-    this.#begin("log", { carryOut, done });
+    this.#begin("log", { execute, done });
   }
 
   writeTables(writes: readonly TableWrite[], done: () => void): void {
     checkTableWrites(writes);
-    this.#begin("tables", { carryOut: () => writeAll(this.#image.tables, writes), done });
+    this.#begin("tables", { execute: () => writeAll(this.#image.tables, writes), done });
   }
 
-  /** The present state, as a node would send it; `meta` says what the tables hold. */
+  /** A snapshot of the current tables, which `meta` must describe. */
   snapshot(meta: SnapshotMeta): MemorySnapshot {
     return { meta, tables: this.#image.tables.copy() };
   }
 
-  /** Takes a snapshot that came in whole, in place of one received before; not durable until installed. */
+  /** Stages a complete snapshot, replacing any earlier one. It is not durable until installed. */
   receiveSnapshot(snapshot: MemorySnapshot): void {
     this.#received = snapshot;
   }
@@ -108,43 +111,43 @@ export class MemoryStorage implements Disk {
     const snapshot = this.#received;
     assert(snapshot !== undefined, "no complete snapshot to install");
     checkLogWrite({ ...batch, compactTo: undefined }, new MemoryLog(snapshot.meta));
-    assert(!this.#underWay.has("tables"), "a write of the tables is under way");
-    const carryOut = () => {
+    assert(!this.#inFlight.has("tables"), "a write of the tables is under way");
+    const execute = () => {
       if (batch.hardState !== undefined) this.#image.hardState = batch.hardState;
       this.#image.log.restart(snapshot.meta);
       this.#image.log.append(batch.entries);
       replaceRows(this.#image.tables, snapshot.tables);
       this.#received = undefined;
     };
-    this.#begin("log", { carryOut, done });
+    this.#begin("log", { execute, done });
   }
 
-  #begin(kind: "log" | "tables", { carryOut, done }: { readonly carryOut: () => void; readonly done: () => void }): void {
+  #begin(kind: "log" | "tables", { execute, done }: { readonly execute: () => void; readonly done: () => void }): void {
     assert(!this.#crashed, "write after a crash");
-    assert(!this.#underWay.has(kind), `a write of the ${kind} is under way`);
-    this.#underWay.set(kind, carryOut);
+    assert(!this.#inFlight.has(kind), `a write of the ${kind} is under way`);
+    this.#inFlight.set(kind, execute);
     this.#schedule(() => {
       if (this.#crashed) return;
-      assert(this.#underWay.get(kind) === carryOut, "a write was completed twice");
-      this.#underWay.delete(kind);
-      carryOut();
+      assert(this.#inFlight.get(kind) === execute, "a write was completed twice");
+      this.#inFlight.delete(kind);
+      execute();
       done();
     });
   }
 
   /**
-   * Ends this storage: no write calls back any more. The writes under way are lost or have just made it, each of them whole. Restart
-   * from the image.
+   * Stops this storage, so no write calls back. In-flight writes are lost or kept, each atomically.
+   * Restart from the returned image.
    */
   crash(options: { readonly writesUnderWay: "lost" | "kept" }): DurableImage {
     assert(!this.#crashed, "crashed twice");
     this.#crashed = true;
-    if (options.writesUnderWay === "kept") for (const carryOut of this.#underWay.values()) carryOut();
+    if (options.writesUnderWay === "kept") for (const execute of this.#inFlight.values()) execute();
     return this.#image;
   }
 }
 
-/** The rows of `from` in `tables`, which stays the same object: readers hold on to it. */
+/** Copies `from` into `tables` in place, because readers keep a reference to it. */
 function replaceRows(tables: MemoryTables, from: MemoryTables): void {
   for (const table of tableNames) {
     for (const [key] of [...tables.range(table, {})]) tables.delete(table, key);
@@ -152,7 +155,7 @@ function replaceRows(tables: MemoryTables, from: MemoryTables): void {
   }
 }
 
-/** What a log weighs. */
+/** A log's size in bytes. */
 export function bytesOf(log: LogReader): number {
   const from = toLogIndex(log.base.lastIncludedIndex + 1);
   if (log.lastIndex < from) return 0;
@@ -204,7 +207,7 @@ export class MemoryLog implements LogReader {
     this.#entries.push(...entries);
   }
 
-  /** Holds nothing but what stands before the first entry. */
+  /** Empties the log and sets its base. */
   restart(base: SnapshotMeta): void {
     this.#base = base;
     this.#entries = [];

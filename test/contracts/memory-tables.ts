@@ -1,6 +1,4 @@
-/**
- * This file is a state held in memory: the base of the in-memory storage, and what tests of the machine run on.
- */
+/** In-memory tables, used by the in-memory storage and the state machine's tests. */
 import { assert } from "../../src/base/assert.ts";
 import { OrderedMap } from "../../src/machine/state/ordered-map.ts";
 import { RequestIds } from "../../src/machine/state/request-ids.ts";
@@ -13,7 +11,7 @@ import {
   tableNames,
 } from "../../src/machine/state/tables.ts";
 
-/** All tables in memory. Writes take effect at once; a range is a copy of what it covers. */
+/** Writes take effect immediately, and a range read returns a copy. */
 export class MemoryTables implements TableWriter {
   readonly requestIds = new RequestIds();
   readonly #maps: ReadonlyMap<TableName, unknown> = new Map(tableNames.map((table) => [table, new OrderedMap<unknown>()]));
@@ -44,7 +42,7 @@ export class MemoryTables implements TableWriter {
     return this.#rowsOf(table).size;
   }
 
-  /** A state that holds the same rows and changes on its own. */
+  /** An independent copy. */
   copy(): MemoryTables {
     const copy = new MemoryTables();
     for (const table of tableNames) for (const [key, record] of this.range(table, {})) copy.put(table, key, record);
@@ -52,12 +50,12 @@ export class MemoryTables implements TableWriter {
   }
 
   #rowsOf<Name extends TableName>(table: Name): OrderedMap<Tables[Name]> {
-    // Only `put` fills the map of a table, with records of that table; tsc cannot carry that through a map of all tables.
+    // Only `put` fills a table's map, with that table's records. TypeScript cannot track that here.
     return this.#maps.get(table) as OrderedMap<Tables[Name]>;
   }
 }
 
-/** Carries out writes in their order. */
+/** Applies writes in order. */
 export function writeAll(tables: TableWriter, writes: readonly TableWrite[]): void {
   for (const write of writes) {
     if (write.record === undefined) tables.delete(write.table, write.key);

@@ -1,11 +1,9 @@
-/**
- * This file is what every Network must do, in memory and over HTTP alike.
- */
+/** The contract for every `Network` implementation, in memory and over HTTP. */
 import { afterEach, describe, expect, test } from "vitest";
 import { type MemberAddress, type Message, type NodeId, toLogIndex, toNodeId, toTerm } from "../../src/raft/types.ts";
 import type { Network } from "../../src/replica/ports.ts";
 
-/** One running node's end of the network, with what reached it. */
+/** A running node's network, and the messages that it received. */
 export type Endpoint = {
   readonly network: Network;
   readonly address: MemberAddress;
@@ -16,9 +14,9 @@ export type Endpoint = {
 
 /** How the contract starts nodes on one implementation. */
 export type NetworkHarness = {
-  /** Starts a node, at an address it had before when one is given. */
+  /** Starts a node, optionally at its previous address. */
   open(id: NodeId, address?: MemberAddress): Promise<Endpoint>;
-  /** Lets the network run until `condition` holds; asked again and again. */
+  /** Runs the network, polling `condition` until it holds. */
   until(condition: () => boolean): Promise<void>;
 };
 
@@ -103,7 +101,7 @@ export function networkContract(name: string, setUp: () => NetworkHarness): void
       expect(b.received.find(({ kind }) => kind === "proposeRequest")).toStrictEqual(message);
     });
 
-    test("a message to a node that does not run is reported, and not from within send", async () => {
+    test("a message to a stopped node is reported, but not synchronously from send", async () => {
       const harness = setUp();
       const [a, b] = await startPair(harness);
       await b.close();
@@ -115,7 +113,7 @@ export function networkContract(name: string, setUp: () => NetworkHarness): void
       expect(a.unreachable[0]).toBe(n2);
     });
 
-    test("the end of a node is reported to one that only listened to it", async () => {
+    test("a node's shutdown is reported to a peer that only received from it", async () => {
       const harness = setUp();
       const [a, b] = (await start(harness, [n1, n2])) as [Endpoint, Endpoint];
       await reach(harness, [n1, a], [n2, b]);
@@ -125,7 +123,7 @@ export function networkContract(name: string, setUp: () => NetworkHarness): void
       expect(b.unreachable[0]).toBe(n1);
     });
 
-    test("a message to a node that is no peer is not delivered but reported", async () => {
+    test("a message to a non-peer is reported and not delivered", async () => {
       const harness = setUp();
       const [a, b, c] = (await start(harness, [n1, n2, n3])) as [Endpoint, Endpoint, Endpoint];
       await reach(harness, [n1, a], [n2, b]);

@@ -25,7 +25,7 @@ test.each(endless)(
   async (_, schema, value) => {
     const text = JSON.stringify(schema);
     expect(await checker.check(text, [bytes(value)])).toMatchObject({ ok: false, error: { kind: "unusable" } });
-    // Nothing is wrong with this value, and nothing is said against it.
+    // The value is valid, so the error must not blame it.
     expect(await checker.check(text, [bytes("2")])).toEqual({
       ok: false,
       error: { kind: "putOff", retryMs: expect.any(Number) },
@@ -34,15 +34,15 @@ test.each(endless)(
   },
 );
 
-test("the checker ends a check also while the event loop of the node is never idle", async () => {
-  // Busy without a processor, as where both share one, or the loop waits for a disk.
+test("the checker aborts a check even if the node's event loop is never idle", async () => {
+  // Blocks without using CPU, as when both share a core or the loop waits for a disk.
   const holding = setInterval(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50));
   onTestFinished(() => clearInterval(holding));
   const answer = await checker.check('{"pattern":"^(b+)+$"}', [bytes(`"${"b".repeat(60)}!"`)]);
   expect(answer).toMatchObject({ ok: false, error: { kind: "unusable" } });
 });
 
-test("the checker has room for others, however many texts were no schemas", { timeout: 120_000 }, async () => {
+test("invalid schemas do not use up the checker's capacity", { timeout: 120_000 }, async () => {
   const text = "x".repeat(1024 * 1024);
   for (let i = 0; i < 300; i++)
     expect(await checker.check(JSON.stringify({ [`tpye${i}`]: text }), [])).toMatchObject({
@@ -51,7 +51,7 @@ test("the checker has room for others, however many texts were no schemas", { ti
     });
 });
 
-test("schemas that were compiled before leave room for the next check", { timeout: 120_000 }, async () => {
+test("previously compiled schemas leave capacity for the next check", { timeout: 120_000 }, async () => {
   const text = "x".repeat(1024 * 1024);
   for (let i = 0; i < 150; i++)
     expect(await checker.check(JSON.stringify({ const: `${i}${text}` }), [])).toEqual({ ok: true, value: [] });

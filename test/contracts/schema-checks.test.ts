@@ -1,6 +1,4 @@
-/**
- * This file holds both ways to check values to the same answers: the checker of a node, and what tests have in its place.
- */
+/** The real schema checker and its in-memory substitute must return the same results. */
 import { afterAll, describe, expect, test } from "vitest";
 import { SchemaProcess } from "../../src/schemas/schema-process.ts";
 import { memorySchemaChecks } from "./memory-schema-checks.ts";
@@ -30,9 +28,9 @@ describe.each([
     expect(await checks.check(JSON.stringify(pool), [bytes(value)])).toEqual({ ok: true, value: [fault] });
   });
 
-  test("answers for each value in its place", async () => {
-    const answer = await checks.check(JSON.stringify({ type: "number" }), ["1", "{", "2", '"a"'].map(bytes));
-    expect(answer.ok && answer.value.map((fault) => fault === null)).toEqual([true, false, true, false]);
+  test("returns one result per value, in order", async () => {
+    const result = await checks.check(JSON.stringify({ type: "number" }), ["1", "{", "2", '"a"'].map(bytes));
+    expect(result.ok && result.value.map((fault) => fault === null)).toEqual([true, false, true, false]);
   });
 
   test.each([
@@ -40,32 +38,32 @@ describe.each([
     ["a keyword that there is not", '{"tpye":"object"}'],
     ["a reference that leads out", '{"$ref":"http://127.0.0.1/x.json"}'],
     ["another kind of value", "[]"],
-  ])("refuses as a schema: %s", async (_name, schema) => {
+  ])("rejects as a schema: %s", async (_name, schema) => {
     expect((await checks.check(schema, [])).ok).toBe(false);
   });
 
-  test("takes a schema that names a property only as required, and lists without an end", async () => {
+  test("accepts a schema with a property that is only required, and open-ended arrays", async () => {
     const schema = { required: ["size"], properties: { list: { prefixItems: [{ type: "string" }] } } };
-    const answer = await checks.check(JSON.stringify(schema), ['{"size":1,"list":["a",1]}', "{}"].map(bytes));
-    expect(answer.ok && answer.value.map((fault) => fault === null)).toEqual([true, false]);
+    const result = await checks.check(JSON.stringify(schema), ['{"size":1,"list":["a",1]}', "{}"].map(bytes));
+    expect(result.ok && result.value.map((fault) => fault === null)).toEqual([true, false]);
   });
 
-  test("makes no check that nobody waits for any more", async () => {
+  test("skips a check that its caller has abandoned", async () => {
     const putOff = { ok: false, error: { kind: "putOff", retryMs: 0 } };
     expect(await checks.check('{"type":"number"}', [bytes("1")], () => false)).toEqual(putOff);
   });
 
-  test("takes schemas with the same $id for different ones", async () => {
+  test("keeps schemas with the same $id separate", async () => {
     for (const type of ["string", "number", "string"]) {
-      const answer = await checks.check(JSON.stringify({ $id: "same", type }), [bytes("1")]);
-      expect(answer.ok && answer.value[0] === null).toBe(type === "number");
+      const result = await checks.check(JSON.stringify({ $id: "same", type }), [bytes("1")]);
+      expect(result.ok && result.value[0] === null).toBe(type === "number");
     }
   });
 });
 
-test("the checker says which property nobody knows, and which values are allowed", async () => {
-  const answer = await checker.check(JSON.stringify(pool), ['{"size":1,"siez":2}', '{"size":1,"mode":"slow"}', "{"].map(bytes));
-  expect(answer).toEqual({
+test("the checker names an unknown property, and lists the allowed values", async () => {
+  const result = await checker.check(JSON.stringify(pool), ['{"size":1,"siez":2}', '{"size":1,"mode":"slow"}', "{"].map(bytes));
+  expect(result).toEqual({
     ok: true,
     value: [
       { path: "/siez", message: "is not a known property" },
@@ -75,26 +73,26 @@ test("the checker says which property nobody knows, and which values are allowed
   });
 });
 
-test("a schema cannot ask for a check that answers later", async () => {
+test("a schema cannot request asynchronous validation", async () => {
   const later = { $async: true, type: "object" };
   for (const schema of [later, { $defs: { later }, $ref: "#/$defs/later" }])
     expect(await checker.check(JSON.stringify(schema), [bytes("1")])).toMatchObject({ ok: false, error: { kind: "unusable" } });
 });
 
-test("a schema that refers to itself refuses what is written, and ends nothing", async () => {
+test("a self-referencing schema rejects the write and crashes nothing", async () => {
   const endless = { $defs: { a: { $ref: "#/$defs/b" }, b: { $ref: "#/$defs/a" } }, $ref: "#/$defs/a" };
   expect((await checker.check(JSON.stringify(endless), [bytes("1")])).ok).toBe(false);
   expect(await checker.check('{"type":"number"}', [bytes("1")])).toEqual({ ok: true, value: [null] });
 });
 
-test("a closed checker ends the check under way, begins no other, and says nothing against their values", async () => {
+test("a closed checker aborts the check in flight, starts no other, and does not blame their values", async () => {
   const closed = new SchemaProcess();
   const [schema, values] = ['{"type":"number"}', [bytes("1")]];
   expect((await closed.check(schema, values)).ok).toBe(true);
-  const underWay = closed.check('{"pattern":"^(a+)+$"}', [bytes(`"${"a".repeat(60)}!"`)]);
+  const inFlight = closed.check('{"pattern":"^(a+)+$"}', [bytes(`"${"a".repeat(60)}!"`)]);
   const waiting = closed.check(schema, values);
-  // By then it is sent.
+  // After this, the check has been sent.
   await new Promise(setImmediate);
   await closed.close();
-  for (const answer of [underWay, waiting]) expect(await answer).toMatchObject({ ok: false, error: { kind: "putOff" } });
+  for (const result of [inFlight, waiting]) expect(await result).toMatchObject({ ok: false, error: { kind: "putOff" } });
 });

@@ -1,6 +1,4 @@
-/**
- * This file tests the checker as a process: what it holds of the node, and when it ends.
- */
+/** The schema checker's process: what it inherits from the node, and when it exits. */
 import { type ChildProcess, spawnSync } from "node:child_process";
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { readFileSync, readlinkSync } from "node:fs";
@@ -40,18 +38,18 @@ test.runIf(process.platform === "linux")(
   },
 );
 
-test("it ends when the node is gone", async () => {
+test("it exits when the node is gone", async () => {
   const { child } = await started();
   child.disconnect();
   await expect.poll(() => child.exitCode).toBe(0);
 });
 
-test("when somebody else ends it, nothing is said against the values, and another one takes its place", async () => {
+test("if it is killed, the values are not blamed and a new process replaces it", async () => {
   const { checks, failures, child } = await started();
-  const underWay = checks.check(...endless);
+  const inFlight = checks.check(...endless);
   await Promise.resolve();
   child.kill("SIGINT");
-  expect(await underWay).toMatchObject({ ok: false, error: { kind: "putOff" } });
+  expect(await inFlight).toMatchObject({ ok: false, error: { kind: "putOff" } });
   expect(failures).toEqual(["it exited with SIGINT"]);
   expect((await checks.check("{}", [])).ok).toBe(true);
 });

@@ -1,6 +1,4 @@
-/**
- * This file says what a disk promises to the node, as tests that run on every implementation.
- */
+/** The contract for every `Disk` implementation. */
 import fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { TableWrite } from "../../src/machine/state/tables.ts";
@@ -9,21 +7,21 @@ import { type Entry, type SnapshotMeta, toLogIndex, toNodeId, toTerm } from "../
 import type { Disk, LogWrite } from "../../src/replica/ports.ts";
 import { appliedAt, baseAt, command, logWrite, membership, noop } from "./entries.ts";
 
-/** One durable state and its storages, one after the other. */
+/** One durable state, opened by successive storages. */
 export interface StorageHarness {
-  /** Opens the state; the first time it is new and starts with `membership`. */
+  /** Opens the state, creating it with `membership` the first time. */
   open(): Promise<Disk>;
-  /** Lets the open storage receive a whole snapshot of `meta` with these rows. */
+  /** Stages a complete snapshot with these rows in the open storage. */
   receiveSnapshot(snapshot: { readonly meta: SnapshotMeta; readonly rows: readonly TableWrite[] }): Promise<void>;
-  /** Ends the storage that is open. */
+  /** Closes the open storage. */
   close(): Promise<void>;
   /** Removes everything. */
   dispose(): Promise<void>;
 }
 
 /**
- * Writes the log, then the tables, as far as there is something for them, and where the log is cut that the tables go as far; resolves when
- * the last write has called back.
+ * Writes the log and then the tables, skipping empty parts. Compaction also marks the tables as
+ * applied that far. Resolves after the last callback.
  */
 export async function written(
   disk: Pick<Disk, "writeLog" | "writeTables">,
@@ -111,7 +109,7 @@ export function describeStorage(name: string, harness: () => Promise<StorageHarn
       expect(all(disk)).toEqual([noop(1, 2)]);
     });
 
-    test("a gap, and an entry that was cut, are refused", async () => {
+    test("a gap and a compacted index are rejected", async () => {
       await written(disk, { entries: [noop(1, 1), noop(2, 1)], compactTo: baseAt(1, 1) });
       expect(() => disk.writeLog(logWrite({ entries: [noop(4, 1)] }), () => undefined)).toThrow("entry 4 beyond last 2");
       expect(() => disk.writeLog(logWrite({ entries: [noop(1, 1)] }), () => undefined)).toThrow("entry 1 was cut at 1");
@@ -123,10 +121,10 @@ export function describeStorage(name: string, harness: () => Promise<StorageHarn
       );
     });
 
-    /** What these entries weigh beside their command: head, proposal, and the name of their run. */
+    /** An entry's overhead beyond its command: header, proposal and run ID. */
     const aroundCommand = 64 + 16 + 5;
 
-    test("entries end with the one that reaches the limit, and there is always one", async () => {
+    test("a read stops after the entry that reaches the limit, and returns at least one", async () => {
       await written(disk, { entries: [1, 2, 3, 4, 5].map((index) => command(index, 1, 100 - aroundCommand)) });
       const read = (from: number, to: number, bytesMax: number) =>
         indexes(disk.log.entries({ from: toLogIndex(from), to: toLogIndex(to), bytesMax }));
@@ -138,7 +136,7 @@ export function describeStorage(name: string, harness: () => Promise<StorageHarn
       expect(() => read(5, 6, 1)).toThrow("entry 6 beyond last 5");
     });
 
-    test("after a cut the base stands before the first entry, and the rest is there", async () => {
+    test("compaction moves the base and keeps the later entries", async () => {
       await written(disk, { entries: [noop(1, 1), noop(2, 1), noop(3, 2), noop(4, 2), noop(5, 3)] });
       await written(disk, { compactTo: baseAt(3, 2) });
       for (const restarted of [false, true]) {
@@ -150,7 +148,7 @@ export function describeStorage(name: string, harness: () => Promise<StorageHarn
       }
     });
 
-    test("a cut of the whole log leaves the base, and the log goes on after it", async () => {
+    test("compacting the whole log leaves the base, and appends continue after it", async () => {
       await written(disk, { entries: [noop(1, 1), noop(2, 4)], compactTo: baseAt(2, 4) });
       expect(disk.log.lastIndex).toBe(2);
       await reopen();
@@ -177,7 +175,7 @@ export function describeStorage(name: string, harness: () => Promise<StorageHarn
           expect(disk.log.term(toLogIndex(1))).toBe(1);
           expect(disk.hardState).toEqual({ currentTerm: 0, votedFor: null, lostLog: null });
         }
-        await turn();
+        await nextIteration();
       }
       expect(disk.tables.get("requestOrder", "k")).toBe("new");
       expect(disk.log.term(toLogIndex(1))).toBe(2);
@@ -221,7 +219,7 @@ export function describeStorage(name: string, harness: () => Promise<StorageHarn
       }
     });
 
-    test("nothing is installed that was not received, and entries must follow the snapshot", async () => {
+    test("an install requires a received snapshot, and entries must follow it", async () => {
       expect(() => disk.installSnapshot({ hardState: undefined, entries: [] }, () => undefined)).toThrow("no complete snapshot");
       await state.receiveSnapshot({ meta: baseAt(7, 3), rows: [] });
       const install = (index: number) => () =>
@@ -230,7 +228,7 @@ export function describeStorage(name: string, harness: () => Promise<StorageHarn
       expect(install(7)).toThrow("entry 7 was cut at 7");
     });
 
-    test("log and tables are written at the same time, and a second write of either is refused", async () => {
+    test("the log and the tables are written concurrently, but a second write to either is rejected", async () => {
       const first = [written(disk, { entries: [noop(1, 1)] }), written(disk, { tableWrites: [put("k", "v")] })];
       expect(() => disk.writeLog(logWrite({}), () => undefined)).toThrow("a write of the log is under way");
       expect(() => disk.writeTables([], () => undefined)).toThrow("a write of the tables is under way");
@@ -238,7 +236,7 @@ export function describeStorage(name: string, harness: () => Promise<StorageHarn
       expect([disk.log.lastIndex, disk.tables.get("requestOrder", "k")]).toEqual([1, "v"]);
     });
 
-    test("the next write may start where the last one calls back", async () => {
+    test("the next write may start in the previous write's callback", async () => {
       await new Promise<void>((resolve) =>
         disk.writeLog(logWrite({ entries: [noop(1, 1)] }), () => disk.writeLog(logWrite({ entries: [noop(2, 1)] }), resolve)),
       );
@@ -257,13 +255,13 @@ export function describeStorage(name: string, harness: () => Promise<StorageHarn
         comment: "",
         wallTimeMs: 1_700_000_000_000,
       };
-      // The brands are made by the machine; here only the bytes matter.
+      // Only the bytes matter here, not the state machine's branded types.
       await written(disk, { tableWrites: [{ table: "config", key: "k", record } as unknown as TableWrite] });
       await reopen();
       expect(disk.tables.get("config", "k")).toEqual(record);
     });
 
-    test("a key that cannot be stored is refused before anything is written, and never found", async () => {
+    test("an unstorable key is rejected before anything is written, and is never found", async () => {
       for (const key of ["", "\ud800", "x".repeat(1979), "é".repeat(990)]) {
         expect(() => disk.writeTables([put("k", "v"), put(key, "v")], () => undefined)).toThrow("cannot be a key");
         expect(disk.tables.get("requestOrder", "k")).toBe(undefined);
@@ -273,13 +271,13 @@ export function describeStorage(name: string, harness: () => Promise<StorageHarn
       expect(disk.tables.get("requestOrder", "x".repeat(1978))).toBe("long");
     });
 
-    test("an iteration goes on seeing the state in which it began", async () => {
+    test("an iteration keeps seeing the state in which it started", async () => {
       await written(disk, { tableWrites: [put("a", "1"), put("b", "1"), put("c", "1")] });
       const seen: (readonly [string, string])[] = [];
       for (const row of disk.tables.range("requestOrder", {})) {
         seen.push(row);
         if (seen.length === 1) await written(disk, { tableWrites: [remove("b"), put("c", "2"), put("d", "2")] });
-        await turn();
+        await nextIteration();
       }
       expect(seen).toEqual([
         ["a", "1"],
@@ -350,7 +348,7 @@ export function describeStorage(name: string, harness: () => Promise<StorageHarn
       );
     });
 
-    test("any run of appends, replacements, cuts and restarts leaves the log of a plain list", async () => {
+    test("any sequence of appends, replacements, compactions and restarts matches a plain list", async () => {
       const step = fc.record({
         back: fc.nat(6),
         count: fc.nat(5),
@@ -387,7 +385,7 @@ export function describeStorage(name: string, harness: () => Promise<StorageHarn
   });
 }
 
-/** Lets the event loop go around once. */
-function turn(): Promise<void> {
+/** Waits for one event-loop iteration. */
+function nextIteration(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }

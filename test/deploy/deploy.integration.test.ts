@@ -1,6 +1,4 @@
-/**
- * This file holds everything under deploy/, the table of settings among it, against the table of options.
- */
+/** Checks the files under deploy/ against the table of settings. */
 import { spawnSync } from "node:child_process";
 import { X509Certificate } from "node:crypto";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
@@ -31,7 +29,7 @@ for (const path of [
   "deploy/systemd/keyhold.service",
   "deploy/systemd/keyhold.env.example",
 ]) {
-  test(`${path} names no variable that is neither an option nor one of the command`, () => {
+  test(`${path} names only variables that are server or CLI settings`, () => {
     const unknown = [...read(path).matchAll(/KEYHOLD_[A-Z0-9_]*[A-Z0-9]/g)].map(String).filter((name) => !variables.has(name));
     expect(unknown).toEqual([]);
   });
@@ -57,7 +55,7 @@ describe("Dockerfile", () => {
     ]);
   });
 
-  test("the volume is the data folder, and belongs to the user", () => {
+  test("the volume is the data directory, and belongs to the user", () => {
     const folder = /KEYHOLD_DATA_DIR=(\S+)/.exec(text)?.[1];
     expect(folder).toBe("/var/lib/keyhold");
     expect(text).toContain(`VOLUME ${folder}\n`);
@@ -123,7 +121,8 @@ describe("compose.yaml", () => {
     const folder = mkdtempSync(join(tmpdir(), "keyhold-compose-"));
     try {
       const [, , script = ""] = certs?.entrypoint ?? [];
-      // As Docker reads it, with the checkout's command and a folder in place of the volume.
+      // The script as Docker reads it, with the checkout's CLI and a directory in place of the
+      // volume.
       const here = script
         .replaceAll("$$", "$")
         .replace("dist/bin/keyhold.js", "--import tsx src/cli/main.ts")
@@ -159,7 +158,7 @@ describe("systemd", () => {
     });
   });
 
-  test("the unit stops a node with more patience than the node has itself", () => {
+  test("the unit's stop timeout is longer than the node's own", () => {
     const seconds = Number(/^TimeoutStopSec=(\d+)$/m.exec(read("deploy/systemd/keyhold.service"))?.[1]);
     expect(seconds * 1000).toBeGreaterThan(options.shutdownGraceMs.default);
   });

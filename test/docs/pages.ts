@@ -14,10 +14,10 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
-/** The checkout. */
+/** The repository root. */
 export const root = fileURLToPath(new URL("../..", import.meta.url));
 
-/** A fenced block that a test runs, or compares with what came out. */
+/** A fenced block that a test runs or compares with output. */
 export type Block = {
   /** `README.md:35`, for messages. */
   readonly place: string;
@@ -40,7 +40,7 @@ function readPage(path: string): string {
   return readFileSync(join(root, path), "utf8");
 }
 
-/** The marked blocks of a page, in its order. Throws on a mark that means nothing. */
+/** A page's marked blocks, in order. Throws on an unknown mark. */
 export function blocksOf(page: string): readonly Block[] {
   const text = readPage(page);
   return [...text.matchAll(/^```(\S+) (\S+)(?: (\S+))?\n([\s\S]*?)^```$/gm)].map((match) => {
@@ -56,7 +56,7 @@ function proseOf(page: string): string {
   return readPage(page).replaceAll(/^```[\s\S]*?^```$/gm, "");
 }
 
-/** What a page links to, as it is written. */
+/** A page's link targets, as written. */
 export function linksOf(page: string): readonly string[] {
   return [...proseOf(page).matchAll(/\]\(([^()\s]+)\)/g)].map((match) => match[1] ?? "");
 }
@@ -74,7 +74,7 @@ export function anchorsOf(page: string): ReadonlySet<string> {
   );
 }
 
-/** What a block shows, as a pattern: `...` is any text within a line. */
+/** A regular expression for an output block, in which `...` matches any text within a line. */
 export function outputPattern(text: string): string {
   return text
     .replaceAll(/[\\^$.*+?()[\]{}|]/g, "\\$&")

@@ -1,6 +1,6 @@
 /**
- * This file mutates frames that real nodes sent: bytes flipped, cut, doubled and swapped between frames, and numbers replaced
- * by those at which code breaks. The same seed makes the same frames.
+ * Mutates frames captured from real nodes: flips, truncates, duplicates and splices bytes, and
+ * inserts boundary values. The same seed produces the same frames.
  */
 import { Buffer } from "node:buffer";
 import { InvariantViolation } from "../../src/base/assert.ts";
@@ -9,7 +9,7 @@ import type { Message } from "../../src/raft/types.ts";
 import { frameHeaderBytes } from "../../src/transport/frame.ts";
 import { decodeMessage, encodeMessage } from "../../src/transport/wire.ts";
 
-/** 0 <= random() < 1, decided by the seed (mulberry32). */
+/** A seeded generator in [0, 1), using mulberry32. */
 export function seededRandom(seed: number): () => number {
   let state = seed >>> 0;
   return () => {
@@ -24,7 +24,7 @@ const edges = [0, 1, 2, 255, 256, 2 ** 31, 2 ** 32 - 1, 2 ** 32, 2 ** 52, 2 ** 5
 
 const integerEdges = edges.filter((edge) => Number.isSafeInteger(edge) && edge >= 0);
 
-/** One to four changes to a copy of one of `frames`. */
+/** Applies one to four byte-level mutations to a copy of one of `frames`. */
 export function mutated(frames: readonly Buffer[], random: () => number): Buffer {
   const below = (bound: number) => Math.floor(random() * bound);
   const one = () => frames[below(frames.length)] ?? Buffer.alloc(1);
@@ -67,7 +67,7 @@ export function mutated(frames: readonly Buffer[], random: () => number): Buffer
   return bytes;
 }
 
-/** One of `frames` with one to three of its message's numbers and flags changed: nearly always a message again. */
+/** Changes one to three numbers or flags in one of `frames`. The result almost always decodes. */
 export function lied(frames: readonly Buffer[], random: () => number): Buffer {
   const frame = frames[Math.floor(random() * frames.length)] ?? Buffer.alloc(1);
   let message = decodeMessage(frame);
@@ -75,7 +75,7 @@ export function lied(frames: readonly Buffer[], random: () => number): Buffer {
   try {
     return encodeMessage(message).subarray(frameHeaderBytes);
   } catch (error) {
-    // No piece of a log any more: not even a liar can send it.
+    // The entries no longer form a log, so even a faulty peer could not encode them.
     if (error instanceof InvariantViolation) return frame;
     throw error;
   }

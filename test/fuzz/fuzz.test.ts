@@ -1,14 +1,12 @@
-/**
- * This file sends mutated frames to living nodes in the gate; `make fuzz` sends a million.
- */
+/** A short fuzz run against live nodes for CI. `make fuzz` sends a million frames. */
 import { expect, test } from "vitest";
-import { runLiars } from "./liars.ts";
-import { runStrangers } from "./strangers.ts";
+import { runLiars } from "./faulty-peers.ts";
+import { runStrangers } from "./unauthenticated-peers.ts";
 
-test("20,000 mutated frames of members and of unknown nodes kill no node", { timeout: 120_000 }, () => {
+test("20,000 mutated frames from members and unknown nodes crash no node", { timeout: 120_000 }, () => {
   const counts = runLiars({ frames: 20_000, seed: 1 });
   expect([...counts.deaths]).toEqual([]);
-  // Time passed wherever nodes went on talking: nothing is repeated at the speed of the network.
+  // No livelock: nodes never exchange messages endlessly without time passing.
   expect(counts.restless).toBe(0);
   expect(counts.frames).toBe(20_000);
   expect(counts.heard).toBeGreaterThan(1000);
@@ -19,7 +17,7 @@ test("the same seed sends the same frames", () => {
   expect(runLiars({ frames: 1000, seed: 7 })).toEqual(runLiars({ frames: 1000, seed: 7 }));
 });
 
-test("callers without the secret are refused by every node, whatever they write", { timeout: 60_000 }, async () => {
+test("every node rejects callers without the secret, whatever they send", { timeout: 60_000 }, async () => {
   const counts = await runStrangers({ calls: 300, seed: 1 });
   expect(counts).toMatchObject({ calls: 300, messagesHeard: 0 });
   expect(counts.answered).toBeGreaterThan(200);

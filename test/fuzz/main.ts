@@ -1,9 +1,9 @@
 /**
- * This file is `make fuzz`: mutated frames against living nodes, for a number of frames or of minutes, whichever ends first.
- * It prints what became of them, and fails when a node died or a stranger was heard.
+ * `make fuzz`: sends mutated frames to live nodes until a frame count or a time limit is reached.
+ * Prints the outcomes, and fails if a node crashed or accepted an unauthenticated message.
  */
-import { runLiars } from "./liars.ts";
-import { runStrangers } from "./strangers.ts";
+import { runLiars } from "./faulty-peers.ts";
+import { runStrangers } from "./unauthenticated-peers.ts";
 
 const [frames = "1000000", minutes = "10", seed = "1"] = process.argv.slice(2);
 const strangers = await runStrangers({ calls: Math.ceil(Number(frames) / 200), seed: Number(seed) });

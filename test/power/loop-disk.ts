@@ -1,6 +1,7 @@
 /**
- * This file is a file system in a file, whose power can be cut: the kernel then forgets at once what it had not written to that file, refuses
- * every later access, and the next mount finds what a machine finds after a power failure. It needs root, and a kernel with loop devices.
+ * A loop-mounted file system with simulated power cuts. The kernel discards unwritten data and
+ * fails all further access, and the next mount sees what a real power failure would leave. Requires
+ * root and loop device support.
  */
 import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, truncateSync, writeFileSync } from "node:fs";
@@ -8,10 +9,9 @@ import { join } from "node:path";
 
 /** The file systems whose power can be cut. */
 export const fileSystems = ["ext4", "xfs"] as const;
-/** One of them. */
 export type FileSystem = (typeof fileSystems)[number];
 
-/** The smallest that mkfs.xfs makes is 300 MiB. The file has holes, so it takes what is written. */
+/** mkfs.xfs needs at least 300 MiB. The file is sparse. */
 const diskBytes = 320 * 1024 * 1024;
 
 /** One file system in a file. Must be disposed of. */
@@ -19,11 +19,11 @@ export class LoopDisk {
   readonly #fileSystem: FileSystem;
   readonly #folder: string;
   readonly #file: string;
-  /** Where it is mounted. */
+  /** The mount point. */
   readonly path: string;
   #mounted = false;
 
-  /** Makes an empty one, in a file below `parent`. */
+  /** Creates an empty file system in a file under `parent`. */
   constructor(fileSystem: FileSystem, parent: string) {
     this.#fileSystem = fileSystem;
     this.#folder = mkdtempSync(join(parent, "keyhold-power-"));
@@ -41,7 +41,7 @@ export class LoopDisk {
     run(`mkfs.${this.#fileSystem}`, "-q", this.#file);
   }
 
-  /** What a machine does with it at its start: replays the journal of the file system. */
+  /** Mounts it and replays the journal, as at boot. */
   mount(): void {
     run("mount", "-o", "loop", this.#file, this.path);
     this.#mounted = true;
@@ -52,7 +52,7 @@ export class LoopDisk {
     run("xfs_io", "-x", "-c", options.journal ? "shutdown -f" : "shutdown", this.path);
   }
 
-  /** No process may use it any more. */
+  /** No process may still be using it. */
   unmount(): void {
     run("umount", this.path);
     this.#mounted = false;

@@ -1,11 +1,11 @@
 /**
- * This file cuts the power of real file systems under a storage that is being written, again and again, and compares what is there after it with
- * what was acknowledged before. Run it as root, on Linux, with the packages e2fsprogs and xfsprogs:
+ * Repeatedly cuts power to real file systems during storage writes, and compares what survives with
+ * what was acknowledged. Run it as root on Linux, with e2fsprogs and xfsprogs installed:
  *
- *     make build-tools && unshare --mount node dist/test/power/main.js --cuts 100
+ * `make build-tools && unshare --mount node dist/test/power/main.js --cuts 100`
  *
- * `unshare` keeps what is mounted from other processes, which could hold it after a cut. With `--without-sync` the log is written without waiting
- * for the disk, and the run fails unless that loses something.
+ * `unshare` hides the mounts from other processes, which could keep them busy after a cut.
+ * `--without-sync` writes the log without syncing, and the run then fails unless data is lost.
  */
 import { spawn } from "node:child_process";
 import { randomInt } from "node:crypto";
@@ -20,7 +20,7 @@ import { type FileSystem, fileSystems, LoopDisk } from "./loop-disk.ts";
 const { values } = parseArgs({
   options: {
     cuts: { type: "string", default: "100" },
-    // Memory will do: what is forgotten is what the kernel had not written to this file.
+    // tmpfs is enough: a cut discards whatever the kernel had not written to this file.
     folder: { type: "string", default: "/dev/shm" },
     "file-system": { type: "string", multiple: true, default: [...fileSystems] },
     "without-sync": { type: "boolean", default: false },
@@ -28,11 +28,11 @@ const { values } = parseArgs({
 });
 const writer = join(import.meta.dirname, `power-writer-process${extname(import.meta.filename)}`);
 const mode = values["without-sync"] ? "without-sync" : "synced";
-/** Lines of a writer after which the power may be cut. */
+/** The most lines that a writer prints before the power is cut. */
 const linesMax = 250;
 
 let interrupted = false;
-// Ctrl-C ends the writer as well. What is mounted is unmounted then.
+// Ctrl-C also stops the writer, after which the disk is unmounted.
 for (const signal of ["SIGINT", "SIGTERM"]) {
   process.once(signal, () => {
     interrupted = true;
@@ -49,7 +49,8 @@ async function cutAgainAndAgain(fileSystem: FileSystem): Promise<void> {
   let acknowledged = new Acknowledged();
   let writes = 0;
   let losses = 0;
-  // A cut counts when the next writer has seen what it left; after a loss the disk begins anew.
+  // A cut counts once the next writer has checked the result. After a loss, the disk is
+  // reformatted.
   let isNew = true;
   for (let cuts = 0; cuts < Number(values.cuts); ) {
     await runUntilCut(disk, acknowledged, { journal: cuts % 2 === 0 });
@@ -70,15 +71,15 @@ async function cutAgainAndAgain(fileSystem: FileSystem): Promise<void> {
   if (losses > 0 !== values["without-sync"]) process.exitCode = 1;
 }
 
-/** Each writer first says what the cut before it has left. */
+/** Each writer first reports what the previous cut left. */
 async function runUntilCut(disk: LoopDisk, acknowledged: Acknowledged, options: { readonly journal: boolean }): Promise<void> {
   disk.mount();
-  // Every fourth time, the writer goes on from a write that did not reach the disk before its process ended.
-  if (mode === "synced" && randomInt(4) === 0) await runWriter(disk, "one-in-memory", (line) => acknowledged.hear(line));
-  // Every fourth time while it opens the storage, or soon after that.
+  // One time in four, start from a write that was not synced before its process exited.
+  if (mode === "synced" && randomInt(4) === 0) await runWriter(disk, "one-in-memory", (line) => acknowledged.onLine(line));
+  // One time in four, cut while the writer opens the storage or soon after.
   let linesLeft = randomInt(4) === 0 ? randomInt(1, 10) : randomInt(10, linesMax);
   const errors = await runWriter(disk, mode, (line) => {
-    acknowledged.hear(line);
+    acknowledged.onLine(line);
     if (--linesLeft !== 0) return;
     acknowledged.cut();
     disk.cutPower(options);
@@ -87,14 +88,17 @@ async function runUntilCut(disk: LoopDisk, acknowledged: Acknowledged, options: 
   disk.unmount();
 }
 
-/** Resolves, when the process has ended, with what it wrote to its standard error: a failing disk makes LMDB and Node.js say much. */
-async function runWriter(disk: LoopDisk, how: string, hear: (line: string) => void): Promise<string> {
+/**
+ * Resolves on exit with the process's stderr, where LMDB and Node.js report a failing disk at
+ * length.
+ */
+async function runWriter(disk: LoopDisk, how: string, onLine: (line: string) => void): Promise<string> {
   const child = spawn(process.execPath, [...process.execArgv, writer, join(disk.path, "data"), how], {
     stdio: ["ignore", "pipe", "pipe"],
   });
   const closed = once(child, "close");
   const errors = text(child.stderr);
-  for await (const line of createInterface({ input: child.stdout })) hear(line);
+  for await (const line of createInterface({ input: child.stdout })) onLine(line);
   await closed;
   return errors;
 }

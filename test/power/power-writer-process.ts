@@ -1,8 +1,10 @@
 /**
- * This file is a process that opens the storage in the folder of its first argument, says what it found there, and then writes entries, votes,
- * tables and snapshots until the disk fails. Of each write it says on standard output what the storage holds after it, once when the write begins
- * and once when it was acknowledged. With `without-sync` as second argument, records of the log are written without O_DSYNC; with `one-in-memory`
- * one such record is, and the process ends there: so a write may end that the disk refused.
+ * Opens the storage in the directory given as the first argument and reports its contents. Then
+ * writes entries, votes, tables and snapshots until the disk fails. For each write it prints the
+ * expected state twice: when the write starts and when it is acknowledged.
+ *
+ * The second argument `without-sync` writes log records without O_DSYNC. `one-in-memory` writes one
+ * such record and exits, like a process whose last write the disk rejected.
  */
 import { randomInt } from "node:crypto";
 import fs, { constants, writeSync } from "node:fs";
@@ -56,7 +58,7 @@ async function writeLog(writes: number): Promise<void> {
   }
 }
 
-/** Mostly new entries; now and then a vote, entries in place of others, or a cut. */
+/** Mostly new entries, and occasionally a vote, a truncation or a compaction. */
 function nextLogWrite(): LogWrite {
   const last = lastOf(log);
   const { hardState } = log;
@@ -67,7 +69,7 @@ function nextLogWrite(): LogWrite {
     return logWrite({ hardState: next, entries: entriesFrom(randomInt(committed, last + 1) + 1, next.currentTerm) });
   }
   const entries = entriesFrom(last + 1, hardState.currentTerm);
-  // What was applied is in the tables durably, so the log may begin after it.
+  // Applied entries are durable in the tables, so they can be compacted.
   return logWrite({ entries, compactTo: kind === 2 ? baseAt(...tables.applied) : undefined });
 }
 
@@ -85,7 +87,7 @@ async function writeTables(writes: number): Promise<void> {
   }
 }
 
-/** The own tables as a snapshot, with a new vote and other entries after it. */
+/** Installs the current tables as a snapshot, with a new vote and different entries after it. */
 async function installSnapshot(): Promise<void> {
   const base = baseAt(...tables.applied);
   const source = storage.openSnapshot({ meta: base, chunkBytesMax: 64 * 1024 });
@@ -114,14 +116,14 @@ function say(what: string, value: unknown = null): void {
   writeSync(1, `${what} ${JSON.stringify(value)}\n`);
 }
 
-/** At once, as production does: after a failed write LMDB's memory cannot be trusted to survive an orderly exit. */
+/** Exits immediately, as in production: after a failed write, LMDB may not survive a clean exit. */
 function end(error: unknown): never {
   say("ends", error instanceof Error ? error.message : String(error));
   process.kill(process.pid, "SIGKILL");
   throw error;
 }
 
-/** A segment is still made durably: only what is written into it later is not. */
+/** Segments are still created durably. Only later writes to them are not synced. */
 function openWithoutSync(): void {
   const { openSync } = fs;
   const without = (path: string, flags: string | number, permissions?: number) =>

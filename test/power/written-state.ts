@@ -1,6 +1,6 @@
 /**
- * This file says in one line of text what a storage must hold after a write, and what it does hold. What is in an entry and in a row follows from
- * its number, so that any other content shows.
+ * Describes a storage's expected and actual state as one line of text. The content of each entry
+ * and row is derived from its number, so that corruption is detectable.
  */
 import { isDeepStrictEqual } from "node:util";
 import { assert } from "../../src/base/assert.ts";
@@ -18,7 +18,9 @@ export type LogState = {
   readonly terms: readonly number[];
 };
 
-/** The entry of this index and term. Some need several pages of the disk, a few more than a segment has left. */
+/**
+ * The entry for this index and term. Some span several disk pages, and a few overflow a segment.
+ */
 export function entryOf(index: number, term: number): Entry {
   const number = index * 31 + term;
   return command(index, term, number % 23 === 0 ? 60_000 : (number * 97) % 3000);
@@ -58,7 +60,7 @@ export type TablesState = {
   readonly rows: Readonly<Record<string, number>>;
 };
 
-/** The rows that transaction `number` writes: several, of which it must leave all or none. */
+/** The rows that transaction `number` writes. Either all or none must survive. */
 export function rowsOf(number: number): readonly TableWrite[] {
   return [number % 7, 7 + (number % 11), 18 + (number % 13)].map((row) => ({
     ...{ table: "requestOrder", key: `row${String(row).padStart(2, "0")}` },
@@ -82,7 +84,9 @@ export function tablesStateOf({ tables }: Pick<LmdbStorage, "tables">): TablesSt
   return { applied: [appliedIndex, appliedTerm], rows };
 }
 
-/** Transaction `number`, which says that the entries up to `applied` were applied, and what the tables must hold after it. */
+/**
+ * Transaction `number`, which marks entries up to `applied` as applied, and the resulting state.
+ */
 export function tablesWrite(before: TablesState, number: number, applied: readonly [index: number, term: number]) {
   const writes: readonly TableWrite[] = [appliedAt(baseAt(...applied)), ...rowsOf(number)];
   const rows = { ...before.rows, ...Object.fromEntries(rowsOf(number).map(({ key }) => [key, number])) };

@@ -1,6 +1,4 @@
-/**
- * This file opens the pages of a node in the Chromium on the path, and notes whatever a strict reader would object to.
- */
+/** Opens a node's pages in the Chromium on the PATH, and records errors and policy violations. */
 import { existsSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import axe from "axe-core";
@@ -11,42 +9,44 @@ const executablePath = (process.env["PATH"] ?? "")
   .map((folder) => join(folder, "chromium"))
   .find((path) => existsSync(path));
 
-/** Missing only outside of CI, where `.ci/packages` installs it. */
+/** Always true in CI, where `.ci/packages` installs it. */
 export const hasBrowser = process.env["CI"] === "true" || executablePath !== undefined;
 
-/** Starts it; it asks nothing of the network by itself. */
+/** Starts Chromium with its background networking disabled. */
 export function startBrowser(): Promise<Browser> {
   if (executablePath === undefined) throw new Error("chromium is not on the path");
   const quiet = ["--disable-background-networking", "--disable-component-update", "--disable-sync", "--no-first-run"];
   return chromium.launch({ executablePath, args: ["--disable-gpu", "--disable-quic", ...quiet] });
 }
 
-/** A page, and what it should not have done: errors, breaches of the policy, requests to others than its node. */
-export type Watched = { readonly page: Page; readonly objections: readonly string[] };
+/** A page and its problems: errors, CSP violations, and requests to other hosts. */
+export type Watched = { readonly page: Page; readonly problems: readonly string[] };
 
-/** Opens `url`. */
 export async function openPage(
   browser: Browser,
   url: string,
   look: { readonly colorScheme?: "light" | "dark"; readonly width?: number } = {},
 ): Promise<Watched> {
   const { colorScheme = "light", width = 1280 } = look;
-  // The policy of the page holds; axe is put in from outside of it.
+  // The page's CSP stays enforced, and axe is injected from outside it.
   const context = await browser.newContext({ colorScheme, viewport: { width, height: 900 } });
   const page = await context.newPage();
-  const objections: string[] = [];
-  page.on("pageerror", (error) => objections.push(error.message));
+  const problems: string[] = [];
+  page.on("pageerror", (error) => problems.push(error.message));
   page.on("console", (message) => {
-    if (/Content Security Policy/i.test(message.text())) objections.push(message.text());
+    if (/Content Security Policy/i.test(message.text())) problems.push(message.text());
   });
   page.on("request", (request) => {
-    if (new URL(request.url()).host !== new URL(url).host) objections.push(`asked ${request.url()}`);
+    if (new URL(request.url()).host !== new URL(url).host) problems.push(`asked ${request.url()}`);
   });
   await page.goto(url);
-  return { page, objections };
+  return { page, problems };
 }
 
-/** What axe finds wrong with the page: rule and element. Animations are held at their beginning, so that it does not matter when it looks. */
+/**
+ * Returns axe's violations, by rule and element. Animations are frozen at their start, so that the
+ * result does not depend on timing.
+ */
 export async function findings(page: Page): Promise<readonly string[]> {
   if (!(await page.evaluate("'axe' in window"))) await page.evaluate(axe.source);
   await page.evaluate(holdAnimations);
@@ -56,7 +56,7 @@ export async function findings(page: Page): Promise<readonly string[]> {
   return found as readonly string[];
 }
 
-/** Begins the animation of every element anew, also one that has ended, and stops it there. */
+/** Rewinds and pauses every animation, including finished ones. */
 const holdAnimations = `{
   const animated = [...document.querySelectorAll("*")].filter((element) => getComputedStyle(element).animationName !== "none");
   for (const element of animated) element.style.animationName = "none";

@@ -1,6 +1,4 @@
-/**
- * This file uses the page of a node as people do, on a real cluster: what happens there must show at once, and nobody may be locked out of it.
- */
+/** Browser tests of the web UI on a real cluster: live updates, editing and accessibility. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
@@ -15,7 +13,7 @@ import { findings, hasBrowser, openPage, startBrowser } from "./browser.ts";
 
 const views = ["cluster", "config/app/pool", "locks", "leases", "live", "access"] as const;
 
-test("everything that the page loads is below 80 kB when it is packed", () => {
+test("everything that the page loads is below 80 kB compressed", () => {
   const packed = ["ui.html", "main.js", "style.css", "icon.svg"].map(
     (name) => gzipSync(readFileSync(join(projectRoot(), "dist/ui", name))).length,
   );
@@ -25,7 +23,7 @@ test("everything that the page loads is below 80 kB when it is packed", () => {
 describe.skipIf(!hasBrowser)("the page", () => {
   let cluster: TestCluster;
   let browser: Browser;
-  /** The page is of a node that does not lead at first. */
+  /** The page is served by a node that starts as a follower. */
   let node: TestNode;
 
   const put = async (key: string, json: unknown) => {
@@ -45,20 +43,20 @@ describe.skipIf(!hasBrowser)("the page", () => {
     await cluster?.[Symbol.asyncDispose]();
   });
 
-  test("shows what somebody else writes", async () => {
-    const { page, objections } = await openPage(browser, `${node.apiUrl}/ui#config/app/pool`);
+  test("shows another client's writes", async () => {
+    const { page, problems } = await openPage(browser, `${node.apiUrl}/ui#config/app/pool`);
     await page.getByTestId("value").getByText("20").waitFor();
     await put("app/pool", { size: 21, idle: 5 });
     await page.getByTestId("value").getByText("21").waitFor();
     await put("app/new", true);
     await page.getByTestId("key-app/new").waitFor();
-    expect(objections).toEqual([]);
+    expect(problems).toEqual([]);
     await page.context().close();
   });
 
-  test("saves only over what the writer has seen, and puts both changes together", async () => {
+  test("saves only over the version that the user saw, and shows both changes on a conflict", async () => {
     await put("app/edited", { size: 20, idle: 5 });
-    const { page, objections } = await openPage(browser, `${node.apiUrl}/ui#config/app/edited`);
+    const { page, problems } = await openPage(browser, `${node.apiUrl}/ui#config/app/edited`);
     await page.getByRole("button", { name: "Edit" }).click();
     await page.getByLabel("Value (JSON)").fill('{ "size": 50, "idle": 5 }');
     await put("app/edited", { size: 20, idle: 7 });
@@ -71,28 +69,28 @@ describe.skipIf(!hasBrowser)("the page", () => {
     await page.getByRole("button", { name: "Save" }).click();
     await page.getByTestId("value").waitFor();
     expect((await call(node.apiUrl, { path: "/v1/config/app/edited" }))?.body["value"]).toEqual({ size: 50, idle: 7 });
-    expect(objections).toEqual([]);
+    expect(problems).toEqual([]);
     await page.context().close();
   });
 
-  test("says why a value was refused, and keeps what was typed", async () => {
+  test("explains why a value was rejected, and keeps the user's input", async () => {
     await put("app/strict/pool", { size: 20 });
     await put("_schemas/app/strict/", { properties: { size: { type: "integer" } } });
-    const { page, objections } = await openPage(browser, `${node.apiUrl}/ui#config/app/strict/pool`);
+    const { page, problems } = await openPage(browser, `${node.apiUrl}/ui#config/app/strict/pool`);
     await page.getByRole("button", { name: "Edit" }).click();
     const value = page.getByLabel("Value (JSON)");
     await value.fill('{ "size": "many" }');
     await page.getByRole("button", { name: "Save" }).click();
     await see(page, 'Nothing was written: "app/strict/pool" at /size must be integer');
     expect(await value.inputValue()).toBe('{ "size": "many" }');
-    // The browser notes each answer that is an error.
-    expect(objections.filter((text) => !text.includes("422"))).toEqual([]);
+    // The browser logs every error response.
+    expect(problems.filter((text) => !text.includes("422"))).toEqual([]);
     await page.context().close();
   });
 
   test("approves a staged change, and promotes a rollout", async () => {
     await put("_staged/app/decided", "proposed");
-    const { page, objections } = await openPage(browser, `${node.apiUrl}/ui#config/_staged/app/decided`);
+    const { page, problems } = await openPage(browser, `${node.apiUrl}/ui#config/_staged/app/decided`);
     const stored = async () => (await call(node.apiUrl, { path: "/v1/config/app/decided" }))?.body["value"];
     await page.getByRole("button", { name: "Approve" }).click();
     await expect.poll(stored, { timeout: 10_000 }).toBe("proposed");
@@ -102,16 +100,16 @@ describe.skipIf(!hasBrowser)("the page", () => {
     expect(await findings(page)).toEqual([]);
     await page.getByRole("button", { name: "Promote" }).click();
     await expect.poll(stored, { timeout: 10_000 }).toBe("rolled out");
-    expect(objections).toEqual([]);
+    expect(problems).toEqual([]);
     await page.context().close();
   });
 
-  test("lists the versions of a key in pages, and rolls back only over what was compared", async () => {
+  test("paginates a key's versions, and rolls back only over the compared version", async () => {
     const path = "/v1/config/app/past";
     const first = await call(node.apiUrl, { method: "PUT", path, json: { size: 0 }, headers: { "keyhold-comment": "to begin" } });
     for (let size = 1; size <= 10; size++) await put("app/past", { size });
     const look = { colorScheme: "dark", width: 390 } as const;
-    const { page, objections } = await openPage(browser, `${node.apiUrl}/ui#config/app/past`, look);
+    const { page, problems } = await openPage(browser, `${node.apiUrl}/ui#config/app/past`, look);
     const rows = () => page.getByRole("region", { name: "Diff" }).locator("tbody tr").allInnerTexts();
     const stored = async () => (await call(node.apiUrl, { path }))?.body;
     await page.getByRole("button", { name: "Older versions" }).click();
@@ -129,15 +127,15 @@ describe.skipIf(!hasBrowser)("the page", () => {
     await rollBack(page);
     await see(page, "Version 13");
     expect(await stored()).toMatchObject({ value: { size: 0 }, comment: "it was better" });
-    expect(objections).toEqual([]);
+    expect(problems).toEqual([]);
     await page.context().close();
   });
 
-  test("brings a deleted key back, and says why when it cannot", async () => {
+  test("restores a deleted key, and explains why when it cannot", async () => {
     await put("app/gone/pool", "many");
     await call(node.apiUrl, { method: "DELETE", path: "/v1/config/app/gone/pool" });
     await put("_schemas/app/gone/", { type: "integer" });
-    const { page, objections } = await openPage(browser, `${node.apiUrl}/ui#config/app/gone/pool`);
+    const { page, problems } = await openPage(browser, `${node.apiUrl}/ui#config/app/gone/pool`);
     await page.getByRole("button", { name: "Compare" }).click();
     await rollBack(page);
     await see(page, /Nothing was written: .* must be integer/);
@@ -145,20 +143,20 @@ describe.skipIf(!hasBrowser)("the page", () => {
     await put("_schemas/app/gone/", { type: "string" });
     await rollBack(page);
     expect(await page.getByTestId("value").innerText()).toBe('"many"');
-    expect(objections).toEqual([]);
+    expect(problems).toEqual([]);
     await page.context().close();
   });
 
-  test("counts down as the cluster does, and breaks a lock for whoever types its name", async () => {
+  test("counts down with the cluster, and breaks a lock once the user types its name", async () => {
     await call(node.apiUrl, { method: "POST", path: "/v1/locks/job/acquire", json: { ttlMs: 50_000, owner: "me" } });
-    const { page, objections } = await openPage(browser, `${node.apiUrl}/ui#locks`);
+    const { page, problems } = await openPage(browser, `${node.apiUrl}/ui#locks`);
     const remaining = page.getByTestId("lock-job").getByTestId("remaining");
     await remaining.waitFor();
     const leftMs = async () => {
       const held = await call(node.apiUrl, { path: "/v1/locks/job" });
       return ((held?.body["holders"] ?? []) as readonly { readonly remainingMs: number }[])[0]?.remainingMs ?? Number.NaN;
     };
-    // The cluster is asked before and after, so that the time between the looks does not count.
+    // Query the cluster before and after, so that the test's own delay does not matter.
     const [beforeMs, shown, afterMs] = [await leftMs(), await remaining.innerText(), await leftMs()];
     expect(1_000 * Number.parseFloat(shown)).toBeLessThan(beforeMs + 1_500);
     expect(1_000 * Number.parseFloat(shown)).toBeGreaterThan(afterMs - 1_500);
@@ -168,27 +166,27 @@ describe.skipIf(!hasBrowser)("the page", () => {
     await page.getByLabel("To confirm, type job").fill("job");
     await certain.click();
     await see(page, "No locks are held");
-    expect(objections).toEqual([]);
+    expect(problems).toEqual([]);
     await page.context().close();
   });
 
-  test("shows all holders of a shared lock, and asks them to let go", async () => {
+  test("shows all holders of a shared lock, and requests their release", async () => {
     for (const owner of ["first reader", "second reader"])
       await call(node.apiUrl, { method: "POST", path: "/v1/locks/report/acquire", json: { ttlMs: 60_000, owner, limit: 2 } });
-    const { page, objections } = await openPage(browser, `${node.apiUrl}/ui#locks`);
+    const { page, problems } = await openPage(browser, `${node.apiUrl}/ui#locks`);
     await see(page, "second reader");
     await page.getByRole("button", { name: "Request release of report" }).click();
     await see(page, "release requested");
-    expect(objections).toEqual([]);
+    expect(problems).toEqual([]);
     await page.context().close();
   });
 
-  test("shows leaders, candidates and members of groups by their values, and says how to read them", async () => {
+  test("shows leaders, candidates and group members by their values, and how to read them", async () => {
     const post = (path: string, json: object) => call(node.apiUrl, { method: "POST", path, json: { ttlMs: 60_000, ...json } });
     await post("/v1/elections/scheduler/campaign", { value: "host-a" });
     await post("/v1/groups/workers/join", { member: "w1", value: "host-c" });
     const candidate = post("/v1/elections/scheduler/campaign", { value: "host-b", waitMs: 60_000 });
-    const { page, objections } = await openPage(browser, `${node.apiUrl}/ui#locks`);
+    const { page, problems } = await openPage(browser, `${node.apiUrl}/ui#locks`);
     await see(page, "Elections and groups are locks too");
     expect(await page.getByTestId("lock-workers/w1").innerText()).toContain("host-c");
     expect(await page.getByTestId("lock-scheduler").innerText()).toContain("host-a");
@@ -196,12 +194,12 @@ describe.skipIf(!hasBrowser)("the page", () => {
     await see(page, "host-b");
     await call(node.apiUrl, { method: "DELETE", path: "/v1/locks/scheduler/holder" });
     await candidate;
-    expect(objections).toEqual([]);
+    expect(problems).toEqual([]);
     await page.context().close();
   });
 
   test("shows a change of a kind that a newer node added", async () => {
-    const { page, objections } = await openPage(browser, `${node.apiUrl}/ui#live`);
+    const { page, problems } = await openPage(browser, `${node.apiUrl}/ui#live`);
     await page.routeWebSocket(/socket\.io/, (socket) => {
       socket.connectToServer().onMessage((message) => socket.send(String(message).replace('"configPut"', '"configRenamed"')));
     });
@@ -209,22 +207,22 @@ describe.skipIf(!hasBrowser)("the page", () => {
     await see(page, "New changes appear here");
     await put("app/renamed", 1);
     await see(page, /configRenamed.*"key":"app\/renamed"/);
-    expect(objections).toEqual([]);
+    expect(problems).toEqual([]);
     await page.context().close();
   });
 
-  test("has nothing that axe objects to, in light and in dark, wide and narrow; nor have the references", async () => {
+  test("has no axe violations in light or dark, wide or narrow, and neither have the reference pages", async () => {
     await call(node.apiUrl, { method: "POST", path: "/v1/locks/axe/acquire", json: { ttlMs: 60_000, owner: "me" } });
     for (const { seen, ...look } of [
       { colorScheme: "light", seen: views },
       { colorScheme: "dark", width: 390, seen: ["cluster", "config/app/pool", "locks"] },
     ] as const) {
-      const { page, objections } = await openPage(browser, `${node.apiUrl}/ui`, look);
+      const { page, problems } = await openPage(browser, `${node.apiUrl}/ui`, look);
       for (const view of seen) {
         await page.evaluate(`location.hash = ${JSON.stringify(view)}`);
         await page.locator("main .ways").waitFor();
         expect(await findings(page), `${view} ${look.colorScheme}`).toEqual([]);
-        // Of three widths none makes people scroll sideways.
+        // None of the three widths scrolls horizontally.
         for (const width of [390, 820, 1440]) {
           await page.setViewportSize({ width, height: 900 });
           expect(await page.evaluate("document.documentElement.scrollWidth"), `${view} at ${width}`).toBeLessThanOrEqual(width);
@@ -234,29 +232,29 @@ describe.skipIf(!hasBrowser)("the page", () => {
       await page.route("**/v1/cluster/nodes", (request) => request.abort());
       await see(page, "The node that served this page is unreachable");
       expect(await findings(page), `without its node, ${look.colorScheme}`).toEqual([]);
-      expect(objections).toEqual([]);
+      expect(problems).toEqual([]);
       await page.context().close();
     }
-    // Of thousands of elements, those of a few articles: the others are made by the same lines, and axe looks at each pair.
+    // Keep only a few articles. The same code generates the rest, and axe is quadratic in elements.
     for (const [reference, sign, kept] of [
       ["docs", "/v1/locks/{name}/acquire", "#acquireLock, #schema-Lock"],
       ["sdk", "client.locks.tryAcquire", "[id='LockClient.acquire'], #AcquireOptions"],
     ] as const) {
-      const { page, objections } = await openPage(browser, `${node.apiUrl}/${reference}`);
+      const { page, problems } = await openPage(browser, `${node.apiUrl}/${reference}`);
       await see(page, sign);
       await page.evaluate(`document.querySelectorAll("article").forEach((one) => one.matches("${kept}") || one.remove())`);
       expect(await page.locator("article").count(), reference).toBe(2);
       expect(await findings(page), reference).toEqual([]);
-      expect(objections).toEqual([]);
+      expect(problems).toEqual([]);
       await page.context().close();
     }
   });
 
-  test("shows that the leader was killed, and says who leads now", async () => {
-    // The node of the page must survive, and `node` may have been elected since the first test.
+  test("shows that the leader was killed, and names the new leader", async () => {
+    // The page's node must survive, and `node` may have been elected since the first test.
     const leader = await cluster.leader();
     const survivor = cluster.nodes.find((other) => other !== leader);
-    const { page, objections } = await openPage(browser, `${survivor?.apiUrl}/ui`);
+    const { page, problems } = await openPage(browser, `${survivor?.apiUrl}/ui`);
     await see(page, "All 3 voters are available");
     await leader.kill();
     await see(page, "One more failure loses the quorum");
@@ -264,7 +262,7 @@ describe.skipIf(!hasBrowser)("the page", () => {
     const next = await cluster.leader(leader);
     await see(page, new RegExp(`${next.id} is the leader\\. ${leader.id} is unreachable`));
     expect(await page.getByTestId(`node-${next.id}`).innerText()).toContain("leader");
-    expect(objections).toEqual([]);
+    expect(problems).toEqual([]);
     await page.context().close();
   });
 });
@@ -278,7 +276,7 @@ test.skipIf(!hasBrowser)(
       startBrowser(),
     ]);
     try {
-      const { page, objections } = await openPage(browser, `${api.on.url}/ui#cluster`);
+      const { page, problems } = await openPage(browser, `${api.on.url}/ui#cluster`);
       const signIn = async (token: string) => {
         await page.getByLabel("Token").fill(token);
         await page.getByRole("button", { name: "Sign in" }).click();
@@ -292,9 +290,9 @@ test.skipIf(!hasBrowser)(
       await page.getByRole("button", { name: "Sign out" }).click();
       await signIn(`${api.admin}\n`);
       await page.getByText("leader").first().waitFor();
-      await giveAndTakeBack(page, api);
+      await issueAndRevokeToken(page, api);
       expect(await page.evaluate("[localStorage.length, document.cookie]")).toEqual([0, ""]);
-      expect(objections).toEqual([]);
+      expect(problems).toEqual([]);
     } finally {
       await browser.close();
       await api.on.stop();
@@ -309,8 +307,8 @@ async function rollBack(page: Page): Promise<void> {
   await page.getByRole("dialog").getByRole("button", { name: "Roll back" }).click();
 }
 
-/** As an admin: makes a role, a principal and its token, and revokes that. */
-async function giveAndTakeBack(page: Page, api: GuardedApi): Promise<void> {
+/** As an admin, creates a role, a principal and a token, then revokes the token. */
+async function issueAndRevokeToken(page: Page, api: GuardedApi): Promise<void> {
   const submit = async (title: string, fields: Readonly<Record<string, string>>) => {
     const form = page.getByRole("region", { name: title }).locator("form");
     for (const [label, text] of Object.entries(fields)) await form.getByLabel(label).fill(text);

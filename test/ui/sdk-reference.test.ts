@@ -1,6 +1,3 @@
-/**
- * This file tests the reference of the SDK: everything that a program can call is there with an example, and no link leads nowhere.
- */
 import { expect, test } from "vitest";
 import { referencePage } from "../../api/ui/reference.ts";
 import { readSdk } from "../../api/ui/sdk-declarations.ts";
@@ -37,7 +34,7 @@ test("every name that a program can import is on the page, once", () => {
   expect(sdk.names.filter((name) => !ids.includes(name))).toEqual(elsewhere);
 });
 
-test("every link leads somewhere", () => {
+test("every link has a target", () => {
   const links = [...page.matchAll(/href="(docs)?#([^"]+)"/g)];
   expect(links.length).toBeGreaterThan(300);
   const lost = links.filter(([, ofApi, id]) => !idsIn(ofApi === undefined ? page : api).includes(id));
@@ -50,7 +47,7 @@ test("every method that a program can call shows an example", () => {
   expect(methods.filter(({ about }) => !about.includes("```ts")).map(({ owner, name }) => `${owner}.${name}`)).toEqual([]);
 });
 
-test("a method is shown as it is called, and its types lead to what they are", () => {
+test("a method is shown as it is called, and its types link to their definitions", () => {
   expect(page).toContain(
     '<pre>acquire(name: string, options: <a href="#AcquireOptions">AcquireOptions</a>): Promise&lt;<a href="#Result">Result</a>&lt;' +
       '<a href="#Hold">Hold</a>, <a href="#AcquireError">AcquireError</a>>></pre>',

@@ -1,6 +1,4 @@
-/**
- * This file tests what the page says and how it arranges things, without a browser.
- */
+/** The web UI's text and layout logic, without a browser. */
 import { describe, expect, test } from "vitest";
 import { healthOf, leaderOf, type NodeView } from "../../api/ui/health.ts";
 import { pretty } from "../../api/ui/json-text.ts";
@@ -58,33 +56,33 @@ describe("the health of a cluster", () => {
     });
   }
 
-  test("a node that brings lost log back does not count as a voter", () => {
+  test("a quarantined node does not count as a voter", () => {
     const recovering = { ...node("n3", "follower"), status: { quarantined: true, role: "follower" } } as NodeView;
     expect(healthOf([node("n1", "leader"), node("n2", "follower"), recovering]).headline).toBe(
       "One more failure loses the quorum",
     );
   });
 
-  test("of two that say that they lead, the one with the higher term does", () => {
+  test("of two nodes that claim leadership, the one with the higher term leads", () => {
     expect(leaderOf([node("n1", "leader", 4), node("n2", "leader", 5)])?.id).toBe("n2");
   });
 });
 
-test("keys are a tree by their slashes, and parts that branch nowhere share a line", () => {
+test("keys form a tree at their slashes, and a chain of single children shares a row", () => {
   const lines = (branches: readonly Branch<{ key: string }>[]): unknown[] =>
     branches.map(({ name, count, children }) => (children.length === 0 ? name : [name, count, ...lines(children)]));
   const keys = ["a", "a-b", "a/x", "a/y/z", "long/way/down", "long/way/up", "é/ü"].map((key) => ({ key }));
   expect(lines(treeOf(keys))).toEqual([["a", 3, "x", "y/z"], "a-b", ["long/way", 2, "down", "up"], "é/ü"]);
 });
 
-test("JSON is laid out without touching a digit, and what is short stays on one line", () => {
+test("JSON is formatted without changing a digit, and short values stay on one line", () => {
   expect(pretty('{"a":12345678901234567890,"b":[1,2],"c":{"d":"x,{\\"","e":[{}]}}')).toBe(
     '{\n  "a": 12345678901234567890,\n  "b": [1, 2],\n  "c": {\n    "d": "x,{\\"",\n    "e": [\n      {}\n    ]\n  }\n}',
   );
   expect([pretty('"text"'), pretty("[]"), pretty("no json")]).toEqual(['"text"', "[]", "no json"]);
 });
 
-test("rates are what happened between two looks at the metrics, and waiting for a lock is no slow write", () => {
+test("rates cover the time between two scrapes, and a lock wait is not a slow write", () => {
   const metrics = (writes: number, seconds: number) => `keyhold_revision ${100 + writes}
 keyhold_http_request_duration_seconds_sum{method="PUT",route="/v1/config/{key}",status="200"} ${seconds}
 keyhold_http_request_duration_seconds_count{method="PUT",route="/v1/config/{key}",status="200"} ${writes}

@@ -1,12 +1,10 @@
-/**
- * This file runs the comparison: in every round each system lives once, alone, is warmed up, and does all its work.
- */
+/** Runs the comparison. In each round, every system is started alone, warmed up and measured. */
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { growthRows } from "./growth-rows.ts";
-import { LoadCrew } from "./load-crew.ts";
+import { LoadPool } from "./load-pool.ts";
 import { describeMachine } from "./machine.ts";
 import { withHealth } from "./node-health.ts";
 import { lineOf, type Measurement, markdownOf } from "./report.ts";
@@ -31,13 +29,13 @@ export type CompareOptions = {
   readonly node?: string;
 };
 
-/** What `--quick` means: every row once, and shortly. */
+/** `--quick`: one short round. */
 const quick = { rounds: 1, seconds: 1.5, warmup: 6 };
 
-/** Compares, prints lines as they are measured and a table at the end, and writes the numbers to a file if one is named. */
+/** Prints each measurement and a final table, and optionally writes the numbers to a file. */
 export async function runCompare(options: CompareOptions): Promise<void> {
   if (options.node !== undefined && realpathSync(options.node) !== realpathSync(process.execPath)) {
-    // The same command on another version of Node.js: nodes and load alike run on that of this process.
+    // Re-runs this command on another Node.js version, which the nodes and the load then inherit.
     process.exitCode = spawnSync(options.node, process.argv.slice(1), { stdio: "inherit" }).status ?? 1;
     return;
   }
@@ -49,11 +47,11 @@ export async function runCompare(options: CompareOptions): Promise<void> {
     (name) => (options.systems?.includes(name) ?? true) && chosen.some((row) => sidesOf(row, name).length > 0),
   );
   provideSystems(systems);
-  const folder = mkdtempSync(join(options.dataDir ?? tmpdir(), "keyhold-compare-"));
-  const about = { ...describeMachine(folder), rounds, ...scale, versions: versionsOf(systems), durability };
+  const directory = mkdtempSync(join(options.dataDir ?? tmpdir(), "keyhold-compare-"));
+  const about = { ...describeMachine(directory), rounds, ...scale, versions: versionsOf(systems), durability };
   print(JSON.stringify(about, null, 2));
   const measurements: Measurement[] = [];
-  const tell = (measurement: Measurement) => {
+  const onMeasurement = (measurement: Measurement) => {
     measurements.push(measurement);
     print(lineOf(measurement));
   };
@@ -61,46 +59,49 @@ export async function runCompare(options: CompareOptions): Promise<void> {
     for (let round = 1; round <= rounds; round += 1) {
       for (const name of systems) {
         for (const nodes of new Set(chosen.map(nodesOf))) {
-          const ofLife = chosen.filter((row) => nodesOf(row) === nodes && sidesOf(row, name).length > 0);
-          const life = { name, nodes, rows: ofLife, round, scale, folder, warmup, processes: options.processes };
-          if (ofLife.length > 0) await live(life, tell);
+          const runRows = chosen.filter((row) => nodesOf(row) === nodes && sidesOf(row, name).length > 0);
+          const systemRun = { name, nodes, rows: runRows, round, scale, directory, warmup, processes: options.processes };
+          if (runRows.length > 0) await measureSystem(systemRun, onMeasurement);
         }
       }
     }
   } finally {
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
   }
   print(`\n${markdownOf(chosen, measurements)}`);
   if (options.json !== undefined) writeFileSync(options.json, `${JSON.stringify({ about, measurements }, null, 1)}\n`);
 }
 
-/** One life of a system: so many nodes, and all that is measured on them. */
-type Life = {
+/** One run of a system: its node count and the rows measured on it. */
+type SystemRun = {
   readonly name: SystemName;
   readonly nodes: number;
   readonly rows: readonly Row[];
   readonly round: number;
   readonly scale: Scale;
-  readonly folder: string;
+  readonly directory: string;
   readonly warmup: number;
   readonly processes: number;
 };
 
-async function live({ name, nodes, rows: all, round, scale, folder, ...life }: Life, tell: (one: Measurement) => void) {
-  await using system = await startSystem(name, { nodes, folder });
-  using crew = new LoadCrew(life.processes);
+async function measureSystem(
+  { name, nodes, rows: all, round, scale, directory, ...systemRun }: SystemRun,
+  onMeasurement: (one: Measurement) => void,
+) {
+  await using system = await startSystem(name, { nodes, directory });
+  using pool = new LoadPool(systemRun.processes);
   const measure = async (row: Row): Promise<void> => {
     for (const side of sidesOf(row, name)) {
-      const work = () => row.measure({ system, crew, scale }, side);
+      const work = () => row.measure({ system, pool, scale }, side);
       const measured = await (row.restarts === true ? work() : withHealth(system, work));
-      tell({ round, row: row.id, side, measured });
+      onMeasurement({ round, row: row.id, side, measured });
     }
   };
   for (const row of all.filter((each) => each.cold === true)) await measure(row);
   const warm = all.filter((row) => row.cold !== true);
-  for (const door of new Set(warm.flatMap((row) => sidesOf(row, name)).map((side) => sides[side].door))) {
-    const bySecond = await warmUp(system, crew, { door, seconds: life.warmup });
-    if (round === 1) print(`    ${door}: operations in each second after its start: ${bySecond.join(", ")}`);
+  for (const adapter of new Set(warm.flatMap((row) => sidesOf(row, name)).map((side) => sides[side].adapter))) {
+    const bySecond = await warmUp(system, pool, { adapter, seconds: systemRun.warmup });
+    if (round === 1) print(`    ${adapter}: operations in each second after its start: ${bySecond.join(", ")}`);
   }
   for (const row of warm) await measure(row);
 }

@@ -1,12 +1,13 @@
 /**
- * This file is what etcd's own client does, in the calls that are compared: the same requests, and the same recipe for a lock
- * (a key under a lease; whoever created the oldest one has it, the others wait for the one before theirs to go).
+ * A minimal etcd client that sends the same requests as the official one. It also uses the same
+ * lock recipe: each contender creates a key under a lease, the oldest key holds the lock, and the
+ * others wait for their predecessor's deletion.
  */
 import { EtcdWatches } from "./etcd-watches.ts";
 import { GrpcClient } from "./grpc-client.ts";
 import { Decoded, encode } from "./protobuf.ts";
 
-/** A hold of a lock, until it is released. */
+/** A held lock. */
 export type EtcdHold = { readonly key: string };
 
 const keyValue = { put: "/etcdserverpb.KV/Put", range: "/etcdserverpb.KV/Range", txn: "/etcdserverpb.KV/Txn" } as const;
@@ -27,19 +28,19 @@ export class EtcdClient {
     this.#grpc.close();
   }
 
-  /** The revision of the write. */
+  /** Returns the write's revision. */
   async put(key: string, value: string): Promise<number> {
     const answer = await this.#grpc.call(keyValue.put, encode([1, key], [2, value]));
     return revisionOf(answer);
   }
 
-  /** Whether the key exists. `serializable` is etcd's word for a read of what the asked node has. */
+  /** Whether the key exists. `serializable` is etcd's term for a local, possibly stale read. */
   async get(key: string, { serializable = false } = {}): Promise<boolean> {
     const answer = await this.#grpc.call(keyValue.range, encode([1, key], [7, serializable ? 1 : undefined]));
     return new Decoded(answer).number(4) > 0;
   }
 
-  /** Writes if the key was last written at `revision` (0: never); undefined when it was not. */
+  /** Writes if the key's last revision is `revision` (0: absent). Returns undefined otherwise. */
   async putIf(key: string, value: string, revision: number): Promise<number | undefined> {
     const compare = encode([2, targetMod], [3, key], [6, revision]);
     const put = encode([2, encode([1, key], [2, value])]);
@@ -47,7 +48,7 @@ export class EtcdClient {
     return new Decoded(answer).number(2) === 1 ? revisionOf(answer) : undefined;
   }
 
-  /** The member that answers, and the one that it takes for the leader. */
+  /** The responding member, and its current leader. */
   async status(): Promise<{ readonly memberId: string; readonly leaderId: string }> {
     const answer = new Decoded(await this.#grpc.call("/etcdserverpb.Maintenance/Status", encode()));
     return { memberId: answer.message(1).id(2), leaderId: answer.id(4) };
@@ -55,13 +56,13 @@ export class EtcdClient {
 
   /** The id of a new lease of `ttlSeconds`. */
   async grant(ttlSeconds: number): Promise<number> {
-    // Small enough to be a number here; the server would choose ids beyond 2^53.
+    // Chosen here to fit a JavaScript number. The server would pick IDs above 2^53.
     const id = Math.floor(Math.random() * Number.MAX_SAFE_INTEGER) + 1;
     await this.#grpc.call("/etcdserverpb.Lease/LeaseGrant", encode([1, ttlSeconds], [2, id]));
     return id;
   }
 
-  /** Settles once the caller with this lease holds the lock. */
+  /** Resolves once this lease holds the lock. */
   async lock(name: string, leaseId: number): Promise<EtcdHold> {
     const prefix = `${name}/`;
     const key = `${prefix}${leaseId.toString(16)}`;
@@ -78,12 +79,12 @@ export class EtcdClient {
     return { key };
   }
 
-  /** Settles once the key of the hold is gone. */
+  /** Resolves once the lock's key is deleted. */
   async unlock(hold: EtcdHold): Promise<void> {
     await this.#grpc.call("/etcdserverpb.KV/DeleteRange", encode([1, hold.key]));
   }
 
-  /** Tells of every value written under `prefix` from now on; settles once the watch is there. */
+  /** Reports every later value under `prefix`. Resolves once the watch is established. */
   async watch(prefix: string, onValue: (value: string) => void): Promise<void> {
     await this.#watches.open({ key: prefix, rangeEnd: endOf(prefix) }, (events) => {
       for (const { value } of events) onValue(value);
@@ -100,7 +101,7 @@ export class EtcdClient {
     }
   }
 
-  /** Settles when the key is deleted at `startRevision` or later. */
+  /** Resolves when the key is deleted at `startRevision` or later. */
   async #untilDeleted(key: string, startRevision: number): Promise<void> {
     let seen = (): void => undefined;
     const gone = new Promise<void>((resolve) => {
@@ -118,7 +119,7 @@ function revisionOf(answer: Buffer): number {
   return new Decoded(answer).message(1).number(3);
 }
 
-/** The first key after all that begin with `prefix`, whose last character is "/". */
+/** The first key after all keys with `prefix`, which must end in "/". */
 function endOf(prefix: string): string {
   return `${prefix.slice(0, -1)}0`;
 }

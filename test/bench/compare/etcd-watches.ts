@@ -1,10 +1,8 @@
-/**
- * This file keeps the watches of one etcd client, which share one gRPC stream, as in etcd's own client.
- */
+/** Multiplexes an etcd client's watches on one gRPC stream, like the official client. */
 import type { GrpcClient, Stream } from "./grpc-client.ts";
 import { Decoded, encode } from "./protobuf.ts";
 
-/** What is watched: one key, or all from `key` to before `rangeEnd`; from a revision on, by default the next. */
+/** One key, or the range [`key`, `rangeEnd`). The start revision defaults to the next one. */
 export type EtcdRange = { readonly key: string; readonly rangeEnd?: string; readonly startRevision?: number };
 
 /** One event: whether the key was deleted, and its new value. */
@@ -25,7 +23,7 @@ export class EtcdWatches {
     this.#grpc = grpc;
   }
 
-  /** Settles with a function that ends the watch, once the server has it. */
+  /** Resolves with a cancel function once the server has created the watch. */
   open(range: EtcdRange, onEvents: OpenWatch["onEvents"]): Promise<() => void> {
     this.#lastId += 1;
     const id = this.#lastId;

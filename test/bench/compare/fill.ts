@@ -1,6 +1,3 @@
-/**
- * This file puts many keys into a system, so that it can be seen how it does with them.
- */
 import { at } from "../../../src/base/at.ts";
 import { plainClient } from "./plain-client.ts";
 import type { System } from "./systems.ts";
@@ -8,7 +5,7 @@ import type { System } from "./systems.ts";
 const writers = 256;
 const filled = new WeakMap<System, number>();
 
-/** Settles when the keys `bench/0` to before `bench/<keys>` exist; what an earlier call wrote is not written again. */
+/** Creates the keys `bench/0` to `bench/<keys - 1>`, skipping those from an earlier call. */
 export async function fill(system: System, { keys, bytes }: { readonly keys: number; readonly bytes: number }): Promise<void> {
   const clients = system.urls.map((url) => plainClient(system.name, url));
   const value = "x".repeat(bytes - 2);

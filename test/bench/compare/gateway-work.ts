@@ -1,6 +1,6 @@
 /**
- * This file lists the works as etcd's JSON gateway takes them: the same operations by the same HTTP client as Keyhold's REST,
- * with keys and values in base64, as the gateway wants them.
+ * The workloads for etcd's JSON gateway: the same operations and HTTP client as for Keyhold's REST
+ * API, with keys and values in base64.
  */
 
 import type { HttpClient } from "../http-client.ts";

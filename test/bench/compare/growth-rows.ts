@@ -1,6 +1,6 @@
 /**
- * This file is the table of what is compared as things grow: clients, values, nodes, watchers and keys. Last come those that need
- * the largest store.
+ * The scaling comparisons: clients, value size, nodes, watchers and keys. Rows that need the
+ * largest store come last.
  */
 import { fill } from "./fill.ts";
 import { measureCatchUp, measureStart } from "./restarts.ts";

@@ -1,30 +1,29 @@
 /**
- * This file speaks gRPC over one HTTP/2 connection with as little work as the protocol allows, so that a load of thousands of
- * calls a second is no load itself. Headers are sent as literals that are built once for each method; headers of answers are
- * not read: a call that failed is one that ends without a message.
+ * A minimal gRPC client on one HTTP/2 connection, cheap enough not to distort a benchmark. Request
+ * headers are prebuilt literals per method. Response headers are not parsed, so a failed call is
+ * one that ends without a message.
  */
 import { connect, type Socket } from "node:net";
 
-/** A call that is under way: messages go both ways until one side ends it. `end` tells the server that we want no more. */
+/** An open bidirectional call. `end` tells the server that the client is done. */
 export type Stream = { readonly send: (message: Buffer) => void; readonly end: () => void };
-/** What happens to a stream. */
 export type StreamEvents = { readonly onMessage: (message: Buffer) => void; readonly onEnd: () => void };
 
 const frames = { data: 0, headers: 1, reset: 3, settings: 4, ping: 6, goAway: 7, windowUpdate: 8 } as const;
 const flags = { endStream: 1, acknowledged: 1, endHeaders: 4 } as const;
 const headerBytes = 9;
 const frameBytesMax = 16_384;
-/** What the other side may send before we grant more; as much as the protocol can say. */
+/** The largest flow-control window that HTTP/2 allows. */
 const windowBytesMax = 2 ** 31 - 1;
 const windowBytesAtFirst = 65_535;
 const initialWindowSize = 4;
 
-/** The error code of a stream that its client has no more use for. */
+/** The HTTP/2 error code CANCEL. */
 const cancelled = Buffer.from([0, 0, 0, 8]);
 
 type OpenStream = StreamEvents & { pending: Buffer };
 
-/** One connection to one server; `close` ends it and every call on it. */
+/** One connection to one server. `close` also ends every call on it. */
 export class GrpcClient {
   readonly #socket: Socket;
   readonly #authority: string;
@@ -32,9 +31,9 @@ export class GrpcClient {
   readonly #streams = new Map<number, OpenStream>();
   #nextStream = 1;
   #received: Buffer = Buffer.alloc(0);
-  /** Written together when the present turn of the event loop ends. */
+  /** Flushed together at the end of the current event-loop iteration. */
   #outgoing: Buffer[] = [];
-  /** Bytes of messages that may still be sent; what does not fit waits in `#held`. */
+  /** The remaining send window. Messages that do not fit wait in `#held`. */
   #window = windowBytesAtFirst;
   readonly #held: { readonly payloadBytes: number; readonly bytes: Buffer }[] = [];
   #granted = windowBytesMax;
@@ -57,7 +56,9 @@ export class GrpcClient {
     this.#write(windowUpdate(windowBytesMax - windowBytesAtFirst));
   }
 
-  /** The answer to one request, such as `/etcdserverpb.KV/Put`; rejects when the server refuses it or the connection ends. */
+  /**
+   * Makes a unary call, such as `/etcdserverpb.KV/Put`. Rejects on an error or a closed connection.
+   */
   call(method: string, request: Buffer): Promise<Buffer> {
     return new Promise((resolve, reject) => {
       let answer: Buffer | undefined;
@@ -199,7 +200,9 @@ function windowUpdate(more: number): Buffer {
   return frame(frames.windowUpdate, 0, 0, payload);
 }
 
-/** Names that HTTP/2 numbers in its static table (RFC 7541, appendix A) go by number, the others as text. */
+/**
+ * Names in HTTP/2's static table (RFC 7541, appendix A) are sent by index, the rest as literals.
+ */
 function requestHeaders(method: string, authority: string): Buffer {
   const text = (value: string) => [value.length, ...Buffer.from(value)];
   const [post, http, path, host, contentType] = [0x83, 0x86, [0x04], [0x01], [0x0f, 0x10]] as const;

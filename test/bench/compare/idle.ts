@@ -1,19 +1,17 @@
-/**
- * This file measures what a system takes that nobody uses.
- */
+/** Measures a system's idle resource use. */
 import { readFileSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
-import { processorSeconds } from "../../cluster/processor-time.ts";
+import { cpuSecondsOf } from "../../cluster/cpu-time.ts";
 import type { Measured } from "./rows.ts";
 import type { System } from "./systems.ts";
 
-/** What follows a start is over by then. */
+/** Time for startup activity to finish. */
 const settleMs = 3_000;
 
-/** Of one node, on average: percent of a core, and resident memory. */
+/** The average per node: percent of a core, and resident memory. */
 export async function measureIdle({ nodes }: System, seconds: number): Promise<Measured> {
   await delay(settleMs);
-  const processorTime = () => nodes.reduce((sum, node) => sum + processorSeconds(node.processId()), 0);
+  const processorTime = () => nodes.reduce((sum, node) => sum + cpuSecondsOf(node.processId()), 0);
   const before = processorTime();
   const startedMs = performance.now();
   await delay(seconds * 1000);

@@ -1,19 +1,19 @@
 /**
- * This file is a process that is nothing but load, so that what it costs is known apart from what the systems cost. It does the
- * jobs that `load-crew.ts` sends it, one after the other, and answers each with what it measured.
+ * A load generator in its own process, so that its cost is measured apart from the system's. It
+ * runs the jobs from `load-pool.ts` in order and returns each job's results.
  */
-import { processorSeconds } from "../../cluster/processor-time.ts";
+import { cpuSecondsOf } from "../../cluster/cpu-time.ts";
 import { closedLoop } from "../closed-loop.ts";
-import { openDoor } from "./doors.ts";
-import type { LoadShare, ProcessJob } from "./load-crew.ts";
+import { openAdapter } from "./adapters.ts";
+import type { LoadShare, ProcessJob } from "./load-pool.ts";
 
 process.on("message", async (job: ProcessJob) => {
-  const door = await openDoor(job);
-  const { before, after, ...report } = await closedLoop((client) => door.operation(job.firstClient + client), {
+  const adapter = await openAdapter(job);
+  const { before, after, ...report } = await closedLoop((client) => adapter.operation(job.firstClient + client), {
     ...job,
-    use: () => ({ nodes: job.processIds.map(processorSeconds), load: process.cpuUsage() }),
+    use: () => ({ nodes: job.processIds.map(cpuSecondsOf), load: process.cpuUsage() }),
   });
-  door.close();
+  adapter.close();
   const total = (seconds: readonly number[]) => seconds.reduce((sum, each) => sum + each, 0);
   const share: LoadShare = {
     ...report,

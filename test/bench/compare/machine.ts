@@ -1,10 +1,8 @@
-/**
- * This file says on what machine, and on what kind of disk, something was measured.
- */
+/** Describes the hardware and file system of a measurement. */
 import { statfsSync } from "node:fs";
 import { availableParallelism, cpus, release, totalmem } from "node:os";
 
-/** Numbers by which Linux names file systems (statfs(2)). */
+/** Linux's file system magic numbers (statfs(2)). */
 const fileSystems = new Map([
   [0xef53, "ext4"],
   [0x58465342, "xfs"],
@@ -13,9 +11,9 @@ const fileSystems = new Map([
   [0x01021994, "tmpfs: nothing is synced, the numbers say nothing"],
 ]);
 
-/** The machine, and the file system of `folder`. */
-export function describeMachine(folder: string): Readonly<Record<string, string | number>> {
-  const { type } = statfsSync(folder);
+/** The machine, and the file system of `directory`. */
+export function describeMachine(directory: string): Readonly<Record<string, string | number>> {
+  const { type } = statfsSync(directory);
   return {
     date: new Date().toISOString().slice(0, 10),
     processor: cpus()[0]?.model ?? "unknown",

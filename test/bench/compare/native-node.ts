@@ -1,18 +1,16 @@
-/**
- * This file runs one node of another system as a process of its own, which can be killed and started again on its data.
- */
+/** Runs a node of another system as a process that can be killed and restarted on its data. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, openSync } from "node:fs";
 import { until } from "../../cluster/until.ts";
 import type { SystemNode } from "./systems.ts";
 
-/** How it is started, and how one finds out that it serves. */
+/** Its command line and readiness check. */
 export type NativeNodePlan = {
   readonly url: string;
   readonly program: string;
   readonly args: readonly string[];
-  /** The file for what it prints. */
+  /** The file for its output. */
   readonly output: string;
   readonly serves: () => Promise<boolean>;
 };

@@ -1,14 +1,12 @@
-/**
- * This file asks Keyhold's nodes how they were while they were measured: whether the term changed, and how long an event loop was late.
- */
+/** Records term changes and event-loop delay on Keyhold's nodes during a measurement. */
 import { HttpClient } from "../http-client.ts";
 import type { Measured } from "./rows.ts";
 import type { System } from "./systems.ts";
 
-/** What `work` measures, and how the nodes were meanwhile; other systems do not tell. */
+/** Adds the nodes' health to the results of `work`. Other systems do not report it. */
 export async function withHealth(system: System, work: () => Promise<Measured>): Promise<Measured> {
   if (system.name !== "keyhold") return work();
-  // Reading the delay of the event loop begins it anew.
+  // Reading the event-loop delay resets it.
   const before = await healthOf(system);
   const measured = await work();
   const after = await healthOf(system);

@@ -1,6 +1,6 @@
 /**
- * This file is the little that measurements of single moments need of a system, Keyhold or etcd alike: when a write is
- * acknowledged, what a node has, and when a watcher hears.
+ * A common client for Keyhold and etcd, for timing single events: a write's acknowledgement, a
+ * local read and a watch delivery.
  */
 
 import { until } from "../../cluster/until.ts";
@@ -13,9 +13,12 @@ import type { SystemName } from "./systems.ts";
 export type PlainClient = {
   /** Rejects unless the write was acknowledged. */
   readonly put: (key: string, value: string) => Promise<void>;
-  /** Whether the node itself has the key, whatever the others have. */
+  /** Whether the node has the key locally. */
   readonly has: (key: string) => Promise<boolean>;
-  /** Opens watches of all keys under `prefix`, so many on each of some connections, and tells what each of them hears; settles once all are there. */
+  /**
+   * Watches `prefix` on one connection per element of `counts`, with that many watches each, and
+   * reports every message. Resolves once all are established.
+   */
   readonly watch: (counts: readonly number[], prefix: string, onText: (text: string) => void) => Promise<void>;
   readonly close: () => void;
 };

@@ -1,5 +1,5 @@
 /**
- * This file writes and reads as much of Protocol Buffers as etcd's messages need: numbers, bytes, and messages within messages.
+ * The subset of Protocol Buffers that etcd's messages need: integers, bytes and nested messages.
  */
 
 /** A field's value: a whole number, or bytes (texts are UTF-8). A field whose value is undefined is left out. */
@@ -39,12 +39,12 @@ export class Decoded {
     this.#fields = fields;
   }
 
-  /** The number in `field`; 0, as the format has it, when there is none. */
+  /** The number in `field`, or the format's default of 0. */
   number(field: number): number {
     return Number(this.id(field));
   }
 
-  /** The same as a text, for numbers that are too large to be one here. */
+  /** Like `number`, but as a string, for values above 2^53. */
   id(field: number): string {
     const value = this.#fields.find(([name]) => name === field)?.[1] ?? 0;
     return value instanceof Buffer ? "0" : String(value);

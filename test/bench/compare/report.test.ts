@@ -1,6 +1,4 @@
-/**
- * This file tests that the comparison says who is ahead, whoever it is, and that messages of etcd are read as they were written.
- */
+/** The report names the leader of each row without bias, and etcd's messages round-trip. */
 import { expect, test } from "vitest";
 import { Decoded, encode } from "./protobuf.ts";
 import { type Measurement, markdownOf } from "./report.ts";
@@ -22,7 +20,7 @@ test("a median of half the rate is behind, and half the latency is ahead", () =>
   );
 });
 
-test("a difference of a few percent is none", () => {
+test("a difference of a few percent is a tie", () => {
   const rates = [...of("keyhold", "perSecond", [103]), ...of("etcd", "perSecond", [100])];
   expect(markdownOf([{ ...row, verdict: { metric: "perSecond", better: "more" } }], rates)).toMatch(/ 1\.03x, level \|$/);
 });
@@ -32,7 +30,7 @@ test("a row that only one side has measured is left out", () => {
   expect(lastLine(markdownOf([{ ...row, verdict }], of("keyhold", "perSecond", [1])))).toBe("|---|---|---|---|");
 });
 
-test("messages have the bytes that Protocol Buffers document, and ids beyond 2^53 keep every digit", () => {
+test("messages match the documented Protocol Buffers encoding, and IDs above 2^53 keep every digit", () => {
   expect(encode([1, 150], [2, "testing"], [3, undefined]).toString("hex")).toBe("089601120774657374696e67");
   const read = new Decoded(Buffer.from("089601120774657374696e67", "hex"));
   expect([read.number(1), read.all(2).map(String), read.number(3)]).toEqual([150, ["testing"], 0]);

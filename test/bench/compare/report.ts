@@ -1,19 +1,17 @@
-/**
- * This file makes the table of the comparison: medians over the rounds, and who is ahead. It says so as well where we are behind.
- */
+/** Builds the comparison table: medians over the rounds, and which system is ahead. */
 import { at } from "../../../src/base/at.ts";
 import { type Measured, type Pair, type Row, type Side, sides } from "./rows.ts";
 
-/** One row measured once through one door. */
+/** One row, measured once through one adapter. */
 export type Measurement = { readonly round: number; readonly row: string; readonly side: Side; readonly measured: Measured };
 
-/** One measurement on one line, for those who look on. */
+/** One measurement as a progress line. */
 export function lineOf({ round, row, side, measured }: Measurement): string {
   const loop = measured["loopP99Ms"] === undefined ? "" : `, event loops late by p99 ${number(measured["loopP99Ms"])} ms`;
   return `${String(round).padStart(2)}  ${row.padEnd(18)} ${side.padEnd(13)} ${textOf(measured)}${loop}`;
 }
 
-/** The table, as it can stand in a page. */
+/** The table as Markdown. */
 export function markdownOf(rows: readonly Row[], measurements: readonly Measurement[]): string {
   const lines = rows.flatMap((row) =>
     row.pairs.flatMap((pair) => {
@@ -27,7 +25,7 @@ export function markdownOf(rows: readonly Row[], measurements: readonly Measurem
   return ["| work | Keyhold | beside | Keyhold is |", "|---|---|---|---|", ...lines].join("\n");
 }
 
-/** Rounds of the same work differ by more than this part. */
+/** Smaller differences are ties, since rounds of one workload vary by more than this. */
 const levelWithin = 0.05;
 
 type Sides = { readonly ours: readonly Measured[]; readonly theirs: readonly Measured[] };
@@ -37,7 +35,7 @@ function comparison({ title, verdict }: Row, [ourSide, theirSide]: Pair, { ours,
   const [our, their] = [median(ours, metric), median(theirs, metric)];
   const ratio = better === "more" ? our / their : their / our;
   const word = Math.abs(ratio - 1) <= levelWithin ? "level" : ratio > 1 ? "**ahead**" : "behind";
-  // Such a row shows a rate as well, which is not what is compared.
+  // Such a row also shows a rate, which is not the compared metric.
   const by = metric === "p50Ms" ? " by p50" : "";
   const cell = (side: Side, all: readonly Measured[]) => `${sides[side].title}: ${textOf(medians(all))}${spread(all, metric)}`;
   return `| ${title} | ${cell(ourSide, ours)} | ${cell(theirSide, theirs)} | ${ratio.toFixed(2)}x${by}, ${word} |`;
@@ -53,7 +51,7 @@ function median(all: readonly Measured[], metric: string): number {
   return sorted.length % 2 === 1 ? at(sorted, middle) : (at(sorted, middle - 1) + at(sorted, middle)) / 2;
 }
 
-/** The least and the most of several rounds. */
+/** The minimum and maximum over the rounds. */
 function spread(all: readonly Measured[], metric: string): string {
   if (all.length < 2) return "";
   const values = all.map((measured) => measured[metric] ?? 0);

@@ -1,5 +1,5 @@
 /**
- * This file measures how long nodes take that come back: one that missed writes, and a whole cluster with all that it stores.
+ * Measures recovery time, for one node that missed writes and for a whole cluster with its data.
  */
 import { at } from "../../../src/base/at.ts";
 import { until } from "../../cluster/until.ts";
@@ -11,7 +11,7 @@ const missedWrites = 20_000;
 const writers = 256;
 const backMsMax = 600_000;
 
-/** Kills a node that does not lead, writes without it, and starts it again: seconds until it has the last write. */
+/** Kills a follower, writes without it, and restarts it. Measures until it has the last write. */
 export async function measureCatchUp(system: System, bytes: number): Promise<Measured> {
   const leader = await system.leader();
   const follower = at(
@@ -38,7 +38,7 @@ export async function measureCatchUp(system: System, bytes: number): Promise<Mea
   return { seconds: (performance.now() - startedMs) / 1000 };
 }
 
-/** Kills every node and starts all of them again: seconds until each acknowledges a write. */
+/** Kills and restarts every node. Measures until each acknowledges a write. */
 export async function measureStart(system: System): Promise<Measured> {
   await Promise.all(system.nodes.map((node) => node.kill()));
   const startedMs = performance.now();
@@ -53,7 +53,7 @@ async function untilIt(
   does: (node: ReturnType<typeof plainClient>) => Promise<boolean>,
 ): Promise<void> {
   const node = plainClient(system.name, url);
-  // A node that has just started may refuse.
+  // A node that has just started may reject the request.
   await until(`${url} is back`, backMsMax, async () => (await does(node).catch(() => false)) || undefined);
   node.close();
 }

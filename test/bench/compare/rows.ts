@@ -1,54 +1,51 @@
-/**
- * This file is the table of what is compared: each row is one kind of work, on every side that offers it.
- */
+/** The comparison's rows. Each is one workload, run on every side that supports it. */
 import type { WorkName } from "../work.ts";
-import type { DoorName } from "./doors.ts";
+import type { AdapterName } from "./adapters.ts";
 import { measureIdle } from "./idle.ts";
-import type { LoadCrew } from "./load-crew.ts";
+import type { LoadPool } from "./load-pool.ts";
 import type { System, SystemName } from "./systems.ts";
 import { type DeliveryOptions, measureDelivery } from "./watch-delivery.ts";
 import { measureWriteGaps } from "./write-gap.ts";
 
-/** What one measurement found, by name; the unit is the end of the name. */
+/** A measurement's results by name. Each name ends in its unit. */
 export type Measured = Readonly<Record<string, number>>;
 
-/** The number by which a row is judged, and whether more of it is better. */
+/** The metric that decides a row, and whether higher is better. */
 export type Verdict = { readonly metric: string; readonly better: "more" | "less" };
 
-/** Who can be compared: a system as such, or through one of its doors. */
+/** A side is a system, or a system through one of its adapters. */
 export const sides = {
-  "keyhold-rest": { system: "keyhold", title: "REST", door: "keyhold-rest" },
-  "keyhold-sdk": { system: "keyhold", title: "SDK", door: "keyhold-sdk" },
-  keyhold: { system: "keyhold", title: "Keyhold", door: "keyhold-rest" },
-  "etcd-gateway": { system: "etcd", title: "etcd, JSON gateway", door: "etcd-gateway" },
-  "etcd-native": { system: "etcd", title: "etcd", door: "etcd-native" },
-  etcd: { system: "etcd", title: "etcd", door: "etcd-native" },
-  redlock: { system: "redis", title: "Redlock", door: "redlock" },
-} as const satisfies Record<string, { readonly system: SystemName; readonly title: string; readonly door: DoorName }>;
-/** The name of one side. */
+  "keyhold-rest": { system: "keyhold", title: "REST", adapter: "keyhold-rest" },
+  "keyhold-sdk": { system: "keyhold", title: "SDK", adapter: "keyhold-sdk" },
+  keyhold: { system: "keyhold", title: "Keyhold", adapter: "keyhold-rest" },
+  "etcd-gateway": { system: "etcd", title: "etcd, JSON gateway", adapter: "etcd-gateway" },
+  "etcd-native": { system: "etcd", title: "etcd", adapter: "etcd-native" },
+  etcd: { system: "etcd", title: "etcd", adapter: "etcd-native" },
+  redlock: { system: "redis", title: "Redlock", adapter: "redlock" },
+} as const satisfies Record<string, { readonly system: SystemName; readonly title: string; readonly adapter: AdapterName }>;
 export type Side = keyof typeof sides;
 
-/** Who is compared with whom: ours first. */
+/** Two sides to compare, Keyhold first. */
 export type Pair = readonly [Side, Side];
 
 /** How long and how large every measurement is. */
 export type Scale = { readonly seconds: number; readonly bytes: number; readonly keys: number };
 
-/** What a measurement works with. */
-export type Stage = { readonly system: System; readonly crew: LoadCrew; readonly scale: Scale };
+/** A measurement's context. */
+export type Stage = { readonly system: System; readonly pool: LoadPool; readonly scale: Scale };
 
 /** One row of the comparison. */
 export type Row = {
-  /** By this it is chosen with `--only`. */
+  /** The name for `--only`. */
   readonly id: string;
   readonly title: string;
   readonly verdict: Verdict;
   readonly pairs: readonly Pair[];
-  /** Measured before anything else was asked of the system. */
+  /** Measured before any other load. */
   readonly cold?: boolean;
   /** Size of the cluster; default 3. */
   readonly nodes?: number;
-  /** Nodes end and start in it, so it says nothing of how they were. */
+  /** The row restarts nodes, so it does not report their health. */
   readonly restarts?: boolean;
   readonly measure: (stage: Stage, side: Side) => Promise<Measured>;
 };
@@ -62,24 +59,24 @@ const locks: readonly Pair[] = [
   ["keyhold-sdk", "etcd-native"],
   ["keyhold-sdk", "redlock"],
 ];
-/** Where no door matters. */
+/** For rows that do not depend on an adapter. */
 export const systems: readonly Pair[] = [["keyhold", "etcd"]];
 const rate: Verdict = { metric: "perSecond", better: "more" };
 const latency: Verdict = { metric: "p50Ms", better: "less" };
 
-/** Seconds of the same load before a measurement; the system itself was warmed up before. */
+/** A short warmup with the same load. The system itself is already warm. */
 const warmupSeconds = 0.5;
 
-/** One work, by so many clients at a time. */
+/** One workload with a number of concurrent clients. */
 export type Load = {
-  /** Default: the work and the clients. */
+  /** Default: the workload's name and the client count. */
   readonly id?: string;
   readonly work: WorkName;
   readonly clients: number;
   readonly title: string;
   readonly verdict?: Verdict;
   readonly nodes?: number;
-  /** Instead of what is usual. */
+  /** Overrides the default scale. */
   readonly scale?: Partial<Scale>;
   /** Done before the measurement begins. */
   readonly prepare?: (stage: Stage) => Promise<void>;
@@ -107,7 +104,7 @@ export const rows: readonly Row[] = [
     measure: ({ system, scale }) => measureIdle(system, scale.seconds),
   },
   ...loads.map(loadRow),
-  // Watches of one program share a connection, in the clients of both systems; a crowd of programs has one each.
+  // In both systems, one program's watches share a connection, and separate programs have one each.
   ...[83, 1].flatMap((each) => [watchRow({ watchers: 100, each, rate: 100 }), watchRow({ watchers: 1_000, each, rate: 20 })]),
   {
     id: "write-gap",
@@ -119,7 +116,7 @@ export const rows: readonly Row[] = [
   },
 ];
 
-/** A row of one work, through every door that offers it. */
+/** A row for one workload, through every adapter that supports it. */
 export function loadRow(load: Load): Row {
   const { work, clients, title, verdict = rate, nodes = 3 } = load;
   return {
@@ -130,12 +127,12 @@ export function loadRow(load: Load): Row {
     pairs: work === "lock" || work === "contended-lock" ? locks : config,
     measure: async (stage, side) => {
       await load.prepare?.(stage);
-      const { system, crew } = stage;
+      const { system, pool } = stage;
       const scale = { ...stage.scale, ...load.scale };
-      const { door } = sides[side];
+      const { adapter } = sides[side];
       const processIds = system.nodes.map((node) => node.processId());
-      const job = { ...scale, door, work, clients, warmupSeconds, urls: system.urls, processIds };
-      const { firstError, bySecond: _, ...measured } = await crew.run(job);
+      const job = { ...scale, adapter, work, clients, warmupSeconds, urls: system.urls, processIds };
+      const { firstError, bySecond: _, ...measured } = await pool.run(job);
       if (firstError !== null) process.stderr.write(`${side}, ${title}: ${measured.errors} errors, first: ${firstError}\n`);
       return measured;
     },
@@ -144,7 +141,7 @@ export function loadRow(load: Load): Row {
 
 type WatchPlan = Omit<DeliveryOptions, "seconds"> & { readonly id?: string };
 
-/** A row of changes on their way to many watchers. */
+/** A row for watch delivery to many watchers. */
 export function watchRow({ id, watchers, each, rate: changes }: WatchPlan): Row {
   return {
     id: id ?? `watch-${watchers}-by-${each}`,

@@ -1,6 +1,6 @@
 /**
- * This file starts the systems that are compared, each as a user would who wants to lose nothing: on loopback, data on the same disk,
- * and every write synced before it is acknowledged.
+ * Starts the compared systems with durable settings: on loopback, on the same disk, and syncing
+ * every write before acknowledging it.
  */
 import { once } from "node:events";
 import { mkdirSync, rmSync } from "node:fs";
@@ -14,9 +14,7 @@ import { until } from "../../cluster/until.ts";
 import { EtcdClient } from "./etcd-client.ts";
 import { NativeNode } from "./native-node.ts";
 
-/** The names of all systems. */
 export const systemNames = ["keyhold", "etcd", "redis"] as const;
-/** The name of one system. */
 export type SystemName = (typeof systemNames)[number];
 
 /** One node of a system, as a process. */
@@ -24,25 +22,25 @@ export type SystemNode = {
   /** Where clients reach it. */
   readonly url: string;
   readonly processId: () => number;
-  /** Starts it on the data that it has; settles once it serves. */
+  /** Starts it on its existing data, and resolves once it is ready. */
   readonly start: () => Promise<void>;
-  /** SIGKILL; settles when the process is gone. */
+  /** Sends SIGKILL and waits for the exit. */
   readonly kill: () => Promise<void>;
 };
 
-/** A running system; disposing it ends every process and removes the data. */
+/** A running system. Disposing it kills every process and removes the data. */
 export type System = AsyncDisposable & {
   readonly name: SystemName;
   readonly nodes: readonly SystemNode[];
   readonly urls: readonly string[];
-  /** The node that leads now. Redis has none. */
+  /** The current leader. Redis has none. */
   readonly leader: () => Promise<SystemNode>;
 };
 
-/** How many nodes, and the folder for their data. */
-export type SystemOptions = { readonly nodes: number; readonly folder: string };
+/** The node count and the data directory. */
+export type SystemOptions = { readonly nodes: number; readonly directory: string };
 
-/** How each system keeps a write before it acknowledges it. */
+/** How each system makes a write durable before acknowledging it. */
 export const durability: Readonly<Record<SystemName, string>> = {
   keyhold: "as always: a majority has synced the write",
   etcd: "as always: a majority has synced the write",
@@ -51,18 +49,18 @@ export const durability: Readonly<Record<SystemName, string>> = {
 
 const leaderMsMax = 20_000;
 
-/** Settles once every node serves. */
-export async function startSystem(name: SystemName, { nodes, folder }: SystemOptions): Promise<System> {
-  const dataDir = join(folder, name);
+/** Resolves once every node is ready. */
+export async function startSystem(name: SystemName, { nodes, directory }: SystemOptions): Promise<System> {
+  const dataDir = join(directory, name);
   mkdirSync(dataDir, { recursive: true });
   const starts = { keyhold: startKeyhold, etcd: startEtcd, redis: startRedis };
-  return starts[name]({ nodes, folder: dataDir });
+  return starts[name]({ nodes, directory: dataDir });
 }
 
-async function startKeyhold({ nodes: count, folder }: SystemOptions): Promise<System> {
-  // Thousands of clients are queued, as etcd does it, and not refused.
+async function startKeyhold({ nodes: count, directory }: SystemOptions): Promise<System> {
+  // Queue thousands of clients as etcd does, instead of rejecting them.
   const environment = { KEYHOLD_LOG_LEVEL: "warn", KEYHOLD_BACKLOG_MAX: "10000" };
-  const cluster = await TestCluster.start({ nodes: count, dataDir: folder, environment });
+  const cluster = await TestCluster.start({ nodes: count, dataDir: directory, environment });
   const nodes = cluster.nodes.map(systemNode);
   return {
     name: "keyhold",
@@ -85,7 +83,7 @@ function systemNode(node: TestNode): SystemNode {
   };
 }
 
-async function startEtcd({ nodes: count, folder }: SystemOptions): Promise<System> {
+async function startEtcd({ nodes: count, directory }: SystemOptions): Promise<System> {
   const ports = await freePorts(2 * count);
   const members = Array.from({ length: count }, (_, index) => ({
     name: `n${index + 1}`,
@@ -95,43 +93,43 @@ async function startEtcd({ nodes: count, folder }: SystemOptions): Promise<Syste
   const cluster = members.map(({ name, peer }) => `${name}=${peer}`).join(",");
   const nodes = members.map(({ name, url, peer }) => {
     const args = [
-      ...["--name", name, "--data-dir", join(folder, name), "--log-level", "error", "--logger", "zap"],
+      ...["--name", name, "--data-dir", join(directory, name), "--log-level", "error", "--logger", "zap"],
       ...["--listen-client-urls", url, "--advertise-client-urls", url],
       ...["--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer],
       ...["--initial-cluster", cluster, "--initial-cluster-state", "new", "--quota-backend-bytes", String(8 * 2 ** 30)],
     ];
-    return new NativeNode({ url, program: "etcd", args, output: join(folder, `${name}.log`), serves: () => etcdWrites(url) });
+    return new NativeNode({ url, program: "etcd", args, output: join(directory, `${name}.log`), serves: () => etcdWrites(url) });
   });
-  return startNative({ name: "etcd", nodes, folder, leader: () => etcdLeader(nodes) });
+  return startNative({ name: "etcd", nodes, directory, leader: () => etcdLeader(nodes) });
 }
 
-async function startRedis({ nodes: count, folder }: SystemOptions): Promise<System> {
+async function startRedis({ nodes: count, directory }: SystemOptions): Promise<System> {
   const nodes = (await freePorts(count)).map((port) => {
-    const dir = join(folder, String(port));
+    const dir = join(directory, String(port));
     mkdirSync(dir);
     const args = ["--port", String(port), "--bind", "127.0.0.1", "--dir", dir];
     return new NativeNode({
       url: `redis://127.0.0.1:${port}`,
       program: "redis-server",
       args: [...args, "--appendonly", "yes", "--appendfsync", "always", "--save", ""],
-      output: join(folder, `${port}.log`),
+      output: join(directory, `${port}.log`),
       serves: () => listens(port),
     });
   });
   return startNative({
     name: "redis",
     nodes,
-    folder,
+    directory,
     leader: () => Promise.reject(new Error("independent servers have no leader")),
   });
 }
 
-type NativeSystem = Pick<System, "name" | "nodes" | "leader"> & { readonly folder: string };
+type NativeSystem = Pick<System, "name" | "nodes" | "leader"> & { readonly directory: string };
 
-async function startNative({ folder, ...system }: NativeSystem): Promise<System> {
+async function startNative({ directory, ...system }: NativeSystem): Promise<System> {
   const stop = async () => {
     await Promise.all(system.nodes.map((node) => node.kill()));
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
   };
   try {
     await Promise.all(system.nodes.map((node) => node.start()));
@@ -173,7 +171,7 @@ async function listens(port: number): Promise<boolean> {
     await once(socket, "connect");
     return true;
   } catch {
-    // Refused.
+    // The connection was refused.
     return false;
   } finally {
     socket.destroy();

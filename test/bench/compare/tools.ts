@@ -1,11 +1,11 @@
 /**
- * This file finds the programs that Keyhold is compared with, and installs them where it may: servers as Debian packages, and the
- * clients of Redis from npm into a folder of their own.
+ * Finds the compared systems and installs them if permitted: servers from Debian packages, and the
+ * Redis clients from npm into a separate directory.
  */
 import { type ExecFileSyncOptions, execFileSync, spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { packagesFolder } from "./redlock-door.ts";
+import { packagesDirectory } from "./redlock-adapter.ts";
 import type { SystemName } from "./systems.ts";
 
 type Program = { readonly command: string; readonly debianPackage: string };
@@ -15,18 +15,18 @@ const programs: Readonly<Partial<Record<SystemName, Program>>> = {
   redis: { command: "redis-server", debianPackage: "redis-server" },
 };
 
-/** Throws, and says what to install, when a system is not there and cannot be installed from here. */
+/** Throws with installation instructions if a system is missing and cannot be installed. */
 export function provideSystems(names: readonly SystemName[]): void {
   const missing = names.flatMap((name) => programs[name] ?? []).filter(({ command }) => !isInstalled(command));
   if (missing.length > 0) installDebian(missing.map(({ debianPackage }) => debianPackage));
-  if (names.includes("redis") && !existsSync(join(packagesFolder, "node_modules/redlock"))) {
+  if (names.includes("redis") && !existsSync(join(packagesDirectory, "node_modules/redlock"))) {
     tell("Installing redlock and ioredis for the comparison");
     const quiet = ["--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error"];
-    execFileSync("npm", ["ci", "--prefix", packagesFolder, ...quiet], { stdio: ["ignore", "ignore", "inherit"] });
+    execFileSync("npm", ["ci", "--prefix", packagesDirectory, ...quiet], { stdio: ["ignore", "ignore", "inherit"] });
   }
 }
 
-/** What each system calls its version. */
+/** The version that each system reports. */
 export function versionsOf(names: readonly SystemName[]): Readonly<Record<string, string>> {
   const version = (name: SystemName): string => {
     const program = programs[name];
@@ -41,7 +41,7 @@ function installDebian(packages: readonly string[]): void {
   const command = `apt-get install ${packages.join(" ")}`;
   if (process.getuid?.() !== 0 || !isInstalled("apt-get")) throw new Error(`not installed; on Debian: ${command}`);
   tell(`Installing ${packages.join(" and ")}`);
-  // The servers are wanted, not the services that their packages would start: none is started in runlevel 1.
+  // Runlevel 1 keeps the packages from starting their services.
   const env = { ...process.env, DEBIAN_FRONTEND: "noninteractive", RUNLEVEL: "1" };
   const quiet: ExecFileSyncOptions = { env, stdio: ["ignore", "ignore", "inherit"] };
   execFileSync("apt-get", ["update", "-qq"], quiet);

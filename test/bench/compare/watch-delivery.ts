@@ -1,14 +1,12 @@
-/**
- * This file measures how long a change takes from the start of its put until each of many watchers, spread over the nodes, hears it.
- */
+/** Measures the delay from the start of a put to its delivery at watchers spread over the nodes. */
 import { fork } from "node:child_process";
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
-import { processorSeconds } from "../../cluster/processor-time.ts";
+import { cpuSecondsOf } from "../../cluster/cpu-time.ts";
 import type { Measured } from "./rows.ts";
 import type { System, SystemName } from "./systems.ts";
 
-/** How many watchers, of which `each` share a connection, hear how many changes a second. */
+/** The number of watchers, how many share a connection (`each`), and the change rate. */
 export type DeliveryOptions = {
   readonly watchers: number;
   readonly each: number;
@@ -16,14 +14,14 @@ export type DeliveryOptions = {
   readonly seconds: number;
 };
 
-/** What the process that watches is told. */
+/** The watcher process's job. */
 export type DeliveryJob = DeliveryOptions & {
   readonly system: SystemName;
   readonly urls: readonly string[];
   readonly warmupSeconds: number;
 };
 
-/** What it answers: delays of a change at a watcher, how busy it was itself (1: always), and what never came. */
+/** Its results: delivery delays, its own utilization (0 to 1), and missing deliveries. */
 export type DeliveryReport = {
   readonly p50Ms: number;
   readonly p99Ms: number;
@@ -34,11 +32,11 @@ export type DeliveryReport = {
 
 const script = fileURLToPath(import.meta.url).replace(/watch-delivery\.(\w+)$/, "watch-process.$1");
 
-/** The delays, and the processor time of one delivery. */
+/** Returns the delays and the CPU time per delivery. */
 export async function measureDelivery(system: System, options: DeliveryOptions): Promise<Measured> {
   const child = fork(script);
   const ended = once(child, "exit");
-  const nodes = () => system.nodes.reduce((sum, node) => sum + processorSeconds(node.processId()), 0);
+  const nodes = () => system.nodes.reduce((sum, node) => sum + cpuSecondsOf(node.processId()), 0);
   const before = nodes();
   const job: DeliveryJob = { ...options, system: system.name, urls: system.urls, warmupSeconds: 1 };
   child.send(job);
@@ -52,7 +50,7 @@ export async function measureDelivery(system: System, options: DeliveryOptions):
   return {
     p50Ms,
     p99Ms,
-    // With what it takes to open the watches.
+    // Includes the cost of opening the watches.
     nodesUs: Math.round((used * 1e6) / Math.max(1, deliveries)),
     watchersPercent: Math.round(loadShare * 100),
     missing,

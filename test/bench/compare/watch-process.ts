@@ -1,6 +1,6 @@
 /**
- * This file is a process that watches and writes, and notes how long each change took from the start of its put to each watcher.
- * Both in one process, so that one clock measures; its watchers look for a mark in the text and decode nothing.
+ * Writes and watches in one process, so that one clock times each delivery. The watchers search for
+ * a marker in the text and decode nothing.
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { at } from "../../../src/base/at.ts";
@@ -10,7 +10,7 @@ import { plainClient } from "./plain-client.ts";
 import type { DeliveryJob, DeliveryReport } from "./watch-delivery.ts";
 
 const lateMsMax = 20_000;
-/** A change says which it is, in a way that no encoding of the text around it touches. */
+/** Identifies a change, and survives any encoding of the surrounding text. */
 const mark = /#(\d+)#/g;
 
 process.once("message", async (job: DeliveryJob) => {

@@ -1,6 +1,6 @@
 /**
- * This file measures the gap in writes when the leader is killed: from the kill until the first write is acknowledged that was sent
- * after it. The other nodes are written to all the while.
+ * Measures the time from killing the leader until the first write sent afterwards is acknowledged.
+ * Writes to the other nodes continue throughout.
  */
 import { at } from "../../../src/base/at.ts";
 import { until } from "../../cluster/until.ts";
@@ -13,10 +13,10 @@ type Ack = { readonly sentAtMs: number; readonly ackedAtMs: number };
 
 const times = 3;
 const writers = 8;
-/** Short, so that a write that is lost with the leader does not keep its writer from trying again. */
+/** Short, so that a writer quickly retries a write that was lost with the leader. */
 const writeMsMax = 200;
 
-/** Kills the leader three times; the median, and the longest. */
+/** Kills the leader three times, and returns the median and maximum gap. */
 export async function measureWriteGaps(system: System): Promise<Measured> {
   const gaps: number[] = [];
   for (let time = 0; time < times; time += 1) gaps.push(await measureWriteGap(system));
@@ -24,7 +24,7 @@ export async function measureWriteGaps(system: System): Promise<Measured> {
   return { gapMs: percentile(sorted, 0.5), longestGapMs: percentile(sorted, 1) };
 }
 
-/** Milliseconds without an acknowledged write; the killed node is back when it settles. */
+/** Returns the gap in milliseconds, once the killed node is back. */
 async function measureWriteGap(system: System): Promise<number> {
   const leader = await system.leader();
   const survivors = system.nodes.filter((node) => node !== leader);
@@ -50,7 +50,9 @@ async function measureWriteGap(system: System): Promise<number> {
   return first.ackedAtMs - killedAtMs;
 }
 
-/** Whether `work` succeeds in time. What fails at once takes a millisecond, so that others get their turn. */
+/**
+ * Whether `work` succeeds in time. An immediate failure waits 1 ms, so that other tasks can run.
+ */
 function within(ms: number, work: Promise<unknown>): Promise<boolean> {
   return new Promise((resolve) => {
     const timer = setTimeout(() => resolve(false), ms);

@@ -1,24 +1,24 @@
 /**
- * This file has loads done by processes of their own, and puts together what they measured. The processes stay for all works of a
- * system, since their code, too, is compiled while it runs.
+ * Runs loads in child processes and merges their results. The processes are reused for all of a
+ * system's workloads, so that their code stays JIT-compiled.
  */
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import { type LoopReport, percentile } from "../closed-loop.ts";
-import type { DoorName, DoorPlan } from "./doors.ts";
+import type { AdapterName, AdapterPlan } from "./adapters.ts";
 
-/** What is done, for how long, and of which processes the processor time is watched. */
-export type LoadJob = Omit<DoorPlan, "firstClient"> & {
+/** The workload, its duration, and the processes whose CPU time is measured. */
+export type LoadJob = Omit<AdapterPlan, "firstClient"> & {
   readonly warmupSeconds: number;
   readonly seconds: number;
   readonly processIds: readonly number[];
 };
 
 /** The part of a load that one process does. */
-export type ProcessJob = LoadJob & DoorPlan;
+export type ProcessJob = LoadJob & AdapterPlan;
 
-/** What one process measured: its operations, and seconds of processor time of the nodes and of itself. */
+/** One process's results: its operations, and the CPU seconds of the nodes and of itself. */
 export type LoadShare = Omit<LoopReport<unknown>, "before" | "after"> & {
   readonly nodeSeconds: number;
   readonly loadSeconds: number;
@@ -29,7 +29,7 @@ export type LoadResult = {
   readonly perSecond: number;
   readonly p50Ms: number;
   readonly p99Ms: number;
-  /** Microseconds of processor time for one operation: of all nodes together, and of the load. */
+  /** CPU microseconds per operation, for all nodes together and for the load generator. */
   readonly nodesUs: number;
   readonly loadUs: number;
   readonly errors: number;
@@ -38,20 +38,20 @@ export type LoadResult = {
   readonly firstError: string | null;
 };
 
-const script = fileURLToPath(import.meta.url).replace(/load-crew\.(\w+)$/, "load-process.$1");
+const script = fileURLToPath(import.meta.url).replace(/load-pool\.(\w+)$/, "load-process.$1");
 
-/** The processes of one system's loads, as many for each door as share a load; disposing ends them. */
-export class LoadCrew {
+/** One system's load processes, with a set for each adapter. Disposing it kills them. */
+export class LoadPool {
   readonly #size: number;
-  readonly #processes = new Map<DoorName, readonly ChildProcess[]>();
+  readonly #processes = new Map<AdapterName, readonly ChildProcess[]>();
 
   constructor(size: number) {
     this.#size = size;
   }
 
-  /** Spreads the clients over the processes, and settles when the last operation has ended. */
+  /** Spreads the clients over the processes, and resolves when the last operation completes. */
   async run(job: LoadJob): Promise<LoadResult> {
-    const processes = this.#of(job.door).slice(0, job.clients);
+    const processes = this.#of(job.adapter).slice(0, job.clients);
     const startOf = (index: number) => Math.floor((job.clients * index) / processes.length);
     const shares = await Promise.all(
       processes.map((child, index) => {
@@ -66,11 +66,11 @@ export class LoadCrew {
     for (const child of [...this.#processes.values()].flat()) child.kill();
   }
 
-  #of(door: DoorName): readonly ChildProcess[] {
-    const known = this.#processes.get(door);
+  #of(adapter: AdapterName): readonly ChildProcess[] {
+    const known = this.#processes.get(adapter);
     if (known !== undefined) return known;
     const processes = Array.from({ length: this.#size }, () => fork(script, { serialization: "advanced" }));
-    this.#processes.set(door, processes);
+    this.#processes.set(adapter, processes);
     return processes;
   }
 }

@@ -1,12 +1,13 @@
 /**
- * This file does the works by etcd's own protocol. Clients share connections, as goroutines share etcd's client: sixteen in all.
+ * Runs the workloads over etcd's gRPC API. Clients share sixteen connections, as goroutines share
+ * etcd's client.
  */
 
 import { unreachable } from "../../../src/base/assert.ts";
 import { at } from "../../../src/base/at.ts";
 import type { Operation } from "../closed-loop.ts";
 import { keyNames } from "../key-names.ts";
-import type { Door, DoorPlan } from "./doors.ts";
+import type { Adapter, AdapterPlan } from "./adapters.ts";
 import { EtcdClient } from "./etcd-client.ts";
 
 const connectionsMax = 16;
@@ -14,7 +15,7 @@ const connectionsMax = 16;
 const ttlSeconds = 3_600;
 
 /** Opens the connections; for locks, every client gets a lease first. */
-export async function openEtcd(plan: DoorPlan): Promise<Door> {
+export async function openEtcd(plan: AdapterPlan): Promise<Adapter> {
   const connections = Array.from(
     { length: Math.min(connectionsMax, plan.clients) },
     (_, index) => new EtcdClient(at(plan.urls, index % plan.urls.length)),
@@ -32,7 +33,7 @@ export async function openEtcd(plan: DoorPlan): Promise<Door> {
 
 type Clients = { readonly of: (client: number) => EtcdClient; readonly leaseOf: (client: number) => number };
 
-function operationOf({ work, bytes, keys }: DoorPlan, { of, leaseOf }: Clients): Operation {
+function operationOf({ work, bytes, keys }: AdapterPlan, { of, leaseOf }: Clients): Operation {
   const value = "x".repeat(bytes);
   const nextKey = keyNames(keys);
   const revisions = new Map<number, number>();

@@ -1,17 +1,15 @@
-/**
- * This file does the works by Keyhold's SDK: all clients are callers of one client in one process, as in a service.
- */
+/** Runs the workloads through Keyhold's SDK. All callers share one client, as in a service. */
 
 import { createClient, type KeyholdClient } from "../../../openapi/client/index.ts";
 import { unreachable } from "../../../src/base/assert.ts";
 import type { Operation } from "../closed-loop.ts";
 import { keyNames } from "../key-names.ts";
-import type { Door, DoorPlan } from "./doors.ts";
+import type { Adapter, AdapterPlan } from "./adapters.ts";
 
 const callMsMax = 60_000;
 
-/** Opens one client of all nodes. */
-export function openSdk(plan: DoorPlan): Door {
+/** Opens one client for all nodes. */
+export function openSdk(plan: AdapterPlan): Adapter {
   const client = createClient({ endpoints: plan.urls, requestTimeoutMs: callMsMax });
   return { operation: operationOf(plan, client), close: () => client.close() };
 }
@@ -25,10 +23,10 @@ function successOf<Value>(outcome: Outcome<Value>): Value {
   return outcome.value;
 }
 
-function operationOf({ work, bytes, keys }: DoorPlan, { config, locks }: KeyholdClient): Operation {
+function operationOf({ work, bytes, keys }: AdapterPlan, { config, locks }: KeyholdClient): Operation {
   const value = "x".repeat(Math.max(0, bytes - 2));
   const nextKey = keyNames(keys);
-  // A key that was not written yet counts as read: the work of the node is the same.
+  // A missing key counts as a successful read, since it costs the node the same.
   const get = async (consistency: "linearizable" | "stale") => {
     const found = await config.get(nextKey(), { consistency });
     if (!found.ok && found.error.code !== "key_not_found") throw new Error(found.error.code);

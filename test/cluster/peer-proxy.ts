@@ -1,13 +1,13 @@
-/**
- * This file stands between a node and the peers that call it, so that a snapshot stays in its middle for as long as a test needs it there.
- */
 import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { Transform } from "node:stream";
 import { freePorts } from "./ports.ts";
 
-/** Listens where the peers look for a node, and passes on to where the node listens when it is started with `environment`. */
-export class PeerGate implements AsyncDisposable {
+/**
+ * A TCP proxy in front of a node's peer port that can pause a snapshot transfer midway. Start the
+ * node with `environment`, which moves it to another port.
+ */
+export class PeerProxy implements AsyncDisposable {
   readonly environment: Readonly<Record<string, string>>;
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
@@ -19,26 +19,28 @@ export class PeerGate implements AsyncDisposable {
     this.#server = createServer({ noDelay: true }, (peer) => this.#pass(peer, nodePort));
   }
 
-  /** Takes the port of `peerUrl`, whose node must not run. */
-  static async open(peerUrl: string): Promise<PeerGate> {
+  /** Listens on the port of `peerUrl`, whose node must be stopped. */
+  static async open(peerUrl: string): Promise<PeerProxy> {
     const [nodePort = 0] = await freePorts(1);
-    const gate = new PeerGate(nodePort);
-    await once(gate.#server.listen(Number(new URL(peerUrl).port), "127.0.0.1"), "listening");
-    return gate;
+    const proxy = new PeerProxy(nodePort);
+    await once(proxy.#server.listen(Number(new URL(peerUrl).port), "127.0.0.1"), "listening");
+    return proxy;
   }
 
-  /** No connection brings the node more than `bytes`. Chunks have a connection of their own, so messages go on. */
+  /**
+   * Pauses each connection after `bytes`. Snapshots have their own connection, so Raft continues.
+   */
   holdAfter(bytes: number): void {
     this.#bytesMax = bytes;
   }
 
-  /** Lets through what was held, and all that follows. */
+  /** Forwards the paused data and everything after it. */
   release(): void {
     this.#bytesMax = Number.POSITIVE_INFINITY;
-    for (const goOn of this.#held.splice(0)) goOn();
+    for (const resume of this.#held.splice(0)) resume();
   }
 
-  /** Settles when the port is free for its node again. */
+  /** Resolves once the node can use its port again. */
   async [Symbol.asyncDispose](): Promise<void> {
     const closed = once(this.#server.close(), "close");
     for (const socket of this.#sockets) socket.destroy();

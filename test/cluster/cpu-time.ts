@@ -1,24 +1,22 @@
-/**
- * This file reads how much processor time processes have used (Linux).
- */
+/** Reads the CPU time of processes from /proc (Linux). */
 import { readFileSync } from "node:fs";
 
 const ticksPerSecond = 100;
 
-/** Seconds of processor time that the process has used in all its threads, and its ended children with it. */
-export function processorSeconds(pid: number): number {
+/** CPU seconds used by all threads of the process and by its exited children. */
+export function cpuSecondsOf(pid: number): number {
   const [user = 0, system = 0] = ticksOf(String(pid));
   return (user + system) / ticksPerSecond + secondsOfChildren(String(pid));
 }
 
-/** Seconds of processor time of the children of a process that have ended, and of theirs; by default of this one. In steps of 10 ms. */
+/** CPU seconds used by the exited descendants of a process, with 10 ms resolution. */
 export function secondsOfChildren(pid = "self"): number {
   const [, , user = 0, system = 0] = ticksOf(pid);
   return (user + system) / ticksPerSecond;
 }
 
 function ticksOf(pid: string): readonly number[] {
-  // The name of the program stands in brackets and may hold spaces; the fields after it are counted from the third.
+  // The program name is in parentheses and may contain spaces. Field 3 is the first after it.
   const fields = readFileSync(`/proc/${pid}/stat`, "utf8")
     .replace(/^.*\) /s, "")
     .split(" ");

@@ -1,6 +1,6 @@
 /**
- * This file lets strangers write to the peer port of a listening node: calls without the secret, with a wrong one, or with a
- * broken proof, and mutated frames after them.
+ * Unauthenticated calls to a test node's peer port: no secret, a wrong secret or a malformed proof,
+ * followed by mutated frames.
  */
 import { Buffer } from "node:buffer";
 import { connect } from "node:net";
@@ -10,10 +10,10 @@ import { numbered, openRecorded } from "../transport/http-harness.ts";
 import { provenHeaders, rawHeaders } from "../transport/raw-peer.ts";
 import { mutated, seededRandom } from "./frames.ts";
 
-/** What became of the calls; `messagesHeard` must stay 0. */
+/** The outcomes of the calls. `messagesReceived` must stay 0. */
 export type StrangerCounts = { calls: number; answered: number; messagesHeard: number };
 
-/** Makes `calls` calls one after the other; the same seed sends the same bytes but for the challenges. */
+/** Makes `calls` sequential calls. A seed fixes all bytes except the challenges. */
 export async function runStrangers({ calls, seed }: { readonly calls: number; readonly seed: number }): Promise<StrangerCounts> {
   const random = seededRandom(seed);
   const node = await openRecorded("n2");
@@ -38,7 +38,7 @@ export async function runStrangers({ calls, seed }: { readonly calls: number; re
   }
 }
 
-/** Writes and ends; the number of bytes that came back. */
+/** Writes `bytes`, closes the connection, and returns the number of bytes received. */
 function send(url: string, bytes: Buffer): Promise<number> {
   return new Promise((resolve) => {
     let answered = 0;

@@ -1,24 +1,21 @@
-/**
- * This file opens the ways in which a load can speak to the systems, each with the same works behind it.
- */
+/** Adapters that run the same workloads through each system's client interfaces. */
 import { unreachable } from "../../../src/base/assert.ts";
 import { at } from "../../../src/base/at.ts";
 import type { Operation } from "../closed-loop.ts";
 import { HttpClient } from "../http-client.ts";
 import { createWork, type Work, type WorkName, type WorkOptions } from "../work.ts";
-import { openEtcd } from "./etcd-door.ts";
+import { openEtcd } from "./etcd-adapter.ts";
 import { gatewayWork } from "./gateway-work.ts";
-import { openRedlock } from "./redlock-door.ts";
-import { openSdk } from "./sdk-door.ts";
+import { openRedlock } from "./redlock-adapter.ts";
+import { openSdk } from "./sdk-adapter.ts";
 
-/** The names of all ways; REST and gateway are plain HTTP by the same client. */
-export const doorNames = ["keyhold-rest", "keyhold-sdk", "etcd-gateway", "etcd-native", "redlock"] as const;
-/** The name of one way. */
-export type DoorName = (typeof doorNames)[number];
+/** The REST and gateway adapters share one HTTP client. */
+export const adapterNames = ["keyhold-rest", "keyhold-sdk", "etcd-gateway", "etcd-native", "redlock"] as const;
+export type AdapterName = (typeof adapterNames)[number];
 
-/** What is done through a door, and where it leads. */
-export type DoorPlan = Required<WorkOptions> & {
-  readonly door: DoorName;
+/** An adapter's workload and target. */
+export type AdapterPlan = Required<WorkOptions> & {
+  readonly adapter: AdapterName;
   readonly work: WorkName;
   readonly urls: readonly string[];
   readonly clients: number;
@@ -26,12 +23,14 @@ export type DoorPlan = Required<WorkOptions> & {
   readonly firstClient: number;
 };
 
-/** An open door: one operation of the work, and the end of its connections. */
-export type Door = { readonly operation: Operation; readonly close: () => void };
+/** An open adapter: one operation of the workload, and a function that closes its connections. */
+export type Adapter = { readonly operation: Operation; readonly close: () => void };
 
-/** Settles when operations may begin; their clients are spread over the nodes, except that an SDK chooses for itself. */
-export async function openDoor(plan: DoorPlan): Promise<Door> {
-  switch (plan.door) {
+/**
+ * Resolves when operations can start. Clients are spread over the nodes, but an SDK picks its own.
+ */
+export async function openAdapter(plan: AdapterPlan): Promise<Adapter> {
+  switch (plan.adapter) {
     case "keyhold-rest":
       return openHttp(plan, createWork(plan.work, plan));
     case "etcd-gateway":
@@ -43,11 +42,11 @@ export async function openDoor(plan: DoorPlan): Promise<Door> {
     case "redlock":
       return openRedlock(plan);
     default:
-      return unreachable(plan.door);
+      return unreachable(plan.adapter);
   }
 }
 
-function openHttp({ urls }: DoorPlan, work: Work): Door {
+function openHttp({ urls }: AdapterPlan, work: Work): Adapter {
   const clients = urls.map((url) => new HttpClient(url));
   return {
     operation: (client) => work(at(clients, client % clients.length), client),

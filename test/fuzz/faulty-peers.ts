@@ -1,6 +1,6 @@
 /**
- * This file lets nodes lie: mutated frames, with their checksums made right again, reach the drivers of a living cluster in
- * memory, from one of its members or under an id that nobody knows, among its real traffic.
+ * Simulates faulty peers. Mutated frames with valid checksums reach the drivers of a live in-memory
+ * cluster amid its real traffic, from a member or from an unknown ID.
  */
 import type { Buffer } from "node:buffer";
 import { at } from "../../src/base/at.ts";
@@ -11,29 +11,31 @@ import { decodeMessage, encodeMessage } from "../../src/transport/wire.ts";
 import { DriverCluster, type Machine } from "../replica/driver-cluster.ts";
 import { lied, mutated, seededRandom } from "./frames.ts";
 
-/** What became of the mutated frames. */
+/** The outcomes of the mutated frames. */
 export type LiarCounts = {
   frames: number;
-  /** No message at all. */
+  /** Frames that did not decode. */
   undecodable: number;
-  /** Refused before the core heard of it. */
+  /** Rejected before they reached the Raft core. */
   refused: number;
   heard: number;
-  /** Logs that were made to contradict what is committed; their node stops and says so. */
+  /** Induced log conflicts, each of which stops its node with an error. */
   conflicts: number;
-  /** Clusters whose nodes talked on and on without time passing: two that each take the other for the leader, for instance. */
+  /** Livelocked clusters, such as two nodes that each take the other for the leader. */
   restless: number;
-  /** By message: nodes that contradicted themselves. */
+  /** Invariant violations, by error message. */
   readonly deaths: Map<string, number>;
-  /** Clusters whose term rose while only a node that nobody knows (but that has the secret) lied: it may be a later leader. */
+  /**
+   * Clusters whose term rose due to an unknown node with the secret, which could be a later leader.
+   */
   termsMovedByUnknown: number;
 };
 
-/** A cluster is used this often, and then made anew. */
+/** Frames per cluster before it is recreated. */
 const framesPerCluster = 500;
 const unknown = toNodeId("n9");
 
-/** Sends `frames` mutated frames; the same seed does the same. */
+/** Sends `frames` mutated frames, deterministically for a seed. */
 export function runLiars({
   frames,
   seed,
@@ -81,7 +83,7 @@ function lieToOne(
     lieOnce(counts, target, { from, payload });
     if (sent % 10 === 0) cluster.tick();
     else cluster.settle();
-    // Only who answers wrongly to silence would be noticed otherwise.
+    // Keep real traffic flowing, or only bugs in an idle cluster would show.
     if (sent % 50 === 0) cluster.put(target, `key-${sent}`);
     if (over(counts, cluster)) return;
   }
@@ -103,13 +105,13 @@ function lieOnce(
     counts.undecodable += 1;
     return;
   }
-  // A stream carries its own caller's messages to its own receiver only.
+  // A stream fixes the sender and the receiver of its messages.
   const fault = target.driver.receive({ ...message, from, to: target.id });
   if (fault === null) counts.heard += 1;
   else counts.refused += 1;
 }
 
-/** Whether a node of the cluster has stopped, and why. */
+/** Records why a node has stopped, and returns whether any has. */
 function over(counts: LiarCounts, cluster: DriverCluster): boolean {
   let ended = false;
   for (const { fatal, told } of cluster.machines) {
@@ -126,7 +128,7 @@ function over(counts: LiarCounts, cluster: DriverCluster): boolean {
   return ended;
 }
 
-/** Keeps every message that the nodes send each other from here on, as the bytes that it has on the wire. */
+/** Records the wire bytes of every later message between the nodes. */
 function record(cluster: DriverCluster): Buffer[] {
   const recorded: Buffer[] = [];
   for (const machine of cluster.machines) {
@@ -140,7 +142,9 @@ function record(cluster: DriverCluster): Buffer[] {
   return recorded;
 }
 
-/** Some of everything that nodes say: writes at all of them, an election, a log that is caught up, a change of members. */
+/**
+ * Generates every kind of traffic: writes on all nodes, an election, catch-up, a membership change.
+ */
 function live(cluster: DriverCluster, random: () => number): void {
   for (const machine of cluster.machines) for (let key = 0; key < 3; key += 1) cluster.put(machine, `key-${key}`);
   cluster.propose(cluster.n2, {
