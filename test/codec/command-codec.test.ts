@@ -108,7 +108,7 @@ const wrong: readonly { readonly name: string; readonly body: object; readonly f
   { name: "no node id", body: { kind: "memberHello", id: "N1", instanceId: "i", version: 1 }, field: "body.id" },
   { name: "no instance", body: { kind: "memberHello", id: "n1", instanceId: "", version: 1 }, field: "body.instanceId" },
   {
-    name: "no room at all",
+    name: "a quota of zero",
     body: { kind: "memberHello", id: "n1", instanceId: "i", version: 1, stateBytesMax: 0 },
     field: "body.stateBytesMax",
   },
@@ -127,7 +127,7 @@ const wrong: readonly { readonly name: string; readonly body: object; readonly f
     body: { ...put, precondition: { kind: "modRevision" } },
     field: "body.precondition.revision",
   },
-  { name: "a lease id that is none", body: { ...put, leaseId: "l0" }, field: "body.leaseId" },
+  { name: "an invalid lease id", body: { ...put, leaseId: "l0" }, field: "body.leaseId" },
   { name: "a lease id beyond the safe integers", body: { ...put, leaseId: "l9999999999999999" }, field: "body.leaseId" },
   { name: "a comment that is missing, not null", body: { ...put, comment: undefined }, field: "body.comment" },
   { name: "half a character in a comment", body: { ...put, comment: "\udc00" }, field: "body.comment" },
@@ -176,9 +176,9 @@ const [rolePut, tokenCreate, transaction] = [10, 14, 17];
 const hostile: readonly { readonly name: string; readonly bytes: Uint8Array; readonly message: string }[] = [
   { name: "no bytes", bytes: new Uint8Array(0), message: "command is not written as commands are" },
   { name: "a text", bytes: bytes("garbage"), message: "the layout of a command is not 2 to 9, which this software reads" },
-  { name: "a layout to come", bytes: Uint8Array.of(11, 8, 1, 97, 0), message: "the layout of a command is not 2" },
+  { name: "a future layout", bytes: Uint8Array.of(11, 8, 1, 97, 0), message: "the layout of a command is not 2" },
   {
-    name: "a byte more",
+    name: "a trailing byte",
     bytes: Buffer.concat([encodeCommand({ caller: null, request: name, body: put }), Buffer.alloc(1)]),
     message: "command is not written",
   },
@@ -190,7 +190,7 @@ const hostile: readonly { readonly name: string; readonly bytes: Uint8Array; rea
   { name: "half a character", bytes: raw(lockBreak, Uint8Array.of(0xc3), 0), message: "command is not written" },
   { name: "half a pair", bytes: raw(lockBreak, Uint8Array.of(0xed, 0xa0, 0x80), 0), message: "command is not written" },
   { name: "a lease of number 0", bytes: raw(leaseRevoke, 0, 0), message: "body.leaseId is not a lease id" },
-  { name: "a TTL below the least", bytes: raw(leaseGrant, 499, 0, 0), message: "body.ttlMs is not an integer from 500" },
+  { name: "a TTL below the minimum", bytes: raw(leaseGrant, 499, 0, 0), message: "body.ttlMs is not an integer from 500" },
   { name: "a thousand and one renewals", bytes: raw(leaseRenew, 1001), message: "body.leaseIds.length is not" },
   { name: "a lease of no kind", bytes: raw(lockAcquire, "a", 4), message: "body.lease.kind is not one of existing, own" },
   { name: "a lock that is shared with nobody", bytes: raw(lockAcquire, "a", 2, 7, 1), message: "body.limit is not" },

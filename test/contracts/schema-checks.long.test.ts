@@ -14,13 +14,13 @@ const doubling = Object.fromEntries(
   ]),
 );
 const endless = [
-  ["a pattern that tries everything", { pattern: "^(a+)+$" }, JSON.stringify(`${"a".repeat(60)}!`)],
+  ["a catastrophically backtracking pattern", { pattern: "^(a+)+$" }, JSON.stringify(`${"a".repeat(60)}!`)],
   ["schemas that double with each step", { $defs: doubling, $ref: "#/$defs/s59" }, "1"],
   ["a value that needs more memory than there is", { type: "array" }, `[${"{},".repeat(8_000_000)}{}]`],
 ] as const;
 
 test.each(endless)(
-  "the checker ends %s, lets that schema rest, and goes on with others",
+  "the checker aborts %s, suspends that schema, and continues with others",
   { timeout: 60_000 },
   async (_, schema, value) => {
     const text = JSON.stringify(schema);

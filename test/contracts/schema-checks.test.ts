@@ -16,10 +16,10 @@ const pool = {
 
 describe.each([
   ["the checker", checker],
-  ["the checks of tests", memorySchemaChecks()],
+  ["the in-memory checker", memorySchemaChecks()],
 ])("%s", (_, checks) => {
   const cases = [
-    ["a value that keeps it", '{"size":20}', null],
+    ["a valid value", '{"size":20}', null],
     ["another type", '{"size":"many"}', { path: "/size", message: "must be integer" }],
     ["a bound", '{"size":0}', { path: "/size", message: "must be >= 1" }],
     ["a missing property", "{}", { path: "", message: "must have required property 'size'" }],
@@ -35,8 +35,8 @@ describe.each([
 
   test.each([
     ["no JSON", "{"],
-    ["a keyword that there is not", '{"tpye":"object"}'],
-    ["a reference that leads out", '{"$ref":"http://127.0.0.1/x.json"}'],
+    ["an unknown keyword", '{"tpye":"object"}'],
+    ["an external reference", '{"$ref":"http://127.0.0.1/x.json"}'],
     ["another kind of value", "[]"],
   ])("rejects as a schema: %s", async (_name, schema) => {
     expect((await checks.check(schema, [])).ok).toBe(false);

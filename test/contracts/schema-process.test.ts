@@ -25,7 +25,7 @@ async function started() {
 }
 
 test.runIf(process.platform === "linux")(
-  "it holds no file of the data folder nor the working directory, and would dump none of its memory",
+  "it holds neither a data file nor the working directory, and keeps its memory out of core dumps",
   async () => {
     const directory = temporaryFolder();
     await using _storage = await LmdbStorage.open(optionsFor(directory));

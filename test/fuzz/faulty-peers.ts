@@ -9,22 +9,22 @@ import { type Message, type NodeId, toNodeId } from "../../src/raft/types.ts";
 import { frameHeaderBytes } from "../../src/transport/frame.ts";
 import { decodeMessage, encodeMessage } from "../../src/transport/wire.ts";
 import { DriverCluster, type Machine } from "../replica/driver-cluster.ts";
-import { lied, mutated, seededRandom } from "./frames.ts";
+import { mutated, seededRandom, withMutatedFields } from "./frames.ts";
 
 /** The outcomes of the mutated frames. */
-export type LiarCounts = {
+export type FaultyPeerCounts = {
   frames: number;
   /** Frames that did not decode. */
   undecodable: number;
   /** Rejected before they reached the Raft core. */
   refused: number;
-  heard: number;
+  accepted: number;
   /** Induced log conflicts, each of which stops its node with an error. */
   conflicts: number;
   /** Livelocked clusters, such as two nodes that each take the other for the leader. */
-  restless: number;
+  livelocks: number;
   /** Invariant violations, by error message. */
-  readonly deaths: Map<string, number>;
+  readonly crashes: Map<string, number>;
   /**
    * Clusters whose term rose due to an unknown node with the secret, which could be a later leader.
    */
@@ -36,7 +36,7 @@ const framesPerCluster = 500;
 const unknown = toNodeId("n9");
 
 /** Sends `frames` mutated frames, deterministically for a seed. */
-export function runLiars({
+export function runFaultyPeers({
   frames,
   seed,
   untilMs = Number.POSITIVE_INFINITY,
@@ -44,55 +44,56 @@ export function runLiars({
   frames: number;
   seed: number;
   untilMs?: number;
-}): LiarCounts {
-  const counts: LiarCounts = {
+}): FaultyPeerCounts {
+  const counts: FaultyPeerCounts = {
     frames: 0,
     undecodable: 0,
     refused: 0,
-    heard: 0,
+    accepted: 0,
     conflicts: 0,
-    restless: 0,
-    deaths: new Map(),
+    livelocks: 0,
+    crashes: new Map(),
     termsMovedByUnknown: 0,
   };
   for (let round = 0; counts.frames < frames && performance.now() < untilMs; round += 1) {
     try {
-      lieToOne(counts, { seed: seed + round, liar: round % 2 === 0 ? "member" : "unknown", framesMax: frames });
+      fuzzOneCluster(counts, { seed: seed + round, sender: round % 2 === 0 ? "member" : "unknown", framesMax: frames });
     } catch (error) {
       if (!(error instanceof Error) || error.message !== "the cluster does not come to rest") throw error;
-      counts.restless += 1;
+      counts.livelocks += 1;
     }
   }
   return counts;
 }
 
-function lieToOne(
-  counts: LiarCounts,
-  { seed, liar, framesMax }: { readonly seed: number; readonly liar: "member" | "unknown"; readonly framesMax: number },
+function fuzzOneCluster(
+  counts: FaultyPeerCounts,
+  { seed, sender, framesMax }: { readonly seed: number; readonly sender: "member" | "unknown"; readonly framesMax: number },
 ): void {
   const random = seededRandom(seed);
   const cluster = new DriverCluster();
   const recorded = record(cluster);
-  live(cluster, random);
+  generateTraffic(cluster, random);
   const termBefore = highestTerm(cluster);
   for (let sent = 0; sent < framesPerCluster && counts.frames < framesMax; sent += 1) {
     const target = at(cluster.machines, Math.floor(random() * 3));
     const members = cluster.machines.filter((machine) => machine !== target).map(({ id }) => id);
-    const from = liar === "unknown" ? unknown : at(members, Math.floor(random() * 2));
-    const payload = random() < 0.5 ? mutated(recorded, random) : lied(recorded, random);
+    const from = sender === "unknown" ? unknown : at(members, Math.floor(random() * 2));
+    const payload = random() < 0.5 ? mutated(recorded, random) : withMutatedFields(recorded, random);
     lieOnce(counts, target, { from, payload });
     if (sent % 10 === 0) cluster.tick();
     else cluster.settle();
     // Keep real traffic flowing, or only bugs in an idle cluster would show.
     if (sent % 50 === 0) cluster.put(target, `key-${sent}`);
-    if (over(counts, cluster)) return;
+    if (hasStoppedNode(counts, cluster)) return;
   }
   cluster.tick(5);
-  if (!over(counts, cluster) && liar === "unknown" && highestTerm(cluster) !== termBefore) counts.termsMovedByUnknown += 1;
+  if (!hasStoppedNode(counts, cluster) && sender === "unknown" && highestTerm(cluster) !== termBefore)
+    counts.termsMovedByUnknown += 1;
 }
 
 function lieOnce(
-  counts: LiarCounts,
+  counts: FaultyPeerCounts,
   target: Machine,
   { from, payload }: { readonly from: NodeId; readonly payload: Buffer },
 ): void {
@@ -107,12 +108,12 @@ function lieOnce(
   }
   // A stream fixes the sender and the receiver of its messages.
   const fault = target.driver.receive({ ...message, from, to: target.id });
-  if (fault === null) counts.heard += 1;
+  if (fault === null) counts.accepted += 1;
   else counts.refused += 1;
 }
 
 /** Records why a node has stopped, and returns whether any has. */
-function over(counts: LiarCounts, cluster: DriverCluster): boolean {
+function hasStoppedNode(counts: FaultyPeerCounts, cluster: DriverCluster): boolean {
   let ended = false;
   for (const { fatal, told } of cluster.machines) {
     if (told.includes("logConflict")) {
@@ -121,7 +122,7 @@ function over(counts: LiarCounts, cluster: DriverCluster): boolean {
     }
     for (const error of fatal) {
       const text = error instanceof Error ? `${error.name}: ${error.message}`.replace(/\d+/g, "N") : String(error);
-      counts.deaths.set(text, (counts.deaths.get(text) ?? 0) + 1);
+      counts.crashes.set(text, (counts.crashes.get(text) ?? 0) + 1);
       ended = true;
     }
   }
@@ -145,7 +146,7 @@ function record(cluster: DriverCluster): Buffer[] {
 /**
  * Generates every kind of traffic: writes on all nodes, an election, catch-up, a membership change.
  */
-function live(cluster: DriverCluster, random: () => number): void {
+function generateTraffic(cluster: DriverCluster, random: () => number): void {
   for (const machine of cluster.machines) for (let key = 0; key < 3; key += 1) cluster.put(machine, `key-${key}`);
   cluster.propose(cluster.n2, {
     kind: "lockAcquire",

@@ -68,7 +68,7 @@ export function mutated(frames: readonly Buffer[], random: () => number): Buffer
 }
 
 /** Changes one to three numbers or flags in one of `frames`. The result almost always decodes. */
-export function lied(frames: readonly Buffer[], random: () => number): Buffer {
+export function withMutatedFields(frames: readonly Buffer[], random: () => number): Buffer {
   const frame = frames[Math.floor(random() * frames.length)] ?? Buffer.alloc(1);
   let message = decodeMessage(frame);
   for (let changes = 1 + Math.floor(random() * 3); changes > 0; changes -= 1) message = withOneLie(message, random);

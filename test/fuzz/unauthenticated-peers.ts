@@ -11,13 +11,19 @@ import { provenHeaders, rawHeaders } from "../transport/raw-peer.ts";
 import { mutated, seededRandom } from "./frames.ts";
 
 /** The outcomes of the calls. `messagesReceived` must stay 0. */
-export type StrangerCounts = { calls: number; answered: number; messagesHeard: number };
+export type UnauthenticatedCounts = { calls: number; answered: number; messagesReceived: number };
 
 /** Makes `calls` sequential calls. A seed fixes all bytes except the challenges. */
-export async function runStrangers({ calls, seed }: { readonly calls: number; readonly seed: number }): Promise<StrangerCounts> {
+export async function runUnauthenticatedPeers({
+  calls,
+  seed,
+}: {
+  readonly calls: number;
+  readonly seed: number;
+}): Promise<UnauthenticatedCounts> {
   const random = seededRandom(seed);
   const node = await openRecorded("n2");
-  const counts: StrangerCounts = { calls: 0, answered: 0, messagesHeard: 0 };
+  const counts: UnauthenticatedCounts = { calls: 0, answered: 0, messagesReceived: 0 };
   const wrong = { kind: "secret", secret: "a-secret-that-is-not-that-of-the-cluster" } as const;
   try {
     for (; counts.calls < calls; counts.calls += 1) {
@@ -31,7 +37,7 @@ export async function runStrangers({ calls, seed }: { readonly calls: number; re
       const frame = mutated([encodeMessage(numbered("n1", "n2", counts.calls))], random);
       if ((await send(node.address.peerUrl, Buffer.concat([head, frame]))) > 0) counts.answered += 1;
     }
-    counts.messagesHeard = node.received.length;
+    counts.messagesReceived = node.received.length;
     return counts;
   } finally {
     await node.transport.close();

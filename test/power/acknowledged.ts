@@ -16,7 +16,7 @@ export class Acknowledged {
   #isCut = false;
 
   /** Processes one line of a writer's output. */
-  hear(line: string): void {
+  onLine(line: string): void {
     const [what = "", part = ""] = line.split(" ", 2);
     const state = line.slice(what.length + part.length + 2);
     const expected = this.#parts.get(part);

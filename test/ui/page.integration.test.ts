@@ -268,7 +268,7 @@ describe.skipIf(!hasBrowser)("the page", () => {
 });
 
 test.skipIf(!hasBrowser)(
-  "where the cluster asks for tokens, the page does, and shows what the owner of one may see",
+  "with authentication on, the page prompts for a token and shows only what it permits",
   { timeout: 120_000 },
   async () => {
     const [api, browser] = await Promise.all([
