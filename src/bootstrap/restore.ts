@@ -99,7 +99,13 @@ async function fill(
     throw new ClockBehind(`the system clock (${new Date(wallTimeMs).toISOString()}) is behind the time of the snapshot`);
   try {
     for (const owner of owners)
-      store.begin({ ...owner, clusterId, mapSizeBytes, logSegmentBytes, cipher: openDataKeys(owner.directory, masterKeys) });
+      await store.begin({
+        ...owner,
+        clusterId,
+        mapSizeBytes,
+        logSegmentBytes,
+        cipher: openDataKeys(owner.directory, masterKeys),
+      });
     for await (const entries of saved.entries()) await store.write(entries);
     await store.finish();
     for (const { nodeId, directory } of owners) {

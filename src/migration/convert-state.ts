@@ -41,7 +41,7 @@ export type Target = Omit<LmdbStorageOptions, "onFatal" | "onEvent"> & {
  */
 export async function convertState(source: Format2State, target: Target): Promise<void> {
   const rows = new Overlay(source);
-  const state = new PreparedState(target);
+  const state = await PreparedState.begin(target);
   const converter = new Converter(rows, state.tables);
   const base = appliedPosition(source, target.initialMembership);
   try {

@@ -146,7 +146,7 @@ function explained(cause: unknown, directory: string): unknown {
 }
 
 async function commit(directory: string): Promise<void> {
-  const next = beginState(directory);
+  const next = await beginState(directory);
   const staged = join(directory, stagingName, "state-00000001");
   for (const name of readdirSync(staged)) renameSync(join(staged, name), join(next.path, name));
   await publishState(directory, next);

@@ -26,7 +26,7 @@ import {
   writeFileSync,
   writeSync,
 } from "node:fs";
-import { open, readdir, rename, rm } from "node:fs/promises";
+import { mkdir, open, readdir, rename, rm } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { assert } from "../base/assert.ts";
 import { StorageError } from "./errors.ts";
@@ -115,13 +115,13 @@ export function setAside(directory: string, number: number): void {
 }
 
 /** An empty folder, under a number of its own, for a state that is to follow the present one. */
-export function beginState(directory: string): StateFolder {
+export async function beginState(directory: string): Promise<StateFolder> {
   // A state under construction that is being discarded may still exist.
-  const taken = readdirSync(directory).flatMap((name) => [statePattern.exec(name)?.[1] ?? newPattern.exec(name)?.[1] ?? 0]);
+  const taken = (await readdir(directory)).map((name) => statePattern.exec(name)?.[1] ?? newPattern.exec(name)?.[1] ?? 0);
   const number = Math.max(0, ...taken.map(Number)) + 1;
   assert(number < 100_000_000, `state number ${number} has more than 8 digits`);
   const path = join(directory, `state-${digits(number)}.new`);
-  mkdirSync(path, { mode: 0o700 });
+  await mkdir(path, { mode: 0o700 });
   return { number, path };
 }
 

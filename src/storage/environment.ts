@@ -5,7 +5,7 @@
  */
 
 import { join } from "node:path";
-import { type Database, type DatabaseOptions, open, type RootDatabase, TransactionFlags } from "lmdb";
+import { type Database, type DatabaseOptions, open, type RootDatabase } from "lmdb";
 import { assert } from "../base/assert.ts";
 import { type TableName, tableNames } from "../machine/state/tables.ts";
 import type { Cipher } from "../security/encryption/keyring.ts";
@@ -68,12 +68,12 @@ export class Environment {
   readonly #readings = new Set<Reading>();
   readonly #reserve: Reserve;
 
-  /** Opens or creates the environment in `path`. The directory must have been checked. Throws NoRoom when the disk is full. */
-  static open(
+  /** Opens or creates the environment in `path`. The directory must have been checked. Rejects with NoRoom when the disk is full. */
+  static async open(
     path: string,
     { mapSizeBytes, cipher }: { readonly mapSizeBytes: number; readonly cipher?: Cipher | undefined },
-  ): Environment {
-    const { isNew } = makeRoomToOpen(path);
+  ): Promise<Environment> {
+    const { isNew } = await makeRoomToOpen(path);
     const root = open<Uint8Array, string>(path, {
       // Measured over 80 power cuts: with overlapping sync acknowledged writes were lost, without it none.
       overlappingSync: false,
@@ -88,18 +88,25 @@ export class Environment {
       ...{ permissionsMode: 0o600 },
     });
     const reserve = new Reserve(join(path, "data.mdb"));
-    if (isNew) reserve.forNewFile();
-    return new Environment(root, reserve, cipher);
+    const table = (name: TableName) => [name, root.openDB<Uint8Array, string>(`table.${name}`, tableOptions)];
+    try {
+      if (isNew) await reserve.forNewFile();
+      // Outside a transaction, lmdb would commit and sync each new table on the main thread.
+      const tables = await root.transaction(() => Object.fromEntries(tableNames.map(table)) as MachineTables);
+      return new Environment({ root, tables, reserve, cipher });
+    } catch (error) {
+      await root.close();
+      reserve.close();
+      throw error;
+    }
   }
 
-  private constructor(root: RootDatabase<Uint8Array, string>, reserve: Reserve, cipher: Cipher | undefined) {
-    const table = (name: string) => root.openDB<Uint8Array, string>(name, tableOptions);
+  private constructor(parts: Pick<Environment, "root" | "tables" | "cipher"> & { readonly reserve: Reserve }) {
+    const { root } = parts;
     this.root = root;
-    this.cipher = cipher;
-    this.#reserve = reserve;
-    const openTables = () => Object.fromEntries(tableNames.map((name) => [name, table(`table.${name}`)])) as MachineTables;
-    // In one transaction: a new folder would wait for the disk once for each table.
-    this.tables = root.transactionSync(openTables, TransactionFlags.SYNCHRONOUS_COMMIT);
+    this.tables = parts.tables;
+    this.cipher = parts.cipher;
+    this.#reserve = parts.reserve;
     this.pin = pinned(root);
   }
 

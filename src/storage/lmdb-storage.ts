@@ -2,7 +2,6 @@
  * This file is the durable state of one node: its log and vote in segment files, and the tables of the state machine in LMDB.
  */
 
-import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { assert } from "../base/assert.ts";
 import { readMeta } from "../machine/state/meta.ts";
@@ -11,7 +10,6 @@ import type { Entry, HardState, LogReader, SnapshotMeta } from "../raft/types.ts
 import { type Damage, damageOf, markDamage, readMarker, removeMarker } from "./damage.ts";
 import { checkDataFile } from "./data-file.ts";
 import {
-  beginState,
   damagedPath,
   discardState,
   ensureDirectory,
@@ -120,7 +118,7 @@ export class LmdbStorage {
       opened.push(log);
       held.highWater.check(endIn(state, log.end));
       checkDataFile(join(state.path, "data.mdb"));
-      const environment = Environment.open(state.path, options);
+      const environment = await Environment.open(state.path, options);
       opened.push(environment);
       const tables = new LmdbTables(environment, onFailedRead);
       checkTables(options, { tables, log });
@@ -233,18 +231,11 @@ export class LmdbStorage {
     return source;
   }
 
-  /** Begins to receive a snapshot, beside the present state. There is one sink at a time. Throws NoRoom when the disk is full. */
+  /** Begins to receive a snapshot, beside the present state. There is one sink at a time. */
   beginSnapshot(): SnapshotSink {
     assert(!this.#closed, "snapshot after close");
     assert(this.#sink === undefined, "a snapshot is being received");
-    const { directory, clusterId } = this.#options;
-    const folder = beginState(directory);
-    try {
-      this.#sink = new SnapshotSink({ folder, environment: Environment.open(folder.path, this.#options), clusterId });
-    } catch (error) {
-      rmSync(folder.path, { recursive: true });
-      throw error;
-    }
+    this.#sink = new SnapshotSink(this.#options);
     return this.#sink;
   }
 
@@ -253,8 +244,8 @@ export class LmdbStorage {
     const sink = this.#sink;
     if (sink === undefined) return;
     this.#sink = undefined;
-    await sink.environment.close();
-    await discardState(sink.folder);
+    const folder = await sink.close();
+    if (folder !== undefined) await discardState(folder);
   }
 
   /**
@@ -287,11 +278,12 @@ export class LmdbStorage {
     readonly entries: readonly Entry[];
   }): Promise<Present> {
     const { sink, ...content } = next;
-    await sink.environment.close();
-    await createLog(logFolder(sink.folder), { ...content, ...logSettingsOf(this.#options) });
-    const state = await publishState(this.#options.directory, sink.folder);
+    const folder = await sink.close();
+    assert(folder !== undefined, "a complete snapshot has no directory");
+    await createLog(logFolder(folder), { ...content, ...logSettingsOf(this.#options) });
+    const state = await publishState(this.#options.directory, folder);
     await this.#held.highWater.passed(endIn(state, { segment: 0, sector: 0 }));
-    return { state, environment: Environment.open(state.path, this.#options) };
+    return { state, environment: await Environment.open(state.path, this.#options) };
   }
 
   /** Reads go to `present` from here on. */

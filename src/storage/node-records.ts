@@ -48,8 +48,8 @@ export async function createState(
   owner: Owner,
   begin: { readonly hardState: HardState; readonly membership: Membership },
 ): Promise<StateFolder> {
-  const state = beginState(owner.directory);
-  await Environment.open(state.path, owner).close();
+  const state = await beginState(owner.directory);
+  await (await Environment.open(state.path, owner)).close();
   const base: SnapshotMeta = {
     lastIncludedIndex: toLogIndex(0),
     lastIncludedTerm: toTerm(0),

@@ -18,11 +18,16 @@ export class PreparedState {
   readonly #folder: StateFolder;
   readonly #environment: Environment;
 
-  /** Begins it in the folder of `owner`, which must exist and hold no state. Throws NoRoom when the disk is full. */
-  constructor(owner: Owner) {
+  /** Begins it in the folder of `owner`, which must exist and hold no state. Rejects with NoRoom when the disk is full. */
+  static async begin(owner: Owner): Promise<PreparedState> {
+    const folder = await beginState(owner.directory);
+    return new PreparedState(owner, folder, await Environment.open(folder.path, owner));
+  }
+
+  private constructor(owner: Owner, folder: StateFolder, environment: Environment) {
     this.#owner = owner;
-    this.#folder = beginState(owner.directory);
-    this.#environment = Environment.open(this.#folder.path, owner);
+    this.#folder = folder;
+    this.#environment = environment;
     this.tables = new LmdbTables(this.#environment, () => undefined);
   }
 

@@ -3,7 +3,8 @@
  * and not within LMDB's commit, which may end the process while it reports it; nor in memory that
  * maps a file, where the kernel ends the process at once.
  */
-import { closeSync, fstatSync, openSync, rmSync, statSync, write, writeSync } from "node:fs";
+import { closeSync, fstatSync, openSync, statSync, write } from "node:fs";
+import { open, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { flush } from "./durable-writes.ts";
@@ -67,9 +68,9 @@ export class Reserve {
     }
   }
 
-  /** As `upTo`, without room ahead, for a file that was just made. Throws NoRoom. */
-  forNewFile(): void {
-    this.#bytes = fillWithZeros(this.#fd, this.#file, newFileBytes);
+  /** As `upTo`, without room ahead, for a file that was just made. */
+  async forNewFile(): Promise<void> {
+    this.#bytes = await fillWithZeros(this.#fd, this.#file, newFileBytes);
   }
 
   /** LMDB syncs its data pages fully on every system, but writes the meta page that commits them with O_DSYNC only. */
@@ -84,37 +85,33 @@ export class Reserve {
 
 /**
  * To be called before LMDB opens an environment in `folder`, which no process has open. Makes its table of readers, if it is not
- * there with all its bytes; throws NoRoom when it cannot be, or when a new data file would not fit.
+ * there with all its bytes; rejects with NoRoom when it cannot be, or when a new data file would not fit.
  */
-export function makeRoomToOpen(folder: string): { readonly isNew: boolean } {
+export async function makeRoomToOpen(folder: string): Promise<{ readonly isNew: boolean }> {
   const lock = join(folder, "lock.mdb");
   // A file that was only extended by its length gets blocks when its memory is written, where an error cannot be reported.
   const found = statSync(lock, { throwIfNoEntry: false });
-  if (found === undefined || found.size < lockFileBytes || found.blocks * 512 < found.size) writeZeros(lock, lockFileBytes);
+  if (found === undefined || found.size < lockFileBytes || found.blocks * 512 < found.size) await writeZeros(lock, lockFileBytes);
   const isNew = (statSync(join(folder, "data.mdb"), { throwIfNoEntry: false })?.size ?? 0) === 0;
   if (isNew) {
     const probe = join(folder, "PROBE");
-    writeZeros(probe, newFileBytes);
-    rmSync(probe);
+    await writeZeros(probe, newFileBytes);
+    await rm(probe);
   }
   return { isNew };
 }
 
-/** Makes `file` of so many bytes, each of them on the disk or on its way there. Throws NoRoom. */
-function writeZeros(file: string, bytes: number): void {
-  const fd = openSync(file, "w", 0o600);
-  try {
-    fillWithZeros(fd, file, bytes);
-  } finally {
-    closeSync(fd);
-  }
+/** Creates `file` with all its blocks allocated. Rejects with NoRoom. */
+async function writeZeros(file: string, bytes: number): Promise<void> {
+  const handle = await open(file, "w", 0o600);
+  await fillWithZeros(handle.fd, file, bytes).finally(() => handle.close());
 }
 
-/** Appends zeros to an open file until it has `bytes`; returns how long it is then, which may be more. Throws NoRoom. */
-export function fillWithZeros(fd: number, file: string, bytes: number): number {
+/** Appends zeros to an open file until it has at least `bytes`, and returns its length. Rejects with NoRoom. */
+async function fillWithZeros(fd: number, file: string, bytes: number): Promise<number> {
   let now = fstatSync(fd).size;
   try {
-    while (now < bytes) now += writeSync(fd, zeros, 0, Math.min(zeros.byteLength, bytes - now), now);
+    while (now < bytes) now += (await writeAt(fd, zeros, 0, Math.min(zeros.byteLength, bytes - now), now)).bytesWritten;
   } catch (cause) {
     throw new NoRoom(file, { now, needed: bytes }, cause);
   }

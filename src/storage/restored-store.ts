@@ -57,9 +57,9 @@ export class RestoredStore {
     this.#store = store;
   }
 
-  /** Begins a state in the folder of `owner`. To be called for all members before the first key. Throws NoRoom when the disk is full. */
-  begin(owner: Owner): void {
-    this.#states.push(new PreparedState(owner));
+  /** Begins a state in the folder of `owner`. To be called for all members before the first key. Rejects with NoRoom when the disk is full. */
+  async begin(owner: Owner): Promise<void> {
+    this.#states.push(await PreparedState.begin(owner));
   }
 
   /** Resolves when the keys are on disk everywhere; await one write before the next. Rejects with NoRoom when the disk is full. */

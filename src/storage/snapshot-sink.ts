@@ -5,25 +5,26 @@
 import { assert, unreachable } from "../base/assert.ts";
 import { type TableName, tableNames } from "../machine/state/tables.ts";
 import type { SnapshotMeta } from "../raft/types.ts";
-import type { StateFolder } from "./directory.ts";
-import type { Environment } from "./environment.ts";
+import { beginState, discardState, type StateFolder } from "./directory.ts";
+import { Environment } from "./environment.ts";
 import { StorageError } from "./errors.ts";
 import { checkSeal, Sealer, type SnapshotChunk, snapshotChunk, unseal } from "./records.ts";
+import type { LmdbStorageOptions } from "./storage-options.ts";
+
+type Staged = { readonly folder: StateFolder; readonly environment: Environment };
 
 /** One snapshot that is being received. */
 export class SnapshotSink {
-  readonly folder: StateFolder;
-  readonly environment: Environment;
-  readonly #clusterId: string;
+  readonly #options: LmdbStorageOptions;
+  /** Created by the first chunk. */
+  #staged: Promise<Staged> | undefined;
   #meta: SnapshotMeta | undefined;
   #nextSequence = 0;
   #rows = 0;
   #complete = false;
 
-  constructor(options: { readonly folder: StateFolder; readonly environment: Environment; readonly clusterId: string }) {
-    this.folder = options.folder;
-    this.environment = options.environment;
-    this.#clusterId = options.clusterId;
+  constructor(options: LmdbStorageOptions) {
+    this.#options = options;
   }
 
   /** The number of the next chunk; an interrupted transfer continues there. */
@@ -55,8 +56,10 @@ export class SnapshotSink {
       case "head":
         if (chunk.formatVersion !== 9 && chunk.formatVersion !== 10)
           throw bad(sequence, `it has format ${chunk.formatVersion}, not 9 or 10`);
-        if (chunk.clusterId !== this.#clusterId) throw bad(sequence, `it belongs to cluster ${chunk.clusterId}`);
+        if (chunk.clusterId !== this.#options.clusterId) throw bad(sequence, `it belongs to cluster ${chunk.clusterId}`);
         this.#meta = chunk.meta;
+        this.#staged = stage(this.#options);
+        await this.#staged;
         return;
       case "rows":
         return this.#writeRows(chunk, sequence);
@@ -69,20 +72,28 @@ export class SnapshotSink {
     }
   }
 
+  /** Closes the environment, and returns its directory if one was created. */
+  async close(): Promise<StateFolder | undefined> {
+    const staged = await this.#staged?.catch(() => undefined);
+    await staged?.environment.close();
+    return staged?.folder;
+  }
+
   async #writeRows(chunk: Extract<SnapshotChunk, { readonly kind: "rows" }>, sequence: number): Promise<void> {
     const { table: name, rows } = chunk;
     if (!isTableName(name)) throw bad(sequence, `there is no table ${name}`);
-    const { cipher } = this.environment;
+    assert(this.#staged !== undefined, "rows before the head");
+    const { environment } = await this.#staged;
+    const { cipher } = environment;
     const sealer = new Sealer(cipher);
     const stored = rows.map(([key, sealed]) => {
       const encoded = checkSeal(sealed, name, key);
       return [key, cipher === undefined ? sealed : sealer.sealEncoded(encoded, name, key)] as const;
     });
-    assert(this.#meta !== undefined, "rows before the head");
     this.#rows += rows.length;
-    const write = this.environment.plan();
+    const write = environment.plan();
     for (const [key, sealed] of stored) write.table(name).put(key, sealed);
-    await this.environment.commit(write);
+    await environment.commit(write);
   }
 
   #parse(bytes: Uint8Array, sequence: number): SnapshotChunk {
@@ -91,6 +102,16 @@ export class SnapshotSink {
     } catch (cause) {
       throw bad(sequence, cause instanceof Error ? cause.message : String(cause), cause);
     }
+  }
+}
+
+async function stage(options: LmdbStorageOptions): Promise<Staged> {
+  const folder = await beginState(options.directory);
+  try {
+    return { folder, environment: await Environment.open(folder.path, options) };
+  } catch (error) {
+    await discardState(folder);
+    throw error;
   }
 }
 

@@ -202,7 +202,7 @@ test.skipIf(mayGoWithout)(
     const script = `
       import { writeFileSync } from "node:fs";
       import { beginState, publishState } from ${source};
-      const state = beginState(${JSON.stringify(directory)});
+      const state = await beginState(${JSON.stringify(directory)});
       writeFileSync(state.path + "/data.mdb", "content");
       await publishState(${JSON.stringify(directory)}, state);`;
     const story = traceOfNames(process.execPath, "--import", "tsx", "--input-type=module", "-e", script);
@@ -213,6 +213,22 @@ test.skipIf(mayGoWithout)(
       ["rename", `"${fresh}"`],
       ["fsync", `<${directory}>`],
     ]);
+  },
+  90_000,
+);
+
+test.skipIf(mayGoWithout)(
+  "while a snapshot is received and installed, the main thread syncs nothing and writes only LMDB's initial meta pages",
+  () => {
+    const directory = temporaryFolder();
+    const trace = join(directory, "trace.txt");
+    const receiver = [process.execPath, oneScript(join(import.meta.dirname, "receiver-process.ts")), directory];
+    // Without -f, strace follows only the main thread.
+    const calls = "trace=/^(p?write|f(data)?sync|msync|mkdir|rename|unlink)";
+    expect(spawnSync("strace", ["-y", "-e", calls, "-o", trace, ...receiver], { timeout: 60_000 }).status).toBe(0);
+    const [, during = ""] = readFileSync(trace, "utf8").split(/receiving|installed/);
+    const onDisk = during.split("\n").filter((line) => line.includes(directory) || line.startsWith("msync"));
+    expect(onDisk).toEqual([expect.stringMatching(/^pwrite64\(\d+<.*\.new\/data\.mdb>, .*, 0\)/)]);
   },
   90_000,
 );

@@ -29,7 +29,7 @@ test("no write grows the file by more than was computed", async () => {
   let closest = 0;
   await fc.assert(
     fc.asyncProperty(fc.array(write, { minLength: 5, maxLength: 12 }), async (writes) => {
-      const environment = Environment.open(temporaryFolder(), { mapSizeBytes: 512 * 1024 * 1024 });
+      const environment = await Environment.open(temporaryFolder(), { mapSizeBytes: 512 * 1024 * 1024 });
       const readings: Reading[] = [];
       for (const { rows: changed, reader } of writes) {
         if (reader === "comes") readings.push(environment.beginReading());

@@ -85,10 +85,13 @@ export class SegmentedLog implements LogReader {
    */
   constructor(folder: string, options: LogOptions) {
     this.#options = options;
-    this.#open = openLog(folder, options);
+    this.#open = openLog(folder, options, repairEnd);
   }
 
-  /** Is the log in `folder` from now on. Resolves when the files of the one before are closed. */
+  /**
+   * Switches to the log in `folder`, which `createLog` has just synced and which therefore needs no repair. Resolves when the files
+   * of the previous log are closed.
+   */
   attach(folder: string): Promise<void> {
     const { files } = this.#open;
     this.#open = openLog(folder, this.#options);
@@ -172,7 +175,7 @@ export class SegmentedLog implements LogReader {
   }
 }
 
-function openLog(folder: string, options: LogOptions): OpenLog {
+function openLog(folder: string, options: LogOptions, repair?: typeof repairEnd): OpenLog {
   const { segmentBytes, cacheBytesMax, cipher, accept, onFailedRead } = options;
   const segments = openSegments(folder);
   let files: SegmentFiles | undefined;
@@ -188,17 +191,21 @@ function openLog(folder: string, options: LogOptions): OpenLog {
   try {
     for (const { identity } of segments) accept(identity);
     const { last, ...replayed } = replay(segments, { cacheBytesMax, readRecord, cipher });
-    const { segment: current, sector } = replayed.end;
-    for (const segment of segments) {
-      // A write that failed, and ended the process, may have left its record in the kernel's memory alone. The node is about to stand by it.
-      if (segment.number === last.segment) segment.writeAgain(last.sector, sector);
-      if (segment.number >= current) segment.clearFrom(segment.number === current ? sector : firstSector);
-    }
-    files = new SegmentFiles(folder, { segments, current, segmentBytes });
+    repair?.(segments, last, replayed.end);
+    files = new SegmentFiles(folder, { segments, current: replayed.end.segment, segmentBytes });
     return { ...replayed, files };
   } catch (error) {
     for (const segment of segments) segment.close();
     throw error;
+  }
+}
+
+/** Makes the last record durable and erases a torn write after it. It blocks, so it runs only at startup. */
+function repairEnd(segments: readonly Segment[], last: Place, end: Place): void {
+  for (const segment of segments) {
+    // A write that failed and ended the process may have left its record only in the page cache, and the node is about to rely on it.
+    if (segment.number === last.segment) segment.writeAgain(last.sector, end.sector);
+    if (segment.number >= end.segment) segment.clearFrom(segment.number === end.segment ? end.sector : firstSector);
   }
 }
 
