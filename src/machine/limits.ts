@@ -1,6 +1,6 @@
 /**
- * This file holds the bounds that the state machine keeps. They are constants and not options of a node, because apply must
- * come to the same result everywhere: to change one takes a new cluster version.
+ * The limits of the state machine. They are constants instead of settings, because apply must give the same result on every node.
+ * Changing one requires a new cluster version.
  */
 
 /** Milliseconds. With less, an election or a slow disk would end leases that are renewed in time. */
@@ -154,8 +154,7 @@ export const requestAgeMsMax = 24 * 60 * 60 * 1000;
 export const forgottenPerEntryMax = 16;
 
 /**
- * Revisions, or requests, that share a row: what is appended one by one, and dropped in the same order, takes one row of the disk for so
- * many. Part of the layout on disk, as the next one.
+ * Consecutive revisions, or requests, that share a chunk. This constant and the next one are part of the storage format.
  */
 export const numbersPerRow = 32;
 /**

@@ -1,6 +1,6 @@
 /**
- * This file is what a policy says: what all keys that begin alike ask of their writers, besides a schema. Nodes take only values that `policySchema`
- * takes. The state keeps what the policies say among its counters, with what they have counted, so that a write reads no value to find out.
+ * A policy holds the rules for the keys under a prefix, apart from their schema. Nodes accept only values that match `policySchema`.
+ * The counters hold each parsed policy with its usage, so that a write reads no value to enforce it.
  */
 import { isUnder } from "./rule-keys.ts";
 

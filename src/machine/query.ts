@@ -1,5 +1,5 @@
 /**
- * This file lists the questions that can be asked of a state, and the shape of each answer.
+ * The queries that a state accepts, and the result of each.
  */
 
 import type { Result } from "../base/result.ts";

@@ -1,5 +1,5 @@
 /**
- * This file is the durable state of one node: its log and vote in segment files, and the tables of the state machine in LMDB.
+ * The durable state of one node: its log and vote in segment files, and the state machine's tables in LMDB.
  */
 
 import { join } from "node:path";

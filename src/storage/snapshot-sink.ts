@@ -1,6 +1,5 @@
 /**
- * This file builds a state from the chunks of a snapshot, beside the present one and without touching it. The result
- * counts only once the storage installs it.
+ * Builds a state from the chunks of a snapshot, beside the current one. It takes effect only when the storage installs it.
  */
 import { assert, unreachable } from "../base/assert.ts";
 import { type TableName, tableNames } from "../machine/state/tables.ts";

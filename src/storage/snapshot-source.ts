@@ -1,7 +1,6 @@
 /**
- * This file reads a whole state as a numbered sequence of sealed chunks. All of them are of the moment in which the
- * source was opened, whatever is written meanwhile, and any chunk that was read once can be read again, so that a
- * transfer can be resumed. Memory is bounded by one chunk and a key for each chunk.
+ * Reads a whole state as a numbered sequence of checksummed chunks. All of them show the moment at which the source was opened. Any
+ * chunk can be read again, so that a transfer can resume. It holds one chunk in memory, and one key for each chunk.
  */
 import { assert } from "../base/assert.ts";
 import { at } from "../base/at.ts";

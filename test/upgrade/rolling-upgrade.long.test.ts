@@ -42,7 +42,7 @@ test("a rolling upgrade from fa7984d is invisible to that release's SDK and CLI"
       if (item.kind === "events") watched.push(...item.events.flatMap((event) => ("key" in event ? [event.key] : [])));
     }
   })();
-  const longHold = await client.locks.acquire("throughout", { ttlMs: 60_000 });
+  const longHold = await client.locks.acquire("throughout", { ttlMs: 60_000, timeoutMs: 60_000 });
   if (!longHold.ok) expect.unreachable(longHold.error.detail);
   const load = [
     ...["a", "b", "c", "d"].map((writer) =>
@@ -86,10 +86,11 @@ test("a rolling upgrade from fa7984d is invisible to that release's SDK and CLI"
 
   try {
     await progress();
-    for (const node of nodes) {
+    // The first node is downgraded once, so the old release opens what the new one wrote.
+    for (const [node, main] of [[nodes[0]], [nodes[0], release.main], ...nodes.map((each) => [each])]) {
       expect(await node.stop()).toBe(0);
       await progress();
-      node.start(undefined, settings);
+      node.start(main, settings);
       await node.untilReady();
       await progress();
     }

@@ -1,5 +1,5 @@
 /**
- * This file answers questions about a state: keys at a revision, leases, locks with their queues.
+ * Runs queries against a state: keys at a revision, their history, leases, and locks with their queues.
  */
 
 import { unreachable } from "../../base/assert.ts";

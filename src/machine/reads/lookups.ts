@@ -1,5 +1,5 @@
 /**
- * This file answers the small questions that a node asks all the time. Each costs one or two reads for each thing that it names.
+ * Small lookups that a node makes all the time. Each costs one or two reads for each thing that it names.
  */
 
 import { unreachable } from "../../base/assert.ts";

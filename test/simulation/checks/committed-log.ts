@@ -120,7 +120,13 @@ export function replay(
     if (opened !== undefined && isLast) snapshotFindings.push(...checkSnapshots(tables, opened));
     const isNew = id === undefined || (executed && !isPassedOver(outcome));
     const changes = applied.batches.flatMap((batch) => batch.changes);
-    quota.applied(entry, { command, outcome, executed: isNew, puts: changes.filter(({ kind }) => kind === "configPut").length });
+    quota.applied(entry, {
+      command,
+      outcome,
+      executed: isNew,
+      rowsWritten: tables.written - rowsBefore,
+      puts: changes.filter(({ kind }) => kind === "configPut").length,
+    });
     const judged = { nowMs: entry.clusterTimeMs, body: isNew ? (command?.body ?? null) : null, outcome, changes };
     meaning.applied(judged);
     rules.applied(judged, command?.caller ?? null);

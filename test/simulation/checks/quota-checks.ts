@@ -30,6 +30,8 @@ const principalBytes = 500;
 /** An upper bound on a write's size without its value. */
 const besideValueBytes = 10_000;
 
+const smallestVersionBytes = 208;
+
 type Applied = {
   readonly command: Command | null;
   readonly outcome: Outcome | undefined;
@@ -37,6 +39,7 @@ type Applied = {
   readonly executed: boolean;
   /** The number of key versions that the entry wrote. */
   readonly puts: number;
+  readonly rowsWritten?: number;
 };
 
 /**
@@ -63,10 +66,11 @@ export class QuotaAudit {
   }
 
   /** Must be called after each entry, in order. */
-  applied(entry: Entry, { command, outcome, executed, puts }: Applied): void {
+  applied(entry: Entry, { command, outcome, executed, puts, rowsWritten = 0 }: Applied): void {
     const before = this.#before;
     const after = readMeta(this.#tables);
     this.#before = after;
+    const steps = compactionSteps(before, after, rowsWritten);
     const tell = (what: string): void => this.#find(`at ${entry.index} ${what}`);
     this.#checkLimit(entry, { command, before, after, tell });
     const body = executed && command !== null ? command.body : null;
@@ -75,7 +79,7 @@ export class QuotaAudit {
       this.#wasRefused = true;
       this.counts.quotaRefusals++;
       // Versions written with a rejection are rollout steps. They follow it, one revision each.
-      checkRefusal(refusal, { body, before, after: { ...after, revision: toRevision(after.revision - puts) }, tell });
+      checkRefusal(refusal, { body, steps, after: { ...after, revision: toRevision(after.revision - puts) }, tell });
       if (body.kind === "configPut" && isNoLarger(body, this.#tables.get("config", body.key)))
         tell(`a put was refused that makes ${JSON.stringify(body.key)} no larger`);
     } else if (body !== null && growing.includes(body.kind) && outcome?.ok === true) {
@@ -91,10 +95,9 @@ export class QuotaAudit {
     ) {
       tell(`${body?.kind ?? entry.payload.kind} took what is present from ${presentBytes(before)} to ${presentBytes(after)}`);
     }
-    const passed = after.compactRevision - before.compactRevision;
     const room = Math.max(0, after.quotaBytes - presentBytes(after));
     // The result is remembered after the rejection and before history is compacted.
-    if (after.pastBytes > room / 2 && passed < compactedPerEntryMax && after.compactRevision < after.revision)
+    if (after.pastBytes > room / 2 && steps < compactedPerEntryMax && after.compactRevision < after.revision)
       tell(`the past holds ${after.pastBytes}, where the present leaves ${room}`);
     if (after.usedBytes > after.quotaBytes) this.counts.overfull++;
   }
@@ -147,16 +150,23 @@ export function isLimitAgreed(leader: SimNode, nodes: readonly SimNode[]): boole
   return nodes.every(({ id, process }) => process?.stateBytesMax === tables?.get("nodes", id)?.stateBytesMax);
 }
 
+/** At most this many steps of compaction were taken. A step passes a revision, or moves or drops a version below the window. */
+function compactionSteps(before: MetaRecord, after: MetaRecord, rowsWritten: number): number {
+  const passed = after.compactRevision - before.compactRevision;
+  const hasMoved = after.cleanedRevision !== before.cleanedRevision || after.keptBytes !== before.keptBytes;
+  if (!hasMoved && after.evictedKey === before.evictedKey) return passed;
+  return rowsWritten + Math.max(0, (before.packedBytes ?? 0) - (after.packedBytes ?? 0)) / smallestVersionBytes;
+}
+
 function checkRefusal(
   { used, limit }: Extract<Refusal, { readonly kind: "quotaExceeded" }>,
-  { body, before, after, tell }: { body: CommandBody; before: MetaRecord; after: MetaRecord; tell: (what: string) => void },
+  { body, steps, after, tell }: { body: CommandBody; steps: number; after: MetaRecord; tell: (what: string) => void },
 ): void {
   if (!growing.includes(body.kind)) tell(`${body.kind} was refused for want of room`);
   if (limit !== after.quotaBytes) tell(`a refusal names the limit ${limit}, where ${after.quotaBytes} is in force`);
   const valueBytes = valueBytesOf(body);
   if (used + valueBytes + besideValueBytes <= limit) tell(`${body.kind} of ${valueBytes} was refused at ${used} of ${limit}`);
-  const passed = after.compactRevision - before.compactRevision;
-  if (passed < compactedPerRefusalMax && after.compactRevision < after.revision)
+  if (steps < compactedPerRefusalMax && after.compactRevision < after.revision)
     tell(`${body.kind} was refused, and the past from ${after.compactRevision} on was kept`);
 }
 
