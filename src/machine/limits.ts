@@ -135,6 +135,8 @@ export const reviewedTogether = 16;
 export const reviewIntervalMs = 100;
 /** Changes that one entry compacts at most. More than an entry usually adds, so that compaction catches up. */
 export const compactedPerEntryMax = 128;
+/** An entry stops sliding the window once it has copied this many versions to kept rows. */
+export const copiedPerEntryMax = 1_000;
 
 /** Bytes of values that one entry compacts, with the change that reaches it. More than an entry usually supersedes, for the same reason. */
 export const compactedBytesPerEntryMax = 8 * 1024 * 1024;

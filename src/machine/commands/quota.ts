@@ -16,7 +16,7 @@ export function checkQuota(draft: Draft, bytes: number): Refusal | undefined {
   for (let steps = 0; steps < compactedPerRefusalMax; ) {
     const dropped = dropOldest(draft);
     if (dropped === undefined) break;
-    steps += dropped.steps;
+    steps += dropped.steps + (dropped.copies ?? 0);
     if (meta.usedBytes + bytes <= meta.quotaBytes) return undefined;
   }
   return { kind: "quotaExceeded", used: meta.usedBytes, limit: meta.quotaBytes };

@@ -7,6 +7,7 @@ import { assert } from "../../base/assert.ts";
 import {
   compactedBytesPerEntryMax,
   compactedPerEntryMax,
+  copiedPerEntryMax,
   historyBytesMax,
   packedBytesMax,
   packedBytesPerKeptByte,
@@ -24,17 +25,18 @@ import { oldestChangesSinceVersion } from "../versions.ts";
 import { horizonsOf } from "./horizon.ts";
 import { evictKept, keepVersion, mayKeep, reviewKept } from "./kept-versions.ts";
 
-/** The bytes of values that were dropped or moved, and how many steps that counts for in the limits of one entry. */
-type Dropped = { readonly bytes: number; readonly steps: number };
+/** The bytes of values that were dropped or moved, and what that counts for in the limits of one entry. */
+type Dropped = { readonly bytes: number; readonly steps: number; readonly copies?: number };
 
 /** Compacts until the past is within its limits or the share of this entry is done. */
 export function compact(draft: Draft): void {
-  const done = { rows: 0, bytes: 0 };
-  while (done.rows < compactedPerEntryMax && done.bytes < compactedBytesPerEntryMax) {
+  const done = { rows: 0, bytes: 0, copies: 0 };
+  while (done.rows < compactedPerEntryMax && done.bytes < compactedBytesPerEntryMax && done.copies < copiedPerEntryMax) {
     const dropped = compactNext(draft);
     if (dropped === undefined) break;
     done.rows += dropped.steps;
     done.bytes += dropped.bytes;
+    done.copies += dropped.copies ?? 0;
   }
   reviewKept(draft, done);
 }
@@ -102,13 +104,13 @@ export function passNextChange(draft: Draft): Dropped | undefined {
   tables.replace("changes", key, { record: reader.rest(), growth: -head.bytes });
   meta.compactRevision = revision;
   meta.historyBytes -= head.valueBytes;
-  // Only a range delete ends this many versions. Before long history, every other revision must be one step.
+  // Only a range delete ends this many versions. Every other revision must be one step, as in earlier cluster versions.
   const isLarge = head.rows > 2 * transactionWritesMax;
-  const steps = (isLarge ? Math.ceil(head.rows / transactionWritesMax) : 1) + (hasLongHistory(draft) ? copied : 0);
+  const steps = isLarge ? Math.ceil(head.rows / transactionWritesMax) : 1;
   // The counters are written with every checkpoint, so they do not take a large record.
   if (isRequested && record !== undefined && record.changes.length <= 2 * transactionWritesMax) meta.oldestChanges = record;
   else if (meta.oldestChanges !== undefined) delete meta.oldestChanges;
-  return { bytes: head.valueBytes, steps };
+  return { bytes: head.valueBytes, steps, copies: hasLongHistory(draft) ? copied : 0 };
 }
 
 /** Drops the rows of the versions that a revision ended. Returns how many of them were kept. */
