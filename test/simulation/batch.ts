@@ -1,6 +1,6 @@
 import type { Finding } from "./checks/finding.ts";
 import { drawPlan, type PlanLimits } from "./faults/plan.ts";
-import { play, type RunReport } from "./run.ts";
+import { type RunReport, simulate } from "./run.ts";
 
 export type BatchOptions = {
   readonly from: number;
@@ -36,7 +36,7 @@ export function emptyTotals(): BatchTotals {
 }
 
 /** Runs seeds until a limit is reached. Calls `progress` after each. */
-export async function playBatch(options: BatchOptions, progress: (totals: BatchTotals) => void): Promise<BatchTotals> {
+export async function runBatch(options: BatchOptions, progress: (totals: BatchTotals) => void): Promise<BatchTotals> {
   const { from, step, seedsMax, seedsMin, wallMsMax, limits, twiceEvery } = options;
   const startMs = performance.now();
   const totals = emptyTotals();
@@ -44,7 +44,7 @@ export async function playBatch(options: BatchOptions, progress: (totals: BatchT
     totals.wallMs = performance.now() - startMs;
     if (totals.wallMs > wallMsMax && totals.seeds >= seedsMin) break;
     const twice = twiceEvery > 0 && (totals.seeds + 1) % twiceEvery === 0;
-    const report = await playSeed(seed, { limits, twice });
+    const report = await runSeed(seed, { limits, twice });
     addReport(totals, report);
     if (twice) {
       totals.playedTwice++;
@@ -70,12 +70,12 @@ export function addTotals(totals: BatchTotals, more: BatchTotals): void {
   addCounts(totals.countsTwice, more.countsTwice);
 }
 
-async function playSeed(seed: number, options: { readonly limits: PlanLimits; readonly twice: boolean }): Promise<RunReport> {
+async function runSeed(seed: number, options: { readonly limits: PlanLimits; readonly twice: boolean }): Promise<RunReport> {
   const plan = drawPlan(seed, options.limits);
-  const report = await play(plan, { wholeStory: false });
+  const report = await simulate(plan, { fullTrace: false });
   if (!options.twice) return report;
   // The second run keeps the full trace, which must not change the hash.
-  const again = await play(plan, { wholeStory: true });
+  const again = await simulate(plan, { fullTrace: true });
   if (again.hash === report.hash) return report;
   const finding: Finding = {
     check: "one seed is one run",

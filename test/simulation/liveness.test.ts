@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { at } from "../../src/base/at.ts";
 import { drawPlan } from "./faults/plan.ts";
-import { play } from "./run.ts";
+import { simulate } from "./run.ts";
 import { scripted } from "./scripted.ts";
 import type { SimNode } from "./world/sim-node.ts";
 
@@ -32,7 +32,7 @@ test.each([3, 5])("a bare majority of %i voters elects a leader after all have l
   const { cluster, pass, acceptsWrite } = scripted(voters);
   await pass();
   kill(...cluster.nodes);
-  for (const node of cluster.nodes) node.folder.known = new Map();
+  for (const node of cluster.nodes) node.directory.known = new Map();
   const majority = cluster.nodes.slice(0, (voters + 1) / 2);
   restart(...majority);
   expect(await acceptsWrite(...majority)).toBe(true);
@@ -46,7 +46,7 @@ test("two of three voters elect a leader when one of them was cut off while the 
   for (const index of [4, 3]) await change({ kind: "remove", id: node(index).id });
   expect(node(1).membership.voters).toEqual(["n0", "n1", "n2"]);
   kill(...cluster.nodes);
-  node(1).folder.known = new Map();
+  node(1).directory.known = new Map();
   restart(node(0), node(1));
   expect(await acceptsWrite(node(0), node(1))).toBe(true);
 });
@@ -79,14 +79,14 @@ test.each([
 test("an initial member that died during formation votes, although no other initial member is left", async () => {
   const { node, runUntil, pass, change, addVoter, acceptsWrite } = scripted(3, 2);
   const first = [node(0), node(1), node(2)];
-  await runUntil(() => first.some(({ folder }) => folder.cluster !== null));
-  const late = first.find(({ folder }) => folder.cluster === null) as SimNode;
+  await runUntil(() => first.some(({ directory }) => directory.cluster !== null));
+  const late = first.find(({ directory }) => directory.cluster === null) as SimNode;
   kill(late);
   await pass();
   await addVoter(node(3));
   await addVoter(node(4));
   for (const { id } of first.filter((other) => other !== late)) await change({ kind: "remove", id });
-  expect([late.folder.standing.kind, node(3).membership.voters]).toEqual(["locked", [late.id, "n3", "n4"]]);
+  expect([late.directory.standing.kind, node(3).membership.voters]).toEqual(["locked", [late.id, "n3", "n4"]]);
   kill(...first, node(4));
   late.start();
   expect(await acceptsWrite(node(3))).toBe(true);
@@ -96,7 +96,7 @@ test.each([1, 2, 3])(
   "seed %i with frequent membership changes and restarts has no findings",
   { timeout: 120_000 },
   async (seed) => {
-    const { findings } = await play(drawPlan(seed, { durationMs: 15_000, churn: true }), { wholeStory: false });
+    const { findings } = await simulate(drawPlan(seed, { durationMs: 15_000, churn: true }), { fullTrace: false });
     expect(findings).toEqual([]);
   },
 );
@@ -104,6 +104,6 @@ test.each([1, 2, 3])(
 test("seed 1010000225, in which a restarted new voter once stalled a majority, has no findings", {
   timeout: 120_000,
 }, async () => {
-  const { findings } = await play(drawPlan(1_010_000_225, { durationMs: 27_000 }), { wholeStory: false });
+  const { findings } = await simulate(drawPlan(1_010_000_225, { durationMs: 27_000 }), { fullTrace: false });
   expect(findings).toEqual([]);
 });

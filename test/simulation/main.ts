@@ -18,13 +18,13 @@
  * Exits with 1 if a run has findings.
  */
 import { parseArgs } from "node:util";
-import { type BatchTotals, playBatch } from "./batch.ts";
+import { type BatchTotals, runBatch } from "./batch.ts";
 import { findingText } from "./checks/finding.ts";
 import { drawPlan, type Plan } from "./faults/plan.ts";
-import { play } from "./run.ts";
+import { simulate } from "./run.ts";
+import { loadSchedule, saveSchedule } from "./schedules.ts";
 import { shrink } from "./shrink.ts";
-import { loadTape, saveTape } from "./tapes.ts";
-import { playWithWorkers } from "./workers.ts";
+import { runWithWorkers } from "./workers.ts";
 
 const { values } = parseArgs({
   options: {
@@ -59,14 +59,14 @@ const progressEveryMs = 5000;
 const parent = process.ppid;
 const write = (text: string): void => void process.stdout.write(`${text}\n`);
 
-if (values.tape !== undefined) process.exitCode = await playOne(loadTape(values.tape));
-else if (values.seed !== undefined) process.exitCode = await playOne(drawPlan(Number(values.seed), limits));
-else process.exitCode = await playMany();
+if (values.tape !== undefined) process.exitCode = await runOne(loadSchedule(values.tape));
+else if (values.seed !== undefined) process.exitCode = await runOne(drawPlan(Number(values.seed), limits));
+else process.exitCode = await runMany();
 
-async function playOne(plan: Plan): Promise<number> {
+async function runOne(plan: Plan): Promise<number> {
   write(JSON.stringify(plan.options, null, 1));
-  const report = await play(plan, { wholeStory: true });
-  for (const line of report.story) write(line);
+  const report = await simulate(plan, { fullTrace: true });
+  for (const line of report.trace) write(line);
   write(JSON.stringify(report.counts));
   write(`seed ${report.seed} hash ${report.hash} events ${report.events} virtual ${(report.virtualMs / 1000).toFixed(1)} s`);
   for (const finding of report.findings) write(`FINDING ${findingText(finding)}`);
@@ -77,28 +77,28 @@ async function playOne(plan: Plan): Promise<number> {
 async function shrinkPlan(plan: Plan): Promise<void> {
   write(`shrinking the ${plan.tape.length} items of seed ${plan.options.seed} ...`);
   const shrunk = await shrink(plan.tape, {
-    fails: async (tape) => (await play({ ...plan, tape }, { wholeStory: false })).findings.length > 0,
+    fails: async (tape) => (await simulate({ ...plan, tape }, { fullTrace: false })).findings.length > 0,
     runsMax: 500,
   });
   const small = { ...plan, tape: shrunk.items };
-  const report = await play(small, { wholeStory: true });
-  for (const line of report.story) write(line);
-  const path = saveTape(small);
+  const report = await simulate(small, { fullTrace: true });
+  for (const line of report.trace) write(line);
+  const path = saveSchedule(small);
   write(`${plan.tape.length} items of the tape shrink to ${shrunk.items.length} in ${shrunk.runs} runs: ${path}`);
 }
 
-async function playMany(): Promise<number> {
-  const totals = Number(values.workers) > 1 ? await playInWorkers() : await playHere();
-  if (!values.report) tellTotals(totals);
+async function runMany(): Promise<number> {
+  const totals = Number(values.workers) > 1 ? await runInWorkers() : await runInProcess();
+  if (!values.report) printTotals(totals);
   const [failure] = totals.failures;
   if (failure !== undefined && values.shrink) await shrinkPlan(drawPlan(failure.seed, limits));
   return totals.failures.length === 0 ? 0 : 1;
 }
 
-async function playHere(): Promise<BatchTotals> {
-  const told: Told = { atMs: performance.now(), failures: new Set() };
+async function runInProcess(): Promise<BatchTotals> {
+  const progress: Progress = { atMs: performance.now(), failures: new Set() };
   const minutes = values.minutes === undefined ? null : Number(values.minutes);
-  return await playBatch(
+  return await runBatch(
     {
       from: Number(values.from),
       step: Number(values.step),
@@ -109,19 +109,19 @@ async function playHere(): Promise<BatchTotals> {
       twiceEvery: Number(values["twice-every"]),
       untilFailure: values["until-failure"],
     },
-    (sofar) => (values.report ? tellParent(sofar) : tellProgress(sofar, told)),
+    (sofar) => (values.report ? reportToParent(sofar) : printProgress(sofar, progress)),
   );
 }
 
 /** Prints the totals so far. Exits if the parent process is gone. */
-function tellParent(sofar: BatchTotals): void {
+function reportToParent(sofar: BatchTotals): void {
   if (process.ppid !== parent) process.exit(1);
   write(JSON.stringify(sofar));
 }
 
-async function playInWorkers(): Promise<BatchTotals> {
+async function runInWorkers(): Promise<BatchTotals> {
   const workers = Number(values.workers);
-  const told: Told = { atMs: performance.now(), failures: new Set() };
+  const progress: Progress = { atMs: performance.now(), failures: new Set() };
   const passed = ["virtual-seconds", "twice-every"] as const;
   const arguments_: string[] = passed.flatMap((name) => [`--${name}`, values[name]]);
   const seedsMin = String(Math.ceil(Number(values["seeds-min"]) / workers));
@@ -129,33 +129,33 @@ async function playInWorkers(): Promise<BatchTotals> {
   else arguments_.push("--seeds", String(Math.ceil(Number(values.seeds ?? 100) / workers)));
   if (values["until-failure"]) arguments_.push("--until-failure");
   arguments_.push(...modeFlags);
-  return await playWithWorkers({
+  return await runWithWorkers({
     workers,
     from: Number(values.from),
     arguments: arguments_,
     // One day, which is longer than any soak.
     timeoutMs: 86_400_000,
-    progress: (sofar) => tellProgress(sofar, told),
+    progress: (sofar) => printProgress(sofar, progress),
   });
 }
 
-type Told = { atMs: number; readonly failures: Set<number> };
+type Progress = { atMs: number; readonly failures: Set<number> };
 
-function tellProgress(totals: BatchTotals, told: Told): void {
+function printProgress(totals: BatchTotals, progress: Progress): void {
   for (const failure of totals.failures) {
-    if (told.failures.has(failure.seed) || values.json) continue;
-    told.failures.add(failure.seed);
+    if (progress.failures.has(failure.seed) || values.json) continue;
+    progress.failures.add(failure.seed);
     write(`seed ${failure.seed} FAILED: ${failure.findings.map(findingText).join(" | ")}`);
     const mode = modeFlags.length === 0 ? "" : ` MODE="${modeFlags.join(" ")}"`;
     write(`  replay: make simulate SEED=${failure.seed} VIRTUAL_SECONDS=${values["virtual-seconds"]}${mode}`);
   }
   const nowMs = performance.now();
-  if (nowMs - told.atMs < progressEveryMs || values.json) return;
-  told.atMs = nowMs;
+  if (nowMs - progress.atMs < progressEveryMs || values.json) return;
+  progress.atMs = nowMs;
   write(`${totals.seeds} seeds, ${totals.failures.length} failed, ${hoursOf(totals)}`);
 }
 
-function tellTotals(totals: BatchTotals): void {
+function printTotals(totals: BatchTotals): void {
   if (values.json) {
     write(JSON.stringify(totals));
     return;

@@ -13,27 +13,38 @@ export function countsOf(run: {
   readonly records: Records;
   readonly sdk: Counts;
   readonly facts: readonly CommittedFact[];
-  readonly remade: Counts;
-  readonly room: readonly Counts[];
+  readonly recreationCounts: Counts;
+  readonly audits: readonly Counts[];
 }): Counts {
   const counts: Record<string, number> = {};
   const add = (more: Counts, prefix = ""): void => {
     for (const [name, count] of Object.entries(more)) counts[prefix + name] = (counts[prefix + name] ?? 0) + count;
   };
   for (const cluster of run.clusters) {
-    const { operators, folderKeepers, strangers, ambushes, impostors, invariants, network, liars, hoarders, calls } = cluster;
+    const {
+      operators,
+      directoryFaults,
+      nonMembers,
+      targetedFaults,
+      staleNodes,
+      invariants,
+      network,
+      faultyPeers,
+      bulkWriters,
+      calls,
+    } = cluster;
     const parts = [
       cluster,
       cluster.threads,
       calls.link,
       calls.streams,
       operators,
-      folderKeepers,
-      strangers,
-      liars,
-      hoarders,
-      ambushes,
-      impostors,
+      directoryFaults,
+      nonMembers,
+      faultyPeers,
+      bulkWriters,
+      targetedFaults,
+      staleNodes,
       invariants,
       network,
     ];
@@ -48,10 +59,10 @@ export function countsOf(run: {
   for (const watcher of run.watchers) add(watcher.counts, "watch.");
   add(run.sdk, "sdk.");
   add(countFacts(run.facts));
-  add(run.remade);
-  for (const room of run.room) add(room);
+  add(run.recreationCounts);
+  for (const audits of run.audits) add(audits);
   const { operations, locks, reads, routes } = run.records;
-  for (const { ask, status } of routes) add({ [`${ask.kind}.${status}`]: 1 }, "route.");
+  for (const { request, status } of routes) add({ [`${request.kind}.${status}`]: 1 }, "route.");
   add({
     operations: operations.length,
     unknownOperations: operations.filter((operation) => operation.output.kind === "unknown").length,

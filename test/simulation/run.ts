@@ -19,15 +19,15 @@ import { checkRoutes } from "./checks/route-checks.ts";
 import { checkSdk } from "./checks/sdk-checks.ts";
 import { checkWatches } from "./checks/watch-checks.ts";
 import { checkWork } from "./checks/work-checks.ts";
-import { Marks } from "./clients/marks.ts";
+import { FaultProbes } from "./clients/fault-probes.ts";
+import { ProbeWrites } from "./clients/probe-writes.ts";
 import type { Records } from "./clients/records.ts";
-import { Scouts } from "./clients/scouts.ts";
 import { drawSdkClients, type SdkClients } from "./clients/sdk-clients.ts";
 import type { WatchClient } from "./clients/watcher.ts";
 import { drawWatchers, leftOpen } from "./clients/watchers.ts";
 import { Client, type Workload } from "./clients/workload.ts";
 import type { Plan } from "./faults/plan.ts";
-import { Remake } from "./faults/remake.ts";
+import { Recreation } from "./faults/recreation.ts";
 import { countsOf } from "./run-counts.ts";
 import { rateErrorMax } from "./world/clock-model.ts";
 import { Cluster } from "./world/cluster.ts";
@@ -42,7 +42,7 @@ export type RunReport = {
   readonly events: number;
   readonly virtualMs: number;
   readonly counts: Readonly<Record<string, number>>;
-  readonly story: readonly string[];
+  readonly trace: readonly string[];
 };
 
 const findingsMax = 5;
@@ -56,8 +56,8 @@ const connectionsEndMs = 25_000;
 const checkerStepsMax = 100_000_000;
 
 /** Runs and checks `plan`. `fullTrace` keeps every trace line and changes nothing else. */
-export function play(plan: Plan, options: { readonly wholeStory: boolean }): Promise<RunReport> {
-  return new Run(plan, options).play();
+export function simulate(plan: Plan, options: { readonly fullTrace: boolean }): Promise<RunReport> {
+  return new Run(plan, options).simulate();
 }
 
 class Run {
@@ -68,17 +68,17 @@ class Run {
   readonly #clusters: Cluster[] = [];
   readonly #records: Records;
   readonly #clients: readonly Client[];
-  readonly #scouts: Scouts;
+  readonly #faultProbes: FaultProbes;
   readonly #watchers: readonly WatchClient[];
   readonly #sdk: SdkClients | null;
-  readonly #marks = new Marks();
+  readonly #probeWrites = new ProbeWrites();
   /** The committed entries of all clusters. */
   readonly #facts: CommittedFact[] = [];
-  readonly #remade = { clustersRemade: 0, oldRequestsRepeated: 0, oldLeasesRefused: 0 };
+  readonly #recreationCounts = { clustersRemade: 0, oldRequestsRepeated: 0, oldLeasesRefused: 0 };
   /** The audit counters of each cluster. */
-  readonly #room: Readonly<Record<string, number>>[] = [];
+  readonly #audits: Readonly<Record<string, number>>[] = [];
 
-  constructor(plan: Plan, options: { readonly wholeStory: boolean }) {
+  constructor(plan: Plan, options: { readonly fullTrace: boolean }) {
     this.#plan = plan;
     this.#trace = new Trace(options);
     const report: Report = (check, detail) => this.#report(check, detail);
@@ -94,7 +94,7 @@ class Run {
     };
     const workload: Workload = { port: cluster.clients, options: plan.options, records: this.#records, report };
     this.#clients = Array.from({ length: plan.options.clients }, (_, number) => new Client(number, workload));
-    this.#scouts = new Scouts(cluster, workload, plan.options.clients);
+    this.#faultProbes = new FaultProbes(cluster, workload, plan.options.clients);
     this.#watchers = drawWatchers(() => this.#cluster, plan.options, report);
     this.#sdk = drawSdkClients(() => this.#cluster, workload, this.#trace);
   }
@@ -103,14 +103,14 @@ class Run {
     return at(this.#clusters, this.#clusters.length - 1);
   }
 
-  async play(): Promise<RunReport> {
+  async simulate(): Promise<RunReport> {
     const { scheduler, nodes } = this.#cluster;
     const { durationMs } = this.#plan.options;
     for (const node of nodes.slice(0, this.#cluster.spareFrom)) node.start();
     for (const watcher of this.#watchers) watcher.start();
     this.#sdk?.start();
     this.#cluster.calls.streams.dial();
-    for (const lookAtMs of [2000, 6000, 20_000]) scheduler.after(lookAtMs, () => this.#cluster.folderKeepers.beginAnew());
+    for (const checkAtMs of [2000, 6000, 20_000]) scheduler.after(checkAtMs, () => this.#cluster.directoryFaults.beginAnew());
     for (const item of this.#plan.tape) {
       scheduler.after(item.atMs, () => {
         if (item.kind === "fault") this.#cluster.inflict(item.fault);
@@ -121,8 +121,8 @@ class Run {
     try {
       await this.#runUntil(() => false, durationMs);
       if (this.#findings.length === 0) await this.#recover();
-      if (this.#findings.length === 0) this.#judge();
-      if (this.#findings.length === 0 && this.#plan.options.remadeForMs > 0) await this.#remake();
+      if (this.#findings.length === 0) this.#checkHistory();
+      if (this.#findings.length === 0 && this.#plan.options.remadeForMs > 0) await this.#recreate();
     } catch (error) {
       // An assertion failed outside a node: in a model, or in the log replay.
       this.#report(
@@ -151,7 +151,7 @@ class Run {
   }
 
   /** Wipes all data directories and forms a new cluster at the same addresses. Clients and watches keep their state. */
-  async #remake(): Promise<void> {
+  async #recreate(): Promise<void> {
     const { options } = this.#plan;
     if (this.#clients.some((client) => client.busy) || this.#sdk?.idle === false) return;
     const before = this.#cluster;
@@ -159,18 +159,24 @@ class Run {
       { ...options, seed: (options.seed ^ 0x5bd1_e995) >>> 0 },
       { trace: this.#trace, report: (check, detail) => this.#report(check, detail), before },
     );
-    this.#trace.tell(before.scheduler.nowMs, "all folders are wiped, and the cluster is made again");
+    this.#trace.log(before.scheduler.nowMs, "all folders are wiped, and the cluster is made again");
     this.#clusters.push(again);
-    this.#remade.clustersRemade++;
-    const remake = new Remake({ before, again, clients: this.#clients, watchers: this.#watchers, records: this.#records });
-    remake.begin(options.remadeForMs);
-    this.#sdk?.goOn();
+    this.#recreationCounts.clustersRemade++;
+    const recreation = new Recreation({
+      before,
+      again,
+      clients: this.#clients,
+      watchers: this.#watchers,
+      records: this.#records,
+    });
+    recreation.begin(options.remadeForMs);
+    this.#sdk?.resume();
     await this.#runUntil(() => false, options.remadeForMs);
     if (this.#findings.length === 0) await this.#recover();
-    if (this.#findings.length === 0) this.#judge();
-    this.#remade.oldRequestsRepeated += remake.repeated;
-    this.#remade.oldLeasesRefused += remake.oldLeasesRefused;
-    this.#reportAll(remake.findings());
+    if (this.#findings.length === 0) this.#checkHistory();
+    this.#recreationCounts.oldRequestsRepeated += recreation.repeated;
+    this.#recreationCounts.oldLeasesRefused += recreation.oldLeasesRefused;
+    this.#reportAll(recreation.findings());
   }
 
   async #recover(): Promise<void> {
@@ -180,21 +186,21 @@ class Run {
     const slowest = (options.readLeases ? slowestElections : 1) * (options.clockRegime === "bounded" ? 1 : 2);
     const electionMs = options.tickMs * options.electionTicks * 2 * slowest;
     // Only formation needs all initial members. Once one of them takes part, a majority is enough.
-    if (this.#cluster.living.every(({ folder }) => folder.cluster === null) && !(await this.#form())) return;
+    if (this.#cluster.living.every(({ directory }) => directory.cluster === null) && !(await this.#form())) return;
     const core = this.#drawCore();
-    this.#trace.tell(scheduler.nowMs, `faults end; the core is ${[...core].join(",")}`);
-    this.#cluster.calmDown(core);
-    this.#sdk?.calmDown();
+    this.#trace.log(scheduler.nowMs, `faults end; the core is ${[...core].join(",")}`);
+    this.#cluster.endFaults(core);
+    this.#sdk?.endFaults();
     // Liveness signals from outside the core may postpone its election, on a clock that may run at half speed.
     const withinMs = 10 * electionMs + 2 * stallMsMax;
-    if (!(await this.#runUntil(this.#marks.write(this.#cluster, core), withinMs))) {
+    if (!(await this.#runUntil(this.#probeWrites.write(this.#cluster, core), withinMs))) {
       this.#report(
         "liveness",
         `no write within 10 election timeouts and one stall (${withinMs} ms) in the core ${[...core].join(",")}: ${this.#positions()}`,
       );
       return;
     }
-    this.#trace.tell(scheduler.nowMs, "the core serves");
+    this.#trace.log(scheduler.nowMs, "the core serves");
     if (this.#sdk !== null) await this.#runUntil(this.#sdk.probe(), sdkProbeMs);
     this.#cluster.healAll();
     this.#cluster.operators.retireRemoved();
@@ -202,21 +208,24 @@ class Run {
     this.#sdk?.rest();
     // Clients finish their operations, and leases expire.
     await this.#runUntil(
-      () => !this.#scouts.busy && this.#sdk?.idle !== false && this.#clients.every(({ busy }) => !busy),
+      () => !this.#faultProbes.busy && this.#sdk?.idle !== false && this.#clients.every(({ busy }) => !busy),
       120_000,
     );
     // Leases expire within their TTL of at most 5 s, on a clock at half speed. The last waiter leaves its queue with its lease.
-    if (!(await this.#runUntil(() => !this.#isSomebodyQueued(), 25_000))) {
+    if (!(await this.#runUntil(() => !this.#hasWaiters(), 25_000))) {
       this.#report("waits end with their lease", "waiters are left in a queue with nobody behind them");
       return;
     }
     const all = new Set(this.#cluster.living.map((node) => node.index));
-    if (!(await this.#runUntil(this.#marks.write(this.#cluster, all), 10 * electionMs)))
+    if (!(await this.#runUntil(this.#probeWrites.write(this.#cluster, all), 10 * electionMs)))
       this.#report("liveness", `no write after everything was healed: ${this.#positions()}`);
     else if (!(await this.#runUntil(() => this.#agreeAmongMembers(), 30 * electionMs + 20_000)))
       this.#report("liveness", `no agreement: ${this.#positions()}`);
-    else if (!(await this.#runUntil(() => this.#cluster.impostors.untold.length === 0, 10_000 + 10 * electionMs)))
-      this.#report("copies kept out", `nobody tells ${this.#cluster.impostors.untold.map(({ id }) => id).join(", ")} to stop`);
+    else if (!(await this.#runUntil(() => this.#cluster.staleNodes.awaitingRejection.length === 0, 10_000 + 10 * electionMs)))
+      this.#report(
+        "copies kept out",
+        `nobody tells ${this.#cluster.staleNodes.awaitingRejection.map(({ id }) => id).join(", ")} to stop`,
+      );
     else await this.#endWatches();
   }
 
@@ -225,10 +234,10 @@ class Run {
     const cluster = this.#cluster;
     if (cluster.formed) return true;
     // Restarts a stuck formation, including permanently rejected nodes, on new data directories.
-    cluster.folderKeepers.beginAnew();
-    cluster.calmDown(new Set(cluster.living.map((node) => node.index)));
+    cluster.directoryFaults.beginAnew();
+    cluster.endFaults(new Set(cluster.living.map((node) => node.index)));
     if (await this.#runUntil(() => cluster.formed, 20_000)) return true;
-    const isStuck = cluster.nodes.every(({ folder }) => folder.cluster === null);
+    const isStuck = cluster.nodes.every(({ directory }) => directory.cluster === null);
     this.#report(
       "one cluster formed",
       `the first members do not find each other${isStuck ? "" : ", and some of them have begun"}: ${this.#positions()}`,
@@ -247,13 +256,13 @@ class Run {
     for (const left of streams.checks.sample(living, living.length)) {
       if (!isMinimal && streams.checks.chance(0.5)) continue;
       const rest = core.filter((node) => node !== left);
-      const hasBegun = rest.some(({ folder }) => folder.cluster !== null);
+      const hasBegun = rest.some(({ directory }) => directory.cluster !== null);
       if (hasBegun && operators.canDecide(new Set(rest.map(({ index }) => index)), rest)) core = rest;
     }
     return new Set(core.map(({ index }) => index));
   }
 
-  #isSomebodyQueued(): boolean {
+  #hasWaiters(): boolean {
     const tables = this.#cluster.leader()?.process?.service.inside.tables;
     if (tables === undefined) return true;
     for (const _ of tables.range("waiters", { limit: 1 })) return true;
@@ -262,7 +271,7 @@ class Run {
 
   #agreeAmongMembers(): boolean {
     // A membership change may have completed only now.
-    this.#cluster.operators.retireStrangers();
+    this.#cluster.operators.retireNonMembers();
     return this.#agree();
   }
 
@@ -293,7 +302,7 @@ class Run {
   }
 
   async #endWatches(): Promise<void> {
-    this.#trace.tell(this.#cluster.scheduler.nowMs, "all agree");
+    this.#trace.log(this.#cluster.scheduler.nowMs, "all agree");
     // Clients that will see the cluster re-created keep running.
     if (this.#plan.options.remadeForMs > 0 && this.#clusters.length === 1) return;
     this.#sdk?.end();
@@ -313,14 +322,14 @@ class Run {
     return [...nodes, ...this.#watchers.map((watcher, i) => `watch ${i} at ${watcher.covered}`)].join("; ");
   }
 
-  #judge(): void {
+  #checkHistory(): void {
     const { invariants, membership, cluster } = this.#cluster;
     const { options } = this.#plan;
     const entries = invariants.committedEntries();
     const start = { storeId: cluster?.clusterId ?? "", instances: cluster?.first ?? {}, membership };
     const snapshots = this.#watchers.flatMap((watcher) => watcher.snapshots);
     const truth = replay(entries, { ...start, committedAtMs: invariants.committedAtMs, snapshots });
-    this.#room.push(...truth.audits.map(({ counts }) => counts));
+    this.#audits.push(...truth.audits.map(({ counts }) => counts));
     const committed = committedWrites(truth.facts);
     this.#facts.push(...truth.facts);
     for (const node of this.#cluster.nodes) {
@@ -343,7 +352,7 @@ class Run {
       ...(this.#sdk === null ? [] : checkSdk(truth.facts, this.#sdk.records, sdkOptions)),
       ...checkWork(truth.facts, { findingsMax }),
       ...checkWatches(truth.facts, this.#records.watches(), { findingsMax }),
-      ...checkRequests(truth.facts, answers, { findingsMax, answersAfterWait: truth.answersAfterWait }),
+      ...checkRequests(truth.facts, answers, { findingsMax, resultsAfterWait: truth.resultsAfterWait }),
       ...checkForeignRequests(truth.facts, start.storeId, { findingsMax }),
       ...checkReads(reads, committed),
       ...checkRoutes(truth.facts, this.#records.routes),
@@ -362,7 +371,7 @@ class Run {
     if (this.#findings.length >= findingsMax) return;
     const finding = { check, detail };
     this.#findings.push(finding);
-    this.#trace.tell(this.#cluster.scheduler.nowMs, `FINDING ${findingText(finding)}`);
+    this.#trace.log(this.#cluster.scheduler.nowMs, `FINDING ${findingText(finding)}`);
   }
 
   #reportOfRun(): RunReport {
@@ -373,8 +382,8 @@ class Run {
       sdk: this.#sdk?.totals ?? {},
       records: this.#records,
       facts: this.#facts,
-      remade: this.#remade,
-      room: this.#room,
+      recreationCounts: this.#recreationCounts,
+      audits: this.#audits,
     });
     return {
       seed: this.#plan.options.seed,
@@ -383,7 +392,7 @@ class Run {
       events: scheduler.ran,
       virtualMs: scheduler.nowMs,
       counts,
-      story: this.#trace.lines(),
+      trace: this.#trace.lines(),
     };
   }
 }

@@ -2,7 +2,7 @@ import { expect } from "vitest";
 import { at } from "../../src/base/at.ts";
 import { anyone } from "../../src/machine/caller.ts";
 import type { MembershipChange } from "../../src/raft/types.ts";
-import { Marks } from "./clients/marks.ts";
+import { ProbeWrites } from "./clients/probe-writes.ts";
 import { addressOf } from "./faults/operators.ts";
 import { drawPlan, type RunOptions } from "./faults/plan.ts";
 import { Cluster } from "./world/cluster.ts";
@@ -17,11 +17,11 @@ export function scripted(voters: number, spares = 0, settings: Partial<RunOption
   const clockRates = Array.from({ length: voters + spares }, () => 1);
   const cluster = new Cluster(
     { ...options, nodes: voters, spares, clockRates, network: calmNetwork, disk: calmDisk, stateBytesMax: 2 ** 30, ...settings },
-    { trace: new Trace({ wholeStory: false }), report: (check, detail) => findings.push(`${check}: ${detail}`) },
+    { trace: new Trace({ fullTrace: false }), report: (check, detail) => findings.push(`${check}: ${detail}`) },
   );
   const findings: string[] = [];
   const { scheduler, nodes } = cluster;
-  cluster.calmDown(new Set(nodes.map(({ index }) => index)));
+  cluster.endFaults(new Set(nodes.map(({ index }) => index)));
   for (const node of nodes.slice(0, voters)) node.start();
   cluster.calls.streams.dial();
 
@@ -55,6 +55,6 @@ export function scripted(voters: number, spares = 0, settings: Partial<RunOption
       await change({ kind: "promote", id: node.id });
     },
     acceptsWrite: (...through: readonly SimNode[]) =>
-      runUntil(new Marks().write(cluster, new Set(through.map(({ index }) => index)))),
+      runUntil(new ProbeWrites().write(cluster, new Set(through.map(({ index }) => index)))),
   };
 }

@@ -1,14 +1,14 @@
 import { expect, test } from "vitest";
+import { missedGoals } from "./checks/coverage.ts";
 import { findingText } from "./checks/finding.ts";
-import { neverHappened } from "./checks/sometimes.ts";
 import { edited } from "./mutants/mutant.ts";
-import { playWithWorkers } from "./workers.ts";
+import { runWithWorkers } from "./workers.ts";
 
 const timeout = 1_200_000;
 const batch = { workers: 2, from: 1, timeoutMs: timeout - 10_000, progress: () => undefined };
 
 test("120 seeds have no findings, and cover every fault and event on the list", { timeout }, async () => {
-  const totals = await playWithWorkers({
+  const totals = await runWithWorkers({
     ...batch,
     arguments: ["--seeds", "60", "--virtual-seconds", "30", "--twice-every", "3"],
   });
@@ -17,9 +17,9 @@ test("120 seeds have no findings, and cover every fault and event on the list", 
   );
   expect(failures).toEqual([]);
   expect([totals.seeds, totals.playedTwice]).toEqual([120, 40]);
-  expect(neverHappened(totals.counts)).toEqual([]);
+  expect(missedGoals(totals.counts)).toEqual([]);
   // The seeds that run twice cover the list too, so every kind of fault is shown to be deterministic.
-  expect(neverHappened(totals.countsTwice)).toEqual([]);
+  expect(missedGoals(totals.countsTwice)).toEqual([]);
 });
 
 test("16 seeds with history limits small enough to be reached have no findings", { timeout }, async () => {
@@ -29,7 +29,7 @@ test("16 seeds with history limits small enough to be reached have no findings",
     { file, find: "revisionsPinnedMax = 200_000", replace: "revisionsPinnedMax = 120" },
     { file, find: "pinMs = 30_000", replace: "pinMs = 1_500" },
   ]);
-  const totals = await playWithWorkers({ ...batch, replaced, arguments: ["--seeds", "8", "--virtual-seconds", "60"] });
+  const totals = await runWithWorkers({ ...batch, replaced, arguments: ["--seeds", "8", "--virtual-seconds", "60"] });
   expect(totals.failures).toEqual([]);
-  expect(neverHappened(totals.counts, ["watch.compacted", "historyPinned"])).toEqual([]);
+  expect(missedGoals(totals.counts, ["watch.compacted", "historyPinned"])).toEqual([]);
 });

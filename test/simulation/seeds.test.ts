@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 import { findingText } from "./checks/finding.ts";
-import { playWithWorkers } from "./workers.ts";
+import { runWithWorkers } from "./workers.ts";
 
 // Always the same seeds, so that a failure is caused by the change under test. `make soak` runs fresh ones.
 test("30 simulator seeds have no findings, and four of them replay identically", { timeout: 600_000 }, async () => {
-  const totals = await playWithWorkers({
+  const totals = await runWithWorkers({
     workers: 2,
     from: 1,
     timeoutMs: 590_000,

@@ -28,7 +28,7 @@ export type WorkerOptions = {
 };
 
 /** Runs the workers to completion and sums their totals. Rejects if a worker crashes. */
-export async function playWithWorkers(options: WorkerOptions): Promise<BatchTotals> {
+export async function runWithWorkers(options: WorkerOptions): Promise<BatchTotals> {
   const newest = new Map<number, BatchTotals>();
   const sum = (): BatchTotals => {
     const totals = emptyTotals();
@@ -45,7 +45,7 @@ export async function playWithWorkers(options: WorkerOptions): Promise<BatchTota
   return sum();
 }
 
-async function runWorker(options: WorkerOptions, worker: number, told: (totals: BatchTotals) => void): Promise<void> {
+async function runWorker(options: WorkerOptions, worker: number, onTotals: (totals: BatchTotals) => void): Promise<void> {
   const { replaced = noneReplaced, from, workers, timeoutMs } = options;
   const share = ["--from", String(from + worker), "--step", String(workers), "--report"];
   const script = await simulatorScript(replaced);
@@ -56,14 +56,14 @@ async function runWorker(options: WorkerOptions, worker: number, told: (totals: 
   );
   const { stdout, stderr } = child;
   if (stdout === null || stderr === null) throw new Error("a worker without pipes");
-  let complaints = "";
+  let stderrTail = "";
   stderr.on("data", (text: Buffer) => {
-    complaints = (complaints + text.toString()).slice(-4000);
+    stderrTail = (stderrTail + text.toString()).slice(-4000);
   });
-  let hasTold = false;
+  let hasReported = false;
   createInterface({ input: stdout }).on("line", (line) => {
-    hasTold = true;
-    told(JSON.parse(line) as BatchTotals);
+    hasReported = true;
+    onTotals(JSON.parse(line) as BatchTotals);
   });
   await new Promise<void>((resolve, reject) => {
     const timer = setTimeout(() => {
@@ -74,8 +74,8 @@ async function runWorker(options: WorkerOptions, worker: number, told: (totals: 
     child.on("close", (code) => {
       clearTimeout(timer);
       // Exit code 1 with totals means failing seeds. Without totals, the worker failed to start.
-      if (code === 0 || (code === 1 && hasTold)) resolve();
-      else reject(new Error(`worker ${worker} ended with ${code}: ${complaints}`));
+      if (code === 0 || (code === 1 && hasReported)) resolve();
+      else reject(new Error(`worker ${worker} ended with ${code}: ${stderrTail}`));
     });
   });
 }

@@ -67,7 +67,7 @@ function fact(
 function renewal(timeMs: number, leaseN: number): CommittedFact {
   return { ...fact(timeMs, []), renewed: [{ leaseId: lease(leaseN), ttlMs: 1000 }] };
 }
-const told = (n: number, leaseN: number, client: number, sentAtMs: number, receivedAtMs: number): LockEvent => ({
+const grantEvent = (n: number, leaseN: number, client: number, sentAtMs: number, receivedAtMs: number): LockEvent => ({
   kind: "granted",
   client,
   name: "a",
@@ -152,7 +152,7 @@ describe("locks", () => {
     expect(locks(facts)).toEqual(["locks and fences: a held as 1 at revision 2 by a dead lease l1"]);
   });
   test("detects an acknowledged grant that is not in the log", () => {
-    expect(locks(good, [told(3, 3, 7, 0, 1)])).toEqual([
+    expect(locks(good, [grantEvent(3, 3, 7, 0, 1)])).toEqual([
       "locks and fences: client 7 was told of a hold 3 of a that is not in the log",
     ]);
   });
@@ -161,7 +161,7 @@ describe("locks", () => {
       fact(0, [[1, leaseGranted(1), granted(1, 1)]]),
       fact(1000, [[2, leaseEnded(1, "expired"), released(1, 1, "leaseEnded")]], 900),
     ];
-    expect(locks(facts, [told(1, 1, 7, 50, 60)])).toEqual([
+    expect(locks(facts, [grantEvent(1, 1, 7, 50, 60)])).toEqual([
       "leases: lease l1 ended early: promised until 1049.0, expired at 900.0 (real time)",
     ]);
   });
@@ -170,7 +170,7 @@ describe("locks", () => {
       fact(0, [[1, leaseGranted(1), granted(1, 1)]]),
       fact(1000, [[2, leaseEnded(1, "expired"), released(1, 1, "leaseEnded")]], 999.5),
     ];
-    expect(locks(facts, [told(1, 1, 7, 0, 60)])).toEqual([]);
+    expect(locks(facts, [grantEvent(1, 1, 7, 0, 60)])).toEqual([]);
   });
   test("detects two clients that both believe they hold a lock", () => {
     const facts = [
@@ -179,13 +179,13 @@ describe("locks", () => {
       fact(100, [[3, leaseGranted(3), granted(3, 3)]]),
     ];
     const finding = "no two believers: clients 7 and 8 both believed to hold a at 110.0 (fences 1, 3)";
-    expect(locks(facts, [told(1, 1, 7, 0, 10), told(3, 3, 8, 90, 110)])).toEqual([finding]);
+    expect(locks(facts, [grantEvent(1, 1, 7, 0, 10), grantEvent(3, 3, 8, 90, 110)])).toEqual([finding]);
     const release: LockEvent = { kind: "release", client: 7, name: "a", fence: 1, sentAtMs: 95, released: false };
-    expect(locks(facts, [told(1, 1, 7, 0, 10), release, told(3, 3, 8, 90, 110)])).toEqual([]);
+    expect(locks(facts, [grantEvent(1, 1, 7, 0, 10), release, grantEvent(3, 3, 8, 90, 110)])).toEqual([]);
   });
   test("detects an acknowledged release that is not in the log", () => {
     const release: LockEvent = { kind: "release", client: 7, name: "a", fence: 1, sentAtMs: 95, released: true };
-    expect(locks([fact(0, [[1, leaseGranted(1), granted(1, 1)]])], [told(1, 1, 7, 0, 10), release])).toEqual([
+    expect(locks([fact(0, [[1, leaseGranted(1), granted(1, 1)]])], [grantEvent(1, 1, 7, 0, 10), release])).toEqual([
       "locks and fences: client 7 was told that 1 of a is released; the log holds no release",
     ]);
   });
@@ -318,7 +318,7 @@ describe("request ids", () => {
   const check = (facts: readonly CommittedFact[], outcome: string): readonly string[] =>
     checkRequests(facts, [{ client: 1, requestId: "r", outcome }], {
       findingsMax: 10,
-      answersAfterWait: new Map([["r", "granted"]]),
+      resultsAfterWait: new Map([["r", "granted"]]),
     }).map(findingText);
 
   test("accepts a request that is executed once and gets two responses", () => {
@@ -376,7 +376,7 @@ describe("work per entry", () => {
 test("a second leader in a term is detected, whichever node reports it", () => {
   const findings: string[] = [];
   const leaders = new TermLeaders((check, detail) => findings.push(findingText({ check, detail })));
-  const told = (leaderId: string | null, term: number) =>
+  const grantEvent = (leaderId: string | null, term: number) =>
     ({ role: "follower", term: toTerm(term), leaderId: leaderId === null ? null : toNodeId(leaderId) }) as const;
   for (const [id, leaderId, term] of [
     ["n1", "n0", 1],
@@ -384,8 +384,8 @@ test("a second leader in a term is detected, whichever node reports it", () => {
     ["n1", "n2", 2],
     ["n0", "n2", 2],
   ] as const)
-    leaders.note(id, told(leaderId, term));
+    leaders.note(id, grantEvent(leaderId, term));
   expect(findings).toEqual([]);
-  leaders.note("n2", told("n1", 1));
+  leaders.note("n2", grantEvent("n1", 1));
   expect(findings).toEqual(["one leader a term: n2 hears n1 in term 1, which n0 leads"]);
 });

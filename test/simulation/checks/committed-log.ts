@@ -20,9 +20,9 @@ import { MemoryTables } from "../../contracts/memory-tables.ts";
 import type { CommittedWrite } from "../clients/history.ts";
 import { hashValue, StateHash } from "../world/state-hash.ts";
 import type { Finding } from "./finding.ts";
-import { MeaningAudit } from "./meaning-checks.ts";
+import { PolicyAudit } from "./policy-checks.ts";
 import { QuotaAudit } from "./quota-checks.ts";
-import { RuleAudit } from "./rule-checks.ts";
+import { SemanticsAudit } from "./semantics-checks.ts";
 import { checkSnapshots, type SnapshotRecord } from "./snapshot-checks.ts";
 
 /** One committed entry, or one command of a batch, and what it did. */
@@ -54,7 +54,7 @@ export type FactRequest = {
 /** The effects of all entries, the final results of queued requests, and the state hash that every node must reach. */
 export type Replay = {
   readonly facts: readonly CommittedFact[];
-  readonly answersAfterWait: ReadonlyMap<string, string>;
+  readonly resultsAfterWait: ReadonlyMap<string, string>;
   readonly stateHash: number;
   /** The audits that checked each entry. */
   readonly audits: readonly { readonly findings: readonly Finding[]; readonly counts: Readonly<Record<string, number>> }[];
@@ -83,7 +83,7 @@ export function replay(
   writeInitialState(tables, start);
   const waited = new Set<string>();
   const quota = new QuotaAudit(tables, membersOf(start.membership));
-  const [meaning, rules] = [new MeaningAudit(), new RuleAudit(tables)];
+  const [semantics, rules] = [new SemanticsAudit(), new PolicyAudit(tables)];
   const snapshotsAt = new Map<number, SnapshotRecord[]>();
   for (const snapshot of start.snapshots) {
     const others = snapshotsAt.get(snapshot.appliedIndex);
@@ -127,9 +127,9 @@ export function replay(
       rowsWritten: tables.written - rowsBefore,
       puts: changes.filter(({ kind }) => kind === "configPut").length,
     });
-    const judged = { nowMs: entry.clusterTimeMs, body: isNew ? (command?.body ?? null) : null, outcome, changes };
-    meaning.applied(judged);
-    rules.applied(judged, command?.caller ?? null);
+    const replayed = { nowMs: entry.clusterTimeMs, body: isNew ? (command?.body ?? null) : null, outcome, changes };
+    semantics.applied(replayed);
+    rules.applied(replayed, command?.caller ?? null);
     if (id !== undefined && outcome?.ok === true && "kind" in outcome.value && outcome.value.kind === "queued") waited.add(id);
     return {
       index: entry.index,
@@ -149,13 +149,13 @@ export function replay(
       rowsWritten: tables.written - rowsBefore,
     };
   });
-  const answersAfterWait = new Map<string, string>();
+  const resultsAfterWait = new Map<string, string>();
   for (const id of waited) {
     const record = rememberedRequest(tables, id);
-    if (record !== undefined) answersAfterWait.set(id, outcomeText(record.outcome));
+    if (record !== undefined) resultsAfterWait.set(id, outcomeText(record.outcome));
   }
   quota.finish();
-  return { facts, answersAfterWait, stateHash: tables.hash(), audits: [batching, quota, meaning, rules], snapshotFindings };
+  return { facts, resultsAfterWait, stateHash: tables.hash(), audits: [batching, quota, semantics, rules], snapshotFindings };
 }
 
 /** Whether the request was neither executed nor remembered, so that a retry may still execute it. */

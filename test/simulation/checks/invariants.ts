@@ -6,8 +6,8 @@ import type { LogWrite } from "../../../src/replica/ports.ts";
 import type { InvariantWorld, NodeView } from "../world/node-view.ts";
 import { claimOf } from "./claims.ts";
 import type { CheckName } from "./finding.ts";
-import { Grounds } from "./grounds.ts";
-import { type Memory, newMemory } from "./node-memory.ts";
+import { type NodeObservations, newObservations } from "./node-observations.ts";
+import { Preconditions } from "./preconditions.ts";
 import { SeenEntries } from "./seen-entries.ts";
 import { StateHashes } from "./state-hashes.ts";
 
@@ -22,7 +22,7 @@ export class Invariants {
   /** The first virtual time at which each index was known to be committed. 0 for index 0. */
   readonly committedAtMs: number[] = [0];
   readonly #world: InvariantWorld;
-  readonly #memories: Memory[] = [];
+  readonly #observations: NodeObservations[] = [];
   readonly #leaderOf = new Map<number, number>();
   readonly #entries = new SeenEntries();
   /** The term of each committed entry, by index. */
@@ -34,11 +34,11 @@ export class Invariants {
   /** False once a disk has lost acknowledged entries, because durable replicas can then no longer be counted. */
   #countsDurable = true;
   readonly #hashes = new StateHashes(this.counts);
-  readonly #grounds: Grounds;
+  readonly #preconditions: Preconditions;
 
   constructor(world: InvariantWorld) {
     this.#world = world;
-    this.#grounds = new Grounds({ ...world, committedTerms: this.#committedTerms });
+    this.#preconditions = new Preconditions({ ...world, committedTerms: this.#committedTerms });
   }
 
   /** The highest index that any node ever knew to be committed. */
@@ -49,38 +49,38 @@ export class Invariants {
   /** Called after each event at `node`. */
   afterEvent(node: NodeView): void {
     if (!node.alive) return;
-    const memory = this.#memoryOf(node.index);
-    if (node.term < memory.term) this.#report(node, "commit and apply", `term fell from ${memory.term} to ${node.term}`);
-    if (node.term > memory.term) this.#checkBegun(node);
-    memory.term = node.term;
-    this.#checkLeader(node, memory);
-    this.#checkCommit(node, memory);
-    this.#checkHeld(node, memory);
+    const observed = this.#observationsOf(node.index);
+    if (node.term < observed.term) this.#report(node, "commit and apply", `term fell from ${observed.term} to ${node.term}`);
+    if (node.term > observed.term) this.#checkBegun(node);
+    observed.term = node.term;
+    this.#checkLeader(node, observed);
+    this.#checkCommit(node, observed);
+    this.#checkHeld(node, observed);
     if (node.appliedIndex > node.commitIndex)
       this.#report(node, "commit and apply", `applied ${node.appliedIndex} beyond commit ${node.commitIndex}`);
   }
 
   /** The node's process has crashed and lost its volatile state. */
   afterCrash(node: NodeView): void {
-    const memory = this.#memoryOf(node.index);
-    memory.commitIndex = 0;
-    memory.heldTo = 0;
-    memory.leads = -1;
-    memory.term = memory.durableTerm;
-    memory.wroteState = false;
+    const observed = this.#observationsOf(node.index);
+    observed.commitIndex = 0;
+    observed.heldTo = 0;
+    observed.leads = -1;
+    observed.term = observed.durableTerm;
+    observed.wroteState = false;
   }
 
   /** The node has detected corruption and discarded its log and state. */
   afterQuarantine(node: NodeView): void {
-    const memory = this.#memoryOf(node.index);
-    memory.durableApplied = 0;
-    memory.quarantined = true;
+    const observed = this.#observationsOf(node.index);
+    observed.durableApplied = 0;
+    observed.quarantined = true;
     this.#countsDurable = false;
   }
 
   /** Called before `write` reaches the node's log. */
   beforeLogWrite(node: NodeView, write: LogWrite): void {
-    this.#grounds.beforeLogWrite(node, write);
+    this.#preconditions.beforeLogWrite(node, write);
     const { entries } = write;
     const first = entries[0];
     if (first === undefined) return;
@@ -100,15 +100,15 @@ export class Invariants {
 
   /** Called after a write has reached the node's log. */
   afterLogWrite(node: NodeView, { hardState, compactTo }: LogWrite): void {
-    const memory = this.#memoryOf(node.index);
-    if (hardState !== undefined) this.#checkHardState(node, memory, hardState);
-    if (compactTo !== undefined && compactTo.lastIncludedIndex > memory.durableApplied)
-      this.#report(node, "commit and apply", `cut at ${compactTo.lastIncludedIndex}, its state is of ${memory.durableApplied}`);
+    const observed = this.#observationsOf(node.index);
+    if (hardState !== undefined) this.#checkHardState(node, observed, hardState);
+    if (compactTo !== undefined && compactTo.lastIncludedIndex > observed.durableApplied)
+      this.#report(node, "commit and apply", `cut at ${compactTo.lastIncludedIndex}, its state is of ${observed.durableApplied}`);
   }
 
   /** Called after a table transaction has become durable at `node`. */
   afterTablesWrite(node: NodeView, writes: readonly TableWrite[]): void {
-    const memory = this.#memoryOf(node.index);
+    const observed = this.#observationsOf(node.index);
     const meta = writes.findLast((write) => write.table === "meta");
     if (meta?.record === undefined || meta.table !== "meta") return;
     const { appliedIndex, appliedTerm } = meta.record;
@@ -119,10 +119,10 @@ export class Invariants {
         `its state on disk has entry ${appliedIndex} of term ${appliedTerm}, its log has not`,
       );
     // A crash may lose the newest table transaction.
-    if (memory.wroteState && appliedIndex < memory.durableApplied)
-      this.#report(node, "commit and apply", `durable applied index fell from ${memory.durableApplied} to ${appliedIndex}`);
-    memory.durableApplied = appliedIndex;
-    memory.wroteState = true;
+    if (observed.wroteState && appliedIndex < observed.durableApplied)
+      this.#report(node, "commit and apply", `durable applied index fell from ${observed.durableApplied} to ${appliedIndex}`);
+    observed.durableApplied = appliedIndex;
+    observed.wroteState = true;
     if (appliedIndex > this.committedIndex)
       this.#report(node, "commit and apply", `applied ${appliedIndex}, but only ${this.committedIndex} is committed`);
     this.#checkState(node, appliedIndex);
@@ -134,15 +134,15 @@ export class Invariants {
     snapshot: SnapshotMeta,
     batch: { readonly hardState: HardState | undefined; readonly entries: readonly Entry[] },
   ): void {
-    const memory = this.#memoryOf(node.index);
+    const observed = this.#observationsOf(node.index);
     const { lastIncludedIndex, lastIncludedTerm } = snapshot;
     this.counts.installs++;
-    if (batch.hardState !== undefined) this.#checkHardState(node, memory, batch.hardState);
+    if (batch.hardState !== undefined) this.#checkHardState(node, observed, batch.hardState);
     if (this.#committedTerms[lastIncludedIndex] !== lastIncludedTerm)
       this.#report(node, "commit and apply", `installed a snapshot of ${lastIncludedIndex}, which is not committed`);
-    if (lastIncludedIndex < memory.durableApplied)
-      this.#report(node, "commit and apply", `installed ${lastIncludedIndex} over applied ${memory.durableApplied}`);
-    memory.durableApplied = lastIncludedIndex;
+    if (lastIncludedIndex < observed.durableApplied)
+      this.#report(node, "commit and apply", `installed ${lastIncludedIndex} over applied ${observed.durableApplied}`);
+    observed.durableApplied = lastIncludedIndex;
     this.#checkState(node, lastIncludedIndex);
     let previousTerm: number = lastIncludedTerm;
     for (const entry of batch.entries) {
@@ -162,7 +162,7 @@ export class Invariants {
 
   /** Called when `node` sends `message`. The state that the message relies on must be durable by now. */
   onSend(node: NodeView, message: Message): void {
-    this.#grounds.onSend(node, message);
+    this.#preconditions.onSend(node, message);
     const { hardState, bare: log } = node.disk;
     if (message.kind === "appendEntriesAccepted" && hardState.currentTerm === message.term && log.lastIndex < message.matchIndex)
       this.#report(node, "durable before said", `accepted ${message.matchIndex}, but its disk ends at ${log.lastIndex}`);
@@ -210,27 +210,27 @@ export class Invariants {
     }
   }
 
-  #checkLeader(node: NodeView, memory: Memory): void {
+  #checkLeader(node: NodeView, observed: NodeObservations): void {
     if (node.role !== "leader") {
-      memory.leads = -1;
+      observed.leads = -1;
       return;
     }
-    memory.ledBefore = memory.leads === node.term;
-    if (!memory.ledBefore) {
+    observed.ledBefore = observed.leads === node.term;
+    if (!observed.ledBefore) {
       this.counts.elections++;
-      memory.leads = node.term;
+      observed.leads = node.term;
       const other = this.#leaderOf.get(node.term);
       if (other !== undefined) this.#report(node, "election safety", `leads term ${node.term}, which node ${other} led`);
       this.#leaderOf.set(node.term, node.index);
       this.#checkCompleteness(node);
-    } else if (node.lastIndex < memory.leaderLastIndex) {
+    } else if (node.lastIndex < observed.leaderLastIndex) {
       this.#report(
         node,
         "leader append-only",
-        `the log of the leader shrank from ${memory.leaderLastIndex} to ${node.lastIndex}`,
+        `the log of the leader shrank from ${observed.leaderLastIndex} to ${node.lastIndex}`,
       );
     }
-    memory.leaderLastIndex = node.lastIndex;
+    observed.leaderLastIndex = node.lastIndex;
   }
 
   /**
@@ -256,13 +256,13 @@ export class Invariants {
     }
   }
 
-  #checkCommit(node: NodeView, memory: Memory): void {
+  #checkCommit(node: NodeView, observed: NodeObservations): void {
     const { commitIndex } = node;
-    if (commitIndex === memory.commitIndex) return;
-    if (commitIndex < memory.commitIndex)
-      this.#report(node, "commit and apply", `commit index fell from ${memory.commitIndex} to ${commitIndex}`);
+    if (commitIndex === observed.commitIndex) return;
+    if (commitIndex < observed.commitIndex)
+      this.#report(node, "commit and apply", `commit index fell from ${observed.commitIndex} to ${commitIndex}`);
     // A leader commits only entries of its own term by counting replicas. Older entries commit with them (§3.6.2).
-    if (node.role === "leader" && memory.leads === node.term && memory.ledBefore && node.termAt(commitIndex) !== node.term)
+    if (node.role === "leader" && observed.leads === node.term && observed.ledBefore && node.termAt(commitIndex) !== node.term)
       this.#report(
         node,
         "own term by counting",
@@ -270,7 +270,7 @@ export class Invariants {
       );
     if (commitIndex > node.lastIndex)
       this.#report(node, "commit and apply", `commit ${commitIndex} beyond the end of the log ${node.lastIndex}`);
-    for (let index = Math.max(memory.commitIndex + 1, 1); index <= commitIndex; index++) {
+    for (let index = Math.max(observed.commitIndex + 1, 1); index <= commitIndex; index++) {
       const term = node.termAt(index);
       if (term === undefined) continue;
       const known = this.#committedTerms[index];
@@ -280,7 +280,7 @@ export class Invariants {
       } else if (known !== term)
         this.#report(node, "state machine safety", `committed ${index} with term ${term}, before with ${known}`);
     }
-    memory.commitIndex = commitIndex;
+    observed.commitIndex = commitIndex;
   }
 
   /** A committed entry is durable on a majority, and on both majorities of a joint membership (§4.3). */
@@ -314,7 +314,7 @@ export class Invariants {
   /** An applied entry is never overwritten. */
   #checkOverwrite(node: NodeView, entries: readonly Entry[]): void {
     const { bare: log } = node.disk;
-    const memory = this.#memoryOf(node.index);
+    const observed = this.#observationsOf(node.index);
     const first = at(entries, 0);
     // The first index whose entry is removed or changed.
     let changed: number = first.index;
@@ -323,7 +323,7 @@ export class Invariants {
       changed = entry.index + 1;
     }
     if (changed > log.lastIndex) return;
-    if (changed <= memory.durableApplied)
+    if (changed <= observed.durableApplied)
       this.#report(node, "commit and apply", `entry ${changed} was applied here and is overwritten`);
   }
 
@@ -331,21 +331,21 @@ export class Invariants {
    * A log that holds a committed entry keeps it. Only a node that has not seen the term of the commit may still replace the entry
    * at an older leader's request.
    */
-  #checkHeld(node: NodeView, memory: Memory): void {
+  #checkHeld(node: NodeView, observed: NodeObservations): void {
     const first = node.disk.bare.base.lastIncludedIndex;
-    const { heldTo } = memory;
+    const { heldTo } = observed;
     const heldTerm = heldTo > first ? node.termAt(heldTo) : undefined;
     if (heldTerm !== undefined && heldTerm !== this.#committedTerms[heldTo]) {
       if (node.term >= at(this.#committedIn, heldTo))
         this.#report(node, "commit and apply", `committed entry ${heldTo} is overwritten`);
-      memory.heldTo = 0;
+      observed.heldTo = 0;
     } else if (heldTo > node.lastIndex) {
       if (node.term >= at(this.#committedIn, heldTo))
         this.#report(node, "commit and apply", `committed entry ${heldTo} is overwritten or cut off`);
-      memory.heldTo = 0;
+      observed.heldTo = 0;
     }
-    let next = Math.max(memory.heldTo, first) + 1;
-    while (next <= this.committedIndex && node.termAt(next) === this.#committedTerms[next]) memory.heldTo = next++;
+    let next = Math.max(observed.heldTo, first) + 1;
+    while (next <= this.committedIndex && node.termAt(next) === this.#committedTerms[next]) observed.heldTo = next++;
   }
 
   #checkMatching(node: NodeView, entry: Entry, previousTerm: number): void {
@@ -360,20 +360,20 @@ export class Invariants {
     if (other !== undefined) this.#report(node, "state machine safety", `its state at ${index} differs from node ${other}'s`);
   }
 
-  #checkHardState(node: NodeView, memory: Memory, hardState: HardState): void {
+  #checkHardState(node: NodeView, observed: NodeObservations, hardState: HardState): void {
     const { currentTerm, votedFor } = hardState;
-    if (currentTerm < memory.durableTerm)
-      this.#report(node, "commit and apply", `durable term fell from ${memory.durableTerm} to ${currentTerm}`);
-    memory.durableTerm = currentTerm;
-    if (memory.quarantined && hardState.lostLog === null) this.counts.quarantinesEnded++;
-    memory.quarantined = hardState.lostLog !== null;
+    if (currentTerm < observed.durableTerm)
+      this.#report(node, "commit and apply", `durable term fell from ${observed.durableTerm} to ${currentTerm}`);
+    observed.durableTerm = currentTerm;
+    if (observed.quarantined && hardState.lostLog === null) this.counts.quarantinesEnded++;
+    observed.quarantined = hardState.lostLog !== null;
     if (votedFor !== null) this.#noteVote(node, currentTerm, votedFor);
-    else if (memory.votes.has(currentTerm))
+    else if (observed.votes.has(currentTerm))
       this.#report(node, "one durable vote a term", `forgot its vote in term ${currentTerm}`);
   }
 
   #noteVote(node: NodeView, term: number, candidate: string): void {
-    const { votes } = this.#memoryOf(node.index);
+    const { votes } = this.#observationsOf(node.index);
     const before = votes.get(term);
     if (before !== undefined && before !== candidate)
       this.#report(node, "one durable vote a term", `voted for ${before} and ${candidate} in term ${term}`);
@@ -386,13 +386,13 @@ export class Invariants {
       this.#report(node, "durable before said", `sent ${message.kind} of term ${message.term}, its disk knows ${durable}`);
   }
 
-  #memoryOf(index: number): Memory {
-    let memory = this.#memories[index];
-    if (memory === undefined) {
-      memory = newMemory();
-      this.#memories[index] = memory;
+  #observationsOf(index: number): NodeObservations {
+    let observed = this.#observations[index];
+    if (observed === undefined) {
+      observed = newObservations();
+      this.#observations[index] = observed;
     }
-    return memory;
+    return observed;
   }
 
   #report(node: NodeView, check: CheckName, finding: string): void {

@@ -221,7 +221,7 @@ class Search {
     while (node !== NONE && node < count) {
       const operation = at(this.#operations, node);
       if (operation.pure && stepRegister(this.#state, operation, this.#mode) !== null) {
-        this.#place(node, this.#state, true);
+        this.#position(node, this.#state, true);
         // Removing its return may have made more calls eligible.
         node = this.#following(this.#head);
       } else node = this.#following(node);
@@ -238,11 +238,11 @@ class Search {
     const isNew = this.#visit(after);
     this.#flip(node);
     if (!isNew) return false;
-    this.#place(node, after, false);
+    this.#position(node, after, false);
     return true;
   }
 
-  #place(node: number, after: RegisterState, forced: boolean): void {
+  #position(node: number, after: RegisterState, forced: boolean): void {
     this.#stack.push({ operation: node, before: this.#state, forced });
     this.#flip(node);
     this.#state = after;
@@ -312,15 +312,15 @@ class Search {
 
 /** Ranks the required writes by revision, as the responses or the log give it. */
 function ranksOf(operations: readonly CompiledOperation[], mode: RegisterMode): Int32Array {
-  const placeOf = ({ rule, required }: CompiledOperation): number | null => {
+  const positionOf = ({ rule, required }: CompiledOperation): number | null => {
     if (rule.kind !== "write" || !required) return null;
     return mode === "values" ? rule.order : rule.revision;
   };
   const ranked = operations.flatMap((operation, node) => {
-    const place = placeOf(operation);
-    return place === null ? [] : [{ node, place }];
+    const position = positionOf(operation);
+    return position === null ? [] : [{ node, position }];
   });
-  ranked.sort((a, b) => a.place - b.place || a.node - b.node);
+  ranked.sort((a, b) => a.position - b.position || a.node - b.node);
   const ranks = new Int32Array(operations.length).fill(NONE);
   for (const [rank, { node }] of ranked.entries()) ranks[node] = rank;
   return ranks;

@@ -60,7 +60,7 @@ export function checkLocks(
   const findings: Finding[] = [];
   const log = new LockLog(findings);
   for (const fact of facts) log.take(fact);
-  checkAnswers(log, events, findings);
+  checkResponses(log, events, findings);
   checkResource(events, findings);
   if (options.rateErrorMax !== null) {
     checkLeaseLengths(log, events, { rateErrorMax: options.rateErrorMax, findings });
@@ -245,7 +245,7 @@ class LockLog {
 }
 
 /** Every acknowledged grant, release and renewal is in the log. */
-function checkAnswers(log: LockLog, events: readonly LockEvent[], findings: Finding[]): void {
+function checkResponses(log: LockLog, events: readonly LockEvent[], findings: Finding[]): void {
   for (const event of events) {
     if (event.kind === "granted") {
       const grant = log.grants.get(event.fence);

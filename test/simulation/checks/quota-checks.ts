@@ -54,10 +54,10 @@ export class QuotaAudit {
   readonly counts = { quotaRefusals: 0, quotaMoves: 0, quotaShrunk: 0, overfull: 0, roomRegained: 0 };
   readonly #tables: TableReader;
   /** The limit that each member has announced. */
-  readonly #said = new Map<NodeId, number>();
+  readonly #announced = new Map<NodeId, number>();
   #members: readonly NodeId[];
   #before: MetaRecord;
-  #wasRefused = false;
+  #wasRejected = false;
 
   constructor(tables: TableReader, members: readonly NodeId[]) {
     this.#tables = tables;
@@ -71,34 +71,31 @@ export class QuotaAudit {
     const after = readMeta(this.#tables);
     this.#before = after;
     const steps = compactionSteps(before, after, rowsWritten);
-    const tell = (what: string): void => this.#find(`at ${entry.index} ${what}`);
-    this.#checkLimit(entry, { command, before, after, tell });
+    const report = (what: string): void => this.#find(`at ${entry.index} ${what}`);
+    this.#checkLimit(entry, { command, before, after, report });
     const body = executed && command !== null ? command.body : null;
-    const refusal = outcome === undefined || outcome.ok ? null : outcome.error;
-    if (body !== null && refusal?.kind === "quotaExceeded") {
-      this.#wasRefused = true;
+    const rejection = outcome === undefined || outcome.ok ? null : outcome.error;
+    if (body !== null && rejection?.kind === "quotaExceeded") {
+      this.#wasRejected = true;
       this.counts.quotaRefusals++;
       // Versions written with a rejection are rollout steps. They follow it, one revision each.
-      checkRefusal(refusal, { body, steps, after: { ...after, revision: toRevision(after.revision - puts) }, tell });
+      checkRejection(rejection, { body, steps, after: { ...after, revision: toRevision(after.revision - puts) }, report });
       if (body.kind === "configPut" && isNoLarger(body, this.#tables.get("config", body.key)))
-        tell(`a put was refused that makes ${JSON.stringify(body.key)} no larger`);
+        report(`a put was refused that makes ${JSON.stringify(body.key)} no larger`);
     } else if (body !== null && growing.includes(body.kind) && outcome?.ok === true) {
-      if (this.#wasRefused) this.counts.roomRegained++;
-      this.#wasRefused = false;
+      if (this.#wasRejected) this.counts.roomRegained++;
+      this.#wasRejected = false;
       // The result is always remembered for deduplication, and a write that does not grow the live data is always accepted.
-      const grew = presentBytes(after) > presentBytes(before) + requestShareBytes;
+      const grew = liveBytes(after) > liveBytes(before) + requestShareBytes;
       if (grew && after.usedBytes > Math.max(after.quotaBytes, 0) + requestShareBytes)
-        tell(`${body.kind} took the state to ${after.usedBytes} of ${after.quotaBytes}`);
-    } else if (
-      presentBytes(after) >
-      presentBytes(before) + requestShareBytes + (body?.kind === "principalPut" ? principalBytes : 0)
-    ) {
-      tell(`${body?.kind ?? entry.payload.kind} took what is present from ${presentBytes(before)} to ${presentBytes(after)}`);
+        report(`${body.kind} took the state to ${after.usedBytes} of ${after.quotaBytes}`);
+    } else if (liveBytes(after) > liveBytes(before) + requestShareBytes + (body?.kind === "principalPut" ? principalBytes : 0)) {
+      report(`${body?.kind ?? entry.payload.kind} took what is present from ${liveBytes(before)} to ${liveBytes(after)}`);
     }
-    const room = Math.max(0, after.quotaBytes - presentBytes(after));
+    const freeBytes = Math.max(0, after.quotaBytes - liveBytes(after));
     // The result is remembered after the rejection and before history is compacted.
-    if (after.pastBytes > room / 2 && steps < compactedPerEntryMax && after.compactRevision < after.revision)
-      tell(`the past holds ${after.pastBytes}, where the present leaves ${room}`);
+    if (after.pastBytes > freeBytes / 2 && steps < compactedPerEntryMax && after.compactRevision < after.revision)
+      report(`the past holds ${after.pastBytes}, where the present leaves ${freeBytes}`);
     if (after.usedBytes > after.quotaBytes) this.counts.overfull++;
   }
 
@@ -124,20 +121,20 @@ export class QuotaAudit {
       command,
       before,
       after,
-      tell,
-    }: { command: Command | null; before: MetaRecord; after: MetaRecord; tell: (what: string) => void },
+      report,
+    }: { command: Command | null; before: MetaRecord; after: MetaRecord; report: (what: string) => void },
   ): void {
     if (payload.kind === "membership") {
       this.#members = membersOf(payload.membership);
-      for (const id of this.#said.keys()) if (!this.#members.includes(id)) this.#said.delete(id);
+      for (const id of this.#announced.keys()) if (!this.#members.includes(id)) this.#announced.delete(id);
     } else if (command?.body.kind === "memberHello") {
       const { id, instanceId, stateBytesMax } = command.body;
       const isOwn = this.#tables.get("nodes", id)?.instanceId === instanceId;
-      if (isOwn && this.#members.includes(id)) this.#said.set(id, stateBytesMax);
+      if (isOwn && this.#members.includes(id)) this.#announced.set(id, stateBytesMax);
     }
-    const limit = this.#said.size === 0 ? quotaBytesDefault : Math.min(...this.#said.values());
+    const limit = this.#announced.size === 0 ? quotaBytesDefault : Math.min(...this.#announced.values());
     if (after.quotaBytes !== limit)
-      tell(`the limit is ${after.quotaBytes}, the members said ${[...this.#said.values()].join(", ")}`);
+      report(`the limit is ${after.quotaBytes}, the members said ${[...this.#announced.values()].join(", ")}`);
     if (before.quotaBytes === quotaBytesDefault) return;
     if (after.quotaBytes !== before.quotaBytes) this.counts.quotaMoves++;
     if (after.quotaBytes < before.quotaBytes) this.counts.quotaShrunk++;
@@ -158,16 +155,16 @@ function compactionSteps(before: MetaRecord, after: MetaRecord, rowsWritten: num
   return rowsWritten + Math.max(0, (before.packedBytes ?? 0) - (after.packedBytes ?? 0)) / smallestVersionBytes;
 }
 
-function checkRefusal(
+function checkRejection(
   { used, limit }: Extract<Refusal, { readonly kind: "quotaExceeded" }>,
-  { body, steps, after, tell }: { body: CommandBody; steps: number; after: MetaRecord; tell: (what: string) => void },
+  { body, steps, after, report }: { body: CommandBody; steps: number; after: MetaRecord; report: (what: string) => void },
 ): void {
-  if (!growing.includes(body.kind)) tell(`${body.kind} was refused for want of room`);
-  if (limit !== after.quotaBytes) tell(`a refusal names the limit ${limit}, where ${after.quotaBytes} is in force`);
+  if (!growing.includes(body.kind)) report(`${body.kind} was refused for want of room`);
+  if (limit !== after.quotaBytes) report(`a refusal names the limit ${limit}, where ${after.quotaBytes} is in force`);
   const valueBytes = valueBytesOf(body);
-  if (used + valueBytes + besideValueBytes <= limit) tell(`${body.kind} of ${valueBytes} was refused at ${used} of ${limit}`);
+  if (used + valueBytes + besideValueBytes <= limit) report(`${body.kind} of ${valueBytes} was refused at ${used} of ${limit}`);
   if (steps < compactedPerRefusalMax && after.compactRevision < after.revision)
-    tell(`${body.kind} was refused, and the past from ${after.compactRevision} on was kept`);
+    report(`${body.kind} was refused, and the past from ${after.compactRevision} on was kept`);
 }
 
 function valueBytesOf(body: CommandBody): number {
@@ -183,6 +180,6 @@ function isNoLarger(put: Extract<CommandBody, { readonly kind: "configPut" }>, p
   return beside(put) === beside(present);
 }
 
-function presentBytes({ usedBytes, pastBytes }: MetaRecord): number {
+function liveBytes({ usedBytes, pastBytes }: MetaRecord): number {
   return usedBytes - pastBytes;
 }

@@ -5,15 +5,15 @@ import type { CommittedFact } from "./committed-log.ts";
 import type { Finding } from "./finding.ts";
 
 /** A client's response for a request id. Responses with an unknown outcome are not recorded. */
-export type RequestAnswer = { readonly client: number; readonly requestId: string; readonly outcome: string };
+export type RequestResult = { readonly client: number; readonly requestId: string; readonly outcome: string };
 
 export function checkRequests(
   facts: readonly CommittedFact[],
-  answers: readonly RequestAnswer[],
+  answers: readonly RequestResult[],
   options: {
     readonly findingsMax: number;
     /** The final results of requests that waited in a queue. */
-    readonly answersAfterWait: ReadonlyMap<string, string>;
+    readonly resultsAfterWait: ReadonlyMap<string, string>;
   },
 ): readonly Finding[] {
   const findings: Finding[] = [];
@@ -36,7 +36,7 @@ export function checkRequests(
   for (const { client, requestId, outcome } of answers) {
     const known = outcomes.get(requestId);
     if (known === undefined) find(`client ${client} was answered ${outcome} to ${requestId}, which is not in the log`);
-    else if (!known.has(outcome) && options.answersAfterWait.get(requestId) !== outcome)
+    else if (!known.has(outcome) && options.resultsAfterWait.get(requestId) !== outcome)
       find(`client ${client} was answered ${outcome} to ${requestId}, the log says ${[...known].join(" or ")}`);
   }
   return findings.slice(0, options.findingsMax);

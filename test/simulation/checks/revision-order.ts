@@ -50,7 +50,7 @@ function areTogether(a: KeyOperation, b: KeyOperation): boolean {
 }
 
 /** Identifies a key at a revision. */
-function placeOf({ revision, key }: { readonly revision: number; readonly key: string }): string {
+function positionOf({ revision, key }: { readonly revision: number; readonly key: string }): string {
   return `${revision} ${key}`;
 }
 
@@ -58,7 +58,7 @@ function placeOf({ revision, key }: { readonly revision: number; readonly key: s
 function checkReads(history: readonly KeyOperation[], committed: readonly CommittedWrite[] | null): readonly string[] {
   const writers = new Map<string, KeyOperation>();
   for (const operation of history) if (operation.input.kind === "put") writers.set(operation.input.value, operation);
-  const log = new Map((committed ?? []).map((write) => [placeOf(write), write]));
+  const log = new Map((committed ?? []).map((write) => [positionOf(write), write]));
   const findings: string[] = [];
   for (const operation of history) {
     const { output } = operation;
@@ -70,7 +70,7 @@ function checkReads(history: readonly KeyOperation[], committed: readonly Commit
       findings.push(`read under another revision than ${describeOperation(writer)}: ${describeOperation(operation)}`);
     } else if (writer.output.kind === "mismatch") findings.push(`read of a refused write: ${describeOperation(operation)}`);
     else if (committed !== null) {
-      if (log.get(placeOf({ ...output, key: operation.key }))?.value !== output.value) {
+      if (log.get(positionOf({ ...output, key: operation.key }))?.value !== output.value) {
         findings.push(`read of what the log does not hold: ${describeOperation(operation)}`);
       }
     }
@@ -125,10 +125,10 @@ function checkCommitted(history: readonly KeyOperation[], committed: readonly Co
   for (const write of committed) {
     // The writes of one request may share a revision.
     const isTogether = write.revision === last?.revision && write.requestId !== undefined && write.requestId === last.requestId;
-    if (write.revision <= (last?.revision ?? 0) && (!isTogether || log.has(placeOf(write))))
+    if (write.revision <= (last?.revision ?? 0) && (!isTogether || log.has(positionOf(write))))
       findings.push(`log revision ${write.revision} of ${write.key} after ${last?.revision}`);
     last = write;
-    log.set(placeOf(write), write);
+    log.set(positionOf(write), write);
     if (write.value === null) continue;
     if (values.has(write.value)) findings.push(`${write.value} was written twice, the second time under ${write.revision}`);
     values.add(write.value);
@@ -136,7 +136,7 @@ function checkCommitted(history: readonly KeyOperation[], committed: readonly Co
   for (const operation of history) {
     const { input, output } = operation;
     if (input.kind === "get" || output.kind !== "written") continue;
-    const write = log.get(placeOf({ ...output, key: operation.key }));
+    const write = log.get(positionOf({ ...output, key: operation.key }));
     const value = input.kind === "put" ? input.value : null;
     if (write === undefined || write.value !== value) {
       findings.push(`acknowledged, but not in the log: ${describeOperation(operation)}`);

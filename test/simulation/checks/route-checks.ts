@@ -4,7 +4,7 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { unreachable } from "../../../src/base/assert.ts";
-import { positionIn, type RestAnswer } from "../clients/rest-form.ts";
+import { positionIn, type RestResponse } from "../clients/rest-codec.ts";
 import { type CommittedFact, committedWrites } from "./committed-log.ts";
 import type { Finding } from "./finding.ts";
 
@@ -18,7 +18,7 @@ export const barrier = { key: "barrier", parties: 3 };
 export const election = "election";
 export const group = "group";
 
-export type RouteAsk =
+export type RouteRequest =
   | { readonly kind: "put" | "patch"; readonly key: string; readonly value: object }
   | {
       readonly kind: "delete" | "rollback" | "approve" | "diff" | "poll" | "dump" | "swap" | "transact";
@@ -32,7 +32,11 @@ export type RouteAsk =
   | { readonly kind: "arrive"; readonly ticket?: string };
 
 /** A request and its response, which may be an error. */
-export type RouteRecord = RestAnswer & { readonly ask: RouteAsk; readonly calledAtMs: number; readonly lastSentAtMs: number };
+export type RouteRecord = RestResponse & {
+  readonly request: RouteRequest;
+  readonly calledAtMs: number;
+  readonly lastSentAtMs: number;
+};
 
 /** A key at a revision. Both fields are null if it did not exist. */
 type Lookup = (key: string, revision: unknown) => { readonly modRevision: number | null; readonly value: object | number | null };
@@ -81,12 +85,12 @@ export function checkRoutes(facts: readonly CommittedFact[], records: readonly R
       .filter(([, [found, expected]]) => !isDeepStrictEqual(found, expected))
       .map(([name, [found, expected]]) => ({
         check: "composed routes" as const,
-        detail: `${name}: ${JSON.stringify({ found, expected, asked: record.ask, answer: record.body })}`,
+        detail: `${name}: ${JSON.stringify({ found, expected, asked: record.request, answer: record.body })}`,
       }));
   });
 }
 
-function claimsOf({ ask, body, status }: RouteRecord, truth: Truth): Claims {
+function claimsOf({ request, body, status }: RouteRecord, truth: Truth): Claims {
   const { at, before, after } = truth;
   const revision = Number(body["modRevision"] ?? body["revision"]);
   const version = (key: string, value: unknown) => [at(key, revision), { modRevision: revision, value }] as const;
@@ -94,68 +98,68 @@ function claimsOf({ ask, body, status }: RouteRecord, truth: Truth): Claims {
   /** Whether the key had this version at some time during the call. */
   const current = (key: string, modRevision: unknown) =>
     [during(truth).some((when) => at(key, when).modRevision === modRevision), true] as const;
-  switch (ask.kind) {
+  switch (request.kind) {
     case "put":
-      return { version: version(ask.key, ask.value), isNew };
+      return { version: version(request.key, request.value), isNew };
     case "delete":
-      return { wasThere: [[revision - 1, revision].map((when) => at(ask.key, when).value !== null), [true, false]], isNew };
+      return { wasThere: [[revision - 1, revision].map((when) => at(request.key, when).value !== null), [true, false]], isNew };
     case "patch":
-      return { version: version(ask.key, Object.assign({}, at(ask.key, revision - 1).value, ask.value)), isNew };
+      return { version: version(request.key, Object.assign({}, at(request.key, revision - 1).value, request.value)), isNew };
     case "rollback":
-      return { version: version(ask.key, at(ask.key, ask.revision).value), isNew };
+      return { version: version(request.key, at(request.key, request.revision).value), isNew };
     case "rollbackAll":
-      return rollbackClaims(ask, body, truth);
+      return rollbackClaims(request, body, truth);
     case "approve": {
-      const staged = (when: number) => at(`_staged/${ask.key}`, when);
+      const staged = (when: number) => at(`_staged/${request.key}`, when);
       const stage = [staged(revision - 1).modRevision, staged(revision).modRevision];
-      return { version: version(ask.key, staged(ask.revision).value), stage: [stage, [ask.revision, null]] };
+      return { version: version(request.key, staged(request.revision).value), stage: [stage, [request.revision, null]] };
     }
     case "diff": {
-      const [from, to] = [at(ask.key, ask.revision), at(ask.key, body["to"])];
+      const [from, to] = [at(request.key, request.revision), at(request.key, body["to"])];
       const isEmpty = [isDeepStrictEqual(body["changes"], []), isDeepStrictEqual(from.value, to.value)] as const;
-      return { from: [body["from"], from.modRevision], to: current(ask.key, body["to"]), isEmpty };
+      return { from: [body["from"], from.modRevision], to: current(request.key, body["to"]), isEmpty };
     }
     case "poll":
-      if (status === 304) return { unchanged: [at(ask.key, Math.max(before, after)).modRevision, ask.revision] };
+      if (status === 304) return { unchanged: [at(request.key, Math.max(before, after)).modRevision, request.revision] };
       return {
-        version: version(ask.key, body["value"]),
-        current: current(ask.key, revision),
-        isNews: [revision > ask.revision, true],
+        version: version(request.key, body["value"]),
+        current: current(request.key, revision),
+        isNews: [revision > request.revision, true],
       };
     case "swap": {
-      const when = Number((body["header"] as RestAnswer["body"])["revision"]);
-      if (body["succeeded"] !== true) return { isSame: [at(ask.key, when).modRevision === ask.revision, false] };
+      const when = Number((body["header"] as RestResponse["body"])["revision"]);
+      if (body["succeeded"] !== true) return { isSame: [at(request.key, when).modRevision === request.revision, false] };
       return {
-        replaced: [at(ask.key, when - 1).modRevision, ask.revision],
-        version: [at(ask.key, when), { modRevision: when, value: {} }],
+        replaced: [at(request.key, when - 1).modRevision, request.revision],
+        version: [at(request.key, when), { modRevision: when, value: {} }],
       };
     }
     case "transact": {
-      const found = (body["reads"] as RestAnswer[]).map((read) => (read.status === 404 ? null : read.body["modRevision"]));
+      const found = (body["reads"] as RestResponse[]).map((read) => (read.status === 404 ? null : read.body["modRevision"]));
       // Each read may fail on its own.
       const reads = [
         found,
         routedKeys.map((key, i) => (found[i] === undefined ? undefined : at(key, revision).modRevision)),
       ] as const;
-      const compared = at(ask.key, body["succeeded"] === true ? revision - 1 : revision).modRevision;
-      return { reads, succeeded: [body["succeeded"], compared === ask.revision], recent };
+      const compared = at(request.key, body["succeeded"] === true ? revision - 1 : revision).modRevision;
+      return { reads, succeeded: [body["succeeded"], compared === request.revision], recent };
     }
     case "campaign":
     case "join":
     case "leader":
     case "members":
-      return holdClaims(ask.kind, body, truth);
+      return holdClaims(request.kind, body, truth);
     case "dump": {
-      const lines = (body["lines"] as RestAnswer["body"][]).map(({ key, modRevision, value }) => ({ key, modRevision, value }));
+      const lines = (body["lines"] as RestResponse["body"][]).map(({ key, modRevision, value }) => ({ key, modRevision, value }));
       const entries = routedKeys.map((key) => ({ key, ...at(key, revision) })).filter(({ value }) => value !== null);
       return { lines: [lines, entries], count: [body["count"], entries.length], recent };
     }
     case "resolve":
       return { values: [body["value"], routedKeys.map((key) => at(key, revision).value)], recent };
     case "arrive":
-      return arrivalClaims(ask.ticket, body, truth);
+      return arrivalClaims(request.ticket, body, truth);
     default:
-      return unreachable(ask);
+      return unreachable(request);
   }
 }
 
@@ -164,7 +168,7 @@ function during({ before, after }: Truth): readonly number[] {
   return Array.from({ length: after - before + 1 }, (_, i) => before + i);
 }
 
-function holdClaims(kind: "campaign" | "join" | "leader" | "members", body: RestAnswer["body"], truth: Truth): Claims {
+function holdClaims(kind: "campaign" | "join" | "leader" | "members", body: RestResponse["body"], truth: Truth): Claims {
   const prefix = kind === "campaign" || kind === "leader" ? election : `${group}/`;
   const states = during(truth).map((when) => truth.fencesAt(prefix, when));
   if (kind === "campaign" || kind === "join") {
@@ -176,23 +180,23 @@ function holdClaims(kind: "campaign" | "join" | "leader" | "members", body: Rest
       remainingMs: [body["remainingMs"], mayLast ? body["remainingMs"] : 0],
     };
   }
-  const shown = ([body["items"] ?? body["leader"] ?? []].flat() as RestAnswer["body"][]).map(({ fence }) => Number(fence));
+  const shown = ([body["items"] ?? body["leader"] ?? []].flat() as RestResponse["body"][]).map(({ fence }) => Number(fence));
   // Expired holds are hidden before an entry removes them, so the response may show fewer.
   return { held: [states.some((fences) => shown.every((fence) => fences.includes(fence))), true] };
 }
 
 function rollbackClaims(
-  ask: Extract<RouteAsk, { readonly kind: "rollbackAll" }>,
-  body: RestAnswer["body"],
+  request: Extract<RouteRequest, { readonly kind: "rollbackAll" }>,
+  body: RestResponse["body"],
   { at }: Truth,
 ): Claims {
-  const [{ toRevision, fromRevision = body["fromRevision"] }, { revision }] = [ask, body];
+  const [{ toRevision, fromRevision = body["fromRevision"] }, { revision }] = [request, body];
   const keys = routedKeys.filter((key) => !isDeepStrictEqual(at(key, toRevision).value, at(key, fromRevision).value));
   const plan: Claims = {
     restored: [body["restored"], keys.filter((key) => at(key, toRevision).value !== null)],
     deleted: [body["deleted"], keys.filter((key) => at(key, toRevision).value === null)],
   };
-  if (ask.fromRevision === undefined) return plan;
+  if (request.fromRevision === undefined) return plan;
   const versions = (when: unknown) => keys.map((key) => at(key, when));
   const values = (when: unknown) => versions(when).map(({ value }) => value);
   return {
@@ -202,7 +206,7 @@ function rollbackClaims(
   };
 }
 
-function arrivalClaims(ticket: string | undefined, body: RestAnswer["body"], { at, before, after }: Truth): Claims {
+function arrivalClaims(ticket: string | undefined, body: RestResponse["body"], { at, before, after }: Truth): Claims {
   const count = (revision: unknown) => Number(at(barrier.key, revision).value);
   const place = count(String(body["ticket"]).split(".")[1]);
   const goal = Number(body["round"]) * barrier.parties;

@@ -61,38 +61,40 @@ describe("a hold", () => {
     firedAtMs: 7000,
     ...more,
   });
-  const told = (hold: SdkHold, facts = lost): readonly string[] =>
+  const findingsOf = (hold: SdkHold, facts = lost): readonly string[] =>
     checkSdkHolds(facts, [hold], options).map(({ detail }) => detail);
   const pause = (fromMs: number, untilMs: number, suspended: boolean) => program({ stalls: [{ fromMs, untilMs, suspended }] });
 
-  test("passes if its signal fired before the lock was free", () => expect(told(hold({}))).toEqual([]));
-  test("fails if its signal fired after the lock was free", () => expect(told(hold({ firedAtMs: 8001 }))).toHaveLength(1));
-  test("fails if its signal never fired", () => expect(told(hold({ firedAtMs: null }))).toHaveLength(1));
+  test("passes if its signal fired before the lock was free", () => expect(findingsOf(hold({}))).toEqual([]));
+  test("fails if its signal fired after the lock was free", () => expect(findingsOf(hold({ firedAtMs: 8001 }))).toHaveLength(1));
+  test("fails if its signal never fired", () => expect(findingsOf(hold({ firedAtMs: null }))).toHaveLength(1));
   test("fails if it was reported as held after the lock was free", () =>
-    expect(told(hold({ believedAtMs: 8001 }))).toHaveLength(1));
+    expect(findingsOf(hold({ believedAtMs: 8001 }))).toHaveLength(1));
   test("passes if its process had exited by then", () =>
-    expect(told(hold({ firedAtMs: null, program: program({ goneAtMs: 7500 }) }))).toEqual([]));
+    expect(findingsOf(hold({ firedAtMs: null, program: program({ goneAtMs: 7500 }) }))).toEqual([]));
   test("fails if its process exited only later", () =>
-    expect(told(hold({ firedAtMs: null, program: program({ goneAtMs: 8500 }) }))).toHaveLength(1));
+    expect(findingsOf(hold({ firedAtMs: null, program: program({ goneAtMs: 8500 }) }))).toHaveLength(1));
   test("passes if it had already ended when its paused program received it", () =>
     expect(
-      told(hold({ believedAtMs: Number.NEGATIVE_INFINITY, firedAtMs: 20_000, program: pause(7000, 20_000, false) })),
+      findingsOf(hold({ believedAtMs: Number.NEGATIVE_INFINITY, firedAtMs: 20_000, program: pause(7000, 20_000, false) })),
     ).toEqual([]));
   test("of a paused process must fire when the process resumes", () => {
-    expect(told(hold({ firedAtMs: 20_001, program: pause(7000, 20_000, false) }))).toEqual([]);
-    expect(told(hold({ firedAtMs: 20_900, program: pause(7000, 20_000, false) }))).toHaveLength(1);
+    expect(findingsOf(hold({ firedAtMs: 20_001, program: pause(7000, 20_000, false) }))).toEqual([]);
+    expect(findingsOf(hold({ firedAtMs: 20_900, program: pause(7000, 20_000, false) }))).toHaveLength(1);
   });
   test("of a suspended machine must fire within a second of resuming", () => {
-    expect(told(hold({ firedAtMs: 20_999, program: pause(7000, 20_000, true) }))).toEqual([]);
-    expect(told(hold({ firedAtMs: 21_200, program: pause(7000, 20_000, true) }))).toHaveLength(1);
+    expect(findingsOf(hold({ firedAtMs: 20_999, program: pause(7000, 20_000, true) }))).toEqual([]);
+    expect(findingsOf(hold({ firedAtMs: 21_200, program: pause(7000, 20_000, true) }))).toHaveLength(1);
   });
   test("must not be reported as held after a pause, whenever its signal fires", () =>
-    expect(told(hold({ firedAtMs: 20_001, believedAtMs: 20_000, program: pause(7000, 20_000, false) }))).toHaveLength(1));
+    expect(findingsOf(hold({ firedAtMs: 20_001, believedAtMs: 20_000, program: pause(7000, 20_000, false) }))).toHaveLength(1));
   test("that ended before a pause is not excused by the pause", () =>
-    expect(told(hold({ firedAtMs: 20_001, program: pause(8100, 20_000, false) }))).toHaveLength(1));
+    expect(findingsOf(hold({ firedAtMs: 20_001, program: pause(8100, 20_000, false) }))).toHaveLength(1));
   test("that was broken may be reported as held for a while", () =>
-    expect(told(hold({ firedAtMs: 9000 }), [fact(5, 1000, [granted(5)]), fact(6, 8000, [released(5, "broken")])])).toEqual([]));
-  test("of another store is ignored", () => expect(told(hold({ firedAtMs: null, storeId: "s2" }))).toEqual([]));
+    expect(findingsOf(hold({ firedAtMs: 9000 }), [fact(5, 1000, [granted(5)]), fact(6, 8000, [released(5, "broken")])])).toEqual(
+      [],
+    ));
+  test("of another store is ignored", () => expect(findingsOf(hold({ firedAtMs: null, storeId: "s2" }))).toEqual([]));
   test("that was handed over must end before the next program resumes it", () => {
     const next = hold({ heldAtMs: 3000 });
     const both = (first: SdkHold) => checkSdkHolds(lost, [first, next], options).map(({ detail }) => detail);
@@ -115,7 +117,7 @@ describe("a mutation", () => {
     program: program(),
     what: "put",
     mark: "a",
-    said: "done",
+    outcome: "done",
     code: "ok",
     revision: 5,
     ...more,
@@ -129,16 +131,16 @@ describe("a mutation", () => {
   test("fails if it is in the log at another revision", () => expect(count(mutation({ revision: 4 }))).toBe(1));
   test("fails if it succeeded and is not in the log", () => expect(count(mutation({ mark: "c" }))).toBe(1));
   test("fails if it was reported as not executed and is in the log", () =>
-    expect(count(mutation({ said: "nothing", code: "unreachable", revision: null }))).toBe(1));
+    expect(count(mutation({ outcome: "nothing", code: "unreachable", revision: null }))).toBe(1));
   test("passes if it was reported as not executed and is not in the log", () =>
-    expect(count(mutation({ mark: "c", said: "nothing", code: "no_leader", revision: null }))).toBe(0));
+    expect(count(mutation({ mark: "c", outcome: "nothing", code: "no_leader", revision: null }))).toBe(0));
   test("with an unknown outcome may be in the log or not", () => {
-    expect(count(mutation({ said: "unknown", code: "outcome_unknown", revision: null }))).toBe(0);
-    expect(count(mutation({ mark: "c", said: "unknown", code: "outcome_unknown", revision: null }))).toBe(0);
+    expect(count(mutation({ outcome: "unknown", code: "outcome_unknown", revision: null }))).toBe(0);
+    expect(count(mutation({ mark: "c", outcome: "unknown", code: "outcome_unknown", revision: null }))).toBe(0);
   });
   test("fails if it was executed twice, whatever was reported", () => {
     expect(count(mutation({ mark: "b", revision: 7 }))).toBe(1);
-    expect(count(mutation({ mark: "b", said: "unknown", code: "aborted", revision: null }))).toBe(1);
+    expect(count(mutation({ mark: "b", outcome: "unknown", code: "aborted", revision: null }))).toBe(1);
   });
 });
 
@@ -210,7 +212,7 @@ describe("a watch", () => {
     kind: "failed",
     error: { code, detail: "", compactRevision },
   });
-  const told = (items: readonly WatchItem[], knownRevision: number | null = null, storeId = "s1"): readonly string[] => {
+  const findingsOf = (items: readonly WatchItem[], knownRevision: number | null = null, storeId = "s1"): readonly string[] => {
     const targets: SdkWatch["targets"] = [{ kind: "config", prefix: "" }];
     const watch: SdkWatch = { program: program(), targets, storeId, knownRevision, items: [...items] };
     return checkSdkWatches(facts, [watch], options).map(({ detail }) => detail.replace(/.*?: /, ""));
@@ -227,7 +229,7 @@ describe("a watch", () => {
     ["whose store is gone", [synced(7), failed("store_changed", 0)]],
   ];
   for (const [what, items, known] of good)
-    test(`${what} has no gap and no duplicate`, () => expect(told(items, known ?? null)).toEqual([]));
+    test(`${what} has no gap and no duplicate`, () => expect(findingsOf(items, known ?? null)).toEqual([]));
 
   const bad: readonly (readonly [what: string, items: readonly WatchItem[], finding: RegExp, known?: number])[] = [
     ["a gap between events", [synced(5), putEvent(7, "b", "two"), b3], /a gap: events 9 after 7, without 8/],
@@ -248,9 +250,9 @@ describe("a watch", () => {
     ["a compacted error above the floor", [synced(7), failed("compacted", 7)], /above the floor 7/],
   ];
   for (const [what, items, finding, known] of bad)
-    test(`${what} is detected`, () => expect(told(items, known ?? null).join()).toMatch(finding));
+    test(`${what} is detected`, () => expect(findingsOf(items, known ?? null).join()).toMatch(finding));
 
-  test("of another store is ignored", () => expect(told([b3], 7, "s2")).toEqual([]));
+  test("of another store is ignored", () => expect(findingsOf([b3], 7, "s2")).toEqual([]));
 });
 
 function leaseOf(fence: number): Extract<Change, { readonly kind: "lockReleased" }>["leaseId"] {

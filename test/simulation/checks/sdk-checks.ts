@@ -28,7 +28,7 @@ export function checkSdk(facts: readonly CommittedFact[], records: SdkRecords, o
 }
 
 /** A hold polls its clocks at this interval, so it may notice a suspend this much later. Timers add `lateMs`. */
-const lookEveryMs = 1000;
+const pollEveryMs = 1000;
 const lateMs = 50;
 /** With unbounded drift, the slowest clock runs at half speed. */
 const slowestClock = 2;
@@ -99,7 +99,7 @@ function endingsOf(facts: readonly CommittedFact[]): ReadonlyMap<number, Ending>
 function lastMomentToFire(endedAtMs: number, stalls: readonly SdkStall[]): number {
   let lastMs = endedAtMs;
   for (const { fromMs, untilMs, suspended } of stalls) {
-    const noticedMs = untilMs + lateMs + (suspended ? lookEveryMs * 1.01 : 0);
+    const noticedMs = untilMs + lateMs + (suspended ? pollEveryMs * 1.01 : 0);
     if (fromMs <= lastMs && noticedMs > lastMs) lastMs = noticedMs;
   }
   return lastMs;
@@ -111,14 +111,15 @@ export function checkSdkMutations(
   mutations: readonly SdkMutation[],
   { findingsMax }: Pick<SdkCheckOptions, "findingsMax">,
 ): readonly Finding[] {
-  const carriedOut = carriedOutBy(facts);
+  const executed = executedBy(facts);
   const findings: Finding[] = [];
-  for (const { program, what, mark, said, code, revision } of mutations) {
-    const revisions = carriedOut.get(`${what} ${mark}`) ?? [];
+  for (const { program, what, mark, outcome, code, revision } of mutations) {
+    const revisions = executed.get(`${what} ${mark}`) ?? [];
     const of = `${program.name} was told ${code} of ${what} ${mark}`;
     const log = revisions.length === 0 ? "the log does not have it" : `the log has it at ${revisions.join(", ")}`;
     const isTrue =
-      said === "unknown" || (said === "nothing" ? revisions.length === 0 : revisions.length > 0 && isAt(revision, revisions));
+      outcome === "unknown" ||
+      (outcome === "nothing" ? revisions.length === 0 : revisions.length > 0 && isAt(revision, revisions));
     if (!isTrue)
       findings.push({
         check: "what the SDK says of a mutation",
@@ -135,7 +136,7 @@ function isAt(revision: number | null, revisions: readonly number[]): boolean {
 }
 
 /** The revisions at which each marker was written as a value, or was granted a lease or lock as its owner. */
-function carriedOutBy(facts: readonly CommittedFact[]): ReadonlyMap<string, readonly number[]> {
+function executedBy(facts: readonly CommittedFact[]): ReadonlyMap<string, readonly number[]> {
   const decoder = new TextDecoder();
   const found = new Map<string, number[]>();
   for (const { revision, changes } of facts.flatMap(({ batches }) => batches)) {

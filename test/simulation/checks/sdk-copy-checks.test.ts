@@ -22,7 +22,7 @@ const facts = [
   fact(6, put("other", "x", 6)),
   fact(7, { kind: "configDeleted", key: "k1", reason: "deleted" }),
 ];
-const told = (...states: readonly (readonly [number, Readonly<Record<string, unknown>>, string?])[]) => {
+const findingsOf = (...states: readonly (readonly [number, Readonly<Record<string, unknown>>, string?])[]) => {
   const copy: SdkCopy = {
     machine: 0,
     prefix: "k",
@@ -32,8 +32,9 @@ const told = (...states: readonly (readonly [number, Readonly<Record<string, unk
 };
 
 test("a live copy that matches its prefix at each revision passes", () =>
-  expect(told([5, { "1": "a" }], [6, { "1": "a" }], [7, {}], [2, { "1": "b" }, "s2"])).toEqual([]));
-test("a live copy that misses a change fails", () => expect(told([7, { "1": "a" }])).toEqual(["at 7 it shows 1=a; there is "]));
-test("a live copy with an extra key fails", () => expect(told([5, { "1": "a", "2": "b" }])).toHaveLength(1));
+  expect(findingsOf([5, { "1": "a" }], [6, { "1": "a" }], [7, {}], [2, { "1": "b" }, "s2"])).toEqual([]));
+test("a live copy that misses a change fails", () =>
+  expect(findingsOf([7, { "1": "a" }])).toEqual(["at 7 it shows 1=a; there is "]));
+test("a live copy with an extra key fails", () => expect(findingsOf([5, { "1": "a", "2": "b" }])).toHaveLength(1));
 test("a live copy that goes back to an older revision fails", () =>
-  expect(told([7, {}], [5, { "1": "a" }])).toEqual(["it shows 5 after 7"]));
+  expect(findingsOf([7, {}], [5, { "1": "a" }])).toEqual(["it shows 5 after 7"]));

@@ -29,14 +29,14 @@ export type SdkHold = {
 };
 
 /** The SDK's report on a mutation: executed, not executed, or unknown. */
-export type SdkSaid = "done" | "nothing" | "unknown";
+export type SdkOutcome = "done" | "nothing" | "unknown";
 
 /** A mutating call. `mark`, its value or owner, identifies it in the log. */
 export type SdkMutation = {
   readonly program: SdkProgram;
   readonly what: "put" | "lease" | "acquire";
   readonly mark: string;
-  readonly said: SdkSaid;
+  readonly outcome: SdkOutcome;
   /** The error code, or "ok". */
   readonly code: string;
   /** The put's revision or the fencing token, or null if none was returned. */

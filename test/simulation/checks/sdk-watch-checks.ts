@@ -84,8 +84,10 @@ function eventsDifference(
 ): string | null {
   const changes = truth.find((batch) => batch.revision === revision)?.changes ?? [];
   const wanted = changes.filter((change) => selects(watch.targets, change)).map(textOfChange);
-  const told = events.map(textOfEvent);
-  return JSON.stringify(told) === JSON.stringify(wanted) ? null : `${told.join(", ")}; the log has ${wanted.join(", ")}`;
+  const delivered = events.map(textOfEvent);
+  return JSON.stringify(delivered) === JSON.stringify(wanted)
+    ? null
+    : `${delivered.join(", ")}; the log has ${wanted.join(", ")}`;
 }
 
 const decoder = new TextDecoder();

@@ -1,4 +1,4 @@
-import type { Told } from "../world/node-world.ts";
+import type { RoleChange } from "../world/node-world.ts";
 import type { Report } from "./finding.ts";
 
 /** Checks that all nodes report the same leader for a term, at any time. */
@@ -10,7 +10,7 @@ export class TermLeaders {
     this.#report = report;
   }
 
-  note(nodeId: string, { term, leaderId }: Told): void {
+  note(nodeId: string, { term, leaderId }: RoleChange): void {
     if (leaderId === null) return;
     const known = this.#leaders.get(term) ?? leaderId;
     this.#leaders.set(term, known);

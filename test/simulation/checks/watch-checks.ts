@@ -77,9 +77,10 @@ function checkWatch(
     if (batch.revision < revision)
       return `revision ${batch.revision} came ${next > 0 ? "again or too late" : "though it should not"}`;
     if (batch.revision > revision) return `a gap: revision ${batch.revision} came instead of ${revision}`;
-    const [told, meant] = "changes" in batch ? [batch.changes, wanted] : [batch.wireChanges, wanted.map(wireChange)];
-    if (told.length !== wanted.length) return `revision ${revision} came with ${told.length} of ${wanted.length} changes`;
-    if (hashValue(1, told) !== hashValue(1, meant)) return `revision ${revision} came with other changes than the log's`;
+    const [delivered, meant] = "changes" in batch ? [batch.changes, wanted] : [batch.wireChanges, wanted.map(wireChange)];
+    if (delivered.length !== wanted.length)
+      return `revision ${revision} came with ${delivered.length} of ${wanted.length} changes`;
+    if (hashValue(1, delivered) !== hashValue(1, meant)) return `revision ${revision} came with other changes than the log's`;
     next++;
   }
   const extra = watch.batches[next];

@@ -8,8 +8,8 @@ import type { Report } from "../checks/finding.ts";
 import type { RandomStream } from "../world/random.ts";
 import type { Scheduler } from "../world/scheduler.ts";
 import type { SimNode } from "../world/sim-node.ts";
-import { answerOf, type ClientAnswer } from "./client-answer.ts";
-import { nameHeaders, type RestAnswer, type RestCall } from "./rest-form.ts";
+import { type ClientResult, resultOf } from "./client-result.ts";
+import { idempotencyHeaders, type RestCall, type RestResponse } from "./rest-codec.ts";
 import { RestPort, type RestValue } from "./rest-port.ts";
 
 /** The target node, the request id and the timeout. */
@@ -19,7 +19,7 @@ export type CallOptions = { readonly node: number; readonly requestId: string | 
 export type NamedRequest = { readonly body: CommandBody; readonly requestId: string };
 
 /** The cluster that clients connect to. */
-type Place = {
+type Target = {
   readonly nodes: readonly SimNode[];
   /** The machine that listens at a node's address. */
   readonly machineAt: (node: number) => SimNode | undefined;
@@ -53,7 +53,7 @@ export class ClientPort {
   readonly #api: RestPort;
   /** Null unless clients use the REST API. */
   readonly #rest: RestPort | null;
-  #place: Place = { nodes: [], machineAt: () => undefined, loss: () => 0 };
+  #target: Target = { nodes: [], machineAt: () => undefined, loss: () => 0 };
   /** Counts the clusters created at these addresses. `#incarnationOf` has the one in which each store id was first seen. */
   #incarnation = 0;
   #recognized: string | null = null;
@@ -67,7 +67,7 @@ export class ClientPort {
 
   /** With `rest`, calls use the nodes' API instead of their services. */
   constructor(world: { readonly scheduler: Scheduler; readonly random: RandomStream; readonly rest: boolean }, report: Report) {
-    this.#api = new RestPort({ ...world, report, look: (position) => this.#look(position) });
+    this.#api = new RestPort({ ...world, report, onPosition: (position) => this.#onPosition(position) });
     this.#rest = world.rest ? this.#api : null;
     this.#scheduler = world.scheduler;
     this.#random = world.random;
@@ -79,8 +79,8 @@ export class ClientPort {
   }
 
   /** Switches to another cluster. Positions seen in the previous one are kept. */
-  goTo(place: Place): void {
-    this.#place = place;
+  goTo(target: Target): void {
+    this.#target = target;
     this.newestRevision = 0;
     this.#recognized = null;
     this.#incarnation++;
@@ -96,17 +96,17 @@ export class ClientPort {
   }
 
   get nodeCount(): number {
-    return this.#place.nodes.length;
+    return this.#target.nodes.length;
   }
 
   /** The machine that listens at a node's address. */
   machineAt(node: number): SimNode | undefined {
-    return this.#place.machineAt(node);
+    return this.#target.machineAt(node);
   }
 
   /** The current probability that a request or its response is lost. */
   get loss(): number {
-    return this.#place.loss();
+    return this.#target.loss();
   }
 
   after(delayMs: number, run: () => void): void {
@@ -117,7 +117,7 @@ export class ClientPort {
   execute<Kind extends CommandBody["kind"]>(
     body: BodyOf<Kind>,
     options: CallOptions & { readonly skipsApi?: true; readonly caller?: Caller },
-    done: (answer: ClientAnswer<Answers[Kind]>) => void,
+    done: (answer: ClientResult<Answers[Kind]>) => void,
   ): void {
     const { requestId, timeoutMs } = options;
     const since = this.#begin(requestId);
@@ -127,21 +127,22 @@ export class ClientPort {
         return this.#rest.execute(node, body, { requestId, since, holdMs: timeoutMs, signal: null }, reply);
       node.call(
         { what: body.kind, withinMs: timeoutMs },
-        (service) => this.#lookAt(service).execute<Kind>(body, { caller: options.caller ?? anyone, requestId, since, timeoutMs }),
-        (result) => reply(answerOf(result)),
+        (service) =>
+          this.#observe(service).execute<Kind>(body, { caller: options.caller ?? anyone, requestId, since, timeoutMs }),
+        (result) => reply(resultOf(result)),
       );
     });
   }
 
   /** Sends any REST request with `RestPort.request`. */
-  request(call: RestCall, options: CallOptions, done: (answer: ClientAnswer<RestAnswer>) => void): void {
+  request(call: RestCall, options: CallOptions, done: (answer: ClientResult<RestResponse>) => void): void {
     const { requestId } = options;
-    const headers = { ...call.headers, ...nameHeaders({ requestId, since: this.#begin(requestId) }) };
+    const headers = { ...call.headers, ...idempotencyHeaders({ requestId, since: this.#begin(requestId) }) };
     this.#call(options, done, (node, reply) => this.#api.request(node, { ...call, headers }, reply));
   }
 
   /** Renews a lease of a specific store with `RestPort.renewIn`. */
-  renewIn(storeId: string, leaseId: LeaseId, options: CallOptions, done: (answer: ClientAnswer<string | null>) => void): void {
+  renewIn(storeId: string, leaseId: LeaseId, options: CallOptions, done: (answer: ClientResult<string | null>) => void): void {
     this.#call(options, done, (node, reply) => this.#api.renewIn(storeId, node, leaseId, reply));
   }
 
@@ -162,11 +163,11 @@ export class ClientPort {
   }
 
   /** Waits in the lock's queue through one node. The client disconnects when the call times out. */
-  acquire(body: BodyOf<"lockAcquire">, options: CallOptions, done: (answer: ClientAnswer<Answers["lockAcquire"]>) => void): void {
+  acquire(body: BodyOf<"lockAcquire">, options: CallOptions, done: (answer: ClientResult<Answers["lockAcquire"]>) => void): void {
     const { requestId, timeoutMs } = options;
     const since = this.#begin(requestId);
     const hangUp = new AbortController();
-    const hungUp = (answer: ClientAnswer<Answers["lockAcquire"]>): void => {
+    const hungUp = (answer: ClientResult<Answers["lockAcquire"]>): void => {
       // Some clients die silently, and the node keeps waiting.
       if (!this.#random.chance(0.3)) hangUp.abort(hungUpReason);
       this.#scheduler.promised();
@@ -179,8 +180,8 @@ export class ClientPort {
       node.call(
         { what: body.kind, withinMs: waitsMax * timeoutMs },
         (service) =>
-          this.#lookAt(service).acquire(body, { caller: anyone, requestId, since, timeoutMs, holdMs: timeoutMs, signal }),
-        (result) => reply(answerOf(result)),
+          this.#observe(service).acquire(body, { caller: anyone, requestId, since, timeoutMs, holdMs: timeoutMs, signal }),
+        (result) => reply(resultOf(result)),
       );
     });
   }
@@ -189,7 +190,7 @@ export class ClientPort {
   get(
     key: string,
     options: CallOptions & { readonly stale: boolean; readonly minRevision: Revision | null },
-    done: (answer: ClientAnswer<RestValue>) => void,
+    done: (answer: ClientResult<RestValue>) => void,
   ): void {
     const { timeoutMs, stale, minRevision } = options;
     this.#call(options, done, (node, reply) => {
@@ -243,7 +244,7 @@ export class ClientPort {
       }
     | { readonly kind: "down" }
     | { readonly kind: "refused"; readonly why: string; readonly revision: number } {
-    const process = this.#place.machineAt(node)?.process ?? null;
+    const process = this.#target.machineAt(node)?.process ?? null;
     if (process === null) return { kind: "down" };
     const { storeId, revision: present, appliedIndex } = process.service.position();
     const opened = openAt(process.service, options);
@@ -259,7 +260,7 @@ export class ClientPort {
 
   /** A node's revision, or 0 if it is down. */
   revisionAt(node: number): number {
-    return this.#place.machineAt(node)?.process?.service.position().revision ?? 0;
+    return this.#target.machineAt(node)?.process?.service.position().revision ?? 0;
   }
 
   /** The position seen before a request's first attempt, or null if there was none. */
@@ -284,13 +285,13 @@ export class ClientPort {
   }
 
   /** Records the node's position. */
-  #lookAt<Service extends Pick<KeyholdService, "position">>(service: Service): Service {
+  #observe<Service extends Pick<KeyholdService, "position">>(service: Service): Service {
     const { storeId, appliedIndex: index } = service.position();
-    this.#look({ storeId, index });
+    this.#onPosition({ storeId, index });
     return service;
   }
 
-  #look({ storeId, index }: { readonly storeId: string; readonly index: number }): void {
+  #onPosition({ storeId, index }: { readonly storeId: string; readonly index: number }): void {
     if (storeId !== this.#recognized && storeId !== "") this.#recognize(storeId);
     const isNewer = storeId !== this.#seen?.storeId || index > this.#seen.index;
     // A node that is not in a cluster yet has no store id.
@@ -300,12 +301,12 @@ export class ClientPort {
   /** One request and response. The client's timeout is slightly longer than the one that it gives the node. */
   #call<Value>(
     options: CallOptions,
-    done: (answer: ClientAnswer<Value>) => void,
-    serve: (node: SimNode, reply: (answer: ClientAnswer<Value>) => void) => void,
+    done: (answer: ClientResult<Value>) => void,
+    serve: (node: SimNode, reply: (answer: ClientResult<Value>) => void) => void,
   ): void {
     this.#counts.calls++;
     let open = true;
-    const end = (outcome: ClientAnswer<Value>): void => {
+    const end = (outcome: ClientResult<Value>): void => {
       if (!open) return;
       open = false;
       if (outcome.kind === "unknown") this.#counts.unknown++;
@@ -313,10 +314,10 @@ export class ClientPort {
       done(outcome);
     };
     this.after(options.timeoutMs * 1.2 + 50, () => end({ kind: "unknown" }));
-    const loses = (): boolean => this.#random.chance(this.#place.loss());
+    const loses = (): boolean => this.#random.chance(this.#target.loss());
     if (loses()) return;
     this.after(this.#random.exponential(delayMsMean), () => {
-      const node = this.#place.machineAt(options.node);
+      const node = this.#target.machineAt(options.node);
       const process = node?.process ?? null;
       if (node === undefined || process === null) return end({ kind: "notDone" });
       const gone = (): void => this.after(this.#random.exponential(delayMsMean), () => end({ kind: "unknown" }));

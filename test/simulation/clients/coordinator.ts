@@ -9,7 +9,7 @@ import type { Answers, CommandBody, Guard } from "../../../src/machine/command.t
 import { deletionType, policyRoot, stagedRoot } from "../../../src/machine/rule-keys.ts";
 import { type LeaseId, toFence, toRevision } from "../../../src/machine/types.ts";
 import { bytes, make } from "../../machine/machine-fixture.ts";
-import { ruledPrefix } from "../checks/rule-checks.ts";
+import { policyPrefix } from "../checks/policy-checks.ts";
 import type { RandomStream } from "../world/random.ts";
 import type { ClientPort } from "./client-port.ts";
 import type { Client } from "./workload.ts";
@@ -21,7 +21,7 @@ const healthKey = "healthy";
 type Held = Guard & { readonly leaseId: LeaseId };
 type Answer = Answers[keyof Answers] | undefined;
 /** Yields commands and receives each result, or undefined if the command was rejected. */
-type Story = Generator<CommandBody | { readonly caller: Caller; readonly body: CommandBody }, void, Answer>;
+type Scenario = Generator<CommandBody | { readonly caller: Caller; readonly body: CommandBody }, void, Answer>;
 
 /** Runs one short scenario, then calls `done`. */
 export function coordinate(
@@ -29,13 +29,13 @@ export function coordinate(
   random: RandomStream,
   done: () => void,
 ): void {
-  const story = random.chance(0.2)
+  const scenario = random.chance(0.2)
     ? withPolicy(random)
     : random.chance(0.55)
       ? withLocks(random)
       : withConfig(random, port.newestRevision);
   const next = (answer: Answer): void => {
-    const step = story.next(answer);
+    const step = scenario.next(answer);
     if (step.done === true) {
       done();
       return;
@@ -46,7 +46,7 @@ export function coordinate(
       (options, reply) => port.execute(body, { ...options, caller, skipsApi: true }, reply),
       { random, requestId, timeoutMs: random.magnitude(100, 1000) },
       (end) => {
-        client.noteAnswer(requestId, end);
+        client.recordResult(requestId, end);
         if (end.kind === "ok" || end.kind === "refused") next(end.kind === "ok" ? end.value : undefined);
         else done();
       },
@@ -55,7 +55,7 @@ export function coordinate(
   next(undefined);
 }
 
-function* withLocks(random: RandomStream): Story {
+function* withLocks(random: RandomStream): Scenario {
   const [name, ttlMs] = [random.pick(names), random.integer(500, 1200)];
   const terms = { reentryKey: random.pick(["one", "other"]), lockDelayMs: random.integer(1, 1000) };
   const alone = { ...make.acquire(name, { ttlMs, waitMs: random.pick([0, 2000]) }), ...terms };
@@ -82,7 +82,7 @@ function heldBy(name: string, answer: Answer): Held | undefined {
   return "fence" in answer ? { name, leaseId: answer.leaseId, fence: answer.fence } : undefined;
 }
 
-function* withConfig(random: RandomStream, newestRevision: number): Story {
+function* withConfig(random: RandomStream, newestRevision: number): Scenario {
   const key = random.pick(keys);
   const value = () => `${random.integer(0, 2)}`;
   const step = (percent: number) => ({ percent, forMs: random.integer(1, 800) });
@@ -102,16 +102,19 @@ function* withConfig(random: RandomStream, newestRevision: number): Story {
 }
 
 /** One principal stages a change. Then the same or another principal makes that change or a different one. */
-function* withPolicy(random: RandomStream): Story {
+function* withPolicy(random: RandomStream): Scenario {
   const principals = ["ann", "bob"];
-  const bySomebody = (body: CommandBody) =>
+  const byRandomPrincipal = (body: CommandBody) =>
     ({ body, caller: { kind: "principal", name: random.pick(principals), credential: { kind: "certificate" } } }) as const;
   for (const name of principals) yield { kind: "principalPut", name, roles: ["admin"] };
   const policy = JSON.stringify({ approvalRequired: random.chance(0.9), keysMax: random.integer(1, 3) });
-  yield { ...make.put(policyRoot + ruledPrefix, policy), contentType: "application/json" };
-  const [key, values] = [ruledPrefix + random.integer(0, 2), ["1", "2", null]];
+  yield { ...make.put(policyRoot + policyPrefix, policy), contentType: "application/json" };
+  const [key, values] = [policyPrefix + random.integer(0, 2), ["1", "2", null]];
   const value = random.pick(values);
-  yield bySomebody({ ...make.put(stagedRoot + key, String(value)), contentType: value === null ? deletionType : "text/plain" });
+  yield byRandomPrincipal({
+    ...make.put(stagedRoot + key, String(value)),
+    contentType: value === null ? deletionType : "text/plain",
+  });
   for (const made of [random.pick(values), value, value])
-    yield bySomebody(make.transaction([], { [key]: made, ...(random.chance(0.8) && { [stagedRoot + key]: null }) }));
+    yield byRandomPrincipal(make.transaction([], { [key]: made, ...(random.chance(0.8) && { [stagedRoot + key]: null }) }));
 }

@@ -54,7 +54,7 @@ export class LockClient {
       (call, reply) => port.acquire(body, call, reply),
       { random, requestId, timeoutMs: Math.min(waitMs, patienceMs) + random.magnitude(50, 2000) },
       (answer) => {
-        client.noteAnswer(requestId, answer);
+        client.recordResult(requestId, answer);
         if (answer.kind !== "ok" || answer.value.kind !== "granted") return done();
         const { fence, leaseId, ticket } = answer.value;
         const receivedAtMs = port.nowMs;
@@ -99,7 +99,7 @@ export class LockClient {
         (call, reply) => port.execute<Kind>(body, call, reply),
         { random, requestId, timeoutMs },
         (answer) => {
-          client.noteAnswer(requestId, answer);
+          client.recordResult(requestId, answer);
           if (answer.kind === "ok") then(answer.value);
           else done();
         },
@@ -187,9 +187,9 @@ export class LockClient {
 
   #writeResource(hold: Hold, random: RandomStream): void {
     const { port, records } = this.#workload;
-    const onTheWayMs = random.chance(0.05) ? random.magnitude(10, 10_000) : random.exponential(2);
+    const delayMs = random.chance(0.05) ? random.magnitude(10, 10_000) : random.exponential(2);
     const arrive = sendFenced(records, { client: this.#client.number, name: hold.name, fence: hold.fence });
-    port.after(onTheWayMs, () => arrive(port.nowMs));
+    port.after(delayMs, () => arrive(port.nowMs));
   }
 
   #release(hold: Hold, random: RandomStream, done: () => void): void {
@@ -204,7 +204,7 @@ export class LockClient {
       (call, reply) => port.execute<"lockRelease">({ kind: "lockRelease", name, leaseId, fence }, call, reply),
       { random, requestId, timeoutMs: random.magnitude(100, 2000) },
       (answer) => {
-        client.noteAnswer(requestId, answer);
+        client.recordResult(requestId, answer);
         if (answer.kind === "ok") records.locks.push({ ...event, released: true });
         done();
       },

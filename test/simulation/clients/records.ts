@@ -1,5 +1,5 @@
 import type { LockEvent } from "../checks/lock-checks.ts";
-import type { RequestAnswer } from "../checks/request-checks.ts";
+import type { RequestResult } from "../checks/request-checks.ts";
 import type { RouteRecord } from "../checks/route-checks.ts";
 import type { WatchRecord } from "../checks/watch-checks.ts";
 import type { KeyOperation } from "./history.ts";
@@ -17,7 +17,7 @@ export type KeyRead = {
 export type Records = {
   readonly operations: KeyOperation[];
   readonly locks: LockEvent[];
-  readonly answers: RequestAnswer[];
+  readonly answers: RequestResult[];
   readonly reads: KeyRead[];
   readonly routes: RouteRecord[];
   readonly watches: () => readonly WatchRecord[];

@@ -7,28 +7,28 @@ import { messageOf } from "../world/node-world.ts";
 import type { RandomStream } from "../world/random.ts";
 import type { Scheduler } from "../world/scheduler.ts";
 import type { SimNode } from "../world/sim-node.ts";
-import type { ClientAnswer } from "./client-answer.ts";
+import type { ClientResult } from "./client-result.ts";
 import {
   codeOf,
-  commandAnswer,
   commandCall,
+  decodeCommandResponse,
+  decodeErrorResponse,
   positionIn,
-  problemAnswer,
-  type RestAnswer,
+  type RequestIdentity,
   type RestCall,
-  type RestName,
+  type RestResponse,
   taggedRevision,
-} from "./rest-form.ts";
+} from "./rest-codec.ts";
 
 type World = {
   readonly scheduler: Scheduler;
   readonly random: RandomStream;
   readonly report: Report;
   /** Called with the node's position from each response. */
-  readonly look: (position: { readonly storeId: string; readonly index: number }) => void;
+  readonly onPosition: (position: { readonly storeId: string; readonly index: number }) => void;
 };
 
-type Reply<Value> = (answer: ClientAnswer<Value>) => void;
+type Reply<Value> = (answer: ClientResult<Value>) => void;
 
 /** Whether a read is served locally, and its minimum revision. */
 export type RestRead = { readonly stale: boolean; readonly minRevision: Revision | null };
@@ -55,7 +55,7 @@ export class RestPort {
   execute<Kind extends CommandBody["kind"]>(
     node: SimNode,
     body: Extract<CommandBody, { readonly kind: Kind }>,
-    options: RestName & { readonly holdMs: number; readonly signal: AbortSignal | null },
+    options: RequestIdentity & { readonly holdMs: number; readonly signal: AbortSignal | null },
     reply: Reply<Answers[Kind]>,
   ): void {
     const renewal: CommandBody = body;
@@ -69,25 +69,30 @@ export class RestPort {
       node,
       commandCall(body, options, options.holdMs),
       { signal, unanswered: () => reply({ kind: "unknown" }) },
-      (said) => reply(commandAnswer<Kind>(body, requestId, said)),
+      (response) => reply(decodeCommandResponse<Kind>(body, requestId, response)),
     );
   }
 
   /** Sends any request. Replies with the whole response, even for an error, unless the error is retryable. */
-  request(node: SimNode, call: RestCall, reply: Reply<RestAnswer>): void {
-    this.#fetch(node, call, { signal: null, unanswered: () => reply({ kind: "unknown" }) }, (said) => {
-      if (call.path.startsWith("/v3/")) return reply({ kind: "ok", value: said });
+  request(node: SimNode, call: RestCall, reply: Reply<RestResponse>): void {
+    this.#fetch(node, call, { signal: null, unanswered: () => reply({ kind: "unknown" }) }, (response) => {
+      if (call.path.startsWith("/v3/")) return reply({ kind: "ok", value: response });
       // A retry consists of the same commands as the first attempt, whatever was written in between.
-      assert(said.status < 400 || !["invalid_request", "request_mismatch"].includes(codeOf(said)), JSON.stringify(said.body));
-      reply(said.status < 500 || said.status === 507 ? { kind: "ok", value: said } : problemAnswer(null, said));
+      assert(
+        response.status < 400 || !["invalid_request", "request_mismatch"].includes(codeOf(response)),
+        JSON.stringify(response.body),
+      );
+      reply(
+        response.status < 500 || response.status === 507 ? { kind: "ok", value: response } : decodeErrorResponse(null, response),
+      );
     });
   }
 
   /** Renews a lease of a specific store. Replies with the error code, or null on success. */
   renewIn(storeId: string, node: SimNode, leaseId: LeaseId, reply: Reply<string | null>): void {
     const call = { method: "POST", path: `/v1/leases/${leaseId}/keepalive`, headers: { "Keyhold-Store": storeId } };
-    this.#fetch(node, call, { signal: null, unanswered: () => reply({ kind: "unknown" }) }, (said) =>
-      reply({ kind: "ok", value: said.status === 200 ? null : codeOf(said) }),
+    this.#fetch(node, call, { signal: null, unanswered: () => reply({ kind: "unknown" }) }, (response) =>
+      reply({ kind: "ok", value: response.status === 200 ? null : codeOf(response) }),
     );
   }
 
@@ -97,19 +102,22 @@ export class RestPort {
     if (stale) query.set("consistency", "stale");
     if (minRevision !== null) query.set("minRevision", String(minRevision));
     const call = { method: "GET", path: `/v1/config/${key}?${query}`, headers: {} };
-    this.#fetch(node, call, { signal: null, unanswered: () => reply({ kind: "unknown" }) }, (said) => {
-      const revision = positionIn(said.headers)?.revision ?? 0;
-      if (said.status === 200) {
-        const { value } = said.body;
-        assert(typeof value === "string" && said.body["key"] === key, `${key} was read as ${JSON.stringify(said.body)}`);
-        const modRevision = taggedRevision(said.headers);
-        assert(modRevision === said.body["modRevision"], `the ETag names ${modRevision}, the body ${said.body["modRevision"]}`);
+    this.#fetch(node, call, { signal: null, unanswered: () => reply({ kind: "unknown" }) }, (response) => {
+      const revision = positionIn(response.headers)?.revision ?? 0;
+      if (response.status === 200) {
+        const { value } = response.body;
+        assert(typeof value === "string" && response.body["key"] === key, `${key} was read as ${JSON.stringify(response.body)}`);
+        const modRevision = taggedRevision(response.headers);
+        assert(
+          modRevision === response.body["modRevision"],
+          `the ETag names ${modRevision}, the body ${response.body["modRevision"]}`,
+        );
         const record = { value: new TextEncoder().encode(value), modRevision } as ConfigEntry["record"];
         reply({ kind: "ok", value: { entry: { record }, revision } });
-      } else if (codeOf(said) === "key_not_found") reply({ kind: "ok", value: { entry: null, revision } });
+      } else if (codeOf(response) === "key_not_found") reply({ kind: "ok", value: { entry: null, revision } });
       else {
-        const answer = problemAnswer(null, said);
-        assert(answer.kind === "notDone" || answer.kind === "unknown", `a read was answered ${JSON.stringify(said.body)}`);
+        const answer = decodeErrorResponse(null, response);
+        assert(answer.kind === "notDone" || answer.kind === "unknown", `a read was answered ${JSON.stringify(response.body)}`);
         reply({ kind: "notDone" });
       }
     });
@@ -119,13 +127,13 @@ export class RestPort {
     node: SimNode,
     { path, ...call }: RestCall,
     { signal, unanswered }: { readonly signal: AbortSignal | null; readonly unanswered: () => void },
-    done: (answer: RestAnswer) => void,
+    done: (answer: RestResponse) => void,
   ): void {
     const { process, id } = node;
     if (process === null) return;
     this.counts.restCalls++;
     const request = new Request(`http://${id}:2${path}`, { ...call, signal });
-    const read = async (): Promise<RestAnswer | null> => {
+    const read = async (): Promise<RestResponse | null> => {
       try {
         const response = await process.api.fetch(request);
         const text = await response.text();
@@ -139,9 +147,9 @@ export class RestPort {
         if (process.alive && signal?.aborted !== true) unanswered();
         return;
       }
-      this.#judge(`${id} to ${call.method} ${path}`, () => {
+      this.#decode(`${id} to ${call.method} ${path}`, () => {
         const position = positionIn(answer.headers);
-        if (position !== null) this.#world.look(position);
+        if (position !== null) this.#world.onPosition(position);
         done(answer);
       });
     });
@@ -156,35 +164,35 @@ export class RestPort {
     scheduler.after(random.magnitude(...socketMs), () => socket.close());
     for (const event of ["lock:granted", "lock:asked", "lock:lost"])
       socket.on(event, (payload) =>
-        this.#judge(`${id} with ${event}`, () => {
+        this.#decode(`${id} with ${event}`, () => {
           this.counts.lockNotices++;
           const { leaseId } = payload as { readonly leaseId: LeaseId };
           assert(leaseIds.includes(leaseId), `a keeper of ${leaseIds.join()} was told about ${leaseId}`);
         }),
       );
     socket.emit("lease:keepalive", { leaseIds }, (payload) =>
-      this.#judge(`${id} to lease:keepalive`, () => {
+      this.#decode(`${id} to lease:keepalive`, () => {
         const ack = payload as {
           readonly ok: boolean;
           readonly renewals?: Answers["leaseRenew"]["renewals"];
           readonly error?: object;
         };
         if (!ack.ok) {
-          const body = { ...ack.error } as RestAnswer["body"];
+          const body = { ...ack.error } as RestResponse["body"];
           const headers = new Headers({ "content-type": "application/problem+json" });
-          reply(problemAnswer(null, { status: Number(body["status"]), headers, body }));
+          reply(decodeErrorResponse(null, { status: Number(body["status"]), headers, body }));
           return;
         }
         const renewals = ack.renewals ?? [];
-        const told = renewals.map(({ leaseId }) => parseLeaseId(leaseId));
-        assert(told.join() === leaseIds.join(), `${leaseIds.join()} were renewed as ${told.join()}`);
+        const renewed = renewals.map(({ leaseId }) => parseLeaseId(leaseId));
+        assert(renewed.join() === leaseIds.join(), `${leaseIds.join()} were renewed as ${renewed.join()}`);
         reply({ kind: "ok", value: { renewals } });
       }),
     );
   }
 
   /** Runs `read`, which decodes a response, and reports an exception as a finding. */
-  #judge(who: string, read: () => void): void {
+  #decode(who: string, read: () => void): void {
     try {
       read();
     } catch (error) {
@@ -194,7 +202,7 @@ export class RestPort {
 }
 
 /** Parses a body. For NDJSON, returns the last line's fields, with the other lines as `lines`. */
-function bodyOf(text: string, headers: Headers): RestAnswer["body"] {
+function bodyOf(text: string, headers: Headers): RestResponse["body"] {
   if (headers.get("content-type") !== "application/x-ndjson") return text === "" ? {} : JSON.parse(text);
   const lines = text
     .trimEnd()

@@ -4,13 +4,13 @@
  * `checks/route-checks.ts` checks each response against the log.
  */
 import { unreachable } from "../../../src/base/assert.ts";
-import { barrier, election, group, type RouteAsk, routedKeys, routedPrefix } from "../checks/route-checks.ts";
+import { barrier, election, group, type RouteRequest, routedKeys, routedPrefix } from "../checks/route-checks.ts";
 import type { RandomStream } from "../world/random.ts";
-import type { RestAnswer, RestCall } from "./rest-form.ts";
+import type { RestCall, RestResponse } from "./rest-codec.ts";
 import type { Client, Workload } from "./workload.ts";
 
 /** Yields requests and receives each response body. It ends at the first error. */
-type Story = Generator<RouteAsk, void, RestAnswer["body"]>;
+type Scenario = Generator<RouteRequest, void, RestResponse["body"]>;
 
 const referring = "referring";
 /** The long-poll duration of a read or a barrier arrival. */
@@ -22,12 +22,13 @@ export function useRoutes(
   random: RandomStream,
   done: () => void,
 ): void {
-  const story = random.pick([atBarrier, atBarrier, withHolds, withKeys, withKeys, withKeys, withKeys])(random);
-  const send = (ask: RouteAsk, then: (answer: RestAnswer | null) => void): void => {
-    const [call, calledAtMs] = [callOf(ask), port.nowMs];
-    const requestId = call.method === "GET" || ask.kind === "patch" || ask.kind === "swap" ? null : client.nextRequestId();
+  const scenario = random.pick([atBarrier, atBarrier, withHolds, withKeys, withKeys, withKeys, withKeys])(random);
+  const send = (request: RouteRequest, then: (answer: RestResponse | null) => void): void => {
+    const [call, calledAtMs] = [callOf(request), port.nowMs];
+    const requestId =
+      call.method === "GET" || request.kind === "patch" || request.kind === "swap" ? null : client.nextRequestId();
     let lastSentAtMs = calledAtMs;
-    client.send<RestAnswer>(
+    client.send<RestResponse>(
       (options, reply) => {
         lastSentAtMs = port.nowMs;
         // Reads go to a random node, because the one that just responded does not lag.
@@ -35,44 +36,44 @@ export function useRoutes(
       },
       { random, requestId, timeoutMs: holdMs + random.magnitude(100, 1000) },
       (end) => {
-        if (end.kind === "ok") records.routes.push({ ask, calledAtMs, lastSentAtMs, ...end.value });
+        if (end.kind === "ok") records.routes.push({ request, calledAtMs, lastSentAtMs, ...end.value });
         then(end.kind === "ok" && end.value.status < 400 ? end.value : null);
       },
     );
   };
-  const next = (answer: Pick<RestAnswer, "body"> | null): void => {
-    const step = answer && story.next(answer.body);
+  const next = (answer: Pick<RestResponse, "body"> | null): void => {
+    const step = answer && scenario.next(answer.body);
     if (step?.done !== false) {
       done();
       return;
     }
     // Clients rarely collide within one request, so send a concurrent write.
-    const ask = step.value;
-    if (ask.kind !== "put" && random.chance(0.5))
-      send(putOf("key" in ask ? ask.key : random.pick(routedKeys), random), () => undefined);
-    send(ask, next);
+    const request = step.value;
+    if (request.kind !== "put" && random.chance(0.5))
+      send(putOf("key" in request ? request.key : random.pick(routedKeys), random), () => undefined);
+    send(request, next);
   };
   next({ body: {} });
 }
 
-function putOf(key: string, random: RandomStream): RouteAsk {
+function putOf(key: string, random: RandomStream): RouteRequest {
   return { kind: "put", key, value: { [random.pick(["x", "y"])]: random.integer(0, 99) } };
 }
 
-function* atBarrier(): Story {
+function* atBarrier(): Scenario {
   let answer = yield { kind: "arrive" };
   for (let left = 2; left > 0 && answer["passed"] === false; left--)
     answer = yield { kind: "arrive", ticket: String(answer["ticket"]) };
 }
 
-function* withHolds(random: RandomStream): Story {
+function* withHolds(random: RandomStream): Scenario {
   const isGroup = random.chance(0.5);
   yield { kind: isGroup ? "members" : "leader" };
   yield { kind: isGroup ? "join" : "campaign", who: random.pick(["ann", "bob"]) };
   yield { kind: isGroup ? "members" : "leader" };
 }
 
-function* withKeys(random: RandomStream): Story {
+function* withKeys(random: RandomStream): Scenario {
   const key = random.pick(routedKeys);
   const revision = Number((yield putOf(key, random))["modRevision"]);
   yield { kind: random.pick(["poll", "dump", "swap", "transact"] as const), key, revision };
@@ -102,54 +103,54 @@ function* withKeys(random: RandomStream): Story {
   }
 }
 
-function callOf(ask: RouteAsk): RestCall {
+function callOf(request: RouteRequest): RestCall {
   const bare = (method: string, path: string, headers = {}): RestCall => ({ method, path: `/v1/${path}`, headers });
   const json = (method: string, path: string, value: object): RestCall => ({
     ...bare(method, path, { "content-type": "application/json" }),
     body: JSON.stringify(value),
   });
-  switch (ask.kind) {
+  switch (request.kind) {
     case "put":
     case "patch":
-      return json(ask.kind.toUpperCase(), `config/${ask.key}`, ask.value);
+      return json(request.kind.toUpperCase(), `config/${request.key}`, request.value);
     case "delete":
-      return bare("DELETE", `config/${ask.key}`);
+      return bare("DELETE", `config/${request.key}`);
     case "rollback":
-      return json("POST", `rollback/${ask.key}`, { toRevision: ask.revision });
+      return json("POST", `rollback/${request.key}`, { toRevision: request.revision });
     case "rollbackAll": {
-      const { toRevision, fromRevision } = ask;
+      const { toRevision, fromRevision } = request;
       return json("POST", "rollback", { prefix: routedPrefix, toRevision, fromRevision, dryRun: fromRevision === undefined });
     }
     case "approve":
-      return json("POST", `approve/${ask.key}`, { revision: ask.revision });
+      return json("POST", `approve/${request.key}`, { revision: request.revision });
     case "diff":
-      return bare("GET", `diff/${ask.key}?from=${ask.revision}`);
+      return bare("GET", `diff/${request.key}?from=${request.revision}`);
     case "poll":
-      return bare("GET", `config/${ask.key}?waitMs=${holdMs}`, { "If-None-Match": `"${ask.revision}"` });
+      return bare("GET", `config/${request.key}?waitMs=${holdMs}`, { "If-None-Match": `"${request.revision}"` });
     case "dump":
       return bare("GET", `dump?prefix=${routedPrefix}`);
     case "resolve":
       return bare("GET", `resolve/${referring}`);
     case "transact": {
-      const { key, revision } = ask;
+      const { key, revision } = request;
       return json("POST", "txn", { conditions: [{ key, expect: revision }], writes: [{ key, value: {} }], reads: routedKeys });
     }
     case "swap": {
-      const compare = [{ key: btoa(ask.key), target: "MOD", mod_revision: ask.revision }];
-      const success = [{ request_put: { key: btoa(ask.key), value: btoa("{}") } }];
+      const compare = [{ key: btoa(request.key), target: "MOD", mod_revision: request.revision }];
+      const success = [{ request_put: { key: btoa(request.key), value: btoa("{}") } }];
       return { ...json("POST", "", { compare, success }), path: "/v3/kv/txn" };
     }
     case "campaign":
-      return json("POST", `elections/${election}/campaign`, { ttlMs: 500, waitMs: 0, value: ask.who });
+      return json("POST", `elections/${election}/campaign`, { ttlMs: 500, waitMs: 0, value: request.who });
     case "leader":
       return bare("GET", `elections/${election}`);
     case "join":
-      return json("POST", `groups/${group}/join`, { ttlMs: 500, member: ask.who });
+      return json("POST", `groups/${group}/join`, { ttlMs: 500, member: request.who });
     case "members":
       return bare("GET", `groups/${group}`);
     case "arrive":
-      return json("POST", `barriers/${barrier.key}?holdMs=${holdMs}`, { parties: barrier.parties, ticket: ask.ticket });
+      return json("POST", `barriers/${barrier.key}?holdMs=${holdMs}`, { parties: barrier.parties, ticket: request.ticket });
     default:
-      return unreachable(ask);
+      return unreachable(request);
   }
 }

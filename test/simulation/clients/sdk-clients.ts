@@ -9,11 +9,11 @@ import { type RandomStream, randomStreams } from "../world/random.ts";
 import type { Trace } from "../world/trace.ts";
 import { useConfig } from "./sdk-config.ts";
 import { copyOn, type KeptCopy, newKeptCopy } from "./sdk-copies.ts";
+import { SdkHarness, type SdkWorld } from "./sdk-harness.ts";
 import { keepLease, useLock } from "./sdk-locks.ts";
 import { SdkMachine } from "./sdk-machine.ts";
 import { SdkNetwork } from "./sdk-network.ts";
 import { SdkProcess } from "./sdk-process.ts";
-import { SdkRig, type SdkWorld } from "./sdk-rig.ts";
 import { drawKeptWatch, type KeptWatch, watchOn } from "./sdk-watches.ts";
 import type { Workload } from "./workload.ts";
 
@@ -36,7 +36,7 @@ type Machine = {
   readonly keptCopy: KeptCopy;
   /** The running process's live copy. */
   copy: LiveConfig<AnyValues, undefined> | null;
-  rig: SdkRig | null;
+  harness: SdkHarness | null;
   /** The client is closed, and its programs are ending. */
   closing: boolean;
 };
@@ -53,7 +53,7 @@ export function drawSdkClients(cluster: () => Cluster, workload: Workload, trace
     sdk: newSdkRecords(),
     handedOver: [],
     report,
-    told: (line) => {
+    log: (line) => {
       trace.noteText(line);
       trace.detail(scheduler.nowMs, () => line);
     },
@@ -94,7 +94,7 @@ export class SdkClients {
       kept: Array.from({ length: this.#random.integer(0, 2) }, () => drawKeptWatch(this.#random)),
       keptCopy: newKeptCopy(number),
       copy: null,
-      rig: null,
+      harness: null,
       closing: false,
     }));
     for (const { keptCopy } of this.#machines) world.sdk.copies.push(keptCopy.shown);
@@ -117,8 +117,8 @@ export class SdkClients {
   get totals(): Readonly<Record<string, number>> {
     const { holds, mutations, calls, watches, copies, handedOver, resumed } = this.records;
     const items = watches.reduce((sum, watch) => sum + watch.items.length, 0);
-    const unknown = mutations.filter(({ said }) => said === "unknown").length;
-    const told = {
+    const unknown = mutations.filter(({ outcome }) => outcome === "unknown").length;
+    const log = {
       holds: holds.length,
       mutations: mutations.length,
       unknown,
@@ -128,7 +128,7 @@ export class SdkClients {
       resumed,
       copyStates: copies.reduce((sum, { states }) => sum + states.length, 0),
     };
-    return { runs: 1, ...this.counts, ...this.network.counts, ...told, watches: watches.length };
+    return { runs: 1, ...this.counts, ...this.network.counts, ...log, watches: watches.length };
   }
 
   /** The revision that each watch and live copy has reached. */
@@ -170,43 +170,47 @@ export class SdkClients {
   }
 
   /** Ends fault injection and restarts the programs that are down. */
-  calmDown(): void {
+  endFaults(): void {
     this.#calm = true;
-    this.network.calmDown();
+    this.network.endFaults();
     for (const each of this.#machines) {
-      each.machine.goOn();
-      if (each.rig === null) this.#begin(each);
+      each.machine.resume();
+      if (each.harness === null) this.#begin(each);
     }
   }
 
   /** Programs finish their current operations. Watches continue at full speed. */
   rest(): void {
     this.#resting = true;
-    for (const { kept, rig } of this.#machines) {
+    for (const { kept, harness } of this.#machines) {
       for (const watch of kept) watch.hurried = true;
-      for (const socket of rig?.process.sockets ?? []) if (socket.broken) socket.cut();
+      for (const socket of harness?.process.sockets ?? []) if (socket.broken) socket.cut();
     }
     for (const socket of this.network.sockets) if (socket.broken) socket.cut();
   }
 
   /** Clears the checked records and resumes the programs on the current cluster. They keep what they know of the previous one. */
-  goOn(): void {
+  resume(): void {
     const { holds, mutations, calls } = this.records;
     for (const list of [holds, mutations, calls]) list.length = 0;
     this.#resting = false;
-    for (const { rig } of this.#machines) if (rig !== null) this.#work(rig);
+    for (const { harness } of this.#machines) if (harness !== null) this.#work(harness);
   }
 
   /** Makes each client write once, from its current state. The returned function reports whether all writes have settled. */
   probe(): () => boolean {
     let left = 0;
-    for (const { rig } of this.#machines) {
-      if (rig === null) continue;
+    for (const { harness } of this.#machines) {
+      if (harness === null) continue;
       left++;
       this.counts.probes++;
-      const mark = rig.nextMark();
-      const put = rig.client.config.put("sdk", mark, { contentType: "text/plain", timeoutMs: probeMs });
-      const putting = rig.mutate({ what: "put", mark }, rig.track(`probe ${mark}`, probeMs, put), (value) => value.modRevision);
+      const mark = harness.nextMark();
+      const put = harness.client.config.put("sdk", mark, { contentType: "text/plain", timeoutMs: probeMs });
+      const putting = harness.mutate(
+        { what: "put", mark },
+        harness.track(`probe ${mark}`, probeMs, put),
+        (value) => value.modRevision,
+      );
       this.network.scheduler.touched();
       void putting.then((written) => {
         left--;
@@ -215,7 +219,7 @@ export class SdkClients {
         if (!isServed && unserved.includes(written.error.code))
           this.#world.report(
             "SDK finds who serves",
-            `${rig.program.name} found nobody, though a majority serves: ${written.error.detail}`,
+            `${harness.program.name} found nobody, though a majority serves: ${written.error.detail}`,
           );
       });
     }
@@ -244,96 +248,97 @@ export class SdkClients {
     const random = randomStreams((Math.imul(seed, 0x9e37_79b1) ^ (number * 0x1_0001 + machine.number)) >>> 0).sdk;
     const endpoints = this.#cluster().nodes.map(({ id }) => addressOf(id).apiUrl);
     machine.run(() => {
-      if (each.rig !== null) return;
+      if (each.harness !== null) return;
       const process = new SdkProcess(machine, { network: this.network, random, name, endpoints });
-      const rig = new SdkRig({ number: firstNumber + number, process, program, random, world: this.#world });
-      each.rig = rig;
+      const harness = new SdkHarness({ number: firstNumber + number, process, program, random, world: this.#world });
+      each.harness = harness;
       each.closing = false;
-      each.copy = copyOn(rig, each.keptCopy);
-      for (const kept of each.kept) void watchOn(rig, kept, () => this.#isOver(rig));
-      this.#work(rig);
+      each.copy = copyOn(harness, each.keptCopy);
+      for (const kept of each.kept) void watchOn(harness, kept, () => this.#isOver(harness));
+      this.#work(harness);
     });
   }
 
-  #isOver(rig: SdkRig): boolean {
-    return !this.#machines.some((each) => each.rig === rig && !each.closing);
+  #isOver(harness: SdkHarness): boolean {
+    return !this.#machines.some((each) => each.harness === harness && !each.closing);
   }
 
-  #work(rig: SdkRig): void {
+  #work(harness: SdkHarness): void {
     this.network.scheduler.touched();
     const seen = new Map<string, { readonly value: string; readonly revision: number }>();
-    for (let thread = 0; thread < threads; thread++) void this.#thread(rig, seen);
+    for (let thread = 0; thread < threads; thread++) void this.#thread(harness, seen);
   }
 
-  async #thread(rig: SdkRig, seen: Parameters<typeof useConfig>[1]): Promise<void> {
-    const { random } = rig;
+  async #thread(harness: SdkHarness, seen: Parameters<typeof useConfig>[1]): Promise<void> {
+    const { random } = harness;
     for (;;) {
-      await rig.process.sleep(random.exponential(pauseMsMean) + 1);
-      if (this.#resting || this.#isOver(rig)) return;
+      await harness.process.sleep(random.exponential(pauseMsMean) + 1);
+      if (this.#resting || this.#isOver(harness)) return;
       this.#busy++;
-      rig.rounds++;
+      harness.rounds++;
       const draw = random.fraction();
       try {
-        if (draw < 0.4) await useLock(rig);
-        else if (draw < 0.5) await keepLease(rig);
-        else await useConfig(rig, seen);
+        if (draw < 0.4) await useLock(harness);
+        else if (draw < 0.5) await keepLease(harness);
+        else await useConfig(harness, seen);
       } catch (error) {
         this.#world.report(
           "SDK promises settle",
-          `${rig.program.name} rejected: ${error instanceof Error ? error.stack : String(error)}`,
+          `${harness.program.name} rejected: ${error instanceof Error ? error.stack : String(error)}`,
         );
       }
       this.#busy--;
-      rig.rounds--;
+      harness.rounds--;
     }
   }
 
   #crash(each: Machine, downMs: number): void {
-    const { rig } = each;
-    if (rig === null) return;
+    const { harness } = each;
+    if (harness === null) return;
     this.counts.crashes++;
-    this.#leave(each, rig);
+    this.#leave(each, harness);
     // The restarted process is not paused.
-    each.machine.goOn();
+    each.machine.resume();
     this.network.scheduler.after(downMs, () => {
-      if (each.rig === null && !this.#ended) this.#begin(each);
+      if (each.harness === null && !this.#ended) this.#begin(each);
     });
   }
 
   /** Ends the process and its operations in flight. */
-  #leave(each: Machine, rig: SdkRig): void {
-    each.rig = null;
-    this.#busy -= rig.rounds;
-    rig.process.crash();
-    rig.gone();
+  #leave(each: Machine, harness: SdkHarness): void {
+    each.harness = null;
+    this.#busy -= harness.rounds;
+    harness.process.crash();
+    harness.gone();
   }
 
   /** Closes the client, which must end all of its activity. */
   #close(each: Machine): void {
-    const { rig, machine } = each;
-    if (rig === null || machine.isStalled || each.closing) return;
+    const { harness, machine } = each;
+    if (harness === null || machine.isStalled || each.closing) return;
     this.counts.closes++;
     each.closing = true;
     this.network.scheduler.touched();
-    rig.client.close();
-    this.network.scheduler.after(closedMs, () => this.#closed(each, rig));
+    harness.client.close();
+    this.network.scheduler.after(closedMs, () => this.#closed(each, harness));
   }
 
-  #closed(each: Machine, rig: SdkRig, mayCleanUp = true): void {
-    if (each.rig !== rig) return;
+  #closed(each: Machine, harness: SdkHarness, mayCleanUp = true): void {
+    if (each.harness !== harness) return;
     // A process that was paused in the meantime gets more time.
     if (each.machine.isStalled || each.machine.stalls.some(({ untilMs }) => untilMs > this.network.scheduler.nowMs - closedMs)) {
-      this.network.scheduler.after(closedMs, () => this.#closed(each, rig));
+      this.network.scheduler.after(closedMs, () => this.#closed(each, harness));
       return;
     }
-    const left = [...rig.process.left(), ...rig.openCalls.map(({ what }) => what)];
-    const isCleaningUp = rig.process.sockets.size === 0 && rig.openCalls.every(({ what }) => /acquire|release/.test(what));
+    const left = [...harness.process.left(), ...harness.openCalls.map(({ what }) => what)];
+    const isCleaningUp =
+      harness.process.sockets.size === 0 && harness.openCalls.every(({ what }) => /acquire|release/.test(what));
     if (left.length > 0 && isCleaningUp && mayCleanUp) {
-      this.network.scheduler.after(cleanupMs, () => this.#closed(each, rig, false));
+      this.network.scheduler.after(cleanupMs, () => this.#closed(each, harness, false));
       return;
     }
-    if (left.length > 0) this.#world.report("nothing left of a closed client", `${rig.program.name} has ${left.join(", ")}`);
-    this.#leave(each, rig);
+    if (left.length > 0) this.#world.report("nothing left of a closed client", `${harness.program.name} has ${left.join(", ")}`);
+    this.#leave(each, harness);
     if (!this.#ended) this.#begin(each);
   }
 }

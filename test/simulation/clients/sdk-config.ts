@@ -5,7 +5,7 @@
 import type { KeyholdErrorCode } from "../../../openapi/client/index.ts";
 import { unreachable } from "../../../src/base/assert.ts";
 import type { Expectation, KeyOutput } from "./history.ts";
-import { type Answered, requestTimeoutMs, type SdkRig, saidBy } from "./sdk-rig.ts";
+import { type Answered, outcomeOfCode, requestTimeoutMs, type SdkHarness } from "./sdk-harness.ts";
 
 type Seen = { readonly value: string; readonly revision: number };
 type WriteError = { readonly code: KeyholdErrorCode; readonly actual?: number | null };
@@ -13,37 +13,37 @@ type WriteError = { readonly code: KeyholdErrorCode; readonly actual?: number | 
 const contentType = "text/plain";
 
 /** Runs one operation, or several concurrent ones, which the SDK batches where it can. */
-export async function useConfig(rig: SdkRig, seen: Map<string, Seen>): Promise<void> {
-  const things = rig.random.chance(0.3) ? 2 + Math.floor(rig.random.fraction() * 5) : 1;
-  await Promise.all(Array.from({ length: things }, () => useKey(rig, seen)));
+export async function useConfig(harness: SdkHarness, seen: Map<string, Seen>): Promise<void> {
+  const things = harness.random.chance(0.3) ? 2 + Math.floor(harness.random.fraction() * 5) : 1;
+  await Promise.all(Array.from({ length: things }, () => useKey(harness, seen)));
 }
 
-async function useKey(rig: SdkRig, seen: Map<string, Seen>): Promise<void> {
-  const { random, world } = rig;
+async function useKey(harness: SdkHarness, seen: Map<string, Seen>): Promise<void> {
+  const { random, world } = harness;
   // Some keys are hot.
   const key = `k${Math.floor(world.options.keys * random.fraction() ** 2)}`;
   const draw = random.fraction();
-  if (draw < 0.3) await get(rig, key, seen);
-  else if (draw < 0.6) await put(rig, key, seen);
-  else if (draw < 0.65) await putTogether(rig, seen);
-  else if (draw < 0.75) await remove(rig, key, seen);
-  else await update(rig, key, seen);
+  if (draw < 0.3) await get(harness, key, seen);
+  else if (draw < 0.6) await put(harness, key, seen);
+  else if (draw < 0.65) await putTogether(harness, seen);
+  else if (draw < 0.75) await remove(harness, key, seen);
+  else await update(harness, key, seen);
 }
 
-async function get(rig: SdkRig, key: string, seen: Map<string, Seen>): Promise<void> {
-  const timeoutMs = rig.random.magnitude(50, requestTimeoutMs);
+async function get(harness: SdkHarness, key: string, seen: Map<string, Seen>): Promise<void> {
+  const timeoutMs = harness.random.magnitude(50, requestTimeoutMs);
   const output = async (): Promise<KeyOutput | null> => {
-    const read = await rig.track(`get ${key}`, timeoutMs, rig.client.config.get(key, { timeoutMs }));
+    const read = await harness.track(`get ${key}`, timeoutMs, harness.client.config.get(key, { timeoutMs }));
     if (!read.ok) return read.error.code === "key_not_found" ? { kind: "read", value: null, revision: 0 } : null;
     const { value, modRevision: revision } = read.value;
     seen.set(key, { value: String(value), revision });
     return { kind: "read", value: String(value), revision };
   };
-  await rig.operate({ key, input: { kind: "get" } }, output());
+  await harness.operate({ key, input: { kind: "get" } }, output());
 }
 
-function drawExpectation(rig: SdkRig, known: Seen | undefined): Expectation {
-  const draw = rig.random.fraction();
+function drawExpectation(harness: SdkHarness, known: Seen | undefined): Expectation {
+  const draw = harness.random.fraction();
   if (draw < 0.3) return { kind: "none" };
   if (draw < 0.35) return { kind: "exists" };
   return known === undefined || draw < 0.4 ? { kind: "absent" } : { kind: "matches", ...known };
@@ -64,68 +64,71 @@ function expectOf(expectation: Expectation) {
   }
 }
 
-async function put(rig: SdkRig, key: string, seen: Map<string, Seen>): Promise<void> {
-  const { random, client } = rig;
-  const value = rig.nextMark();
+async function put(harness: SdkHarness, key: string, seen: Map<string, Seen>): Promise<void> {
+  const { random, client } = harness;
+  const value = harness.nextMark();
   const timeoutMs = random.magnitude(50, requestTimeoutMs);
-  const expectation = drawExpectation(rig, seen.get(key));
+  const expectation = drawExpectation(harness, seen.get(key));
   const abort = new AbortController();
-  const call = rig.newCall(`put ${key} ${value}`, timeoutMs);
+  const call = harness.newCall(`put ${key} ${value}`, timeoutMs);
   if (random.chance(0.1)) {
-    rig.process.after(random.magnitude(1, 2000), () => {
+    harness.process.after(random.magnitude(1, 2000), () => {
       if (call.settledAtMs !== null) return;
-      rig.hurry(call, 0);
+      harness.hurry(call, 0);
       abort.abort(new Error("no longer wanted"));
     });
   }
   const options = { contentType, timeoutMs, signal: abort.signal, ...expectOf(expectation) };
-  const putting = rig.track("", 0, client.config.put(key, value, options), call);
-  const written = rig.mutate({ what: "put", mark: value }, putting, ({ modRevision }) => modRevision);
+  const putting = harness.track("", 0, client.config.put(key, value, options), call);
+  const written = harness.mutate({ what: "put", mark: value }, putting, ({ modRevision }) => modRevision);
   const output = async (): Promise<KeyOutput | null> => {
     const result = await written;
     if (result.ok) seen.set(key, { value, revision: result.value.modRevision });
     return outputOf(result, ({ modRevision }) => modRevision);
   };
-  await rig.operate({ key, input: { kind: "put", value, expectation } }, output());
+  await harness.operate({ key, input: { kind: "put", value, expectation } }, output());
 }
 
 /** Writes two keys in one transaction. Each write joins its own key's history. */
-async function putTogether(rig: SdkRig, seen: Map<string, Seen>): Promise<void> {
-  const { random, client, world } = rig;
-  const place = Math.floor(world.options.keys * random.fraction());
-  const keys = [`k${place}`, `k${place + 1}`] as const;
+async function putTogether(harness: SdkHarness, seen: Map<string, Seen>): Promise<void> {
+  const { random, client, world } = harness;
+  const keyIndex = Math.floor(world.options.keys * random.fraction());
+  const keys = [`k${keyIndex}`, `k${keyIndex + 1}`] as const;
   const timeoutMs = random.magnitude(50, requestTimeoutMs);
-  const expectation = drawExpectation(rig, seen.get(keys[0]));
+  const expectation = drawExpectation(harness, seen.get(keys[0]));
   const conditions = [expectOf(expectation)].flatMap(({ expect }) => (expect === undefined ? [] : [{ key: keys[0], expect }]));
-  const writes = keys.map((key) => ({ key, value: rig.nextMark(), contentType }));
+  const writes = keys.map((key) => ({ key, value: harness.nextMark(), contentType }));
   const transaction = { conditions, writes };
-  const done = rig.track(`transact ${keys.join(" ")}`, timeoutMs, client.config.transact(transaction, { timeoutMs }));
+  const done = harness.track(`transact ${keys.join(" ")}`, timeoutMs, client.config.transact(transaction, { timeoutMs }));
   const output = async (): Promise<KeyOutput | null> => {
     const result = await done;
     return result.ok && !result.value.succeeded ? null : outputOf(result, ({ revision }) => revision);
   };
   const operations = writes.map(({ key, value }, position) =>
-    rig.operate({ key, input: { kind: "put", value, expectation: position === 0 ? expectation : { kind: "none" } } }, output()),
+    harness.operate(
+      { key, input: { kind: "put", value, expectation: position === 0 ? expectation : { kind: "none" } } },
+      output(),
+    ),
   );
   await Promise.all(operations);
 }
 
-async function remove(rig: SdkRig, key: string, seen: Map<string, Seen>): Promise<void> {
-  const { random, client } = rig;
+async function remove(harness: SdkHarness, key: string, seen: Map<string, Seen>): Promise<void> {
+  const { random, client } = harness;
   const known = seen.get(key);
   const expectation: Expectation = known === undefined || random.chance(0.5) ? { kind: "none" } : { kind: "matches", ...known };
   const timeoutMs = random.magnitude(50, requestTimeoutMs);
   const options = { timeoutMs, ...(expectation.kind === "matches" ? { expect: { revision: expectation.revision } } : {}) };
   const output = async (): Promise<KeyOutput | null> => {
-    const result = await rig.track(`delete ${key}`, timeoutMs, client.config.delete(key, options));
+    const result = await harness.track(`delete ${key}`, timeoutMs, client.config.delete(key, options));
     return outputOf(result, ({ revision }) => revision);
   };
-  await rig.operate({ key, input: { kind: "delete", expectation } }, output());
+  await harness.operate({ key, input: { kind: "delete", expectation } }, output());
 }
 
 /** A compare-and-set loop. Each round is recorded as an operation. */
-async function update(rig: SdkRig, key: string, seen: Map<string, Seen>): Promise<void> {
-  const { random, client } = rig;
+async function update(harness: SdkHarness, key: string, seen: Map<string, Seen>): Promise<void> {
+  const { random, client } = harness;
   const timeoutMs = random.magnitude(100, requestTimeoutMs);
   /** Settles the current round. */
   let settle: (output: KeyOutput | null) => void = () => undefined;
@@ -136,14 +139,14 @@ async function update(rig: SdkRig, key: string, seen: Map<string, Seen>): Promis
     settle(null);
     const expectation: Expectation =
       current === null ? { kind: "absent" } : { kind: "matches", value: String(current.value), revision: current.modRevision };
-    mark = rig.nextMark();
+    mark = harness.nextMark();
     const output = new Promise<KeyOutput | null>((resolve) => {
       settle = resolve;
     });
-    writes.push(rig.operate({ key, input: { kind: "put", value: mark, expectation } }, output));
+    writes.push(harness.operate({ key, input: { kind: "put", value: mark, expectation } }, output));
     return mark;
   };
-  const result = await rig.track(
+  const result = await harness.track(
     `update ${key}`,
     timeoutMs,
     client.config.update(key, compute, { contentType, timeoutMs, roundsMax: random.pick([1, 3, 16]) }),
@@ -159,5 +162,5 @@ function outputOf<Value>(result: Answered<Value, WriteError>, revisionOf: (value
   const { code, actual } = result.error;
   if (code === "revision_mismatch") return { kind: "mismatch", actual: actual ?? null };
   if (code === "key_not_found") return { kind: "notFound" };
-  return saidBy(code) === "unknown" ? { kind: "unknown" } : null;
+  return outcomeOfCode(code) === "unknown" ? { kind: "unknown" } : null;
 }

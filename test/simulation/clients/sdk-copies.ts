@@ -1,7 +1,7 @@
 /** Programs with a live copy of config. The copy's cache outlives the process, like a file. */
 import type { AnyValues, LiveConfig } from "../../../openapi/client/index.ts";
 import type { SdkCopy } from "../checks/sdk-records.ts";
-import type { SdkRig } from "./sdk-rig.ts";
+import type { SdkHarness } from "./sdk-harness.ts";
 
 /** A machine's cache file, and every state that its successive live copies have shown. */
 export type KeptCopy = { readonly shown: SdkCopy; text: string | null };
@@ -12,17 +12,17 @@ export function newKeptCopy(machine: number): KeptCopy {
 }
 
 /** Follows config until the client is closed or the process exits. */
-export function copyOn(rig: SdkRig, kept: KeptCopy): LiveConfig<AnyValues, undefined> {
+export function copyOn(harness: SdkHarness, kept: KeptCopy): LiveConfig<AnyValues, undefined> {
   const cache = {
     read: async () => kept.text,
     write: async (text: string) => {
-      if (rig.process.alive) kept.text = text;
+      if (harness.process.alive) kept.text = text;
     },
   };
-  const live = rig.client.config.live(kept.shown.prefix, { cache });
+  const live = harness.client.config.live(kept.shown.prefix, { cache });
   live.onChange(({ value, revision, storeId, differences }) => {
     kept.shown.states.push({ storeId, revision, value });
-    rig.world.told(`${rig.program.name} has a copy at ${revision}: ${differences.map(({ name }) => name).join(", ")}`);
+    harness.world.log(`${harness.program.name} has a copy at ${revision}: ${differences.map(({ name }) => name).join(", ")}`);
   });
   return live;
 }

@@ -57,12 +57,12 @@ export class SdkMachine {
       this.#armAll();
     }
     this.scheduler.after(durationMs, () => {
-      if (this.stalls.at(-1) === stall) this.goOn();
+      if (this.stalls.at(-1) === stall) this.resume();
     });
   }
 
   /** Ends a stall. Due timers run either before or after the events that arrived. */
-  goOn(): void {
+  resume(): void {
     const waiting = this.#waiting;
     const stall = this.stalls.pop();
     if (stall !== undefined) this.stalls.push(waiting === null ? stall : { ...stall, untilMs: this.scheduler.nowMs });

@@ -54,7 +54,7 @@ export class SdkNetwork {
   }
 
   /** Ends all loss and lateness. */
-  calmDown(): void {
+  endFaults(): void {
     this.#calm = true;
     this.#cuts.clear();
   }

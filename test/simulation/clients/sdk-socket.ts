@@ -70,7 +70,7 @@ export class SdkSocket {
   cut(): void {
     this.#broken = true;
     this.#network.scheduler.after(this.#network.delayMs(), () => this.#closeFar());
-    this.#tell("transport close", this.#network.delayMs());
+    this.#notifyClosed("transport close", this.#network.delayMs());
   }
 
   #connect(): void {
@@ -78,7 +78,7 @@ export class SdkSocket {
     const way = this.#network.passage(this.#process.machine.number, this.#node);
     if (way.kind === "lost") {
       this.#broken = true;
-      this.#tell("cannot connect: reset", way.noticed ? this.#network.delayMs() : silenceMs);
+      this.#notifyClosed("cannot connect: reset", way.noticed ? this.#network.delayMs() : silenceMs);
       return;
     }
     scheduler.after(way.delayMs, () => {
@@ -87,7 +87,7 @@ export class SdkSocket {
       const running = node?.process ?? null;
       if (node === undefined || running === null) {
         this.#broken = true;
-        this.#tell("cannot connect: refused", this.#network.delayMs());
+        this.#notifyClosed("cannot connect: refused", this.#network.delayMs());
         return;
       }
       const gone = (): void => this.#break();
@@ -104,7 +104,7 @@ export class SdkSocket {
           this.#network.sockets.delete(this);
           if (this.#farClosed) return;
           this.#farClosed = true;
-          if (!this.#broken) this.#tell("transport close", this.#network.delayMs());
+          if (!this.#broken) this.#notifyClosed("transport close", this.#network.delayMs());
         });
         for (const act of this.#unsent.splice(0)) this.#up(act);
       });
@@ -120,12 +120,12 @@ export class SdkSocket {
     this.#broken = true;
     this.#network.counts.socketsBroken++;
     const noticed = calm || random.chance(0.7);
-    this.#tell(noticed ? "transport close" : "ping timeout", noticed ? this.#network.delayMs() : silenceMs);
+    this.#notifyClosed(noticed ? "transport close" : "ping timeout", noticed ? this.#network.delayMs() : silenceMs);
     scheduler.after(random.chance(0.7) ? this.#network.delayMs() : silenceMs, () => this.#closeFar());
   }
 
   /** Notifies the client of the close, once. */
-  #tell(detail: string, afterMs: number): void {
+  #notifyClosed(detail: string, afterMs: number): void {
     this.#network.scheduler.after(afterMs, () =>
       this.#process.run(() => {
         if (this.#over) return;

@@ -7,7 +7,7 @@ import type { WatchItem } from "../../../openapi/client/index.ts";
 import type { WatchTarget } from "../../../src/machine/change.ts";
 import type { SdkWatch } from "../checks/sdk-records.ts";
 import type { RandomStream } from "../world/random.ts";
-import type { SdkRig } from "./sdk-rig.ts";
+import type { SdkHarness } from "./sdk-harness.ts";
 
 /** The watch state that a program persists across restarts. */
 export type KeptWatch = {
@@ -35,22 +35,22 @@ export function drawKeptWatch(random: RandomStream): KeptWatch {
 }
 
 /** Watches until the process exits or its client is closed. */
-export async function watchOn(rig: SdkRig, kept: KeptWatch, isOver: () => boolean): Promise<void> {
-  const { random } = rig;
+export async function watchOn(harness: SdkHarness, kept: KeptWatch, isOver: () => boolean): Promise<void> {
+  const { random } = harness;
   while (!isOver()) {
-    const failure = await watchOnce(rig, kept);
+    const failure = await watchOnce(harness, kept);
     if (failure === "closed") continue;
     if (failure === "compacted" || failure === "store_changed") {
       kept.revision = null;
       kept.storeId = undefined;
     }
-    await rig.process.sleep(random.magnitude(10, 1000));
+    await harness.process.sleep(random.magnitude(10, 1000));
   }
 }
 
 /** Runs one SDK watch until it ends, and returns the reason. */
-async function watchOnce(rig: SdkRig, kept: KeptWatch): Promise<string> {
-  const { random, client, program, world } = rig;
+async function watchOnce(harness: SdkHarness, kept: KeptWatch): Promise<string> {
+  const { random, client, program, world } = harness;
   const { targets, resync, storeId } = kept;
   const knownRevision = kept.revision;
   const from = knownRevision === null ? random.pick(["snapshot", "now"] as const) : { revision: knownRevision + 1 };
@@ -64,8 +64,8 @@ async function watchOnce(rig: SdkRig, kept: KeptWatch): Promise<string> {
       world.sdk.watches.push(segment);
     }
     segment.items.push(item);
-    world.told(`${program.name} watches ${item.kind} ${item.kind === "failed" ? item.error.code : item.revision}`);
-    if (item.kind === "failed") return noteFailure(rig, item);
+    world.log(`${program.name} watches ${item.kind} ${item.kind === "failed" ? item.error.code : item.revision}`);
+    if (item.kind === "failed") return noteFailure(harness, item);
     kept.revision = item.revision;
     kept.storeId = store;
     if (kept.hurried) continue;
@@ -73,12 +73,12 @@ async function watchOnce(rig: SdkRig, kept: KeptWatch): Promise<string> {
       watch.close();
       return "closed";
     }
-    if (random.chance(0.05)) await rig.process.sleep(random.magnitude(10, 5000));
+    if (random.chance(0.05)) await harness.process.sleep(random.magnitude(10, 5000));
   }
   return "ended";
 }
 
-function noteFailure({ world, program }: SdkRig, { error }: Extract<WatchItem, { readonly kind: "failed" }>): string {
+function noteFailure({ world, program }: SdkHarness, { error }: Extract<WatchItem, { readonly kind: "failed" }>): string {
   const { code, detail } = error;
   if (code === "invalid_request") world.report("SDK watches", `${program.name} cannot watch: ${code} ${detail}`);
   return code;

@@ -54,7 +54,7 @@ export class SnapshotReading {
     this.#locks.push(...locks);
     this.#leases.push(...leases);
     if (!done) {
-      this.#goOnWithTwin(place);
+      this.#advanceTwin(place);
       return { kind: "more" };
     }
     this.#twin?.close();
@@ -67,7 +67,7 @@ export class SnapshotReading {
   }
 
   /** The second reader skips the page by cursor if there is one, and reads it otherwise. Then it may take over. */
-  #goOnWithTwin(place: string | null): void {
+  #advanceTwin(place: string | null): void {
     const twin = this.#twin;
     const next = this.#snapshot.place;
     if (twin === null) return;

@@ -7,7 +7,7 @@ import type { RandomStream } from "../world/random.ts";
 import type { SimNode } from "../world/sim-node.ts";
 import type { SimSocket } from "../world/sim-socket.ts";
 import type { ClientPort } from "./client-port.ts";
-import { noWatchCounts, type WatchClient, type WatchManner } from "./watcher.ts";
+import { noWatchCounts, type WatchClient, type WatcherBehaviour } from "./watcher.ts";
 
 export type SocketWatcherWorld = {
   readonly port: ClientPort;
@@ -53,7 +53,7 @@ export class SocketWatcher implements WatchClient {
   readonly #number: number;
   readonly #world: SocketWatcherWorld;
   readonly #targets: readonly WatchTarget[];
-  readonly #manner: WatchManner;
+  readonly #behaviour: WatcherBehaviour;
   #ended: WatchRecord[] = [];
   #batches: Batch[] = [];
   #node: number;
@@ -61,21 +61,21 @@ export class SocketWatcher implements WatchClient {
   #covered: number | null = null;
   #storeId: string | null = null;
   #open: Current | null = null;
-  #impatient = false;
+  #hurried = false;
   #over = false;
 
   constructor(
     number: number,
     world: SocketWatcherWorld,
-    drawn: { readonly targets: readonly WatchTarget[]; readonly manner: WatchManner },
+    drawn: { readonly targets: readonly WatchTarget[]; readonly behaviour: WatcherBehaviour },
   ) {
     this.#number = number;
     this.#world = world;
     this.#targets = drawn.targets;
-    this.#manner = drawn.manner;
+    this.#behaviour = drawn.behaviour;
     const { random, port } = world;
     this.#node = random.integer(0, port.nodeCount - 1);
-    this.#from = !drawn.manner.snapshots && random.chance(0.5) ? 1 : null;
+    this.#from = !drawn.behaviour.snapshots && random.chance(0.5) ? 1 : null;
   }
 
   records(): readonly WatchRecord[] {
@@ -87,14 +87,14 @@ export class SocketWatcher implements WatchClient {
     return this.#open === null || this.#open.snapshot !== null ? 0 : (this.#covered ?? 0);
   }
 
-  judged(): void {
+  clearRecords(): void {
     this.#ended = [];
     this.#batches = [];
     this.snapshots.length = 0;
   }
 
   hurry(): void {
-    this.#impatient = true;
+    this.#hurried = true;
     const current = this.#open;
     if (current === null) return;
     current.socket.resume();
@@ -139,15 +139,15 @@ export class SocketWatcher implements WatchClient {
     };
     this.#open = current;
     socket.on("hello", (payload) => this.#hello(current, payload));
-    const heard = (event: string, hear: (message: Message) => void): void =>
+    const listen = (event: string, handle: (message: Message) => void): void =>
       socket.on(event, (payload) => {
-        if (!current.closed && this.#open === current) hear(payload as Message);
+        if (!current.closed && this.#open === current) handle(payload as Message);
       });
-    heard("watch:snapshot", (message) => this.#page(current, message));
-    heard("watch:synced", (message) => this.#synced(current, message.revision));
-    heard("watch:events", (message) => this.#events(current, message));
-    heard("watch:progress", (message) => this.#covers(message.revision));
-    heard("watch:error", (message) => this.#ends(current, message));
+    listen("watch:snapshot", (message) => this.#page(current, message));
+    listen("watch:synced", (message) => this.#synced(current, message.revision));
+    listen("watch:events", (message) => this.#events(current, message));
+    listen("watch:progress", (message) => this.#covers(message.revision));
+    listen("watch:error", (message) => this.#ends(current, message));
     socket.onClose(() => this.#moveOn(current));
     port.after(random.magnitude(10, 500), () => {
       if (current.unackedMax === 0) current.socket.close();
@@ -158,7 +158,7 @@ export class SocketWatcher implements WatchClient {
     const { storeId, limits } = payload as { readonly storeId: string; readonly limits: { readonly unackedMax: number } };
     current.unackedMax = limits.unackedMax;
     const next = this.#covered === null ? this.#from : this.#covered + 1;
-    const isSnapshot = next === null && this.#manner.snapshots;
+    const isSnapshot = next === null && this.#behaviour.snapshots;
     if (isSnapshot) current.snapshot = { config: [], locks: [], leases: [] };
     // The node's next message is the response.
     current.openedAtIndex = -1;
@@ -240,7 +240,7 @@ export class SocketWatcher implements WatchClient {
     if (ack === true) current.asked.push(current.sent);
     if (current.sent - current.acked > current.unackedMax)
       this.#find(`was sent message ${current.sent}, and ${current.acked} was acknowledged`);
-    if (this.#impatient) {
+    if (this.#hurried) {
       this.#acknowledge(current);
       return;
     }
@@ -248,17 +248,17 @@ export class SocketWatcher implements WatchClient {
       current.socket.close();
       return;
     }
-    if (random.chance(this.#manner.leaves)) {
+    if (random.chance(this.#behaviour.leaves)) {
       this.#leave(current);
       return;
     }
-    const { stops, dawdles } = this.#manner;
+    const { stops, readsLate } = this.#behaviour;
     if (random.chance(stops)) {
       this.counts.stopped++;
       if (random.chance(0.5)) current.socket.pause();
       return;
     }
-    const pauseMs = random.chance(dawdles) ? random.magnitude(100, 10_000) : random.exponential(5);
+    const pauseMs = random.chance(readsLate) ? random.magnitude(100, 10_000) : random.exponential(5);
     port.after(pauseMs, () => this.#acknowledge(current));
   }
 
@@ -290,7 +290,7 @@ export class SocketWatcher implements WatchClient {
     if (current.closed) return;
     const { random, port } = this.#world;
     if (current.snapshot !== null) this.counts.snapshotsLeft++;
-    else if (this.#manner.snapshots && random.chance(0.5)) this.#forget();
+    else if (this.#behaviour.snapshots && random.chance(0.5)) this.#forget();
     if (random.chance(0.3)) {
       current.socket.pause();
       port.after(silentMs, () => current.socket.close());
@@ -331,7 +331,7 @@ export class SocketWatcher implements WatchClient {
     this.counts.storeChanged++;
     this.#batches = [];
     this.#covered = null;
-    this.#from = !this.#manner.snapshots && this.#world.random.chance(0.5) ? 1 : null;
+    this.#from = !this.#behaviour.snapshots && this.#world.random.chance(0.5) ? 1 : null;
     this.#storeId = null;
   }
 

@@ -19,25 +19,25 @@ export type WatcherWorld = {
 };
 
 /** A watcher's behaviour. Probabilities are per open and per read. */
-export type WatchManner = {
+export type WatcherBehaviour = {
   /** Starts with a snapshot whenever it has no position. */
   readonly snapshots: boolean;
   /** It stops reading until `hurry`. */
   readonly stops: number;
   /** It reads late. */
-  readonly dawdles: number;
+  readonly readsLate: number;
   /** It closes the watch, then resumes on another node or starts over. */
   readonly leaves: number;
 };
 
 /** The behaviour of watchers without snapshots. */
-export const plainManner: WatchManner = { snapshots: false, stops: 0, dawdles: 0.02, leaves: 0.01 };
+export const plainBehaviour: WatcherBehaviour = { snapshots: false, stops: 0, readsLate: 0.02, leaves: 0.01 };
 
-export function drawManner(random: RandomStream): WatchManner {
+export function drawBehaviour(random: RandomStream): WatcherBehaviour {
   return {
     snapshots: true,
     stops: random.pick([0, 0, 0.02, 0.2]),
-    dawdles: random.pick([0.02, 0.2]),
+    readsLate: random.pick([0.02, 0.2]),
     leaves: random.pick([0.02, 0.1]),
   };
 }
@@ -61,7 +61,7 @@ export interface WatchClient {
   /** The revision up to which it has all changes. 0 while it reads a snapshot. */
   readonly covered: number;
   /** Clears the records after they were checked. The position is kept. */
-  judged(): void;
+  clearRecords(): void;
   /** Reads without delay from now on, and looks for a node that responds. */
   hurry(): void;
   /** Closes the watch permanently, once its further events no longer matter. */
@@ -94,23 +94,23 @@ export class Watcher implements WatchClient {
   /** The store that its revisions belong to. */
   #storeId: string | null = null;
   #open: Current | null = null;
-  #impatient = false;
+  #hurried = false;
   /** Resumes a watcher that has stopped reading. */
   #stopped: (() => void) | null = null;
-  readonly #manner: WatchManner;
+  readonly #behaviour: WatcherBehaviour;
 
   constructor(
     number: number,
     world: WatcherWorld,
-    drawn: { readonly targets: readonly WatchTarget[]; readonly manner: WatchManner },
+    drawn: { readonly targets: readonly WatchTarget[]; readonly behaviour: WatcherBehaviour },
   ) {
     this.#number = number;
     this.#world = world;
     this.#targets = drawn.targets;
-    this.#manner = drawn.manner;
+    this.#behaviour = drawn.behaviour;
     const { random, port } = world;
     this.#node = random.integer(0, port.nodeCount - 1);
-    this.#from = !drawn.manner.snapshots && random.chance(0.5) ? 1 : null;
+    this.#from = !drawn.behaviour.snapshots && random.chance(0.5) ? 1 : null;
   }
 
   /** What was received so far, by the open watch and by earlier ones that ended. */
@@ -140,7 +140,7 @@ export class Watcher implements WatchClient {
   }
 
   /** Clears the records after they were checked. The position is kept. */
-  judged(): void {
+  clearRecords(): void {
     this.#ended = [];
     this.#batches = [];
     this.snapshots.length = 0;
@@ -148,7 +148,7 @@ export class Watcher implements WatchClient {
 
   /** Reads without delay from now on, and looks for a node that responds. */
   hurry(): void {
-    this.#impatient = true;
+    this.#hurried = true;
     const stopped = this.#stopped;
     this.#stopped = null;
     if (stopped !== null) this.#world.port.after(1, stopped);
@@ -166,7 +166,7 @@ export class Watcher implements WatchClient {
   start(): void {
     const { random, port } = this.#world;
     const from = this.#covered === null ? this.#from : this.#covered + 1;
-    const known = from === null && this.#manner.snapshots ? "snapshot" : (from ?? "now");
+    const known = from === null && this.#behaviour.snapshots ? "snapshot" : (from ?? "now");
     const opened = port.openWatch(
       this.#node,
       {
@@ -217,21 +217,21 @@ export class Watcher implements WatchClient {
 
   #soon(current: Current): void {
     const { random, port, atNode } = this.#world;
-    const { stops, dawdles } = this.#manner;
+    const { stops, readsLate } = this.#behaviour;
     const node = this.#node;
     const go = (): void => {
       if (!current.closed)
         atNode(node, () => (current.reading === null ? this.#read(current) : this.#readPage(current, current.reading)));
     };
-    if (!this.#impatient && random.chance(stops)) {
+    if (!this.#hurried && random.chance(stops)) {
       this.counts.stopped++;
       this.#stopped = go;
       return;
     }
     port.after(
-      this.#impatient
+      this.#hurried
         ? 1
-        : random.chance(dawdles)
+        : random.chance(readsLate)
           ? random.magnitude(100, 10_000)
           : random.exponential(current.reading?.pauseMsMean ?? 5),
       go,
@@ -241,7 +241,7 @@ export class Watcher implements WatchClient {
   #readPage(current: Current, reading: SnapshotReading): void {
     if (current.closed) return;
     const { random } = this.#world;
-    if (!this.#impatient && random.chance(this.#manner.leaves)) {
+    if (!this.#hurried && random.chance(this.#behaviour.leaves)) {
       this.counts.snapshotsLeft++;
       reading.close();
       current.watch.close();
@@ -289,9 +289,9 @@ export class Watcher implements WatchClient {
     this.counts.batches += read.value.length;
     this.#batches.push(...read.value);
     this.#covered = Math.max(this.#reached, current.watch.revision);
-    if (this.#impatient || !random.chance(this.#manner.leaves)) return;
+    if (this.#hurried || !random.chance(this.#behaviour.leaves)) return;
     current.watch.close();
-    if (this.#manner.snapshots && random.chance(0.5)) this.#forget();
+    if (this.#behaviour.snapshots && random.chance(0.5)) this.#forget();
     this.#moveOn(current);
   }
 
@@ -315,7 +315,7 @@ export class Watcher implements WatchClient {
     this.counts.storeChanged++;
     this.#batches = [];
     this.#covered = null;
-    this.#from = !this.#manner.snapshots && this.#world.random.chance(0.5) ? 1 : null;
+    this.#from = !this.#behaviour.snapshots && this.#world.random.chance(0.5) ? 1 : null;
     this.#storeId = null;
   }
 

@@ -5,7 +5,7 @@ import type { Cluster } from "../world/cluster.ts";
 import type { RandomStream } from "../world/random.ts";
 import type { SimNode } from "../world/sim-node.ts";
 import { SocketWatcher } from "./socket-watcher.ts";
-import { drawManner, plainManner, type WatchClient, Watcher, type WatchManner } from "./watcher.ts";
+import { drawBehaviour, plainBehaviour, type WatchClient, Watcher, type WatcherBehaviour } from "./watcher.ts";
 
 export function drawWatchers(
   cluster: () => Cluster,
@@ -19,16 +19,16 @@ export function drawWatchers(
     if (rows > options.pastRowsMax)
       report("watches", `n${node} keeps ${rows} rows for readers, of at most ${options.pastRowsMax}`);
   };
-  const watcher = (number: number, random: RandomStream, manner: WatchManner): WatchClient => {
-    const drawn = { targets: drawTargets(random), manner };
+  const watcher = (number: number, random: RandomStream, behaviour: WatcherBehaviour): WatchClient => {
+    const drawn = { targets: drawTargets(random), behaviour };
     if (!options.wire) return new Watcher(number, { port, random, atNode, report, checkBound }, drawn);
     const machineAt = (node: number): SimNode | undefined => port.machineAt(node);
     return new SocketWatcher(number, { port, random, machineAt, loss: () => port.loss / 4, report }, drawn);
   };
   const { workload, checks } = streams;
   return [
-    ...Array.from({ length: options.watches }, (_, i) => watcher(i, workload, plainManner)),
-    ...Array.from({ length: options.snapshotWatches }, (_, i) => watcher(options.watches + i, checks, drawManner(checks))),
+    ...Array.from({ length: options.watches }, (_, i) => watcher(i, workload, plainBehaviour)),
+    ...Array.from({ length: options.snapshotWatches }, (_, i) => watcher(options.watches + i, checks, drawBehaviour(checks))),
   ];
 }
 

@@ -10,11 +10,11 @@ import { outcomeText, valueText } from "../checks/committed-log.ts";
 import type { Report } from "../checks/finding.ts";
 import type { RunOptions } from "../faults/plan.ts";
 import { type RandomStream, randomStreams } from "../world/random.ts";
-import type { ClientAnswer } from "./client-answer.ts";
+import { isFull } from "./bulk-writers.ts";
 import type { ClientPort } from "./client-port.ts";
+import type { ClientResult } from "./client-result.ts";
 import { coordinate } from "./coordinator.ts";
 import type { Expectation, KeyInput, KeyOutput } from "./history.ts";
-import { isFull } from "./hoarders.ts";
 import { LockClient } from "./lock-client.ts";
 import type { Records } from "./records.ts";
 import { useRoutes } from "./route-client.ts";
@@ -26,10 +26,10 @@ const retryOptions: RetryOptions = { delayMsMin: 10, delayMsMax: 300, attemptsMa
  * In runs with enough keys, this one is a schema for keys that do not exist. It rejects nothing, but once it exists every written
  * value must be validated, and validated again if the schema changes in the meantime.
  */
-const schemaPlace = 7;
+const schemaKeyIndex = 7;
 const schemaKey = "_schemas/none/";
 /** In runs with enough keys, this one is a counter that all clients add to. */
-const counterPlace = 8;
+const counterKeyIndex = 8;
 
 /** What all clients of a run share. */
 export type Workload = {
@@ -41,7 +41,7 @@ export type Workload = {
 
 type Attempt<Value> = (
   options: { readonly node: number; readonly requestId: string | null; readonly timeoutMs: number },
-  done: (answer: ClientAnswer<Value>) => void,
+  done: (answer: ClientResult<Value>) => void,
 ) => void;
 
 /** The last value that a client saw for a key, and its revision. */
@@ -82,10 +82,10 @@ export class Client {
     const random = streamOf(salt);
     const { options, port, records } = this.#workload;
     // Some keys are hot.
-    const place = Math.floor(options.keys * random.fraction() ** 2);
-    const key = place === schemaPlace ? schemaKey : `k${place}`;
+    const keyIndex = Math.floor(options.keys * random.fraction() ** 2);
+    const key = keyIndex === schemaKeyIndex ? schemaKey : `k${keyIndex}`;
     const draw = random.fraction();
-    if (place === counterPlace) this.#count(random);
+    if (keyIndex === counterKeyIndex) this.#count(random);
     else if (draw < 0.035) this.#during(random, (done) => coordinate({ client: this, port }, random, done));
     else if (draw < 0.12 && options.wire)
       this.#during(random, (done) => useRoutes({ client: this, port, records }, random, done));
@@ -126,7 +126,7 @@ export class Client {
       readonly timeoutMs: number;
       readonly repeatable?: boolean;
     },
-    done: (answer: ClientAnswer<Value>) => void,
+    done: (answer: ClientResult<Value>) => void,
   ): void {
     const { port } = this.#workload;
     const { random, requestId, timeoutMs, repeatable = requestId !== null } = options;
@@ -155,7 +155,7 @@ export class Client {
   }
 
   /** Records the result of a request that had an id. */
-  noteAnswer(requestId: string | null, answer: ClientAnswer<unknown>): void {
+  recordResult(requestId: string | null, answer: ClientResult<unknown>): void {
     if (requestId === null || (answer.kind !== "ok" && answer.kind !== "refused")) return;
     if (answer.kind === "refused" && answer.isRounded === true) return;
     const outcome = answer.kind === "ok" ? ok(answer.value as Answers[keyof Answers]) : err(answer.refusal);
@@ -240,7 +240,7 @@ export class Client {
         { random, requestId, timeoutMs: random.magnitude(50, 2000) },
         (answer) => {
           done();
-          this.noteAnswer(requestId, answer);
+          this.recordResult(requestId, answer);
         },
       );
     });
@@ -281,7 +281,7 @@ export class Client {
         { random, requestId, timeoutMs: random.magnitude(50, 2000) },
         (answer) => {
           done();
-          this.noteAnswer(requestId, answer);
+          this.recordResult(requestId, answer);
           // A write that the quota rejected had no effect. The log replay checks the rejection.
           if (answer.kind === "notDone" || (body.kind === "configPut" && isFull(answer))) return;
           const output = outputOf(answer);
@@ -329,7 +329,7 @@ function preconditionOf(expectation: Expectation): Precondition {
 }
 
 function outputOf(
-  answer: Exclude<ClientAnswer<Answers["configPut"] | Answers["configDelete"]>, { readonly kind: "notDone" }>,
+  answer: Exclude<ClientResult<Answers["configPut"] | Answers["configDelete"]>, { readonly kind: "notDone" }>,
 ): KeyOutput | null {
   switch (answer.kind) {
     case "ok":

@@ -7,7 +7,7 @@ import { keepaliveMs } from "../../../src/transport/keepalive.ts";
 import type { Cluster } from "../world/cluster.ts";
 import type { RandomStream } from "../world/random.ts";
 import type { SimNode } from "../world/sim-node.ts";
-import type { RunOptions, TapeItem } from "./plan.ts";
+import type { RunOptions, ScheduleItem } from "./plan.ts";
 
 export type ThreadFault =
   /** The main thread runs nothing, and the worker signals. */
@@ -15,8 +15,8 @@ export type ThreadFault =
   /** Every node signals without a break while it keeps running, as under a series of short blocks. */
   | { readonly kind: "stutter"; readonly durationMs: number };
 
-export function drawThreadFaults({ durationMs, nodes }: RunOptions, random: RandomStream): TapeItem[] {
-  const items: TapeItem[] = [];
+export function drawThreadFaults({ durationMs, nodes }: RunOptions, random: RandomStream): ScheduleItem[] {
+  const items: ScheduleItem[] = [];
   if (random.chance(0.3)) {
     const fault = { kind: "stutter", durationMs: random.between(0.3, 1) * durationMs } as const;
     items.push({ atMs: random.between(0, durationMs - fault.durationMs), kind: "fault", fault });
@@ -61,7 +61,7 @@ export class BlockedThreads {
       if (!isActive()) return;
       for (const to of nodes) {
         const { process } = to;
-        if (from.process === null || process?.links.hears(from.process.run) !== true || to.deaf) continue;
+        if (from.process === null || process?.links.accepts(from.process.run) !== true || to.deaf) continue;
         this.counts.livenessSignals++;
         to.enter(process, () => process.service.stalled(from.id));
       }

@@ -3,7 +3,7 @@
  * files. The client load is light, so that many seeds fit into a minute.
  */
 import { randomStreams } from "../world/random.ts";
-import type { Fault, Plan, TapeItem } from "./plan.ts";
+import type { Fault, Plan, ScheduleItem } from "./plan.ts";
 
 const spares = 4;
 
@@ -12,7 +12,7 @@ export function withChurn({ options, tape }: Plan): Plan {
   const { seed, durationMs, clockRates } = options;
   const random = randomStreams((seed ^ 0x3c6e_f372) >>> 0).proc;
   const machines = options.nodes + spares;
-  const items: TapeItem[] = tape.filter((item) =>
+  const items: ScheduleItem[] = tape.filter((item) =>
     item.kind === "fault" ? item.fault.kind !== "crowd" && item.fault.kind !== "hoard" : random.chance(0.02),
   );
   const add = (meanGapMs: number, draw: (node: number) => Fault): void => {

@@ -1,12 +1,12 @@
 import type { RandomStream } from "../world/random.ts";
-import type { RunOptions, TapeItem } from "./plan.ts";
+import type { RunOptions, ScheduleItem } from "./plan.ts";
 
 /**
  * Draws the times of client operations, in idle, steady and burst phases. Each operation has its own salt, from which the client
  * draws what to do.
  */
-export function drawOperations(options: RunOptions, random: RandomStream): TapeItem[] {
-  const items: TapeItem[] = [];
+export function drawOperations(options: RunOptions, random: RandomStream): ScheduleItem[] {
+  const items: ScheduleItem[] = [];
   for (let phaseMs = 0; phaseMs < options.durationMs; ) {
     const lengthMs = random.magnitude(500, 15_000);
     const perSecond = random.pick([0, 2, 10, 10, 40, 150]);

@@ -6,16 +6,16 @@ import type { Report } from "../checks/finding.ts";
 import type { ClusterView } from "../world/cluster-view.ts";
 import { type RandomStream, randomStreams } from "../world/random.ts";
 import type { SimNode } from "../world/sim-node.ts";
-import { type OpenChange, possibleVoters, votersAfter } from "./open-changes.ts";
+import { type PendingChange, possibleVoters, votersAfter } from "./pending-changes.ts";
 import type { Fault } from "./plan.ts";
-import { askForChange, askForTransfer } from "./rest-operators.ts";
+import { requestChange, requestTransfer } from "./rest-operators.ts";
 
 type Act = Extract<Fault, { readonly kind: "transfer" | "membership" | "rot" }>;
 
 /** How long an operator waits for a response. */
-const patienceMs = 5000;
+const requestTimeoutMs = 5000;
 /** Probe clients write for about this long before a membership change. */
-const stirMs = 10;
+const writeBurstMs = 10;
 
 /**
  * Injects membership changes, leadership transfers and log corruption. It never exceeds what the cluster must tolerate: a
@@ -25,18 +25,18 @@ export class Operators {
   readonly counts: Record<string, number> = { rotted: 0, changesAsked: 0, transfersAsked: 0 };
   /** Changes that were acknowledged as made. */
   readonly agreed: MembershipChange[] = [];
-  readonly #open = new Set<OpenChange>();
+  readonly #open = new Set<PendingChange>();
   readonly #cluster: ClusterView;
   readonly #rest: Report | null;
   /** How long each leader's inbound messages are delayed after it sends TimeoutNow. */
   readonly #blindness = new Map<number, number>();
-  readonly #tell: (line: string) => void;
+  readonly #log: (line: string) => void;
 
   /** If `rest` is set, operators use the REST API and report its findings there. If null, they call the service directly. */
-  constructor(cluster: ClusterView, tell: (line: string) => void, rest: Report | null) {
+  constructor(cluster: ClusterView, log: (line: string) => void, rest: Report | null) {
     this.#rest = rest;
     this.#cluster = cluster;
-    this.#tell = tell;
+    this.#log = log;
   }
 
   act(fault: Act): void {
@@ -48,7 +48,7 @@ export class Operators {
         this.#change(randomStreams(fault.salt).proc);
         return;
       case "rot":
-        this.#rot(fault);
+        this.#corrupt(fault);
         return;
       default:
         unreachable(fault);
@@ -64,7 +64,7 @@ export class Operators {
   }
 
   /** Also stops nodes that never became members, unless a membership change is in flight. */
-  retireStrangers(): void {
+  retireNonMembers(): void {
     this.retireRemoved();
     const leader = this.#cluster.leader();
     const membership = leader?.committedMembership ?? null;
@@ -81,7 +81,7 @@ export class Operators {
     const holds = (half: readonly NodeId[]): boolean => {
       const there = half.filter((id) => {
         const node = this.#nodeOf(id);
-        return core.has(node.index) && !node.gone && !node.quarantined && !node.disk.isRotten;
+        return core.has(node.index) && !node.gone && !node.quarantined && !node.disk.isCorrupted;
       });
       return half.length === 0 || 2 * there.length > half.length;
     };
@@ -100,12 +100,12 @@ export class Operators {
     if (!leader?.process || leader.paused) return null;
     this.#count("transfersAsked");
     if (this.#rest !== null) {
-      askForTransfer(this.#someNode(leader), to, this.#rest, (ended) => this.#count(`transfer.${ended}`));
+      requestTransfer(this.#someNode(leader), to, this.#rest, (ended) => this.#count(`transfer.${ended}`));
       return leader;
     }
     leader.call(
-      { what: "a transfer", withinMs: patienceMs },
-      (service) => service.transferLeadership(to, { caller: anyone, timeoutMs: patienceMs }),
+      { what: "a transfer", withinMs: requestTimeoutMs },
+      (service) => service.transferLeadership(to, { caller: anyone, timeoutMs: requestTimeoutMs }),
       ({ kind }) => this.#count(`transfer.${kind}`),
     );
     return leader;
@@ -115,7 +115,7 @@ export class Operators {
     const { scheduler, living, calm } = this.#cluster;
     if (calm || left === 0) return;
     if (fault.blindMs > 0 && random.chance(0.5)) this.#handOverBlindly(random.between(0.5, 1.5));
-    else if (random.chance(0.15)) this.#handOverInVain(random.pick(living));
+    else if (random.chance(0.15)) this.#handOverUnreachable(random.pick(living));
     else {
       const leader = this.handOver(random.chance(0.5) ? null : random.pick(living).id);
       if (leader !== null) this.#blindness.set(leader.index, fault.blindMs * random.between(0.5, 1.5));
@@ -124,7 +124,7 @@ export class Operators {
   }
 
   /** Delays the leader's messages to its successor until the transfer has timed out. */
-  #handOverInVain(to: SimNode): void {
+  #handOverUnreachable(to: SimNode): void {
     const { network, electionMs } = this.#cluster;
     const leader = this.handOver(to.id);
     if (leader !== null && leader !== to) network.clog({ from: leader.index, to: to.index, durationMs: 1.5 * electionMs });
@@ -140,7 +140,7 @@ export class Operators {
     scheduler.after(1.5 * heartbeatMs, () => {
       if (this.#cluster.calm || this.#cluster.leader() !== leader) return;
       this.handOver(null);
-      this.#cluster.watchClosely(leader, (blindMs - 1.5 * heartbeatMs) / 2);
+      this.#cluster.probeNode(leader, (blindMs - 1.5 * heartbeatMs) / 2);
     });
   }
 
@@ -150,7 +150,7 @@ export class Operators {
     const durationMs = this.#blindness.get(from);
     this.#blindness.delete(from);
     if (leader === undefined || durationMs === undefined || this.#cluster.calm) return;
-    this.#cluster.watchClosely(leader, Math.max(durationMs / 2, this.#cluster.electionMs / 4));
+    this.#cluster.probeNode(leader, Math.max(durationMs / 2, this.#cluster.electionMs / 4));
     if (durationMs === 0) return;
     for (const peer of this.#cluster.living)
       if (peer !== leader) this.#cluster.network.clog({ from: peer.index, to: from, durationMs });
@@ -162,14 +162,14 @@ export class Operators {
     const change = this.#drawChange(leader.membership, random);
     if (change === null) return;
     if (random.chance(0.5)) {
-      this.#carryOut(leader, change, random);
+      this.#execute(leader, change, random);
       return;
     }
     // Change the membership during writes, so that requests sent before the change complete after it.
-    this.#cluster.watchClosely(leader, stirMs);
-    this.#cluster.scheduler.after(random.between(0, 2 * stirMs), () => {
+    this.#cluster.probeNode(leader, writeBurstMs);
+    this.#cluster.scheduler.after(random.between(0, 2 * writeBurstMs), () => {
       if (this.#cluster.calm || this.#cluster.leader() !== leader || !this.#mayChange(leader)) return;
-      if (this.#bearable(change, leader.membership.voters)) this.#carryOut(leader, change, random);
+      if (this.#keepsQuorum(change, leader.membership.voters)) this.#execute(leader, change, random);
     });
   }
 
@@ -177,13 +177,13 @@ export class Operators {
     return leader.process !== null && !leader.paused && !this.#isDamaged();
   }
 
-  #carryOut(leader: SimNode, change: MembershipChange, random: RandomStream): void {
-    this.#ask(leader, change);
+  #execute(leader: SimNode, change: MembershipChange, random: RandomStream): void {
+    this.#request(leader, change);
     // A second operator requests a change at the same moment. One of the two must be rejected.
     const second = random.chance(0.4) ? this.#drawSecond({ leader, change }, random) : null;
-    if (second !== null) this.#ask(leader, second);
+    if (second !== null) this.#request(leader, second);
     // Or requests the same change, which must not be acknowledged as already made and then be lost.
-    else if ((this.counts["changesAsked"] ?? 0) % 2 === 1) this.#ask(leader, change);
+    else if ((this.counts["changesAsked"] ?? 0) % 2 === 1) this.#request(leader, change);
     if (random.chance(change.kind === "replace" ? 0.8 : 0.4)) this.#interrupt(leader, change, random);
   }
 
@@ -195,7 +195,7 @@ export class Operators {
     const { membership } = leader;
     const second = this.#drawAfter(change, membership, random);
     // The first change may be rejected.
-    return second !== null && this.#bearable(second, membership.voters) ? second : null;
+    return second !== null && this.#keepsQuorum(second, membership.voters) ? second : null;
   }
 
   #drawAfter(change: MembershipChange, membership: Membership, random: RandomStream): MembershipChange | null {
@@ -206,30 +206,30 @@ export class Operators {
     // The learner may have become the only other voter since the change was drawn.
     if (ids.length === 0) return null;
     const remove: MembershipChange = { kind: "remove", id: random.pick(ids) };
-    return this.#bearable(remove, voters) ? remove : null;
+    return this.#keepsQuorum(remove, voters) ? remove : null;
   }
 
-  #ask(leader: SimNode, change: MembershipChange): void {
-    this.#tell(`asks ${leader.id} for ${JSON.stringify(change)}`);
+  #request(leader: SimNode, change: MembershipChange): void {
+    this.#log(`asks ${leader.id} for ${JSON.stringify(change)}`);
     this.#count("changesAsked");
     if (change.kind === "addLearner") {
       const learner = this.#nodeOf(change.id);
       if (!learner.up) learner.start();
     }
-    const open = { change, untilMs: this.#cluster.scheduler.nowMs + patienceMs };
+    const open = { change, untilMs: this.#cluster.scheduler.nowMs + requestTimeoutMs };
     this.#open.add(open);
-    const told = (ended: string): void => {
+    const onOutcome = (ended: string): void => {
       if (["made", "unchanged", "refused"].includes(ended)) this.#open.delete(open);
       this.#count(`change.${ended}`);
       if (ended === "made") this.#count(`made.${change.kind}`);
       if (ended === "made" || ended === "unchanged") this.agreed.push(change);
     };
-    if (this.#rest !== null) askForChange(this.#someNode(leader), change, this.#rest, told);
+    if (this.#rest !== null) requestChange(this.#someNode(leader), change, this.#rest, onOutcome);
     else
       leader.call(
-        { what: "a change of members", withinMs: patienceMs },
-        (service) => service.changeMembership(change, { caller: anyone, timeoutMs: patienceMs }),
-        ({ kind }) => told(kind),
+        { what: "a change of members", withinMs: requestTimeoutMs },
+        (service) => service.changeMembership(change, { caller: anyone, timeoutMs: requestTimeoutMs }),
+        ({ kind }) => onOutcome(kind),
       );
   }
 
@@ -258,7 +258,7 @@ export class Operators {
     this.#count("changesInterrupted");
     scheduler.after(outMs, () => eachPair((from, to) => network.cut({ from, to, durationMs })));
     scheduler.after(inMs, () => eachPair((to, from) => network.cut({ from, to, durationMs })));
-    this.#cluster.watchClosely(leader, durationMs / 2);
+    this.#cluster.probeNode(leader, durationMs / 2);
   }
 
   #drawChange(membership: Membership, random: RandomStream): MembershipChange | null {
@@ -281,30 +281,30 @@ export class Operators {
       if (random.chance(0.2)) choices.push({ kind: "remove", id: learner });
     }
     if (voters.length > 3 || random.chance(0.1)) choices.push({ kind: "remove", id: victim });
-    const possible = choices.filter((change) => change !== null && this.#bearable(change, voters));
+    const possible = choices.filter((change) => change !== null && this.#keepsQuorum(change, voters));
     const change = possible.length === 0 ? null : random.pick(possible);
     // A forced change may wait for voters that are down, which must end when they return.
     return change === null || change.kind === "addLearner" ? change : { ...change, force: random.chance(0.5) };
   }
 
   /** Whether a majority of the resulting voters still have their disks. */
-  #bearable(change: MembershipChange, voters: readonly NodeId[]): boolean {
+  #keepsQuorum(change: MembershipChange, voters: readonly NodeId[]): boolean {
     const next = votersAfter(change, voters);
     const living = next.filter((id) => !this.#nodeOf(id).gone).length;
     return 2 * living > next.length;
   }
 
-  #rot(fault: Extract<Act, { readonly kind: "rot" }>): void {
+  #corrupt(fault: Extract<Act, { readonly kind: "rot" }>): void {
     const node = fault.node >= 0 ? this.#cluster.nodes[fault.node] : this.#cluster.leader();
-    if (!node || !this.mayRot(node)) return;
+    if (!node || !this.mayCorrupt(node)) return;
     const random = randomStreams(fault.salt).disk;
     const leader = this.#cluster.leader();
-    if (leader !== null && leader !== node && random.chance(0.8)) this.#rotWhenNeeded(node, leader, random);
-    else this.#rotEntry(node, random);
+    if (leader !== null && leader !== node && random.chance(0.8)) this.#corruptWhenNeeded(node, leader, random);
+    else this.#corruptEntry(node, random);
   }
 
   /** Whether the other nodes can restore the entries that `node` would lose. */
-  mayRot(node: SimNode): boolean {
+  mayCorrupt(node: SimNode): boolean {
     if (!node.known || node.gone || this.#isDamaged()) return false;
     if (this.#cluster.nodes.some((other) => other.known && other.gone)) return false;
     const { base, lastIndex } = node.disk.bare;
@@ -316,16 +316,16 @@ export class Operators {
     );
   }
 
-  #rotEntry(node: SimNode, random: RandomStream): void {
+  #corruptEntry(node: SimNode, random: RandomStream): void {
     const { base, lastIndex } = node.disk.bare;
     const index = random.integer(base.lastIncludedIndex + 1, lastIndex);
     this.#count("rotted");
-    this.#tell(`entry ${index} of ${node.id} rots`);
-    node.disk.rot(index);
+    this.#log(`entry ${index} of ${node.id} rots`);
+    node.disk.corrupt(index);
   }
 
   /** Corrupts `node` while only it and the leader hold the newest entries, then crashes the leader for a while. */
-  #rotWhenNeeded(node: SimNode, leader: SimNode, random: RandomStream): void {
+  #corruptWhenNeeded(node: SimNode, leader: SimNode, random: RandomStream): void {
     const { scheduler, network, living, electionMs } = this.#cluster;
     const cutMs = electionMs * random.between(0.3, 2);
     for (const { index: other } of living) {
@@ -336,17 +336,17 @@ export class Operators {
       }
     }
     scheduler.after(0.9 * cutMs, () => {
-      if (this.#cluster.calm || !this.mayRot(node)) return;
-      this.#rotEntry(node, random);
+      if (this.#cluster.calm || !this.mayCorrupt(node)) return;
+      this.#corruptEntry(node, random);
       node.crash({ downMs: random.magnitude(1, 50) });
-      const strike = (): void => {
+      const crash = (): void => {
         if (this.#cluster.calm) return;
         const downMs = electionMs * random.between(2, 6);
         network.cut({ from: leader.index, to: node.index, durationMs: downMs });
         leader.crash({ downMs });
       };
-      if (random.chance(0.3)) scheduler.after(random.magnitude(2, electionMs), strike);
-      else this.#whenRecovered(node, scheduler.nowMs + 2 * electionMs, strike);
+      if (random.chance(0.3)) scheduler.after(random.magnitude(2, electionMs), crash);
+      else this.#whenRecovered(node, scheduler.nowMs + 2 * electionMs, crash);
     });
   }
 
@@ -354,7 +354,7 @@ export class Operators {
   #whenRecovered(node: SimNode, untilMs: number, act: () => void): void {
     const { scheduler } = this.#cluster;
     if (scheduler.nowMs > untilMs) return;
-    if (node.alive && !node.quarantined && !node.disk.isRotten) act();
+    if (node.alive && !node.quarantined && !node.disk.isCorrupted) act();
     else scheduler.after(0.5, () => this.#whenRecovered(node, untilMs, act));
   }
 
@@ -363,7 +363,7 @@ export class Operators {
     if (
       node.gone ||
       this.#isDamaged() ||
-      this.#cluster.nodes.some((one) => one.known && !one.gone && one.folder.cluster === null)
+      this.#cluster.nodes.some((one) => one.known && !one.gone && one.directory.cluster === null)
     )
       return false;
     return this.canDecide(new Set(this.#cluster.living.filter((other) => other !== node).map((other) => other.index)));
@@ -371,7 +371,7 @@ export class Operators {
 
   /** Whether a disk has lost data that is not restored yet. */
   #isDamaged(): boolean {
-    return this.#cluster.living.some((node) => node.quarantined || node.disk.isRotten);
+    return this.#cluster.living.some((node) => node.quarantined || node.disk.isCorrupted);
   }
 
   /** Every membership in the logs of `nodes`. */

@@ -10,9 +10,9 @@ import type { NetworkRates } from "../world/network-model.ts";
 import { type RandomStream, type RandomStreams, randomStreams, sampleSwarm } from "../world/random.ts";
 import { drawThreadFaults, type ThreadFault } from "./blocked-threads.ts";
 import { withChurn } from "./churn.ts";
-import { drawFilling, type Hoard } from "./filling.ts";
-import { drawFolderFaults } from "./folder-faults.ts";
+import { drawDirectoryFaults } from "./directory-plan.ts";
 import { drawOperations } from "./load-phases.ts";
+import { type BulkWrite, drawQuotaPressure } from "./quota-pressure.ts";
 import { drawSdk, type SdkAct, type SdkOptions } from "./sdk-faults.ts";
 
 /** `node: -1` means the current leader. */
@@ -34,7 +34,7 @@ export type Fault =
   | {
       readonly kind: "ambush";
       readonly on: "leader" | "candidate";
-      readonly style: AmbushStyle | "mixed";
+      readonly style: TargetedFaultStyle | "mixed";
       readonly times: number;
       readonly delayMs: number;
       readonly durationMs: number;
@@ -77,10 +77,10 @@ export type Fault =
   /** Starts a second process on a copy of the data directory. */
   | { readonly kind: "clone"; readonly node: number }
   | ThreadFault
-  | Hoard;
+  | BulkWrite;
 
 /** What a targeted fault can do to a node. */
-export const ambushStyles = [
+export const targetedFaultStyles = [
   "isolate",
   /** Isolated from all nodes but one. */
   "keepOne",
@@ -99,9 +99,9 @@ export const ambushStyles = [
   /** The node with the longest election timeout becomes leader and is isolated, while the others can soon elect a new one. */
   "lend",
 ] as const;
-export type AmbushStyle = (typeof ambushStyles)[number];
+export type TargetedFaultStyle = (typeof targetedFaultStyles)[number];
 /** One scheduled event, at a virtual time. */
-export type TapeItem =
+export type ScheduleItem =
   | { readonly atMs: number; readonly kind: "fault"; readonly fault: Fault }
   | { readonly atMs: number; readonly kind: "sdk"; readonly act: SdkAct }
   /** The client runs one operation, drawn from `salt`, if it is idle. */
@@ -153,7 +153,7 @@ export type RunOptions = {
 const wireShare = 0.25;
 
 /** Everything that is drawn from a seed. `tape` is the fault schedule. */
-export type Plan = { readonly options: RunOptions; readonly tape: readonly TapeItem[] };
+export type Plan = { readonly options: RunOptions; readonly tape: readonly ScheduleItem[] };
 
 /** What a caller may fix. The rest is drawn. */
 export type PlanLimits = {
@@ -172,7 +172,7 @@ export function drawPlan(seed: number, limits: PlanLimits): Plan {
   const streams = randomStreams(seed);
   // The `checks` stream has no other user while the plan is drawn.
   const { swarm, checks } = streams;
-  const filling = drawFilling(limits.durationMs, checks);
+  const pressure = drawQuotaPressure(limits.durationMs, checks);
   const nodes = swarm.chance(0.3) ? 5 : 3;
   const spares = swarm.chance(0.4) ? swarm.integer(1, 4) : 0;
   const clockRegime = swarm.chance(0.7) ? "bounded" : "unbounded";
@@ -200,7 +200,7 @@ export function drawPlan(seed: number, limits: PlanLimits): Plan {
     watches: swarm.integer(0, 6),
     snapshotWatches: checks.pick([0, 0, 1, 1, 2, 3]),
     pastRowsMax: checks.pick([10, 100, 50_000]),
-    stateBytesMax: filling.stateBytesMax,
+    stateBytesMax: pressure.stateBytesMax,
     durationMs: limits.durationMs,
     tickMs: swarm.pick([20, 50, 100]),
     electionTicks: swarm.integer(9, 15),
@@ -238,8 +238,8 @@ export function drawPlan(seed: number, limits: PlanLimits): Plan {
     wire: limits.serviceOnly !== true && streams.wire.chance(wireShare),
   };
   if (clockRegime === "bounded" && swarm.chance(0.5)) options = { ...options, readLeases: true };
-  const hoards = filling.hoards.map((hoard) => ({ kind: "fault", ...hoard }) as const);
-  const tape: TapeItem[] = [...drawFaults(options, streams), ...hoards, ...drawOperations(options, streams.workload)];
+  const bulkWrites = pressure.bulkWrites.map((bulkWrite) => ({ kind: "fault", ...bulkWrite }) as const);
+  const tape: ScheduleItem[] = [...drawFaults(options, streams), ...bulkWrites, ...drawOperations(options, streams.workload)];
   const sdk = limits.serviceOnly === true ? null : drawSdk(options, streams.sdk, limits.sdk === true);
   if (sdk !== null) options = { ...options, sdk: sdk.options };
   tape.push(...(sdk?.acts ?? []), ...drawThreadFaults(options, streams.threads));
@@ -247,7 +247,7 @@ export function drawPlan(seed: number, limits: PlanLimits): Plan {
   return { options, tape };
 }
 
-function drawFaults(options: RunOptions, streams: RandomStreams): TapeItem[] {
+function drawFaults(options: RunOptions, streams: RandomStreams): ScheduleItem[] {
   const perMinute = sampleSwarm(
     {
       crash: { on: 0.5, from: 0.2, to: 10 },
@@ -269,8 +269,8 @@ function drawFaults(options: RunOptions, streams: RandomStreams): TapeItem[] {
     },
     streams.swarm,
   );
-  const items: TapeItem[] = drawFolderFaults(options, streams.folders);
-  for (const kind of Object.keys(perMinute) as Exclude<Fault["kind"], FolderKind>[]) {
+  const items: ScheduleItem[] = drawDirectoryFaults(options, streams.directories);
+  for (const kind of Object.keys(perMinute) as Exclude<Fault["kind"], SeparatelyDrawnKind>[]) {
     const rate = perMinute[kind];
     if (rate === 0) continue;
     const meanMs = 60_000 / rate;
@@ -282,7 +282,7 @@ function drawFaults(options: RunOptions, streams: RandomStreams): TapeItem[] {
   return items;
 }
 
-function drawFault(kind: Exclude<Fault["kind"], FolderKind>, options: RunOptions, random: RandomStream): Fault {
+function drawFault(kind: Exclude<Fault["kind"], SeparatelyDrawnKind>, options: RunOptions, random: RandomStream): Fault {
   const node = random.chance(0.4) ? -1 : random.integer(0, options.nodes - 1);
   const downMs = random.magnitude(1, 20_000);
   switch (kind) {
@@ -323,7 +323,7 @@ function drawFault(kind: Exclude<Fault["kind"], FolderKind>, options: RunOptions
   }
 }
 
-type FolderKind =
+type SeparatelyDrawnKind =
   | "forget"
   | "backup"
   | "restore"
@@ -377,10 +377,10 @@ function drawTargeted(kind: TargetedKind, node: number, options: RunOptions, ran
   }
 }
 
-function drawStyle(options: RunOptions, random: RandomStream): AmbushStyle | "mixed" {
+function drawStyle(options: RunOptions, random: RandomStream): TargetedFaultStyle | "mixed" {
   // Read leases must tolerate late responses.
   if (options.readLeases && random.chance(0.6)) return random.pick(["echo", "lend"]);
   // Cluster time must tolerate a returning leader whose clock has diverged.
   if (random.chance(0.3)) return "comeback";
-  return random.chance(0.5) ? "mixed" : random.pick(ambushStyles);
+  return random.chance(0.5) ? "mixed" : random.pick(targetedFaultStyles);
 }

@@ -2,31 +2,31 @@
 import { assert } from "../../../src/base/assert.ts";
 import type { MembershipChange, NodeId } from "../../../src/raft/types.ts";
 import type { Report } from "../checks/finding.ts";
-import { codeOf, type RestAnswer } from "../clients/rest-form.ts";
+import { codeOf, type RestResponse } from "../clients/rest-codec.ts";
 import { messageOf } from "../world/node-world.ts";
 import type { SimNode } from "../world/sim-node.ts";
 
 /** Receives "made", "unchanged", "transferred", "refused", or an error code, which mostly means that the outcome is unknown. */
-type Told = (ended: string) => void;
+type OnOutcome = (ended: string) => void;
 
 type Call = { readonly method: string; readonly path: string; readonly body: object | null };
 
 /** Requests a membership change through `node`. `done` is not called if the node crashes first. */
-export function askForChange(node: SimNode, change: MembershipChange, report: Report, done: Told): void {
-  ask(node, changeCall(change), report, (answer) => {
-    if (answer.status >= 300) done(endOf(answer));
+export function requestChange(node: SimNode, change: MembershipChange, report: Report, done: OnOutcome): void {
+  send(node, changeCall(change), report, (response) => {
+    if (response.status >= 300) done(outcomeOf(response));
     else {
-      const { changed } = answer.body;
-      assert(typeof changed === "boolean", `a change was answered ${JSON.stringify(answer.body)}`);
+      const { changed } = response.body;
+      assert(typeof changed === "boolean", `a change was answered ${JSON.stringify(response.body)}`);
       done(changed ? "made" : "unchanged");
     }
   });
 }
 
 /** Requests a leadership transfer to `to`, or to any node if null. */
-export function askForTransfer(node: SimNode, to: NodeId | null, report: Report, done: Told): void {
+export function requestTransfer(node: SimNode, to: NodeId | null, report: Report, done: OnOutcome): void {
   const call = { method: "POST", path: "/v1/cluster/transfer", body: to === null ? {} : { to } };
-  ask(node, call, report, (answer) => done(answer.status === 200 ? "transferred" : endOf(answer)));
+  send(node, call, report, (response) => done(response.status === 200 ? "transferred" : outcomeOf(response)));
 }
 
 function changeCall(change: MembershipChange): Call {
@@ -45,12 +45,12 @@ function changeCall(change: MembershipChange): Call {
 }
 
 /** A 4xx status is a rejection by the leader. For a 5xx status, the outcome is the error code. */
-function endOf(answer: RestAnswer): string {
-  const code = codeOf(answer);
-  return answer.status >= 500 ? code : "refused";
+function outcomeOf(response: RestResponse): string {
+  const code = codeOf(response);
+  return response.status >= 500 ? code : "refused";
 }
 
-function ask(node: SimNode, { method, path, body }: Call, report: Report, done: (answer: RestAnswer) => void): void {
+function send(node: SimNode, { method, path, body }: Call, report: Report, done: (response: RestResponse) => void): void {
   const { process, id } = node;
   if (process === null) return;
   const sent = body === null ? {} : { body: JSON.stringify(body), headers: { "content-type": "application/json" } };
@@ -58,7 +58,7 @@ function ask(node: SimNode, { method, path, body }: Call, report: Report, done: 
     async (response) => {
       try {
         const text = await response.text();
-        done({ status: response.status, headers: response.headers, body: JSON.parse(text) as RestAnswer["body"] });
+        done({ status: response.status, headers: response.headers, body: JSON.parse(text) as RestResponse["body"] });
       } catch (error) {
         report("what the wire says", `${id} to ${method} ${path}: ${messageOf(error)}`);
       }

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Replaced } from "../bundle.ts";
-import { objectionTo, placesOf, readsAs } from "./syntax.ts";
+import { hasSameTokens, matchesOf, syntaxErrorIn } from "./syntax.ts";
 
 /** Replaces the one occurrence of `find` in `file`. The comparison is by tokens, so formatting and comments do not matter. */
 export type Edit = { readonly file: string; readonly find: string; readonly replace: string };
@@ -23,16 +23,17 @@ export function edited(edits: readonly Edit[]): Replaced {
   const sources = new Map<string, string>();
   for (const { file, find, replace } of edits) {
     const text = sources.get(file) ?? readFileSync(join(root, file), "utf8");
-    const places = placesOf(find, text);
-    const [place] = places;
-    if (place === undefined || places.length > 1) throw new Error(`${file} has ${places.length} matches, not one, for: ${find}`);
-    if (readsAs(find, replace)) throw new Error(`the edit does not change ${file}: ${find}`);
-    sources.set(file, text.slice(0, place.start) + replace + text.slice(place.end));
+    const matches = matchesOf(find, text);
+    const [match] = matches;
+    if (match === undefined || matches.length > 1)
+      throw new Error(`${file} has ${matches.length} matches, not one, for: ${find}`);
+    if (hasSameTokens(find, replace)) throw new Error(`the edit does not change ${file}: ${find}`);
+    sources.set(file, text.slice(0, match.start) + replace + text.slice(match.end));
   }
   // A syntax error would fail every test, and so pass for a caught mutant.
   for (const [file, text] of sources) {
-    const objection = objectionTo(text);
-    if (objection !== undefined) throw new Error(`${file} does not compile after the edit: ${objection}`);
+    const syntaxError = syntaxErrorIn(text);
+    if (syntaxError !== undefined) throw new Error(`${file} does not compile after the edit: ${syntaxError}`);
   }
   return sources;
 }

@@ -1,11 +1,11 @@
 import { noneReplaced, type Replaced } from "../bundle.ts";
-import { playWithWorkers } from "../workers.ts";
+import { runWithWorkers } from "../workers.ts";
 
 /** Most mutants are caught by the first few seeds. Which seeds those are changes with the source, so there is a margin. */
 const seedsMax = 120;
 
 async function firstFailure(replaced: Replaced, from: number, seeds: number) {
-  const { failures } = await playWithWorkers({
+  const { failures } = await runWithWorkers({
     workers: 1,
     from,
     arguments: ["--seeds", String(seeds), "--until-failure", "--virtual-seconds", "30"],

@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
-import { objectionTo, placesOf, readsAs } from "./syntax.ts";
+import { hasSameTokens, matchesOf, syntaxErrorIn } from "./syntax.ts";
 
 /** The source text of each match of `piece`. */
 const found = (piece: string, source: string): readonly string[] =>
-  placesOf(piece, source).map(({ start, end }) => source.slice(start, end));
+  matchesOf(piece, source).map(({ start, end }) => source.slice(start, end));
 
 describe("a source fragment", () => {
   test("matches across line breaks, comments, quote styles and trailing commas", () => {
@@ -33,11 +33,11 @@ describe("a source fragment", () => {
 });
 
 test("fragments that differ only in formatting have the same tokens", () => {
-  expect(readsAs("f(a, b)", "f(\n  a,\n  b,\n)")).toBe(true);
-  expect(readsAs("f(a, b)", "f(b, a)")).toBe(false);
+  expect(hasSameTokens("f(a, b)", "f(\n  a,\n  b,\n)")).toBe(true);
+  expect(hasSameTokens("f(a, b)", "f(b, a)")).toBe(false);
 });
 
 test("a syntax error is reported", () => {
-  expect(objectionTo("const a: number = 1;")).toBe(undefined);
-  expect(objectionTo("const a = (1;")).toContain('Expected ")"');
+  expect(syntaxErrorIn("const a: number = 1;")).toBe(undefined);
+  expect(syntaxErrorIn("const a = (1;")).toContain('Expected ")"');
 });

@@ -14,30 +14,30 @@ export type Span = { readonly start: number; readonly end: number };
 const sources = new Map<string, readonly Token[]>();
 
 /** Every match of `piece` in `source`, in order. A fragment without tokens matches nothing. */
-export function placesOf(piece: string, source: string): readonly Span[] {
+export function matchesOf(piece: string, source: string): readonly Span[] {
   const wanted = tokensOf(piece);
   const [first] = wanted;
   if (first === undefined) return [];
   const tokens = sources.get(source) ?? tokensOf(source);
   sources.set(source, tokens);
-  const places: Span[] = [];
+  const matches: Span[] = [];
   for (let from = 0; from + wanted.length <= tokens.length; from++) {
     const last = tokens[from + wanted.length - 1];
     const begins = tokens[from];
     if (begins === undefined || last === undefined) break;
-    if (wanted.every(({ text }, i) => tokens[from + i]?.text === text)) places.push({ start: begins.start, end: last.end });
+    if (wanted.every(({ text }, i) => tokens[from + i]?.text === text)) matches.push({ start: begins.start, end: last.end });
   }
-  return places;
+  return matches;
 }
 
 /** Whether two fragments have the same tokens. */
-export function readsAs(one: string, other: string): boolean {
+export function hasSameTokens(one: string, other: string): boolean {
   const [a, b] = [tokensOf(one), tokensOf(other)];
   return a.length === b.length && a.every(({ text }, i) => text === b[i]?.text);
 }
 
 /** esbuild's syntax error for `source`, or undefined if it compiles. */
-export function objectionTo(source: string): string | undefined {
+export function syntaxErrorIn(source: string): string | undefined {
   try {
     transformSync(source, { loader: "ts", logLevel: "silent" });
     return undefined;

@@ -3,17 +3,17 @@ import type { NodeId } from "../../../src/raft/types.ts";
 import type { GenesisResponse } from "../../../src/transport/genesis.ts";
 import type { NetworkModel } from "./network-model.ts";
 import { callNode } from "./node-calls.ts";
-import type { Spoken } from "./peer-links.ts";
+import type { Envelope } from "./peer-links.ts";
 import type { RandomStreams } from "./random.ts";
 import type { Scheduler } from "./scheduler.ts";
 import type { SimNode } from "./sim-node.ts";
 import { SnapshotLink } from "./snapshot-link.ts";
-import { StreamCalls, type StreamCallsWorld } from "./stream-calls.ts";
+import { StreamDialer, type StreamDialerWorld } from "./stream-dialer.ts";
 
 export type CallsWorld = {
   readonly scheduler: Scheduler;
   readonly streams: RandomStreams;
-  readonly network: () => NetworkModel<Spoken>;
+  readonly network: () => NetworkModel<Envelope>;
   readonly isCalm: () => boolean;
   /** The machine that listens at a node's address. */
   readonly machineOf: (id: NodeId) => SimNode;
@@ -23,13 +23,13 @@ export type CallsWorld = {
  * Peer traffic other than Raft messages: connection setup, snapshot chunks, forwarded API requests and cluster formation queries.
  */
 export class ClusterCalls {
-  readonly streams: StreamCalls;
+  readonly streams: StreamDialer;
   readonly link: SnapshotLink;
   readonly #world: CallsWorld;
 
-  constructor(world: StreamCallsWorld) {
+  constructor(world: StreamDialerWorld) {
     this.#world = world;
-    this.streams = new StreamCalls(world);
+    this.streams = new StreamDialer(world);
     this.link = new SnapshotLink(world, this.streams);
   }
 
@@ -39,17 +39,17 @@ export class ClusterCalls {
   }
 
   /** Queries the identity of the machine at the address of `to`. The response is null if the query fails. */
-  ask(from: SimNode, to: NodeId, answered: (answer: GenesisResponse | null) => void): void {
+  queryIdentity(from: SimNode, to: NodeId, onResponse: (answer: GenesisResponse | null) => void): void {
     const { scheduler, streams, isCalm } = this.#world;
     const network = this.#world.network();
-    const random = streams.folders;
+    const random = streams.directories;
     const machine = this.#world.machineOf(to);
     const fails = (a: SimNode, b: SimNode): boolean => network.isBlocked(a.index, b.index) || (!isCalm() && random.chance(0.1));
-    const silent = (): void => void scheduler.after(random.between(1, 1000), () => answered(null));
+    const silent = (): void => void scheduler.after(random.between(1, 1000), () => onResponse(null));
     scheduler.after(random.exponential(3), () => {
-      const answer = fails(from, machine) ? null : machine.genesisAnswer;
+      const answer = fails(from, machine) ? null : machine.genesisResponse;
       if (answer === null) return silent();
-      scheduler.after(random.exponential(3), () => (fails(machine, from) ? silent() : answered(answer)));
+      scheduler.after(random.exponential(3), () => (fails(machine, from) ? silent() : onResponse(answer)));
     });
   }
 }

@@ -1,9 +1,9 @@
 import type { Membership } from "../../../src/raft/types.ts";
 import type { Invariants } from "../checks/invariants.ts";
-import type { Impostors } from "../faults/impostors.ts";
 import type { Operators } from "../faults/operators.ts";
+import type { StaleNodes } from "../faults/stale-nodes.ts";
 import type { NetworkModel } from "./network-model.ts";
-import type { Spoken } from "./peer-links.ts";
+import type { Envelope } from "./peer-links.ts";
 import type { RandomStreams } from "./random.ts";
 import type { Scheduler } from "./scheduler.ts";
 import type { SimNode } from "./sim-node.ts";
@@ -15,8 +15,8 @@ export interface ClusterView {
   readonly invariants: Invariants;
   /** The initial membership. */
   readonly membership: Membership;
-  readonly network: NetworkModel<Spoken>;
-  readonly impostors: Impostors;
+  readonly network: NetworkModel<Envelope>;
+  readonly staleNodes: StaleNodes;
   readonly operators: Operators;
   readonly nodes: readonly SimNode[];
   /** Nodes that have been started and are not permanently gone. */
@@ -29,7 +29,7 @@ export interface ClusterView {
   /** True once fault injection has ended. */
   readonly calm: boolean;
   /** Announces a fault on `node`, so that probe clients test for its effects. */
-  watchClosely(node: SimNode, durationMs: number): void;
+  probeNode(node: SimNode, durationMs: number): void;
   /** Requests a leadership transfer to `node`. */
   handOver(node: SimNode): void;
   /** The leader with the highest term, if there is one. */

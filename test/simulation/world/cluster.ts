@@ -5,23 +5,23 @@ import { type MemberAddress, type Membership, toNodeId } from "../../../src/raft
 import type { Report } from "../checks/finding.ts";
 import { Invariants } from "../checks/invariants.ts";
 import { TermLeaders } from "../checks/term-leaders.ts";
+import { BulkWriters } from "../clients/bulk-writers.ts";
 import { ClientPort } from "../clients/client-port.ts";
-import { Hoarders } from "../clients/hoarders.ts";
-import { Ambushes } from "../faults/ambushes.ts";
 import { BlockedThreads } from "../faults/blocked-threads.ts";
-import { FolderKeepers } from "../faults/folder-keepers.ts";
-import { Impostors, impostorsMax } from "../faults/impostors.ts";
-import { Liars } from "../faults/liars.ts";
+import { DirectoryFaults } from "../faults/directory-faults.ts";
+import { FaultyPeers } from "../faults/faulty-peers.ts";
+import { NonMembers } from "../faults/non-members.ts";
 import { addressOf, Operators } from "../faults/operators.ts";
 import type { Fault, RunOptions } from "../faults/plan.ts";
-import { Strangers } from "../faults/strangers.ts";
+import { StaleNodes, staleNodesMax } from "../faults/stale-nodes.ts";
+import { TargetedFaults } from "../faults/targeted-faults.ts";
 import { ClusterCalls } from "./cluster-calls.ts";
 import type { ClusterView } from "./cluster-view.ts";
+import type { DirectoryCluster } from "./data-directory.ts";
 import { calmDisk } from "./disk-model.ts";
-import type { FolderCluster } from "./folder.ts";
 import { calmNetwork, drawPartition, NetworkModel, noPartition } from "./network-model.ts";
 import { type NodeWorld, noChecks } from "./node-world.ts";
-import type { Spoken } from "./peer-links.ts";
+import type { Envelope } from "./peer-links.ts";
 import { type RandomStreams, randomStreams } from "./random.ts";
 import { recode } from "./recode.ts";
 import { Scheduler } from "./scheduler.ts";
@@ -33,10 +33,10 @@ export class Cluster implements ClusterView {
   readonly scheduler: Scheduler;
   readonly streams: RandomStreams;
   readonly nodes: readonly SimNode[];
-  readonly network: NetworkModel<Spoken>;
-  readonly impostors: Impostors;
+  readonly network: NetworkModel<Envelope>;
+  readonly staleNodes: StaleNodes;
   /** The identity of the formed cluster, or null before formation. */
-  cluster: FolderCluster | null = null;
+  cluster: DirectoryCluster | null = null;
   readonly invariants: Invariants;
   readonly membership: Membership;
   /** The index of the first node that is not an initial member. */
@@ -45,13 +45,13 @@ export class Cluster implements ClusterView {
   readonly heartbeatMs: number;
   readonly clients: ClientPort;
   readonly operators: Operators;
-  readonly folderKeepers: FolderKeepers;
-  readonly strangers: Strangers;
-  readonly liars: Liars;
-  readonly hoarders: Hoarders;
+  readonly directoryFaults: DirectoryFaults;
+  readonly nonMembers: NonMembers;
+  readonly faultyPeers: FaultyPeers;
+  readonly bulkWriters: BulkWriters;
   /** Listeners for targeted faults. Each receives the affected node and the fault's duration. */
-  readonly onStrike: ((node: SimNode, durationMs: number) => void)[] = [];
-  readonly ambushes: Ambushes;
+  readonly onTargetedFault: ((node: SimNode, durationMs: number) => void)[] = [];
+  readonly targetedFaults: TargetedFaults;
   readonly threads = new BlockedThreads(this);
   readonly counts = { partitions: 0, stalls: 0, clogs: 0, powerLosses: 0 };
   readonly calls: ClusterCalls;
@@ -89,19 +89,19 @@ export class Cluster implements ClusterView {
       network: () => this.network,
       invariants: () => this.invariants,
       firstMembers: voters.map((id) => ({ id, ...addressOf(id) })),
-      hasLiars: () => this.liars.lied,
-      ask: (from, to, answered) => this.calls.ask(from, to, answered),
+      hasFaultyPeers: () => this.faultyPeers.hasSent,
+      queryIdentity: (from, to, answered) => this.calls.queryIdentity(from, to, answered),
       onOpen: (node, cluster) => this.#onOpen(node, cluster),
       onRefused: (node, why) => this.#onRefused(node, why),
       isMuted: false,
-      onRole: (node, told) => {
-        this.#termLeaders.note(node.id, told);
-        this.ambushes.onRole(node, told.role);
+      onRole: (node, change) => {
+        this.#termLeaders.note(node.id, change);
+        this.targetedFaults.onRole(node, change.role);
       },
       callNode: (from, call) => this.calls.callNode(from, call),
       link: () => this.calls.link,
       calls: () => this.calls.streams,
-      strikes: () => !this.#calm,
+      injectsFaults: () => !this.#calm,
     };
     this.nodes = ids.map((id, index) => new SimNode(index, id, nodeWorld));
     this.invariants = new Invariants({
@@ -110,23 +110,23 @@ export class Cluster implements ClusterView {
       report: world.report,
       nowMs: () => this.scheduler.nowMs,
     });
-    const tell = (line: string): void => this.#trace.tell(this.scheduler.nowMs, line);
-    this.impostors = new Impostors({
+    const log = (line: string): void => this.#trace.log(this.scheduler.nowMs, line);
+    this.staleNodes = new StaleNodes({
       nodes: this.nodes,
       nodeWorld: {
         ...nodeWorld,
         invariants: () => noChecks,
-        report: (_, detail) => tell(detail),
+        report: (_, detail) => log(detail),
         onRole: () => undefined,
         isMuted: true,
       },
-      random: this.streams.folders,
-      forget: (node) => this.folderKeepers.forget(node),
-      tell,
+      random: this.streams.directories,
+      forget: (node) => this.directoryFaults.forget(node),
+      log,
       report: world.report,
     });
-    this.strangers = new Strangers(world.report);
-    this.liars = new Liars(() => this.living, tell);
+    this.nonMembers = new NonMembers(world.report);
+    this.faultyPeers = new FaultyPeers(() => this.living, log);
     this.calls = new ClusterCalls({
       scheduler: this.scheduler,
       streams: this.streams,
@@ -134,9 +134,9 @@ export class Cluster implements ClusterView {
       isCalm: () => this.#calm,
       machineOf: (id) => this.machineAt(this.numberOf(id)),
       nodes: this.nodes,
-      pretending: () => this.impostors.pretending,
-      isUnseen: (run, by) => this.impostors.isUnseen(run, by),
-      onVerdict: (by, run, admission) => this.impostors.onVerdict(by, run, admission),
+      runningStaleNodes: () => this.staleNodes.runningStaleNodes,
+      isUndetectable: (run, by) => this.staleNodes.isUndetectable(run, by),
+      onPeerDecision: (by, run, admission) => this.staleNodes.onPeerDecision(by, run, admission),
       dialEveryMs: this.electionMs / 2,
     });
     this.network = new NetworkModel(
@@ -145,20 +145,20 @@ export class Cluster implements ClusterView {
         random: this.streams.net,
         numberOf: (id) => this.machineAt(this.numberOf(id)).index,
         deliver: (to, message, from) => {
-          this.strangers.overhear(message);
+          this.nonMembers.record(message);
           const machine = this.#machine(to);
-          if (machine.process === null) from.speaker.lost(from.stream);
+          if (machine.process === null) from.senderLinks.lost(from.stream);
           else machine.receive(message, from);
         },
         unreachable: (reporter, message) => this.#machine(reporter).unreachable(message.to),
         handsOver: (from) => this.operators.handsOver(from),
         recode: (message) => recode(message, world.report),
       },
-      { rates: options.network, nodesMax: ids.length + impostorsMax },
+      { rates: options.network, nodesMax: ids.length + staleNodesMax },
     );
-    this.ambushes = new Ambushes(this);
-    this.operators = new Operators(this, tell, options.wire ? world.report : null);
-    this.folderKeepers = new FolderKeepers(this, tell);
+    this.targetedFaults = new TargetedFaults(this);
+    this.operators = new Operators(this, log, options.wire ? world.report : null);
+    this.directoryFaults = new DirectoryFaults(this, log);
     const clientWorld = { scheduler: this.scheduler, random: this.streams.workload, rest: options.wire };
     this.clients = world.before?.clients ?? new ClientPort(clientWorld, world.report);
     this.clients.goTo({
@@ -166,11 +166,11 @@ export class Cluster implements ClusterView {
       machineAt: (node) => (this.nodes[node] === undefined ? undefined : this.machineAt(node)),
       loss: () => this.#clientLoss,
     });
-    this.hoarders = new Hoarders({ port: this.clients, report: world.report });
+    this.bulkWriters = new BulkWriters({ port: this.clients, report: world.report });
   }
 
-  watchClosely(node: SimNode, durationMs: number): void {
-    for (const look of this.onStrike) look(node, durationMs);
+  probeNode(node: SimNode, durationMs: number): void {
+    for (const listener of this.onTargetedFault) listener(node, durationMs);
   }
 
   handOver(node: SimNode): void {
@@ -187,7 +187,7 @@ export class Cluster implements ClusterView {
   inflict(fault: Fault): void {
     if (this.#calm) return;
     const { nowMs } = this.scheduler;
-    this.#trace.tell(nowMs, `fault ${JSON.stringify(fault)}`);
+    this.#trace.log(nowMs, `fault ${JSON.stringify(fault)}`);
     switch (fault.kind) {
       case "crash":
         this.#target(fault.node)?.crash(fault);
@@ -235,13 +235,13 @@ export class Cluster implements ClusterView {
         this.clients.crowd(fault, randomStreams(fault.salt).workload);
         return;
       case "hoard":
-        this.hoarders.begin(fault);
+        this.bulkWriters.begin(fault);
         return;
       case "strangers":
-        this.strangers.speak(this.living, fault);
+        this.nonMembers.send(this.living, fault);
         return;
       case "lies":
-        this.liars.speak(fault);
+        this.faultyPeers.send(fault);
         return;
       case "wipe":
       case "forget":
@@ -249,10 +249,10 @@ export class Cluster implements ClusterView {
       case "backup":
       case "restore":
       case "clone":
-        this.folderKeepers.act(fault);
+        this.directoryFaults.act(fault);
         return;
       case "ambush":
-        this.ambushes.add(fault);
+        this.targetedFaults.add(fault);
         return;
       case "transfer":
       case "membership":
@@ -265,9 +265,9 @@ export class Cluster implements ClusterView {
   }
 
   /** Permanently ends all faults within `core` and restarts its nodes. The other nodes are crashed or partitioned away. */
-  calmDown(core: ReadonlySet<number>): void {
+  endFaults(core: ReadonlySet<number>): void {
     this.#calm = true;
-    this.ambushes.end();
+    this.targetedFaults.end();
     this.#clientLoss = 0;
     this.network.setRates(calmNetwork);
     this.network.unclogAll();
@@ -280,7 +280,7 @@ export class Cluster implements ClusterView {
         else if (this.streams.threads.chance(0.5)) this.threads.signal(node, () => !this.#isHealed);
         continue;
       }
-      this.#calmNode(node);
+      this.#healNode(node);
     }
   }
 
@@ -288,7 +288,7 @@ export class Cluster implements ClusterView {
   healAll(): void {
     this.#isHealed = true;
     this.network.setPartition(noPartition);
-    for (const node of this.nodes) if (node.known) this.#calmNode(node);
+    for (const node of this.nodes) if (node.known) this.#healNode(node);
   }
 
   get calm(): boolean {
@@ -299,7 +299,7 @@ export class Cluster implements ClusterView {
     return this.nodes.filter((node) => node.known && !node.gone);
   }
 
-  #calmNode(node: SimNode): void {
+  #healNode(node: SimNode): void {
     node.disk.setRates(calmDisk);
     node.disk.endStall();
     node.disarm();
@@ -313,13 +313,13 @@ export class Cluster implements ClusterView {
     const durationMs = loop.times * (loop.upMs + loop.downMs);
     const late = { durationMs, lateMs: loop.downMs + loop.upMs / 2 };
     for (const peer of this.living) if (peer !== node) this.network.straggle({ from: peer.index, to: node.index, ...late });
-    const strike = (left: number): void => {
+    const crash = (left: number): void => {
       if (this.#calm || left === 0) return;
       node.crash({ downMs: loop.downMs });
-      this.watchClosely(node, loop.downMs + loop.upMs);
-      this.scheduler.after(loop.downMs + loop.upMs, () => strike(left - 1));
+      this.probeNode(node, loop.downMs + loop.upMs);
+      this.scheduler.after(loop.downMs + loop.upMs, () => crash(left - 1));
     };
-    strike(loop.times);
+    crash(loop.times);
   }
 
   #target(node: number): SimNode | null {
@@ -330,7 +330,7 @@ export class Cluster implements ClusterView {
     this.counts.partitions++;
     const numbers = this.living.map((node) => node.index);
     const partition = drawPartition(numbers, randomStreams(fault.salt).net);
-    this.#trace.tell(this.scheduler.nowMs, `partition ${partition.name}`);
+    this.#trace.log(this.scheduler.nowMs, `partition ${partition.name}`);
     this.network.setPartition(partition);
     this.scheduler.after(fault.durationMs, () => {
       if (!this.#calm) this.network.setPartition(noPartition);
@@ -339,31 +339,31 @@ export class Cluster implements ClusterView {
 
   /** Whether every initial member has joined the cluster or is permanently gone. */
   get formed(): boolean {
-    return this.nodes.slice(0, this.spareFrom).every((node) => node.gone || node.folder.cluster !== null);
+    return this.nodes.slice(0, this.spareFrom).every((node) => node.gone || node.directory.cluster !== null);
   }
 
   /** Permanently stops all machines. */
   end(): void {
     this.calls.streams.end();
-    for (const node of [...this.nodes, ...this.impostors.pretending]) node.retire();
+    for (const node of [...this.nodes, ...this.staleNodes.runningStaleNodes]) node.retire();
   }
 
   /** The machine that listens at the address of the node with this index. */
   machineAt(index: number): SimNode {
-    return this.impostors.listeningFor(at(this.nodes, index));
+    return this.staleNodes.listeningFor(at(this.nodes, index));
   }
 
   #machine(index: number): SimNode {
-    return this.nodes[index] ?? this.impostors.machine(index) ?? at(this.nodes, index);
+    return this.nodes[index] ?? this.staleNodes.machine(index) ?? at(this.nodes, index);
   }
 
-  #onOpen(node: SimNode, cluster: FolderCluster): void {
-    this.#trace.tell(this.scheduler.nowMs, `${node.id} on ${node.folder.instanceId} belongs to ${cluster.clusterId}`);
+  #onOpen(node: SimNode, cluster: DirectoryCluster): void {
+    this.#trace.log(this.scheduler.nowMs, `${node.id} on ${node.directory.instanceId} belongs to ${cluster.clusterId}`);
     // A lagging member may accept a node with a different data directory. Members that have applied the first registration ignore
     // that node.
-    const knows = ({ genesisAnswer: it }: SimNode) => it?.kind !== "established" || own(it.instances, node.id) !== undefined;
-    if (this.nodes.every(knows) && !["own", "second"].includes(node.folder.nature))
-      this.#world.report("copies kept out", `${node.id} takes part on a ${node.folder.nature} folder`);
+    const knows = ({ genesisResponse: it }: SimNode) => it?.kind !== "established" || own(it.instances, node.id) !== undefined;
+    if (this.nodes.every(knows) && !["own", "second"].includes(node.directory.origin))
+      this.#world.report("copies kept out", `${node.id} takes part on a ${node.directory.origin} folder`);
     this.cluster ??= cluster;
     const { clusterId } = this.cluster;
     if (clusterId !== cluster.clusterId)
@@ -373,7 +373,7 @@ export class Cluster implements ClusterView {
   #onRefused(node: SimNode, why: string): void {
     // A node that has been down since before formation may have been removed in the meantime.
     const isRemoved = this.nodes.some((other) => other.alive && other.committedMembership?.removed.includes(node.id));
-    if (node.folder.nature !== "own" || isRemoved) return;
+    if (node.directory.origin !== "own" || isRemoved) return;
     this.#world.report("one cluster formed", `${node.id} is healthy and was refused for good: ${why}`);
   }
 

@@ -54,7 +54,7 @@ export type InstallBatch = Parameters<Disk["installSnapshot"]>[0];
 export type DiskStart = { readonly base: SnapshotMeta };
 
 type Slot = "log" | "tables";
-type Underway = { readonly carryOut: () => void; readonly timer: Timer | null; readonly end: () => void };
+type WriteInFlight = { readonly execute: () => void; readonly timer: Timer | null; readonly end: () => void };
 
 const slots: readonly Slot[] = ["log", "tables"];
 
@@ -76,14 +76,14 @@ export class DiskModel implements Disk {
   #isInstalling = false;
   #rates: DiskRates;
   #hardState: HardState = { currentTerm: toTerm(0), votedFor: null, lostLog: null };
-  readonly #underway: Record<Slot, Underway | null> = { log: null, tables: null };
+  readonly #inFlight: Record<Slot, WriteInFlight | null> = { log: null, tables: null };
   #stalledUntilMs = 0;
   /** Pending `work` calls: the completion callback and timer of each. */
   readonly #working = new Map<() => void, Timer>();
   /** The tables before their last transaction. Kept only after `keepBefore`. */
   #before: Pick<StateImage, "tables" | "hash"> | null = null;
   #keepsBefore = false;
-  #willTakeBack = false;
+  #willRollBack = false;
 
   constructor(world: DiskWorld, options: { readonly start: DiskStart; readonly rates: DiskRates }) {
     this.#world = world;
@@ -114,7 +114,7 @@ export class DiskModel implements Disk {
   }
 
   get isWriting(): boolean {
-    return this.#underway.log !== null || this.#underway.tables !== null;
+    return this.#inFlight.log !== null || this.#inFlight.tables !== null;
   }
 
   setRates(rates: DiskRates): void {
@@ -158,16 +158,16 @@ export class DiskModel implements Disk {
       this.#working.set(end, scheduler.after(1, end));
     }
     for (const slot of slots) {
-      const underway = this.#underway[slot];
-      if (underway === null || underway.timer === null) continue;
-      scheduler.cancel(underway.timer);
-      this.#underway[slot] = { ...underway, timer: scheduler.after(1, underway.end) };
+      const inFlight = this.#inFlight[slot];
+      if (inFlight === null || inFlight.timer === null) continue;
+      scheduler.cancel(inFlight.timer);
+      this.#inFlight[slot] = { ...inFlight, timer: scheduler.after(1, inFlight.end) };
     }
   }
 
   /** Corrupts the entry at `index`, if the log has it. */
-  rot(index: number): void {
-    this.#image.rotten.add(index);
+  corrupt(index: number): void {
+    this.#image.corrupted.add(index);
   }
 
   /**
@@ -184,8 +184,8 @@ export class DiskModel implements Disk {
   }
 
   /** Whether the log has a corrupted entry, detected or not. */
-  get isRotten(): boolean {
-    return this.#image.rotten.size > 0;
+  get isCorrupted(): boolean {
+    return this.#image.corrupted.size > 0;
   }
 
   /** Until the next start, keeps the tables as they were before each transaction. */
@@ -194,16 +194,16 @@ export class DiskModel implements Disk {
   }
 
   /** After a crash, makes the next start lose the last table transaction. Returns false if no earlier version was kept. */
-  takeBackLast(): boolean {
-    this.#willTakeBack = this.#before !== null;
-    return this.#willTakeBack;
+  rollBackLast(): boolean {
+    this.#willRollBack = this.#before !== null;
+    return this.#willRollBack;
   }
 
   /** Called at startup, before any read. Applies a pending rollback and returns whether there was one. */
   open(): boolean {
-    const before = this.#willTakeBack ? this.#before : null;
+    const before = this.#willRollBack ? this.#before : null;
     this.#keepsBefore = false;
-    this.#willTakeBack = false;
+    this.#willRollBack = false;
     this.#before = null;
     if (before === null) return false;
     this.#tables = before.tables;
@@ -222,7 +222,7 @@ export class DiskModel implements Disk {
   installSnapshot(batch: InstallBatch, done: () => void): void {
     const image = this.#received;
     assert(image !== null, "no snapshot was received");
-    assert(this.#underway.tables === null, "a snapshot is installed while the tables are written");
+    assert(this.#inFlight.tables === null, "a snapshot is installed while the tables are written");
     this.#isInstalling = true;
     this.#begin("log", () => this.#install(image, batch), done);
   }
@@ -262,21 +262,21 @@ export class DiskModel implements Disk {
   /** Keeps or loses each write in flight at random, and discards a snapshot that is not installed yet. */
   crash(): void {
     for (const slot of slots) {
-      const underway = this.#underway[slot];
-      this.#underway[slot] = null;
-      if (underway === null) continue;
-      if (underway.timer !== null) this.#world.scheduler.cancel(underway.timer);
+      const inFlight = this.#inFlight[slot];
+      this.#inFlight[slot] = null;
+      if (inFlight === null) continue;
+      if (inFlight.timer !== null) this.#world.scheduler.cancel(inFlight.timer);
       if (this.#world.random.chance(0.5)) {
         this.counts.keptAtCrash++;
-        underway.carryOut();
+        inFlight.execute();
       } else this.counts.lostAtCrash++;
     }
     this.#isInstalling = false;
     this.#received = null;
   }
 
-  #begin(slot: Slot, carryOut: () => void, done: () => void): void {
-    assert(this.#underway[slot] === null, `one write of the ${slot} at a time`);
+  #begin(slot: Slot, execute: () => void, done: () => void): void {
+    assert(this.#inFlight[slot] === null, `one write of the ${slot} at a time`);
     assert(!this.#isInstalling || slot === "log", "the tables are written while a snapshot is installed");
     const { scheduler, random } = this.#world;
     const rates = this.#rates;
@@ -288,26 +288,26 @@ export class DiskModel implements Disk {
     }
     const fails = random.chance(rates.failure);
     const endsAtMs = Math.max(scheduler.nowMs + latencyMs, this.#stalledUntilMs);
-    const end = (): void => this.#end(slot, carryOut, fails ? null : done);
-    this.#underway[slot] = { carryOut, timer: scheduler.after(endsAtMs - scheduler.nowMs, end), end };
+    const end = (): void => this.#end(slot, execute, fails ? null : done);
+    this.#inFlight[slot] = { execute, timer: scheduler.after(endsAtMs - scheduler.nowMs, end), end };
   }
 
-  #end(slot: Slot, carryOut: () => void, done: (() => void) | null): void {
+  #end(slot: Slot, execute: () => void, done: (() => void) | null): void {
     // A stall that began after the write was issued delays it too.
     const { scheduler } = this.#world;
     if (this.#stalledUntilMs > scheduler.nowMs) {
-      const end = (): void => this.#end(slot, carryOut, done);
-      this.#underway[slot] = { carryOut, timer: scheduler.after(this.#stalledUntilMs - scheduler.nowMs, end), end };
+      const end = (): void => this.#end(slot, execute, done);
+      this.#inFlight[slot] = { execute, timer: scheduler.after(this.#stalledUntilMs - scheduler.nowMs, end), end };
       return;
     }
     if (done === null) {
       this.counts.failed++;
-      this.#underway[slot] = { carryOut, timer: null, end: () => undefined };
+      this.#inFlight[slot] = { execute, timer: null, end: () => undefined };
       this.#world.failed("write failed: EIO");
       return;
     }
-    this.#underway[slot] = null;
-    carryOut();
+    this.#inFlight[slot] = null;
+    execute();
     done();
   }
 
@@ -328,7 +328,7 @@ export class DiskModel implements Disk {
     this.#world.beforeLogWrite(write);
     if (write.hardState !== undefined) this.#hardState = write.hardState;
     if (write.entries.length > 0) this.#image.replaceFrom(write.entries);
-    if (write.compactTo !== undefined) this.#image.cutTo(write.compactTo);
+    if (write.compactTo !== undefined) this.#image.compactTo(write.compactTo);
     this.#world.afterLogWrite(write);
   }
 

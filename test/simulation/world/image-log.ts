@@ -15,7 +15,7 @@ import { CorruptRecord } from "../../../src/storage/errors.ts";
 export class ImageLog implements LogReader {
   base: SnapshotMeta;
   entriesHeld: Entry[] = [];
-  readonly rotten = new Set<number>();
+  readonly corrupted = new Set<number>();
   /** The same log without corruption, for the checks. */
   readonly bare: LogReader;
 
@@ -58,26 +58,26 @@ export class ImageLog implements LogReader {
     for (const entry of entries) {
       assert(entry.index === this.lastIndex + 1, `entry ${entry.index} after ${this.lastIndex}`);
       this.entriesHeld.push(entry);
-      this.rotten.delete(entry.index);
+      this.corrupted.delete(entry.index);
     }
   }
 
   replaceAll(base: SnapshotMeta): void {
     this.base = base;
     this.entriesHeld = [];
-    this.rotten.clear();
+    this.corrupted.clear();
   }
 
-  cutTo(base: SnapshotMeta): void {
+  compactTo(base: SnapshotMeta): void {
     const count = base.lastIncludedIndex - this.base.lastIncludedIndex;
     assert(count >= 0, `cut to ${base.lastIncludedIndex} below ${this.base.lastIncludedIndex}`);
     this.entriesHeld = this.entriesHeld.slice(count);
     this.base = base;
-    for (const index of this.rotten) if (index <= base.lastIncludedIndex) this.rotten.delete(index);
+    for (const index of this.corrupted) if (index <= base.lastIncludedIndex) this.corrupted.delete(index);
   }
 
   #entry(index: number): Entry | undefined {
-    if (this.rotten.size > 0 && this.rotten.has(index)) throw new CorruptRecord("log", index, "its checksum is wrong");
+    if (this.corrupted.size > 0 && this.corrupted.has(index)) throw new CorruptRecord("log", index, "its checksum is wrong");
     return this.entriesHeld[index - this.base.lastIncludedIndex - 1];
   }
 }

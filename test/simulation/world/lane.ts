@@ -5,7 +5,7 @@ type LaneWorld = { readonly after: (delayMs: number, run: () => void) => void; r
 export class Lane {
   readonly #world: LaneWorld;
   /** Arrival times alone would not preserve the order, because floating-point rounding can swap two of them. */
-  readonly #onTheWay: (() => void)[] = [];
+  readonly #inFlight: (() => void)[] = [];
   #lastAtMs = 0;
 
   constructor(world: LaneWorld) {
@@ -16,7 +16,7 @@ export class Lane {
   send(delayMs: number, arrive: () => void): void {
     const nowMs = this.#world.nowMs();
     this.#lastAtMs = Math.max(this.#lastAtMs, nowMs + delayMs);
-    this.#onTheWay.push(arrive);
-    this.#world.after(this.#lastAtMs - nowMs, () => this.#onTheWay.shift()?.());
+    this.#inFlight.push(arrive);
+    this.#world.after(this.#lastAtMs - nowMs, () => this.#inFlight.shift()?.());
   }
 }

@@ -105,9 +105,9 @@ describe("virtual time", () => {
   });
 
   test("the trace hash depends on the order of events and not on detail lines", () => {
-    const hash = (lines: readonly string[], wholeStory: boolean): string => {
-      const trace = new Trace({ wholeStory });
-      for (const line of lines) trace.tell(0, line);
+    const hash = (lines: readonly string[], fullTrace: boolean): string => {
+      const trace = new Trace({ fullTrace });
+      for (const line of lines) trace.log(0, line);
       trace.detail(0, () => "more");
       return trace.hash();
     };
@@ -329,7 +329,7 @@ describe("the disk", () => {
   test("reading a corrupted entry throws until it is overwritten", () => {
     const { model } = disk(1, {});
     model.seed(logWrite([entry(1, 1), entry(2, 1)]));
-    model.rot(2);
+    model.corrupt(2);
     expect(() => model.log.term(toLogIndex(2))).toThrow("corrupt record in log at 2");
     expect(model.log.term(toLogIndex(1))).toBe(1);
     model.seed(logWrite([entry(2, 2)]));

@@ -6,7 +6,7 @@ import type { CallsWorld } from "./cluster-calls.ts";
 import type { SimNode } from "./sim-node.ts";
 
 const delayMsMean = 2;
-const lossOfAnswers = 0.05;
+const responseLossRate = 0.05;
 
 /** Sends a request from `from` to `call.url`, whose host name is a node id. Settles within the call's timeout. */
 export function callNode(world: CallsWorld, from: SimNode, call: NodeCall): ReturnType<CallNode> {
@@ -36,11 +36,11 @@ export function callNode(world: CallsWorld, from: SimNode, call: NodeCall): Retu
       const request = new Request(call.url + path, { method, headers, signal: hangUp.signal, ...body });
       process.api
         .fetch(request)
-        .then(async (response) => answerOf(response, await response.text()))
+        .then(async (response) => responseOf(response, await response.text()))
         .then(
-          (answer) => {
-            if (isCut() || (!isCalm() && streams.net.chance(lossOfAnswers))) return;
-            later(() => settle(ok(answer)));
+          (result) => {
+            if (isCut() || (!isCalm() && streams.net.chance(responseLossRate))) return;
+            later(() => settle(ok(result)));
           },
           () => later(() => settle(err({ wasSent }))),
         );
@@ -48,7 +48,7 @@ export function callNode(world: CallsWorld, from: SimNode, call: NodeCall): Retu
   });
 }
 
-function answerOf({ status, headers }: Response, body: string): NodeResponse {
+function responseOf({ status, headers }: Response, body: string): NodeResponse {
   const kept = ["content-type", "retry-after"].flatMap((name) => {
     const value = headers.get(name);
     return value === null ? [] : [name, value];

@@ -21,7 +21,7 @@ export function diskOf<Node extends Machine>(node: Node, world: NodeWorld<Node>)
       afterTablesWrite: (writes) => invariants().afterTablesWrite(node, writes),
       afterInstall: (snapshot, batch) => invariants().afterInstall(node, snapshot, batch),
       failed: (why) => {
-        trace.tell(scheduler.nowMs, `${node.id} dies: ${why}`);
+        trace.log(scheduler.nowMs, `${node.id} dies: ${why}`);
         node.crash({ downMs: streams.disk.magnitude(10, 5000) });
       },
     },

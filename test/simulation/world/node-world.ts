@@ -7,23 +7,23 @@ import type { KeyholdNode, NodeOptions } from "../../../src/service/node.ts";
 import type { FirstMember, GenesisResponse } from "../../../src/transport/genesis.ts";
 import type { Report } from "../checks/finding.ts";
 import type { Invariants } from "../checks/invariants.ts";
-import { stateBytesOf } from "../faults/filling.ts";
 import type { RunOptions } from "../faults/plan.ts";
-import type { FolderCluster } from "./folder.ts";
+import { stateBytesOf } from "../faults/quota-pressure.ts";
+import type { DirectoryCluster } from "./data-directory.ts";
 import type { NetworkModel } from "./network-model.ts";
-import type { PeerLinks, SimRun, Spoken } from "./peer-links.ts";
-import type { PlayedTransfer } from "./played-transfer.ts";
+import type { Envelope, PeerLinks, SimIncarnation } from "./peer-links.ts";
 import type { RandomStreams } from "./random.ts";
 import type { Scheduler } from "./scheduler.ts";
 import type { ServiceCalls } from "./service-calls.ts";
 import type { SimApi } from "./sim-api.ts";
+import type { SimTransfer } from "./sim-transfer.ts";
 import type { SnapshotLink } from "./snapshot-link.ts";
-import type { StreamCalls } from "./stream-calls.ts";
+import type { StreamDialer } from "./stream-dialer.ts";
 import type { Trace } from "./trace.ts";
 
 /** One process on a simulated machine. */
 export type Process = {
-  readonly run: SimRun;
+  readonly run: SimIncarnation;
   /** Its inbound and outbound peer streams. */
   readonly links: PeerLinks;
   readonly service: KeyholdNode;
@@ -36,7 +36,7 @@ export type Process = {
   alive: boolean;
   /** Crashes the process after it has read corrupted data. */
   readonly onFatal: (error: unknown) => void;
-  readonly transfer: PlayedTransfer;
+  readonly transfer: SimTransfer;
   /** Called when the process exits. */
   readonly onGone: Set<() => void>;
   /** Stops as on SIGTERM: every pending call gets a response. */
@@ -46,7 +46,7 @@ export type Process = {
 };
 
 /** Reported when a node's role, term or leader changes. */
-export type Told = { readonly role: Role; readonly term: Term; readonly leaderId: NodeId | null };
+export type RoleChange = { readonly role: Role; readonly term: Term; readonly leaderId: NodeId | null };
 
 export type NodeWorld<Node> = {
   readonly scheduler: Scheduler;
@@ -55,16 +55,16 @@ export type NodeWorld<Node> = {
   readonly options: RunOptions;
   readonly membership: Membership;
   readonly firstMembers: readonly FirstMember[];
-  readonly network: () => NetworkModel<Spoken>;
+  readonly network: () => NetworkModel<Envelope>;
   readonly invariants: () => NodeChecks;
   readonly report: Report;
-  readonly onRole: (node: Node, told: Told) => void;
+  readonly onRole: (node: Node, change: RoleChange) => void;
   /** Whether faulty peers have sent messages. If so, the protocol errors that they cause are expected. */
-  readonly hasLiars: () => boolean;
+  readonly hasFaultyPeers: () => boolean;
   /** Queries the identity of the machine at a node's address. */
-  readonly ask: (from: Node, to: NodeId, answered: (answer: GenesisResponse | null) => void) => void;
+  readonly queryIdentity: (from: Node, to: NodeId, answered: (answer: GenesisResponse | null) => void) => void;
   /** The node has formed or joined its cluster. */
-  readonly onOpen: (node: Node, cluster: FolderCluster) => void;
+  readonly onOpen: (node: Node, cluster: DirectoryCluster) => void;
   /** The node was permanently rejected. */
   readonly onRefused: (node: Node, why: string) => void;
   /** Sends a request from the API of `from` to another node's API. */
@@ -72,9 +72,9 @@ export type NodeWorld<Node> = {
   /** True for stale nodes: they connect to peers, but their messages are dropped (`faults/stale-nodes.ts`). */
   readonly isMuted: boolean;
   readonly link: () => SnapshotLink;
-  readonly calls: () => StreamCalls;
+  readonly calls: () => StreamDialer;
   /** Whether fault injection is still active. */
-  readonly strikes: () => boolean;
+  readonly injectsFaults: () => boolean;
 };
 
 /** The checks that observe each step of a node. Stale nodes use `noChecks`. */
@@ -199,9 +199,13 @@ export function messageOf(error: unknown): string {
  * Reports a protocol error unless it is expected. Correct nodes cause one only if they are not members yet or any more.
  * Non-members and faulty peers cause the other expected errors.
  */
-export function reportFault(world: Pick<NodeWorld<never>, "report" | "hasLiars">, id: NodeId, fault: ProtocolError): void {
+export function reportProtocolError(
+  world: Pick<NodeWorld<never>, "report" | "hasFaultyPeers">,
+  id: NodeId,
+  fault: ProtocolError,
+): void {
   if (fault.kind === "messageRefused" && ["notMember", "removed", "notForThisNode"].includes(fault.reason)) return;
-  const ofLiars = ["secondLeader", "notLeader", "beyondOwnLog", "fallingTime"];
-  if (fault.kind === "messageRefused" && ofLiars.includes(fault.reason) && world.hasLiars()) return;
+  const ofFaultyPeers = ["secondLeader", "notLeader", "beyondOwnLog", "fallingTime"];
+  if (fault.kind === "messageRefused" && ofFaultyPeers.includes(fault.reason) && world.hasFaultyPeers()) return;
   world.report("honest members raise no protocol fault", `${id} objects to what it hears: ${JSON.stringify(fault)}`);
 }

@@ -5,30 +5,30 @@ import type { PeerDecision, PeerIncarnation } from "../../../src/transport/incar
 import { IncarnationExchange } from "../../../src/transport/incarnation-exchange.ts";
 
 /** One incarnation of a machine, as it presents itself to peers. */
-export type SimRun = PeerIncarnation & { readonly index: number };
+export type SimIncarnation = PeerIncarnation & { readonly index: number };
 
 /** An incarnation report sent on a stream. Each report includes the earlier ones. */
 type SentReport = { readonly number: number; readonly report: readonly PeerIncarnation[] };
 
 /** A stream between two incarnations. It stays open until one of them exits or stops accepting the other. */
-export type SimStream = { readonly from: SimRun; readonly to: SimRun; sent: SentReport | null; received: number };
+export type SimStream = { readonly from: SimIncarnation; readonly to: SimIncarnation; sent: SentReport | null; received: number };
 
 /** Accompanies a message: its stream, and the last incarnation report sent on that stream. */
-export type Spoken = {
+export type Envelope = {
   readonly index: number;
   readonly stream: SimStream;
   readonly sent: SentReport | null;
-  readonly speaker: PeerLinks;
+  readonly senderLinks: PeerLinks;
 };
 
 type LinksWorld = Pick<PeerCheckerOptions, "records" | "peerTimeoutMs" | "onOutdated"> & {
   readonly nowMs: () => number;
   readonly service: () => KeyholdNode;
   /** Whether another process with the same node id is connected and accepted. */
-  readonly isAliveElsewhere: (run: SimRun) => boolean;
+  readonly isAliveElsewhere: (run: SimIncarnation) => boolean;
   readonly onFirstContact: () => void;
   /** Delivers an incarnation report to the peer. */
-  readonly carry: (spoken: Spoken) => void;
+  readonly carry: (envelope: Envelope) => void;
   /** A message for the peer was dropped. */
   readonly onDropped: (peer: NodeId) => void;
 };
@@ -38,17 +38,17 @@ type LinksWorld = Pick<PeerCheckerOptions, "records" | "peerTimeoutMs" | "onOutd
  * class supplies it with a data directory, a clock and streams.
  */
 export class PeerLinks {
-  readonly run: SimRun;
+  readonly run: SimIncarnation;
   readonly #world: LinksWorld;
   readonly #keeper: PeerChecker;
   readonly #exchange: IncarnationExchange;
   /** The outbound streams that this process believes to be open. */
   readonly #outgoing = new Map<NodeId, SimStream>();
   /** The incarnation of each peer with an open inbound stream. */
-  readonly #incoming = new Map<NodeId, SimRun>();
+  readonly #incoming = new Map<NodeId, SimIncarnation>();
   #reports = 0;
 
-  constructor(run: SimRun, world: LinksWorld) {
+  constructor(run: SimIncarnation, world: LinksWorld) {
     this.run = run;
     this.#world = world;
     const { service } = world;
@@ -75,17 +75,17 @@ export class PeerLinks {
   }
 
   /** Whether an outbound stream to this incarnation is open. */
-  isOpenTo(run: SimRun): boolean {
+  isOpenTo(run: SimIncarnation): boolean {
     return this.#outgoing.get(run.nodeId)?.to === run;
   }
 
   /** Whether an inbound stream from this incarnation is open. */
-  hears(run: SimRun): boolean {
+  accepts(run: SimIncarnation): boolean {
     return this.#incoming.get(run.nodeId) === run;
   }
 
   /** Decides whether this process accepts `run`. */
-  judge(run: SimRun): PeerDecision {
+  validate(run: SimIncarnation): PeerDecision {
     const { index: _index, ...claim } = run;
     // In this model, a connected peer is always in contact.
     const situation = { alive: this.#world.isAliveElsewhere(run), heardMs: this.#world.nowMs() };
@@ -95,30 +95,30 @@ export class PeerLinks {
   }
 
   /** Accepts messages from this incarnation, and from no other one of the same node. */
-  accept(run: SimRun): void {
+  accept(run: SimIncarnation): void {
     this.#incoming.set(run.nodeId, run);
   }
 
   /** Records an outbound stream to an incarnation that has accepted this process. */
-  opened(run: SimRun): void {
+  opened(run: SimIncarnation): void {
     this.#outgoing.set(run.nodeId, { from: this.run, to: run, sent: null, received: 0 });
     this.#exchange.opened(run.nodeId);
   }
 
   /** Returns the envelope for a message to `peer`, or null if no stream is open. */
-  speakTo(peer: NodeId): Spoken | null {
+  envelopeFor(peer: NodeId): Envelope | null {
     const stream = this.#outgoing.get(peer);
     if (stream === undefined) {
       this.#world.onDropped(peer);
       return null;
     }
-    return { index: this.run.index, stream, sent: stream.sent, speaker: this };
+    return { index: this.run.index, stream, sent: stream.sent, senderLinks: this };
   }
 
   /** Returns whether a message on this stream is accepted. Processes the preceding incarnation report first. */
-  take({ stream, sent, speaker }: Spoken): boolean {
-    if (stream.to !== this.run || !this.hears(stream.from)) {
-      speaker.lost(stream);
+  take({ stream, sent, senderLinks }: Envelope): boolean {
+    if (stream.to !== this.run || !this.accepts(stream.from)) {
+      senderLinks.lost(stream);
       return false;
     }
     if (sent !== null && sent.number > stream.received) {
@@ -145,6 +145,6 @@ export class PeerLinks {
     const stream = this.#outgoing.get(peer);
     if (stream === undefined) return;
     stream.sent = sent;
-    this.#world.carry({ index: this.run.index, stream, sent, speaker: this });
+    this.#world.carry({ index: this.run.index, stream, sent, senderLinks: this });
   }
 }

@@ -3,36 +3,36 @@
 import type { DirectoryRecords } from "../../../src/bootstrap/directory-records.ts";
 import type { Established } from "../../../src/bootstrap/establish.ts";
 import type { Timers } from "../../../src/replica/ports.ts";
-import { DiedAtWrite } from "./folder.ts";
+import { DiedAtWrite } from "./data-directory.ts";
 import type { NodeWorld, Process } from "./node-world.ts";
-import { PeerLinks, type SimRun } from "./peer-links.ts";
-import { PlayedTransfer } from "./played-transfer.ts";
+import { PeerLinks, type SimIncarnation } from "./peer-links.ts";
 import type { SimNode } from "./sim-node.ts";
+import { SimTransfer } from "./sim-transfer.ts";
 
 /** The probability of a crash while the process writes `IDENTITY` or `PEERS`, before or after the write is durable. */
 const diesAtRecord = 0.003;
 
 /** The records in the node's current data directory. */
-export function recordsOf(node: SimNode, world: Pick<NodeWorld<SimNode>, "streams" | "strikes">): DirectoryRecords {
-  const { folder } = node;
+export function recordsOf(node: SimNode, world: Pick<NodeWorld<SimNode>, "streams" | "injectsFaults">): DirectoryRecords {
+  const { directory } = node;
   const { streams } = world;
   const write = (change: () => void): void => {
-    const isFatal = world.strikes() && streams.folders.chance(diesAtRecord);
-    if (!isFatal || streams.folders.chance(0.5)) change();
+    const isFatal = world.injectsFaults() && streams.directories.chance(diesAtRecord);
+    if (!isFatal || streams.directories.chance(0.5)) change();
     if (!isFatal) return;
     node.counts.crashesAtRecord++;
-    throw new DiedAtWrite(streams.folders.magnitude(10, 5000));
+    throw new DiedAtWrite(streams.directories.magnitude(10, 5000));
   };
   return {
-    readIdentity: () => folder.identity,
+    readIdentity: () => directory.identity,
     writeIdentity: (identity) =>
       write(() => {
-        folder.identity = identity;
+        directory.identity = identity;
       }),
-    readPeers: () => ({ starts: folder.known, damaged: undefined }),
+    readPeers: () => ({ starts: directory.known, damaged: undefined }),
     writePeers: (starts) =>
       write(() => {
-        folder.known = starts;
+        directory.known = starts;
       }),
   };
 }
@@ -41,7 +41,11 @@ export function recordsOf(node: SimNode, world: Pick<NodeWorld<SimNode>, "stream
 export function openLinks(
   node: SimNode,
   world: NodeWorld<SimNode>,
-  { run, established, process }: { readonly run: SimRun; readonly established: Established; readonly process: () => Process },
+  {
+    run,
+    established,
+    process,
+  }: { readonly run: SimIncarnation; readonly established: Established; readonly process: () => Process },
 ): PeerLinks {
   const { clock } = node;
   const { streams, options, calls } = world;
@@ -53,8 +57,8 @@ export function openLinks(
     isAliveElsewhere: (other) => calls().isLinked(other, node),
     onFirstContact: established.reachedPeer,
     onOutdated: (by, detail) => void node.later(0, () => node.refused(`${by}: ${detail}`)),
-    carry: (spoken) => {
-      if (!world.isMuted) calls().carry(node, spoken);
+    carry: (envelope) => {
+      if (!world.isMuted) calls().carry(node, envelope);
     },
     onDropped: (peer) => {
       if (streams.net.chance(options.network.unreachableReport))
@@ -68,10 +72,10 @@ export function openTransfer(
   node: SimNode,
   world: NodeWorld<SimNode>,
   host: { readonly runId: string; readonly timers: Timers; readonly process: () => Process },
-): PlayedTransfer {
+): SimTransfer {
   const { scheduler, options, link } = world;
   const { disk, clock, counts } = node;
-  return new PlayedTransfer(
+  return new SimTransfer(
     {
       ...{ scheduler, disk, clock, counts, ...host },
       send: (call) => link().send({ ...call, from: node, sender: host.process() }),

@@ -63,7 +63,19 @@ export class RandomStream {
   }
 }
 
-const streamNames = ["swarm", "net", "disk", "proc", "clock", "workload", "checks", "folders", "sdk", "wire", "threads"] as const;
+const streamNames = [
+  "swarm",
+  "net",
+  "disk",
+  "proc",
+  "clock",
+  "workload",
+  "checks",
+  "directories",
+  "sdk",
+  "wire",
+  "threads",
+] as const;
 export type StreamName = (typeof streamNames)[number];
 export type RandomStreams = Readonly<Record<StreamName, RandomStream>>;
 

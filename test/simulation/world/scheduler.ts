@@ -54,9 +54,9 @@ export class Scheduler {
 
   /** A `nextTick` queued from a microtask runs once the microtask queue is empty. That is much faster than `setImmediate`. */
   #drain(done: () => void): void {
-    const look = (): void => (this.#hasPromises ? this.#drain(done) : done());
-    if (this.#deep) setImmediate(look);
-    else void resolved.then(() => process.nextTick(look));
+    const poll = (): void => (this.#hasPromises ? this.#drain(done) : done());
+    if (this.#deep) setImmediate(poll);
+    else void resolved.then(() => process.nextTick(poll));
     this.#hasPromises = false;
     this.#deep = false;
   }

@@ -7,7 +7,7 @@ import type { SimNode } from "./sim-node.ts";
 import type { SimSocket } from "./sim-socket.ts";
 import { Trace } from "./trace.ts";
 
-type Played = {
+type TestCluster = {
   readonly cluster: Cluster;
   readonly findings: readonly string[];
   readonly hash: () => string;
@@ -18,9 +18,9 @@ type Played = {
 };
 
 /** A fault-free cluster of three nodes with a leader. */
-async function played(): Promise<Played> {
+async function startCluster(): Promise<TestCluster> {
   const { options } = drawPlan(7, { durationMs: 60_000 });
-  const trace = new Trace({ wholeStory: false });
+  const trace = new Trace({ fullTrace: false });
   const findings: string[] = [];
   const cluster = new Cluster(
     { ...options, nodes: 3, spares: 0, network: calmNetwork, disk: calmDisk, clientLoss: 0, readLeases: false },
@@ -60,24 +60,24 @@ function ask(node: SimNode | undefined | null, method: string, path: string, opt
 
 const jsonOf = (value: object) => ({ body: JSON.stringify(value), headers: { "content-type": "application/json" } });
 
-function connect(node: SimNode | undefined): { socket: SimSocket; heard: string[]; asks: boolean[] } {
+function connect(node: SimNode | undefined): { socket: SimSocket; received: string[]; asks: boolean[] } {
   if (!node?.process) throw new Error("no process to connect to");
-  const heard: string[] = [];
+  const received: string[] = [];
   const asks: boolean[] = [];
   const socket = node.process.api.connect();
   for (const event of ["hello", "watch:synced", "watch:progress", "watch:error", "lock:granted"])
-    socket.on(event, (payload) => void heard.push(`${event} ${JSON.stringify(payload)}`));
+    socket.on(event, (payload) => void received.push(`${event} ${JSON.stringify(payload)}`));
   socket.on("watch:events", (payload) => {
     const { ack, batches } = payload as { ack?: true; batches: readonly { revision: number }[] };
     asks.push(ack === true);
-    for (const { revision } of batches) heard.push(`revision ${revision}`);
+    for (const { revision } of batches) received.push(`revision ${revision}`);
   });
-  socket.onClose((reason) => void heard.push(`closed: ${reason}`));
-  return { socket, heard, asks };
+  socket.onClose((reason) => void received.push(`closed: ${reason}`));
+  return { socket, received, asks };
 }
 
 test("any node serves REST requests in virtual time, with the real statuses and headers", async () => {
-  const { cluster, findings, settled } = await played();
+  const { cluster, findings, settled } = await startCluster();
   const follower = cluster.nodes.find((node) => node !== cluster.leader());
   const put = await settled(ask(follower, "PUT", "/v1/config/a", { body: "one" }));
   expect([put.status, put.headers.get("etag")]).toEqual([201, '"1"']);
@@ -97,7 +97,7 @@ test("any node serves REST requests in virtual time, with the real statuses and 
 });
 
 test("a lock wait is a long poll, and ends when the client disconnects", async () => {
-  const { cluster, settled, until } = await played();
+  const { cluster, settled, until } = await startCluster();
   const [first, second] = cluster.nodes;
   const acquire = jsonOf({ ttlMs: 60_000, waitMs: 60_000 });
   const held = await settled(ask(first, "POST", "/v1/locks/a/acquire", acquire));
@@ -116,9 +116,9 @@ test("a lock wait is a long poll, and ends when the client disconnects", async (
 });
 
 test("a watch receives every revision once, and no more than its window without acknowledgements", async () => {
-  const { cluster, settled, until } = await played();
+  const { cluster, settled, until } = await startCluster();
   const [node] = cluster.nodes;
-  const { socket, heard, asks } = connect(node);
+  const { socket, received, asks } = connect(node);
   let opened: unknown;
   socket.emit("watch:open", { watchId: "w", targets: [{ kind: "config", prefix: "" }], from: "now" }, (answer) => {
     opened = answer;
@@ -129,42 +129,42 @@ test("a watch receives every revision once, and no more than its window without 
   expect(asks).toEqual([false, true, false, true]);
   for (let i = 0; i < 2; i++) socket.emit("watch:ack", { watchId: "w" });
   await until(() => asks.length === 5);
-  expect(heard.filter((line) => line.startsWith("revision"))).toEqual([1, 2, 3, 4, 5, 6, 7, 8].map((n) => `revision ${n}`));
-  expect(heard[0]).toContain("hello");
+  expect(received.filter((line) => line.startsWith("revision"))).toEqual([1, 2, 3, 4, 5, 6, 7, 8].map((n) => `revision ${n}`));
+  expect(received[0]).toContain("hello");
   node?.stop({ downMs: null });
-  await until(() => heard.some((line) => line.startsWith("closed")));
-  expect(heard.slice(-2)).toEqual([expect.stringContaining("shutting_down"), "closed: io server disconnect"]);
+  await until(() => received.some((line) => line.startsWith("closed")));
+  expect(received.slice(-2)).toEqual([expect.stringContaining("shutting_down"), "closed: io server disconnect"]);
 });
 
 test("a crash resets open connections, and a dead process resets new ones", async () => {
-  const { cluster, settled, until } = await played();
+  const { cluster, settled, until } = await startCluster();
   const [node, other, third] = cluster.nodes;
   const dead = node?.process;
-  const { heard } = connect(node);
-  await until(() => heard.length === 1);
+  const { received } = connect(node);
+  await until(() => received.length === 1);
   other?.crash({ downMs: null });
   third?.crash({ downMs: null });
   const pending = ask(node, "PUT", "/v1/config/a", { body: "one" });
   await until(() => cluster.scheduler.nowMs > 0);
   node?.crash({ downMs: null });
   await expect(settled(pending)).rejects.toThrow("fetch failed");
-  await until(() => heard.includes("closed: transport close"));
+  await until(() => received.includes("closed: transport close"));
   await expect(dead?.api.fetch(new Request("http://n0:2/livez"))).rejects.toThrow("fetch failed");
 });
 
 test("a run with REST requests and watches is deterministic", async () => {
   const hashes = [];
   for (let i = 0; i < 2; i++) {
-    const { cluster, settled, hash } = await played();
+    const { cluster, settled, hash } = await startCluster();
     const [first, second] = cluster.nodes;
-    const { socket, heard } = connect(second);
+    const { socket, received } = connect(second);
     socket.emit("watch:open", { watchId: "w", targets: [{ kind: "lock", prefix: "" }], from: "snapshot" });
     const calls = Array.from({ length: 20 }, (_, call) =>
       ask(call % 2 === 0 ? first : second, "POST", "/v1/locks/a/acquire?holdMs=100", jsonOf({ ttlMs: 1000, waitMs: 500 })),
     );
     const answers = await settled(Promise.all(calls));
     const bodies = await settled(Promise.all(answers.map((answer) => answer.text())));
-    hashes.push([hash(), heard.join(), bodies.join()]);
+    hashes.push([hash(), received.join(), bodies.join()]);
   }
   expect(hashes[0]).toEqual(hashes[1]);
 });

@@ -160,7 +160,7 @@ export class SimApi {
     this.#world.touched();
     this.#opened.app.beginClosing();
     this.#opened.clients.shutDown();
-    for (const socket of [...this.#sockets]) socket.farewell();
+    for (const socket of [...this.#sockets]) socket.closeGracefully();
   }
 
   #open(): Opened {

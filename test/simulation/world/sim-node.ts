@@ -7,17 +7,17 @@ import { CorruptRecord } from "../../../src/storage/errors.ts";
 import type { GenesisResponse } from "../../../src/transport/genesis.ts";
 import { addressOf } from "../faults/operators.ts";
 import { ClockModel } from "./clock-model.ts";
+import { DataDirectory, DiedAtWrite, type DirectoryOrigin, newInstanceId } from "./data-directory.ts";
 import type { DiskModel } from "./disk-model.ts";
-import { DiedAtWrite, Folder, type FolderNature, newInstanceId } from "./folder.ts";
 import { diskOf } from "./node-disk.ts";
 import type { NodeView } from "./node-view.ts";
-import { messageOf, type NodeWorld, noCounts, type Process, reportFault, type Told } from "./node-world.ts";
-import type { Spoken } from "./peer-links.ts";
+import { messageOf, type NodeWorld, noCounts, type Process, type RoleChange, reportProtocolError } from "./node-world.ts";
+import type { Envelope } from "./peer-links.ts";
 import type { Timer } from "./scheduler.ts";
 import type { Called } from "./service-calls.ts";
-import { committedIn, endPromises, establishedAnswer, findsDamage, openProcess, openStarting, termIn } from "./sim-process.ts";
-import type { Starting } from "./starting.ts";
-import { WriteStrikes } from "./write-strikes.ts";
+import { committedIn, endPromises, establishedResponse, findsDamage, openProcess, openStartup, termIn } from "./sim-process.ts";
+import type { Startup } from "./startup.ts";
+import { WriteCrashes } from "./write-crashes.ts";
 
 /**
  * A simulated machine. Its disk and clocks persist across the restarts of its process. The process is the production service, and
@@ -28,20 +28,20 @@ export class SimNode implements NodeView {
   readonly id: NodeId;
   readonly clock: ClockModel;
   readonly counts = noCounts();
-  folder: Folder;
+  directory: DataDirectory;
   process: Process | null = null;
   readonly #world: NodeWorld<SimNode>;
   /** The process before it has formed or joined a cluster. */
-  #starting: Starting | null = null;
+  #startup: Startup | null = null;
   #runs = 0;
   #gone = false;
   #leads = false;
   #paused: { readonly keepsInbound: boolean; readonly waiting: (() => void)[] } | null = null;
-  readonly #strikes: WriteStrikes;
+  readonly #writeCrashes: WriteCrashes;
   #restart: Timer | null = null;
 
   /** `directoryOf` creates the initial data directory. Default: an empty one. */
-  constructor(index: number, id: NodeId, world: NodeWorld<SimNode>, folderOf?: (disk: DiskModel) => Folder) {
+  constructor(index: number, id: NodeId, world: NodeWorld<SimNode>, directoryOf?: (disk: DiskModel) => DataDirectory) {
     this.index = index;
     this.id = id;
     this.#world = world;
@@ -50,17 +50,20 @@ export class SimNode implements NodeView {
       rate: options.clockRates[index] ?? 1,
       monotonicStartMs: streams.clock.between(0, 1e6),
     });
-    this.#strikes = new WriteStrikes(this, world);
+    this.#writeCrashes = new WriteCrashes(this, world);
     const disk = diskOf(this, world);
-    this.folder = folderOf === undefined ? new Folder(newInstanceId(id, world.streams.folders), disk, "own") : folderOf(disk);
+    this.directory =
+      directoryOf === undefined
+        ? new DataDirectory(newInstanceId(id, world.streams.directories), disk, "own")
+        : directoryOf(disk);
   }
 
   get disk(): DiskModel {
-    return this.folder.disk;
+    return this.directory.disk;
   }
   /** Whether a process is running, including one that is still looking for its cluster. */
   get up(): boolean {
-    return this.process !== null || this.#starting !== null;
+    return this.process !== null || this.#startup !== null;
   }
   get alive(): boolean {
     return this.process !== null;
@@ -146,43 +149,47 @@ export class SimNode implements NodeView {
   }
 
   #establish(): void {
-    const isFirst = this.folder.cluster === null;
-    this.#starting = openStarting(this, this.#world, {
+    const isFirst = this.directory.cluster === null;
+    this.#startup = openStartup(this, this.#world, {
       number: this.#runs,
       onEstablished: (established, seed) => {
-        this.#starting = null;
+        this.#startup = null;
         this.#beginSafely(established, seed);
         // The process may have crashed before the cluster's identity was durable.
-        if (isFirst && this.folder.cluster !== null) this.#world.onOpen(this, established);
+        if (isFirst && this.directory.cluster !== null) this.#world.onOpen(this, established);
       },
     });
-    this.#starting.begin();
+    this.#startup.begin();
   }
 
   /** This node's response to an identity query, or null if it cannot respond. */
-  get genesisAnswer(): GenesisResponse | null {
-    if (this.#starting !== null) return this.#starting.saying;
-    return this.process === null || this.#paused !== null ? null : establishedAnswer(this.process, this.folder);
+  get genesisResponse(): GenesisResponse | null {
+    if (this.#startup !== null) return this.#startup.response;
+    return this.process === null || this.#paused !== null ? null : establishedResponse(this.process, this.directory);
   }
 
   /** A peer tries to open a stream while this node is still starting. */
-  calledBy({ id, folder }: SimNode): void {
-    if (folder.cluster !== null)
-      this.#starting?.calledBy({ id, clusterId: folder.cluster.clusterId, peerUrl: addressOf(id).peerUrl });
+  calledBy({ id, directory }: SimNode): void {
+    if (directory.cluster !== null)
+      this.#startup?.calledBy({ id, clusterId: directory.cluster.clusterId, peerUrl: addressOf(id).peerUrl });
   }
 
   /** Replaces the data directory with an empty one. Only for a node that never joined a cluster. */
-  replaceFolder(nature: FolderNature): void {
+  replaceDirectory(origin: DirectoryOrigin): void {
     this.crash({ downMs: null });
     this.#gone = false;
-    this.folder = new Folder(newInstanceId(this.id, this.#world.streams.folders), diskOf(this, this.#world), nature);
+    this.directory = new DataDirectory(
+      newInstanceId(this.id, this.#world.streams.directories),
+      diskOf(this, this.#world),
+      origin,
+    );
   }
 
   /** The node is permanently rejected. */
   refused(why: string): void {
     const { trace, scheduler, onRefused } = this.#world;
     if (this.#gone) return;
-    trace.tell(scheduler.nowMs, `${this.id} on ${this.folder.instanceId} is refused: ${why}`);
+    trace.log(scheduler.nowMs, `${this.id} on ${this.directory.instanceId} is refused: ${why}`);
     this.counts.refused++;
     onRefused(this, why);
     this.retire();
@@ -199,7 +206,7 @@ export class SimNode implements NodeView {
     this.counts.quarantines++;
     this.disk.quarantine();
     invariants().afterQuarantine(this);
-    trace.tell(scheduler.nowMs, `${this.id} lost ${JSON.stringify(this.disk.hardState.lostLog)}`);
+    trace.log(scheduler.nowMs, `${this.id} lost ${JSON.stringify(this.disk.hardState.lostLog)}`);
   }
 
   #begin(established: Established, seed: number): void {
@@ -208,17 +215,17 @@ export class SimNode implements NodeView {
       established,
       number: this.#runs,
       seed,
-      disk: this.#strikes.diskFor(
+      disk: this.#writeCrashes.diskFor(
         () => this.process,
         (process, act) => this.#run(process, act),
       ),
       send: (message, opened) => this.#send(message, opened),
       tick: (opened, act, lastAtMs) => this.#tick(opened, act, lastAtMs),
       events: {
-        onRoleChanged: (told) => this.#onRoleChanged(told),
+        onRoleChanged: (change) => this.#onRoleChanged(change),
         onRemoved: () => this.#onRemoved(),
         onForeignInstance: () => void scheduler.after(0, () => this.refused("the cluster knows another folder")),
-        onProtocolError: (fault) => reportFault(this.#world, this.id, fault),
+        onProtocolError: (fault) => reportProtocolError(this.#world, this.id, fault),
         onRequestFailed: (error) =>
           this.#world.report("every call ends", `${this.id} could not answer a request: ${String(error)}`),
         onFatal: (error) => this.#onFatal(error),
@@ -230,7 +237,7 @@ export class SimNode implements NodeView {
     process.service.start();
     endPromises(this, established);
     const where = `applied ${this.appliedIndex}, log end ${this.disk.log.lastIndex}, term ${this.term}`;
-    trace.tell(scheduler.nowMs, `${this.id} starts at ${where}`);
+    trace.log(scheduler.nowMs, `${this.id} starts at ${where}`);
     this.#world.calls().dialFrom(this);
   }
 
@@ -261,7 +268,7 @@ export class SimNode implements NodeView {
   }
 
   /** `from` is null for a forged message, which bypasses the peer streams. */
-  receive(message: Message, from: Spoken | null): void {
+  receive(message: Message, from: Envelope | null): void {
     const process = this.process;
     if (process === null) return;
     const take = (): void => {
@@ -313,12 +320,12 @@ export class SimNode implements NodeView {
 
   /** Crashes at a random moment during the next write. */
   crashAtWrite(options: { readonly downMs: number }): void {
-    this.#strikes.arm(() => this.crash(options));
+    this.#writeCrashes.arm(() => this.crash(options));
   }
 
   /** Cancels a pending `crashAtWrite`. */
   disarm(): void {
-    this.#strikes.disarm();
+    this.#writeCrashes.disarm();
   }
 
   /** Kills the process without notice. It restarts after `downMs`, or stays down if that is null. */
@@ -326,13 +333,13 @@ export class SimNode implements NodeView {
     const process = this.process;
     if (!this.up) return;
     this.counts.crashes++;
-    this.#starting?.end();
-    this.#starting = null;
+    this.#startup?.end();
+    this.#startup = null;
     if (downMs !== null) this.#restart = this.#world.scheduler.after(downMs, () => this.up || this.start());
     if (process === null) return;
     process.alive = false;
     this.#paused = null;
-    this.#strikes.disarm();
+    this.#writeCrashes.disarm();
     this.disk.crash();
     this.process = null;
     this.#world.invariants().afterCrash(this);
@@ -346,11 +353,11 @@ export class SimNode implements NodeView {
 
   #send(message: Message, process: Process): void {
     this.#world.invariants().onSend(this, message);
-    const spoken = process.links.speakTo(message.to);
-    if (spoken === null || this.#world.isMuted) return;
+    const envelope = process.links.envelopeFor(message.to);
+    if (envelope === null || this.#world.isMuted) return;
     const { trace, scheduler } = this.#world;
     trace.detail(scheduler.nowMs, () => `${message.from} -> ${message.to} ${message.kind} of term ${message.term}`);
-    this.#world.network().send(message, spoken);
+    this.#world.network().send(message, envelope);
   }
 
   #run(process: Process, run: () => void): void {
@@ -374,25 +381,25 @@ export class SimNode implements NodeView {
     this.#world.trace.note(this.index, currentTerm, commitIndex);
   }
 
-  #onRoleChanged(told: Told): void {
-    const { role, term } = told;
+  #onRoleChanged(change: RoleChange): void {
+    const { role, term } = change;
     const { trace, scheduler, onRole } = this.#world;
-    trace.tell(scheduler.nowMs, `${this.id} is ${role} in term ${term}`);
+    trace.log(scheduler.nowMs, `${this.id} is ${role} in term ${term}`);
     if (this.#leads && role !== "leader") this.counts.steppedDown++;
     this.#leads = role === "leader";
-    onRole(this, told);
+    onRole(this, change);
   }
 
   /** As in production, a removed node exits and its data directory cannot rejoin. */
   #onRemoved(): void {
-    this.#world.trace.tell(this.#world.scheduler.nowMs, `${this.id} was removed`);
+    this.#world.trace.log(this.#world.scheduler.nowMs, `${this.id} was removed`);
     this.counts.removals++;
     this.#world.scheduler.after(0, () => this.retire());
   }
 
   #onFatal(error: unknown): void {
     const { trace, scheduler, report, streams } = this.#world;
-    trace.tell(scheduler.nowMs, `${this.id} dies: ${messageOf(error)}`);
+    trace.log(scheduler.nowMs, `${this.id} dies: ${messageOf(error)}`);
     const died = error instanceof DiedAtWrite;
     if (!(died || error instanceof CorruptRecord)) report("assertion in the sources", `${this.id} stopped: ${messageOf(error)}`);
     const process = this.process;

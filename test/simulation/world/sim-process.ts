@@ -13,17 +13,17 @@ import { faultOf } from "../../../src/storage/tables-and-log.ts";
 import type { GenesisResponse } from "../../../src/transport/genesis.ts";
 import { memorySchemaChecks } from "../../contracts/memory-schema-checks.ts";
 import { addressOf } from "../faults/operators.ts";
+import type { DataDirectory } from "./data-directory.ts";
 import type { DiskModel } from "./disk-model.ts";
-import type { Folder } from "./folder.ts";
-import { heardService } from "./heard-service.ts";
 import { messageOf, type NodeWorld, nodeOptions, type Process, settingsOf } from "./node-world.ts";
-import type { SimRun } from "./peer-links.ts";
+import { observedService } from "./observed-service.ts";
+import type { SimIncarnation } from "./peer-links.ts";
 import { openLinks, openTransfer, recordsOf } from "./process-ports.ts";
 import { processTimers } from "./process-timers.ts";
 import { ServiceCalls } from "./service-calls.ts";
 import { SimApi } from "./sim-api.ts";
 import type { SimNode } from "./sim-node.ts";
-import { Starting } from "./starting.ts";
+import { Startup } from "./startup.ts";
 
 export type ProcessHost = {
   readonly established: Established;
@@ -44,7 +44,7 @@ export function findsDamage(node: SimNode, world: NodeWorld<SimNode>): boolean {
   if (disk.open()) node.counts.takenBack++;
   const fault = faultOf({ tables: disk.tables, log: disk.bare });
   if (fault !== undefined) world.report("the log goes on from the tables", `${node.id}: ${fault.kind}, ${fault.why}`);
-  return disk.isRotten;
+  return disk.isCorrupted;
 }
 
 /** Creates the process without starting it. Throws if the disk cannot be read. */
@@ -52,7 +52,7 @@ export function openProcess(node: SimNode, world: NodeWorld<SimNode>, host: Proc
   const { options, scheduler } = world;
   const { established } = host;
   const { nodeId, instanceId, start, runId, ancestors, forgotten } = established;
-  const run: SimRun = { nodeId, instanceId, start, runId, ancestors, forgotten, index: node.index };
+  const run: SimIncarnation = { nodeId, instanceId, start, runId, ancestors, forgotten, index: node.index };
   const settings = nodeOptions(host, options);
   const timers = processTimers({
     scheduler,
@@ -134,7 +134,7 @@ function openApi(node: SimNode, world: NodeWorld<SimNode>, host: ApiHost): SimAp
     run();
   };
   return new SimApi({
-    service: heardService(service, touched),
+    service: observedService(service, touched),
     ports: {
       clock: { monotonicMs: () => node.clock.monotonicMs(), wallTimeMs: () => node.clock.wallTimeMs() },
       turns: { soon: (run) => later(touching(run)) },
@@ -174,7 +174,7 @@ function openApi(node: SimNode, world: NodeWorld<SimNode>, host: ApiHost): SimAp
 /**
  * Creates the node's startup phase without beginning it. `onEstablished` receives the seed from which the settings were drawn.
  */
-export function openStarting(
+export function openStartup(
   node: SimNode,
   world: NodeWorld<SimNode>,
   host: {
@@ -182,14 +182,14 @@ export function openStarting(
     readonly number: number;
     readonly onEstablished: (established: Established, seed: number) => void;
   },
-): Starting {
+): Startup {
   const { scheduler, streams, firstMembers, options } = world;
   const seed = streams.proc.integer(1, 0x7fff_ffff);
-  return new Starting(node.id, {
+  return new Startup(node.id, {
     scheduler,
     records: recordsOf(node, world),
     clock: node.clock,
-    instanceId: node.folder.instanceId,
+    instanceId: node.directory.instanceId,
     runId: `${node.id}-${node.index}-${host.number}`,
     settings: settingsOf(seed, options),
     firstMembers,
@@ -198,7 +198,7 @@ export function openStarting(
       const id = toNodeId(`n${index}`);
       return { id, ...addressOf(id) };
     }),
-    ask: (to, answered) => world.ask(node, to, answered),
+    queryIdentity: (to, answered) => world.queryIdentity(node, to, answered),
     onEstablished: (established) => host.onEstablished(established, seed),
     onRefused: (why) => node.refused(why),
     onEnded: (downMs) => node.crash({ downMs }),
@@ -213,20 +213,20 @@ export function openStarting(
 export function endPromises(node: SimNode, { earlierPromiseMs, promiseEnded }: Established): void {
   const { clock } = node;
   const endsAtMs = clock.monotonicMs() + earlierPromiseMs;
-  const look = (): void => {
+  const poll = (): void => {
     const leftMs = endsAtMs - clock.monotonicMs();
-    if (leftMs > 0) node.later(clock.realMs(leftMs) + 1, look);
+    if (leftMs > 0) node.later(clock.realMs(leftMs) + 1, poll);
     else promiseEnded();
   };
-  look();
+  poll();
 }
 
 /** An established process's response to an identity query. */
-export function establishedAnswer(process: Process, folder: Folder): GenesisResponse | null {
+export function establishedResponse(process: Process, directory: DataDirectory): GenesisResponse | null {
   const genesis = unlessDamaged(process, () => process.service.genesis(), undefined);
-  return genesis === undefined || folder.cluster === null
+  return genesis === undefined || directory.cluster === null
     ? null
-    : { kind: "established", clusterId: folder.cluster.clusterId, ...genesis };
+    : { kind: "established", clusterId: directory.cluster.clusterId, ...genesis };
 }
 
 /** As in production, any read of corrupted data crashes the process. */

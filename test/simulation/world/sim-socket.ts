@@ -112,7 +112,7 @@ export class SocketPair {
         peer: "a client",
         setReading: (reading) => this.#setReading(reading),
         isConnected: () => !this.#nodeEnded,
-        disconnect: () => this.farewell(),
+        disconnect: () => this.closeGracefully(),
         destroy: () => this.break("transport close"),
       });
       this.#session.greet();
@@ -120,7 +120,7 @@ export class SocketPair {
   }
 
   /** The node closes the connection after its pending messages. */
-  farewell(): void {
+  closeGracefully(): void {
     if (this.#nodeEnded) return;
     this.#toClient(0, () => this.#endClient("io server disconnect"));
     this.#endNode();

@@ -3,7 +3,7 @@ import type { ChunkHeader, ChunkResponse } from "../../../src/replica/snapshots/
 import type { CallsWorld } from "./cluster-calls.ts";
 import type { Process } from "./node-world.ts";
 import type { SimNode } from "./sim-node.ts";
-import type { StreamCalls } from "./stream-calls.ts";
+import type { StreamDialer } from "./stream-dialer.ts";
 
 /** A chunk in flight. `enter` runs a callback in the sending process, unless that has exited. */
 export type ChunkCall = {
@@ -35,13 +35,13 @@ export class SnapshotLink {
     transfersBegunAnew: 0,
   };
   readonly #world: CallsWorld;
-  readonly #streams: StreamCalls;
+  readonly #streams: StreamDialer;
   /** The chunks sent so far of each transfer that will be replayed. */
   readonly #kept = new Map<string, Uint8Array[]>();
   /** The mean one-way delay of each transfer's chunks. */
   readonly #paceMs = new Map<string, number>();
 
-  constructor(world: CallsWorld, streams: StreamCalls) {
+  constructor(world: CallsWorld, streams: StreamDialer) {
     this.#world = world;
     this.#streams = streams;
   }
@@ -103,7 +103,7 @@ export class SnapshotLink {
    * Delivers the chunk to the machine at the address, if it accepts the sender. `answered` receives the response and that
    * machine.
    */
-  #arrive(parcel: Parcel, answered: (answer: ChunkResponse, by: SimNode) => void): void {
+  #arrive(parcel: Parcel, onResponse: (answer: ChunkResponse, by: SimNode) => void): void {
     const { from, header } = parcel;
     const to = this.#world.machineOf(parcel.to);
     const { process } = to;
@@ -112,7 +112,7 @@ export class SnapshotLink {
       if (!process.alive) return;
       if (answer.kind === "refused") this.counts.chunksRefused++;
       else if (answer.sequence === 0 && header.sequence > 0) this.counts.transfersBegunAnew++;
-      answered(answer, to);
+      onResponse(answer, to);
     };
     to.enter(process, () => {
       if (this.#isLetIn(parcel, to, process)) process.transfer.receive(from.id, parcel, answer);
@@ -121,11 +121,13 @@ export class SnapshotLink {
 
   /** Each chunk is a separate request. A chunk from an exited process may still arrive where its stream was open. */
   #isLetIn({ from, sender }: Parcel, to: SimNode, process: Process): boolean {
-    if (!sender.alive) return process.links.hears(sender.run);
-    if (this.#streams.judge(to, process, sender.run)?.kind !== "admitted") return false;
+    if (!sender.alive) return process.links.accepts(sender.run);
+    if (this.#streams.validate(to, process, sender.run)?.kind !== "admitted") return false;
     // The sender validates the receiver too.
     return (
-      !sender.alive || sender.links.isOpenTo(process.run) || this.#streams.judge(from, sender, process.run)?.kind === "admitted"
+      !sender.alive ||
+      sender.links.isOpenTo(process.run) ||
+      this.#streams.validate(from, sender, process.run)?.kind === "admitted"
     );
   }
 

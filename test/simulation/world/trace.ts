@@ -6,14 +6,14 @@ const linesKept = 400;
  * unless `fullTrace` is set.
  */
 export class Trace {
-  readonly #wholeStory: boolean;
+  readonly #fullTrace: boolean;
   readonly #lines: string[] = [];
   #first = 0;
   #low = 0x811c9dc5;
   #high = 0x9747b28c;
 
-  constructor(options: { readonly wholeStory: boolean }) {
-    this.#wholeStory = options.wholeStory;
+  constructor(options: { readonly fullTrace: boolean }) {
+    this.#fullTrace = options.fullTrace;
   }
 
   /** Mixes three numbers that describe an event into the hash. */
@@ -32,14 +32,14 @@ export class Trace {
 
   /** Adds a line to the full trace only. The line is not hashed, so that `fullTrace` does not change the hash. */
   detail(nowMs: number, line: () => string): void {
-    if (this.#wholeStory) this.#lines.push(`${nowMs.toFixed(3).padStart(12)}    ${line()}`);
+    if (this.#fullTrace) this.#lines.push(`${nowMs.toFixed(3).padStart(12)}    ${line()}`);
   }
 
   /** Adds a line to the trace and to the hash. */
-  tell(nowMs: number, line: string): void {
+  log(nowMs: number, line: string): void {
     this.noteText(line);
     this.#lines.push(`${nowMs.toFixed(3).padStart(12)}  ${line}`);
-    if (this.#wholeStory) return;
+    if (this.#fullTrace) return;
     this.#first = Math.max(0, this.#lines.length - linesKept);
     if (this.#lines.length < 2 * linesKept) return;
     this.#lines.splice(0, this.#lines.length - linesKept);

@@ -5,19 +5,19 @@
 import type { KeyholdService } from "../../../src/service/service.ts";
 
 /** Returns `service`, changed to call `touched` before each result reaches the API. */
-export function heardService(service: KeyholdService, touched: () => void): KeyholdService {
-  const heard = <Value>(answer: Promise<Value>): Promise<Value> => {
+export function observedService(service: KeyholdService, touched: () => void): KeyholdService {
+  const observed = <Value>(answer: Promise<Value>): Promise<Value> => {
     answer.then(touched, touched);
     return answer;
   };
   return {
-    execute: (command, options) => heard(service.execute(command, options)),
-    check: (command, options) => heard(service.check(command, options)),
-    acquire: (command, options) => heard(service.acquire(command, options)),
-    read: (query, options) => heard(service.read(query, options)),
-    changeMembership: (change, options) => heard(service.changeMembership(change, options)),
-    transferLeadership: (to, options) => heard(service.transferLeadership(to, options)),
-    whenReached: (revision, options) => heard(service.whenReached(revision, options)),
+    execute: (command, options) => observed(service.execute(command, options)),
+    check: (command, options) => observed(service.check(command, options)),
+    acquire: (command, options) => observed(service.acquire(command, options)),
+    read: (query, options) => observed(service.read(query, options)),
+    changeMembership: (change, options) => observed(service.changeMembership(change, options)),
+    transferLeadership: (to, options) => observed(service.transferLeadership(to, options)),
+    whenReached: (revision, options) => observed(service.whenReached(revision, options)),
     openWatch: (options) =>
       service.openWatch({
         ...options,
@@ -27,11 +27,11 @@ export function heardService(service: KeyholdService, touched: () => void): Keyh
         },
       }),
     openSnapshot: (targets, options) => service.openSnapshot(targets, options),
-    visibleTargets: (targets, options) => heard(service.visibleTargets(targets, options)),
-    identify: (token, options) => heard(service.identify(token, options)),
+    visibleTargets: (targets, options) => observed(service.visibleTargets(targets, options)),
+    identify: (token, options) => observed(service.identify(token, options)),
     permissionsOf: (caller) => service.permissionsOf(caller),
     isNoOp: (command, caller) => service.isNoOp(command, caller),
-    catchUp: (options) => heard(service.catchUp(options)),
+    catchUp: (options) => observed(service.catchUp(options)),
     statusFor: (options) => service.statusFor(options),
     remainingMs: (leaseId, holds) => service.remainingMs(leaseId, holds),
     position: () => service.position(),

@@ -1,9 +1,9 @@
 import type { CommandBody } from "../../../src/machine/command.ts";
 import type { Report } from "../checks/finding.ts";
-import type { Hoard } from "../faults/filling.ts";
+import type { BulkWrite } from "../faults/quota-pressure.ts";
 import { type RandomStream, randomStreams } from "../world/random.ts";
-import type { ClientAnswer } from "./client-answer.ts";
 import type { ClientPort } from "./client-port.ts";
+import type { ClientResult } from "./client-result.ts";
 
 const timeoutMs = 1500;
 /** Value sizes vary by this fraction. */
@@ -15,7 +15,7 @@ type World = { readonly port: ClientPort; readonly report: Report };
  * Clients that fill the quota with large values and delete them again. The log replay checks the rejections. This class also
  * checks that the quota never rejects a delete.
  */
-export class Hoarders {
+export class BulkWriters {
   readonly counts = { hoards: 0, hoarded: 0, hoardsRefused: 0, hoardsFreed: 0, roomsMade: 0 };
   readonly #world: World;
   /** Keys that may exist. */
@@ -26,22 +26,22 @@ export class Hoarders {
     this.#world = world;
   }
 
-  begin(hoard: Hoard): void {
+  begin(bulkWrite: BulkWrite): void {
     this.counts.hoards++;
-    const random = randomStreams(hoard.salt).workload;
+    const random = randomStreams(bulkWrite.salt).workload;
     const { port } = this.#world;
-    let left = hoard.puts;
+    let left = bulkWrite.puts;
     const next = (): void => {
       if (left-- > 0) {
-        this.#put(hoard, random);
-        port.after(random.exponential(hoard.everyMs), next);
-      } else if (hoard.clearedAfterMs !== null) port.after(hoard.clearedAfterMs, () => this.#clear(random));
+        this.#put(bulkWrite, random);
+        port.after(random.exponential(bulkWrite.everyMs), next);
+      } else if (bulkWrite.clearedAfterMs !== null) port.after(bulkWrite.clearedAfterMs, () => this.#clear(random));
     };
     next();
   }
 
   /** Deletes all of these keys through `node`. Calls `done` when every delete has completed or timed out. */
-  makeRoom(node: number, done: () => void): void {
+  freeSpace(node: number, done: () => void): void {
     this.counts.roomsMade++;
     let left = this.#keys.size + 1;
     const ended = (): void => {
@@ -52,16 +52,16 @@ export class Hoarders {
     ended();
   }
 
-  #put(hoard: Hoard, random: RandomStream): void {
+  #put(bulkWrite: BulkWrite, random: RandomStream): void {
     const { port } = this.#world;
-    const key = `hoard${random.integer(0, hoard.keys - 1)}`;
-    const value = new Uint8Array(Math.round(hoard.valueBytes * random.between(1 - spread, 1 + spread)));
+    const key = `hoard${random.integer(0, bulkWrite.keys - 1)}`;
+    const value = new Uint8Array(Math.round(bulkWrite.valueBytes * random.between(1 - spread, 1 + spread)));
     value.fill(random.integer(1, 255), 0, Math.min(value.length, 16));
     const node = random.integer(0, port.nodeCount - 1);
     const named = random.chance(0.3);
     this.#puts++;
     const requestId = named ? `hoard-${this.#puts}` : null;
-    const free = random.chance(hoard.frees) ? random.integer(0, 0x7fff_ffff) : null;
+    const free = random.chance(bulkWrite.frees) ? random.integer(0, 0x7fff_ffff) : null;
     const rest = { contentType: "application/octet-stream", leaseId: null, author: null, comment: null } as const;
     const body: CommandBody = { kind: "configPut", key, value, precondition: { kind: "none" }, ...rest };
     this.#keys.add(key);
@@ -91,6 +91,6 @@ export class Hoarders {
 }
 
 /** Whether a call was rejected by the quota. */
-export function isFull(answer: ClientAnswer<unknown>): boolean {
+export function isFull(answer: ClientResult<unknown>): boolean {
   return answer.kind === "refused" && answer.refusal.kind === "quotaExceeded";
 }

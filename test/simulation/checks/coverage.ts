@@ -1,7 +1,7 @@
 /** Coverage goals. A fault or recovery path that never occurs in a batch is untested. */
 
 /** The counters that must be above 0 in a batch. */
-export const sometimes = [
+export const coverageGoals = [
   "elections",
   "steppedDown",
   "truncations",
@@ -128,6 +128,9 @@ export const sometimes = [
 ] as const;
 
 /** The counters that stayed at 0. */
-export function neverHappened(counts: Readonly<Record<string, number>>, names: readonly string[] = sometimes): readonly string[] {
+export function missedGoals(
+  counts: Readonly<Record<string, number>>,
+  names: readonly string[] = coverageGoals,
+): readonly string[] {
   return names.filter((name) => !((counts[name] ?? 0) > 0));
 }

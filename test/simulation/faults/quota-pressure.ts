@@ -5,7 +5,7 @@
 import type { RandomStream } from "../world/random.ts";
 
 /** A series of large writes that exceeds the quota, and the deletes that follow. */
-export type Hoard = {
+export type BulkWrite = {
   readonly kind: "hoard";
   readonly puts: number;
   readonly everyMs: number;
@@ -18,39 +18,39 @@ export type Hoard = {
   readonly salt: number;
 };
 
-export type Filling = {
+export type QuotaPressure = {
   /** The approximate capacity of each member. `stateBytesOf` gives the limit that a process announces. */
   readonly stateBytesMax: number;
-  readonly hoards: readonly { readonly atMs: number; readonly fault: Hoard }[];
+  readonly bulkWrites: readonly { readonly atMs: number; readonly fault: BulkWrite }[];
 };
 
 /** More than any run writes. */
-const roomyBytes = 10_000_000;
+const ampleBytes = 10_000_000;
 /** Requests with an id are remembered for the whole run, at half a kilobyte each. A run adds less than this per second. */
 const rememberedBytesPerSecond = 10_000;
 
-export function drawFilling(durationMs: number, random: RandomStream): Filling {
-  if (!random.chance(0.25)) return { stateBytesMax: roomyBytes, hoards: [] };
+export function drawQuotaPressure(durationMs: number, random: RandomStream): QuotaPressure {
+  if (!random.chance(0.25)) return { stateBytesMax: ampleBytes, bulkWrites: [] };
   const rememberedBytes = (rememberedBytesPerSecond * durationMs) / 1000;
   const stateBytesMax = Math.round(rememberedBytes + random.magnitude(100_000, 800_000));
-  const hoards = Array.from({ length: random.integer(1, 3) }, () => ({
+  const bulkWrites = Array.from({ length: random.integer(1, 3) }, () => ({
     atMs: random.between(0, 0.8) * durationMs,
-    fault: drawHoard(stateBytesMax - rememberedBytes / 2, { durationMs, random }),
+    fault: drawBulkWrite(stateBytesMax - rememberedBytes / 2, { durationMs, random }),
   }));
-  return { stateBytesMax, hoards };
+  return { stateBytesMax, bulkWrites };
 }
 
 /** The limit of one process. An operator may have changed the machine's disk between restarts. */
 export function stateBytesOf(stateBytesMax: number, draw: number): number {
-  return stateBytesMax === roomyBytes ? roomyBytes : Math.round(stateBytesMax * ([1, 1, 1.2, 1.5, 1.05][draw % 5] ?? 1));
+  return stateBytesMax === ampleBytes ? ampleBytes : Math.round(stateBytesMax * ([1, 1, 1.2, 1.5, 1.05][draw % 5] ?? 1));
 }
 
-function drawHoard(
-  roomBytes: number,
+function drawBulkWrite(
+  capacityBytes: number,
   { durationMs, random }: { readonly durationMs: number; readonly random: RandomStream },
-): Hoard {
-  const valueBytes = Math.round(roomBytes * random.magnitude(0.02, 0.15));
-  const keys = Math.ceil((roomBytes * random.between(0.8, 2)) / valueBytes);
+): BulkWrite {
+  const valueBytes = Math.round(capacityBytes * random.magnitude(0.02, 0.15));
+  const keys = Math.ceil((capacityBytes * random.between(0.8, 2)) / valueBytes);
   const puts = Math.ceil(keys * random.between(1.5, 3));
   return {
     kind: "hoard",

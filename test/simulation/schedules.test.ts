@@ -1,12 +1,12 @@
 import { basename } from "node:path";
 import { expect, test } from "vitest";
-import { play } from "./run.ts";
-import { keptTapes, loadTape } from "./tapes.ts";
+import { simulate } from "./run.ts";
+import { loadSchedule, recordedSchedules } from "./schedules.ts";
 
 test("every recorded fault schedule passes", { timeout: 120_000 }, async () => {
   const failing: string[] = [];
-  for (const path of keptTapes()) {
-    const { findings } = await play(loadTape(path), { wholeStory: false });
+  for (const path of recordedSchedules()) {
+    const { findings } = await simulate(loadSchedule(path), { fullTrace: false });
     if (findings.length > 0) failing.push(path);
   }
   expect(failing.map((path) => basename(path))).toEqual([]);

@@ -27,13 +27,13 @@ type TransferWorld = {
 };
 
 /** Runs the production snapshot transfer on a simulated process's disk, network and clock. */
-export class PlayedTransfer {
+export class SimTransfer {
   readonly snapshots: Snapshots & Pick<SnapshotTransfer, "progress">;
   readonly #transfer: SnapshotTransfer;
   readonly #store: SimSnapshotStore;
   readonly #world: TransferWorld;
   /** True while the node is offered a snapshot that bypassed the transfer. */
-  #isSmuggled = false;
+  #isInjected = false;
 
   constructor(world: TransferWorld, options: RunOptions, events: Omit<SnapshotTransferEvents, "onEvent">) {
     this.#world = world;
@@ -60,8 +60,8 @@ export class PlayedTransfer {
       },
       settle: (taken) => {
         followed();
-        if (this.#isSmuggled && !taken) disk.receive(null);
-        this.#isSmuggled = false;
+        if (this.#isInjected && !taken) disk.receive(null);
+        this.#isInjected = false;
         this.#transfer.settle(taken);
       },
       progress: () => this.#transfer.progress(),
@@ -79,14 +79,18 @@ export class PlayedTransfer {
   }
 
   /** Notes that the disk's received snapshot bypassed the transfer. */
-  smuggled(): void {
-    this.#isSmuggled = true;
+  markInjected(): void {
+    this.#isInjected = true;
   }
 
   /** Must be called in the process. */
-  receive(from: NodeId, { header, chunk }: Pick<ChunkCall, "header" | "chunk">, answered: (answer: ChunkResponse) => void): void {
+  receive(
+    from: NodeId,
+    { header, chunk }: Pick<ChunkCall, "header" | "chunk">,
+    onResponse: (answer: ChunkResponse) => void,
+  ): void {
     this.#world.scheduler.promised();
-    void this.#transfer.receiveChunk(from, header, chunk).then(answered);
+    void this.#transfer.receiveChunk(from, header, chunk).then(onResponse);
   }
 
   /** Must be called in the process, as its last action. */

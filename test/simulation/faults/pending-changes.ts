@@ -4,12 +4,12 @@ import type { MembershipChange, NodeId } from "../../../src/raft/types.ts";
  * A membership change that was requested and has no response yet. It may be in no log and still happen, because the request
  * travels to the leader, which first records the requester. It has ended by `untilMs` even without a response.
  */
-export type OpenChange = { readonly change: MembershipChange; readonly untilMs: number };
+export type PendingChange = { readonly change: MembershipChange; readonly untilMs: number };
 
 /** Returns `voters`, and every voter set that can result from a subset of the changes pending at `nowMs`. */
 export function possibleVoters(
   voters: readonly NodeId[],
-  open: Iterable<OpenChange>,
+  open: Iterable<PendingChange>,
   nowMs: number,
 ): readonly (readonly NodeId[])[] {
   const possible = new Map([[voters.join(), voters]]);

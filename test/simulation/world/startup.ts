@@ -6,13 +6,13 @@ import type { NodeId } from "../../../src/raft/types.ts";
 import type { FirstMember, GenesisResponse } from "../../../src/transport/genesis.ts";
 import type { ForeignCaller } from "../../../src/transport/handshake.ts";
 import type { ClockModel } from "./clock-model.ts";
-import { DiedAtWrite } from "./folder.ts";
+import { DiedAtWrite } from "./data-directory.ts";
 import { messageOf } from "./node-world.ts";
 import type { Scheduler } from "./scheduler.ts";
 
 export const clusterName = "simulated";
 
-export type StartingWorld = {
+export type StartupWorld = {
   readonly records: BootstrapPorts["records"];
   readonly scheduler: Scheduler;
   readonly clock: ClockModel;
@@ -25,7 +25,7 @@ export type StartingWorld = {
   /** The nodes that a joining node queries. */
   readonly joins: readonly FirstMember[];
   /** Queries the identity of the node at an address. The response is null if none arrives. */
-  readonly ask: (to: NodeId, answered: (answer: GenesisResponse | null) => void) => void;
+  readonly queryIdentity: (to: NodeId, onResponse: (answer: GenesisResponse | null) => void) => void;
   readonly onEstablished: (established: Established) => void;
   readonly onRefused: (why: string) => void;
   /** The process exited, and a supervisor restarts it after `downMs`. */
@@ -41,20 +41,20 @@ const restartMs = 1000;
  * A process until it is part of a cluster. Production code forms a cluster, joins one, or resumes the data directory's cluster.
  * This class supplies it with the directory, a clock and the other machines.
  */
-export class Starting {
+export class Startup {
   readonly #self: NodeId;
-  readonly #world: StartingWorld;
+  readonly #world: StartupWorld;
   #answer: (() => GenesisResponse) | null = null;
   #onCaller: ((caller: ForeignCaller) => void) | null = null;
   #ended = false;
 
-  constructor(self: NodeId, world: StartingWorld) {
+  constructor(self: NodeId, world: StartupWorld) {
     this.#self = self;
     this.#world = world;
   }
 
   /** The response to an identity query, or null if there is none yet. */
-  get saying(): GenesisResponse | null {
+  get response(): GenesisResponse | null {
     return this.#ended ? null : (this.#answer?.() ?? null);
   }
 
@@ -119,18 +119,18 @@ export class Starting {
       monotonicMs: () => clock.monotonicMs(),
       pause: (delayMs, end) =>
         new Promise((resolve) => {
-          const goOn = (): void => {
-            end.removeEventListener("abort", goOn);
+          const resume = (): void => {
+            end.removeEventListener("abort", resume);
             resolve();
           };
-          end.addEventListener("abort", goOn);
-          this.#later(clock.realMs(delayMs), goOn);
+          end.addEventListener("abort", resume);
+          this.#later(clock.realMs(delayMs), resume);
         }),
       queryPeer: (peerUrl) =>
         new Promise((resolve) => {
           const to = addresses.get(peerUrl);
           if (to === undefined) throw new Error(`nobody has the address ${peerUrl}`);
-          this.#world.ask(to, (answer) =>
+          this.#world.queryIdentity(to, (answer) =>
             this.#later(0, () => resolve(answer === null ? err({ kind: "unreachable", detail: "no answer" }) : ok(answer))),
           );
         }),

@@ -1,10 +1,10 @@
 import type { RandomStream } from "../world/random.ts";
-import type { Fault, RunOptions, TapeItem } from "./plan.ts";
+import type { Fault, RunOptions, ScheduleItem } from "./plan.ts";
 
 /** Draws data directory faults and forged peer messages. A backup is followed by restarts, so that the copy is out of date. */
-export function drawFolderFaults(options: RunOptions, random: RandomStream): TapeItem[] {
+export function drawDirectoryFaults(options: RunOptions, random: RandomStream): ScheduleItem[] {
   const { nodes, durationMs } = options;
-  const items: TapeItem[] = [];
+  const items: ScheduleItem[] = [];
   const add = (atMs: number, fault: Fault): void =>
     void items.push({ atMs: Math.min(atMs, 0.95 * durationMs), kind: "fault", fault });
   const someNode = (): number => random.integer(0, nodes - 1);

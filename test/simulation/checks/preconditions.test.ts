@@ -11,7 +11,7 @@ import {
   toNodeId,
   toTerm,
 } from "../../../src/raft/types.ts";
-import { Grounds } from "./grounds.ts";
+import { Preconditions } from "./preconditions.ts";
 
 const voters = ["n0", "n1", "n2"].map(toNodeId);
 const [leader, follower] = [at(voters, 0), at(voters, 1)];
@@ -33,41 +33,43 @@ function findingsOf(
 ): readonly string[] {
   const found: string[] = [];
   let nowMs = 0;
-  const grounds = new Grounds({ report: (check) => void found.push(check), nowMs: () => nowMs, committedTerms });
+  const preconditions = new Preconditions({ report: (check) => void found.push(check), nowMs: () => nowMs, committedTerms });
   const base = { lastIncludedIndex: none, lastIncludedTerm: toTerm(0), clusterTimeMs: toClusterTimeMs(0), membership };
   const hardState = { currentTerm: term, votedFor: null, lostLog };
   const disk = { bare: { base, lastIndex: none, term: () => undefined, entries: () => [] }, hardState, stateHash: 0 };
   const node = { id: leader, commitIndex: 0, memberships, termAt: () => term, disk };
   for (const act of acts) {
     if (typeof act === "number") nowMs += act;
-    else if ("kind" in act) grounds.onSend(node, act);
-    else grounds.beforeLogWrite(node, { entries: act, hardState: { ...hardState, lostLog: null }, compactTo: undefined });
+    else if ("kind" in act) preconditions.onSend(node, act);
+    else preconditions.beforeLogWrite(node, { entries: act, hardState: { ...hardState, lostLog: null }, compactTo: undefined });
   }
   return found;
 }
 
 const asked: Message = { ...up, kind: "readIndexRequest", readId: 7 };
 const answered: Message = { ...down, kind: "readIndexResponse", readId: 7, index: none };
-const heard = (promiseMs: number): Message => ({ ...up, kind: "heartbeatResponse", round: 1, promiseMs });
+const heartbeatResponse = (promiseMs: number): Message => ({ ...up, kind: "heartbeatResponse", round: 1, promiseMs });
 
 test("a read needs a unique id and responses from a quorum that follow its request", () => {
-  expect(findingsOf([asked, heard(0), answered])).toEqual([]);
-  expect(findingsOf([heard(0), asked, answered])).toEqual(["reads are confirmed"]);
-  expect(findingsOf([asked, { ...heard(0), term: toTerm(1) }, answered])).toEqual(["reads are confirmed"]);
+  expect(findingsOf([asked, heartbeatResponse(0), answered])).toEqual([]);
+  expect(findingsOf([heartbeatResponse(0), asked, answered])).toEqual(["reads are confirmed"]);
+  expect(findingsOf([asked, { ...heartbeatResponse(0), term: toTerm(1) }, answered])).toEqual(["reads are confirmed"]);
   expect(findingsOf([asked, asked])).toEqual(["reads are confirmed"]);
 });
 
 test("a quorum of the previous membership does not confirm a read", () => {
   const five = { ...membership, voters: [...voters, ...["n3", "n4"].map(toNodeId)] };
   const memberships = [membership, { ...five, votersOutgoing: voters }, five];
-  expect(findingsOf([asked, heard(0), answered], { memberships })).toEqual(["reads are confirmed"]);
-  expect(findingsOf([asked, heard(0), { ...heard(0), from: at(voters, 2) }, answered], { memberships })).toEqual([]);
+  expect(findingsOf([asked, heartbeatResponse(0), answered], { memberships })).toEqual(["reads are confirmed"]);
+  expect(
+    findingsOf([asked, heartbeatResponse(0), { ...heartbeatResponse(0), from: at(voters, 2) }, answered], { memberships }),
+  ).toEqual([]);
 });
 
 test("a read lease promise replaces those responses until it expires or leadership is transferred", () => {
-  expect(findingsOf([heard(100), 99, asked, answered])).toEqual([]);
-  expect(findingsOf([heard(100), 100, asked, answered])).toEqual(["reads are confirmed"]);
-  expect(findingsOf([heard(100), { ...down, kind: "timeoutNow" }, asked, answered])).toEqual(["reads are confirmed"]);
+  expect(findingsOf([heartbeatResponse(100), 99, asked, answered])).toEqual([]);
+  expect(findingsOf([heartbeatResponse(100), 100, asked, answered])).toEqual(["reads are confirmed"]);
+  expect(findingsOf([heartbeatResponse(100), { ...down, kind: "timeoutNow" }, asked, answered])).toEqual(["reads are confirmed"]);
 });
 
 test("a quarantined node does not vote, and leaves quarantine only with all committed entries", () => {

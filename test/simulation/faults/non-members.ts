@@ -7,7 +7,7 @@ import { type RandomStream, randomStreams } from "../world/random.ts";
 import type { SimNode } from "../world/sim-node.ts";
 
 /** The number of real messages that are kept for replay. */
-const heardMax = 64;
+const recordedMax = 64;
 
 /**
  * Messages that only members may send. A node accepts unknown leaders and candidates, because the transport authenticates them.
@@ -29,10 +29,10 @@ const membersOnly: ReadonlySet<Message["kind"]> = new Set<Message["kind"]>([
  * Sends frames from unknown node ids to the peer port: replays of real messages, some with mutated bytes, through the production
  * codec. They must not change any node's state or crash it.
  */
-export class Strangers {
+export class NonMembers {
   readonly counts = { strangeFrames: 0, strangeFramesHeard: 0 };
   readonly #report: Report;
-  readonly #heard: Message[] = [];
+  readonly #recorded: Message[] = [];
   #next = 0;
 
   constructor(report: Report) {
@@ -40,23 +40,23 @@ export class Strangers {
   }
 
   /** Records a real message for replay. */
-  overhear(message: Message): void {
-    this.#heard[this.#next] = message;
-    this.#next = (this.#next + 1) % heardMax;
+  record(message: Message): void {
+    this.#recorded[this.#next] = message;
+    this.#next = (this.#next + 1) % recordedMax;
   }
 
   /** Sends `times` frames, each to a random one of `nodes`. */
-  speak(nodes: readonly SimNode[], fault: { readonly times: number; readonly salt: number }): void {
-    const random = randomStreams(fault.salt).folders;
-    if (this.#heard.length === 0 || nodes.length === 0) return;
+  send(nodes: readonly SimNode[], fault: { readonly times: number; readonly salt: number }): void {
+    const random = randomStreams(fault.salt).directories;
+    if (this.#recorded.length === 0 || nodes.length === 0) return;
     for (let left = fault.times; left > 0; left--) {
       const node = random.pick(nodes);
       const message = this.#draw(random);
-      if (message !== null) this.#say(node, message, random);
+      if (message !== null) this.#deliver(node, message, random);
     }
   }
 
-  #say(node: SimNode, message: Message, random: RandomStream): void {
+  #deliver(node: SimNode, message: Message, random: RandomStream): void {
     // The transport prevents a sender from using another node's id.
     const from = toNodeId(random.pick(["x1", "x2"]));
     const to = random.chance(0.9) ? node.id : message.to;
@@ -70,7 +70,7 @@ export class Strangers {
   /** Returns a real message, possibly with mutated bytes, or null if the codec rejects the mutation. */
   #draw(random: RandomStream): Message | null {
     this.counts.strangeFrames++;
-    const message = random.pick(this.#heard);
+    const message = random.pick(this.#recorded);
     if (random.chance(0.3)) return message;
     const bytes = Buffer.from(encodeMessage(message).subarray(frameHeaderBytes));
     for (let left = random.integer(1, 4); left > 0; left--) {

@@ -4,16 +4,16 @@ import type { TableReader } from "../../../src/machine/state/tables.ts";
 import type { Key } from "../../machine/naive-records.ts";
 import { breachOf, NaiveRetention, protectedBy } from "../../machine/naive-rules.ts";
 import type { Finding } from "./finding.ts";
-import type { JudgedEntry } from "./meaning-checks.ts";
+import type { ReplayedEntry } from "./semantics-checks.ts";
 
 /** The prefix of the keys that have a policy. Clients write them with unconditional transactions and without leases. */
-export const ruledPrefix = "ruled/";
+export const policyPrefix = "ruled/";
 
 /**
  * Checks the log replay against naive models: a policy rejects a transaction exactly when it must, and history is compacted as
  * the retention window, the pins and the operators require.
  */
-export class RuleAudit {
+export class PolicyAudit {
   readonly findings: Finding[] = [];
   readonly counts = { approvals: 0, policyRefusals: 0, historyPinned: 0 };
   readonly #tables: TableReader;
@@ -25,18 +25,18 @@ export class RuleAudit {
     this.#tables = tables;
   }
 
-  applied({ body, outcome, changes, nowMs }: JudgedEntry, caller: Command["caller"]): void {
-    if (body !== null && outcome !== undefined) this.#answered({ body, caller }, outcome);
+  applied({ body, outcome, changes, nowMs }: ReplayedEntry, caller: Command["caller"]): void {
+    if (body !== null && outcome !== undefined) this.#checkOutcome({ body, caller }, outcome);
     for (const change of changes) {
-      if (!("key" in change) || !change.key.includes(ruledPrefix)) continue;
+      if (!("key" in change) || !change.key.includes(policyPrefix)) continue;
       this.#keys = [...this.#keys.filter(({ key }) => key !== change.key), ...("record" in change ? [change] : [])];
     }
     if (body !== null && outcome?.ok === true) this.#retention.note(body, nowMs);
     this.#checkFloor(nowMs, outcome);
   }
 
-  #answered({ body, caller }: Pick<Command, "body" | "caller">, outcome: Outcome): void {
-    if (body.kind !== "transaction" || !body.writes.some(({ key }) => key.startsWith(ruledPrefix))) return;
+  #checkOutcome({ body, caller }: Pick<Command, "body" | "caller">, outcome: Outcome): void {
+    if (body.kind !== "transaction" || !body.writes.some(({ key }) => key.startsWith(policyPrefix))) return;
     const refusal = outcome.ok || outcome.error.kind === "quotaExceeded" ? undefined : outcome.error.kind;
     if (refusal === "unauthenticated") return;
     const wanted = body.writes

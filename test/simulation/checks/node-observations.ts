@@ -1,5 +1,5 @@
 /** What the invariant checks remember about one node between events. */
-export type Memory = {
+export type NodeObservations = {
   term: number;
   durableTerm: number;
   votes: Map<number, string>;
@@ -17,7 +17,7 @@ export type Memory = {
   leaderLastIndex: number;
 };
 
-export function newMemory(): Memory {
+export function newObservations(): NodeObservations {
   return {
     term: 0,
     durableTerm: 0,

@@ -1,15 +1,15 @@
 import type { PeerDecision } from "../../../src/transport/incarnation.ts";
 import type { CallsWorld } from "./cluster-calls.ts";
 import type { Process } from "./node-world.ts";
-import type { SimRun, Spoken } from "./peer-links.ts";
+import type { Envelope, SimIncarnation } from "./peer-links.ts";
 import type { SimNode } from "./sim-node.ts";
 
-export type StreamCallsWorld = CallsWorld & {
+export type StreamDialerWorld = CallsWorld & {
   readonly nodes: readonly SimNode[];
   /** Running stale nodes, which claim a member's id. */
-  readonly pretending: () => readonly SimNode[];
-  readonly isUnseen: (run: SimRun, by: SimNode) => boolean;
-  readonly onVerdict: (by: SimNode, run: SimRun, admission: PeerDecision) => void;
+  readonly runningStaleNodes: () => readonly SimNode[];
+  readonly isUndetectable: (run: SimIncarnation, by: SimNode) => boolean;
+  readonly onPeerDecision: (by: SimNode, run: SimIncarnation, admission: PeerDecision) => void;
   /** About the interval at which production reopens a broken stream. */
   readonly dialEveryMs: number;
 };
@@ -21,15 +21,15 @@ const repeatedDials = 8;
  * Opens peer streams with a handshake in which each side accepts or rejects the other. Every node keeps a stream to every other,
  * even an idle one, because that is how a second copy of a data directory is detected.
  */
-export class StreamCalls {
+export class StreamDialer {
   readonly counts = { streamsOpened: 0 };
-  readonly #world: StreamCallsWorld;
+  readonly #world: StreamDialerWorld;
   /** Handshakes in flight: the machines that each process is dialing. */
   readonly #calling = new Map<Process, Set<SimNode>>();
   #dials = 0;
   #ended = false;
 
-  constructor(world: StreamCallsWorld) {
+  constructor(world: StreamDialerWorld) {
     this.#world = world;
   }
 
@@ -56,23 +56,23 @@ export class StreamCalls {
   }
 
   /** Sends an incarnation report on its own. Later messages on the stream carry it too. */
-  carry(from: SimNode, spoken: Spoken): void {
+  carry(from: SimNode, envelope: Envelope): void {
     const { scheduler, streams, network } = this.#world;
-    scheduler.after(streams.folders.exponential(3), () => {
-      const to = this.#world.machineOf(spoken.stream.to.nodeId);
+    scheduler.after(streams.directories.exponential(3), () => {
+      const to = this.#world.machineOf(envelope.stream.to.nodeId);
       const { process } = to;
       if (process === null || to.deaf || network().isBlocked(from.index, to.index)) return;
-      to.enter(process, () => void process.links.take(spoken));
+      to.enter(process, () => void process.links.take(envelope));
     });
   }
 
   /** Whether `node` is connected to, and accepts, another process with the node id of `run`. */
-  isLinked(run: SimRun, node: SimNode): boolean {
+  isLinked(run: SimIncarnation, node: SimNode): boolean {
     const { network } = this.#world;
     return this.#machines().some(({ id, index, process, paused }) => {
       if (id !== run.nodeId || process === null || process.run === run || paused) return false;
       const connected = !network().isBlocked(index, node.index) && !network().isBlocked(node.index, index);
-      return connected && node.process?.links.hears(process.run) === true;
+      return connected && node.process?.links.accepts(process.run) === true;
     });
   }
 
@@ -80,15 +80,15 @@ export class StreamCalls {
    * Decides whether `by` accepts this incarnation. Must be called in `process`, the process of `by`. Returns null for a clone
    * that Keyhold does not promise to detect.
    */
-  judge(by: SimNode, process: Process, run: SimRun): PeerDecision | null {
-    if (this.#world.isUnseen(run, by)) return null;
-    const admission = process.links.judge(run);
-    this.#world.onVerdict(by, run, admission);
+  validate(by: SimNode, process: Process, run: SimIncarnation): PeerDecision | null {
+    if (this.#world.isUndetectable(run, by)) return null;
+    const admission = process.links.validate(run);
+    this.#world.onPeerDecision(by, run, admission);
     return admission;
   }
 
   #machines(): readonly SimNode[] {
-    return [...this.#world.nodes, ...this.#world.pretending()];
+    return [...this.#world.nodes, ...this.#world.runningStaleNodes()];
   }
 
   #call(from: SimNode, to: SimNode): void {
@@ -101,21 +101,21 @@ export class StreamCalls {
     this.#calling.set(caller, calling.add(to));
     caller.onGone.add(() => this.#calling.delete(caller));
     const { scheduler, streams } = this.#world;
-    scheduler.after(streams.folders.exponential(2), () => this.#answer({ from, caller, to }, () => calling.delete(to)));
+    scheduler.after(streams.directories.exponential(2), () => this.#answer({ from, caller, to }, () => calling.delete(to)));
   }
 
   #answer(call: { readonly from: SimNode; readonly caller: Process; readonly to: SimNode }, ended: () => void): void {
     const { from, caller, to } = call;
     const { scheduler, streams, network } = this.#world;
-    const answerer = to.process;
-    if (answerer === null || !caller.alive || to.paused || network().isBlocked(from.index, to.index)) {
+    const receiver = to.process;
+    if (receiver === null || !caller.alive || to.paused || network().isBlocked(from.index, to.index)) {
       ended();
       return;
     }
-    to.enter(answerer, () => {
+    to.enter(receiver, () => {
       let admission: PeerDecision | null = null;
       try {
-        admission = this.judge(to, answerer, caller.run);
+        admission = this.validate(to, receiver, caller.run);
       } finally {
         // The process may have crashed while it wrote `PEERS`.
         if (admission === null) ended();
@@ -123,20 +123,20 @@ export class StreamCalls {
       if (admission === null) return;
       const answer = admission;
       if (admission.kind === "admitted") {
-        answerer.links.accept(caller.run);
+        receiver.links.accept(caller.run);
         // The accepting node dials back at once.
         this.#call(to, from);
       }
-      scheduler.after(streams.folders.exponential(2), () => {
+      scheduler.after(streams.directories.exponential(2), () => {
         ended();
-        if (!network().isBlocked(to.index, from.index)) from.enter(caller, () => this.#answered(call, answerer, answer));
+        if (!network().isBlocked(to.index, from.index)) from.enter(caller, () => this.#onResponse(call, receiver, answer));
       });
     });
   }
 
-  #answered(
+  #onResponse(
     { from, caller, to }: { readonly from: SimNode; readonly caller: Process; readonly to: SimNode },
-    answerer: Process,
+    receiver: Process,
     admission: PeerDecision,
   ): void {
     if (admission.kind === "refused") {
@@ -144,8 +144,8 @@ export class StreamCalls {
       if (admission.forGood && caller.service.isMember(to.id)) from.refused(`${to.id}: ${admission.code}: ${admission.detail}`);
       return;
     }
-    if (this.judge(from, caller, answerer.run)?.kind !== "admitted") return;
+    if (this.validate(from, caller, receiver.run)?.kind !== "admitted") return;
     this.counts.streamsOpened++;
-    caller.links.opened(answerer.run);
+    caller.links.opened(receiver.run);
   }
 }

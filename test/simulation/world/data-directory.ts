@@ -10,12 +10,12 @@ import type { RandomStream } from "./random.ts";
  * `own`: the node may serve from it. `second`: it replaced another directory before any node served. `replacement`: it is empty,
  * and the cluster knows another one. `copy`: a backup or clone, which the other nodes have moved past.
  */
-export type FolderNature = "own" | "second" | "replacement" | "copy";
+export type DirectoryOrigin = "own" | "second" | "replacement" | "copy";
 
-export type FolderCluster = { readonly clusterId: string; readonly first: InstanceSet };
+export type DirectoryCluster = { readonly clusterId: string; readonly first: InstanceSet };
 
 /** A point-in-time copy of a data directory. */
-export type FolderImage = {
+export type DirectoryImage = {
   readonly instanceId: string;
   readonly identity: IdentityRecord | undefined;
   readonly known: ReadonlyMap<NodeId, PeerRecord>;
@@ -39,19 +39,19 @@ export class DiedAtWrite extends Error {
 }
 
 /** A data directory: the store, the node's identity and incarnation history, and the incarnations of its peers. */
-export class Folder {
+export class DataDirectory {
   readonly instanceId: string;
   readonly disk: DiskModel;
   /** Known to the checks only, never to a node. */
-  readonly nature: FolderNature;
+  readonly origin: DirectoryOrigin;
   /** The contents of `IDENTITY`. Undefined before the first start. */
   identity: IdentityRecord | undefined = undefined;
   known: ReadonlyMap<NodeId, PeerRecord> = new Map();
 
-  constructor(instanceId: string, disk: DiskModel, nature: FolderNature) {
+  constructor(instanceId: string, disk: DiskModel, origin: DirectoryOrigin) {
     this.instanceId = instanceId;
     this.disk = disk;
-    this.nature = nature;
+    this.origin = origin;
   }
 
   get standing(): IdentityStanding {
@@ -59,7 +59,7 @@ export class Folder {
   }
 
   /** The cluster that this directory belongs to. Null until its node has joined one. */
-  get cluster(): FolderCluster | null {
+  get cluster(): DirectoryCluster | null {
     const { standing } = this;
     return standing.kind === "established" ? standing : null;
   }
@@ -69,17 +69,17 @@ export class Folder {
   }
 
   /** Takes a backup. Writes in flight are not included. */
-  image(): FolderImage {
+  image(): DirectoryImage {
     const { instanceId, identity, known } = this;
     return { instanceId, identity, known, disk: this.disk.wholeImage() };
   }
 
   /** Creates a second data directory from `image`. */
-  static copyOf(image: FolderImage, disk: DiskModel): Folder {
-    const folder = new Folder(image.instanceId, disk, "copy");
+  static copyOf(image: DirectoryImage, disk: DiskModel): DataDirectory {
+    const directory = new DataDirectory(image.instanceId, disk, "copy");
     disk.load(image.disk);
-    folder.identity = image.identity;
-    folder.known = image.known;
-    return folder;
+    directory.identity = image.identity;
+    directory.known = image.known;
+    return directory;
   }
 }

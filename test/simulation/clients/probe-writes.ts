@@ -2,18 +2,18 @@ import type { CommandBody } from "../../../src/machine/command.ts";
 import { readMeta } from "../../../src/machine/state/meta.ts";
 import { requestShareBytes } from "../../../src/machine/state/usage.ts";
 import type { Cluster } from "../world/cluster.ts";
-import { isFull } from "./hoarders.ts";
+import { isFull } from "./bulk-writers.ts";
 
 /**
  * Writes that must succeed soon, which show that part of the cluster is available. If the quota is full, space is freed first, as
  * an operator would.
  */
-export class Marks {
+export class ProbeWrites {
   #count = 0;
 
   /** Writes through random nodes of `core` until one write is acknowledged. The returned function reports whether one was. */
   write(cluster: Cluster, core: ReadonlySet<number>): () => boolean {
-    const { clients, streams, electionMs, hoarders } = cluster;
+    const { clients, streams, electionMs, bulkWriters } = cluster;
     let written = false;
     const nodes = [...core];
     const write = (): void => {
@@ -21,7 +21,7 @@ export class Marks {
       const body = markOf(`mark${++this.#count}`);
       clients.execute<"configPut">(body, { node, requestId: null, timeoutMs: 2 * electionMs }, (answer) => {
         if (answer.kind === "ok" || (isFull(answer) && isFullOfRequests(cluster))) written = true;
-        else if (isFull(answer)) hoarders.makeRoom(node, write);
+        else if (isFull(answer)) bulkWriters.freeSpace(node, write);
         else clients.after(10, write);
       });
     };

@@ -4,24 +4,24 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Plan } from "./faults/plan.ts";
 
-const folder = fileURLToPath(new URL("./tapes", import.meta.url));
+const directory = fileURLToPath(new URL("./schedules", import.meta.url));
 
-export function loadTape(path: string): Plan {
+export function loadSchedule(path: string): Plan {
   return JSON.parse(readFileSync(path, "utf8")) as Plan;
 }
 
 /** Writes the plan to `schedules/` and returns its path. */
-export function saveTape(plan: Plan): string {
-  const path = join(folder, `seed-${plan.options.seed}.json`);
+export function saveSchedule(plan: Plan): string {
+  const path = join(directory, `seed-${plan.options.seed}.json`);
   const items = plan.tape.map((item) => JSON.stringify(item)).join(",\n");
   writeFileSync(path, `{\n"options": ${JSON.stringify(plan.options)},\n"tape": [\n${items}\n]\n}\n`);
   return path;
 }
 
 /** The paths of all recorded fault schedules. */
-export function keptTapes(): readonly string[] {
-  return readdirSync(folder)
+export function recordedSchedules(): readonly string[] {
+  return readdirSync(directory)
     .filter((name) => name.endsWith(".json"))
     .sort()
-    .map((name) => join(folder, name));
+    .map((name) => join(directory, name));
 }

@@ -1,6 +1,6 @@
 import type { HoldToken, KeyholdClient, KeyholdErrorCode } from "../../../openapi/client/index.ts";
 import type { Report } from "../checks/finding.ts";
-import type { SdkCall, SdkMutation, SdkProgram, SdkRecords, SdkSaid } from "../checks/sdk-records.ts";
+import type { SdkCall, SdkMutation, SdkOutcome, SdkProgram, SdkRecords } from "../checks/sdk-records.ts";
 import type { RunOptions } from "../faults/plan.ts";
 import type { RandomStream } from "../world/random.ts";
 import type { KeyOperation, KeyOutput } from "./history.ts";
@@ -16,7 +16,7 @@ export type SdkWorld = {
   readonly handedOver: HoldToken[];
   readonly report: Report;
   /** Records a program's result in the trace and its hash. */
-  readonly told: (line: string) => void;
+  readonly log: (line: string) => void;
 };
 
 /** How late a promise may settle. On a busy machine, the lateness of successive timers adds up. */
@@ -27,7 +27,7 @@ export const requestTimeoutMs = 10_000;
 export const cancelMs = 5_000;
 
 /** One SDK program's client and random stream, with helpers that record its results for the checks. */
-export class SdkRig {
+export class SdkHarness {
   readonly number: number;
   readonly process: SdkProcess;
   readonly program: SdkProgram;
@@ -67,7 +67,7 @@ export class SdkRig {
   async track<Value>(what: string, boundMs: number, promise: Promise<Value>, call = this.newCall(what, boundMs)): Promise<Value> {
     try {
       const value = await promise;
-      this.world.told(`${this.program.name} ${call.what}: ${textOf(value)}`);
+      this.world.log(`${this.program.name} ${call.what}: ${textOf(value)}`);
       return value;
     } finally {
       call.settledAtMs = this.world.nowMs();
@@ -103,15 +103,15 @@ export class SdkRig {
   ): Promise<Answered<Value, Failure>> {
     const { program, world } = this;
     const lost = (): void =>
-      void world.sdk.mutations.push({ ...mutation, program, said: "unknown", code: "gone", revision: null });
+      void world.sdk.mutations.push({ ...mutation, program, outcome: "unknown", code: "gone", revision: null });
     this.#lost.add(lost);
     const result = await answer;
     this.#lost.delete(lost);
-    const said = result.ok ? "done" : saidBy(result.error.code);
+    const outcome = result.ok ? "done" : outcomeOfCode(result.error.code);
     const code = result.ok ? "ok" : result.error.code;
     if (code === "bad_response" || code === "invalid_request")
       world.report("what the SDK says of a mutation", `${program.name} was told ${code} of ${mutation.mark}`);
-    world.sdk.mutations.push({ ...mutation, program, said, code, revision: result.ok ? revisionOf(result.value) : null });
+    world.sdk.mutations.push({ ...mutation, program, outcome, code, revision: result.ok ? revisionOf(result.value) : null });
     return result;
   }
 
@@ -152,7 +152,7 @@ function textOf(value: unknown): string {
 }
 
 /** What an error code says about the mutation's outcome. */
-export function saidBy(code: KeyholdErrorCode): SdkSaid {
+export function outcomeOfCode(code: KeyholdErrorCode): SdkOutcome {
   if (code === "outcome_unknown" || code === "aborted" || code === "internal" || code === "bad_response") return "unknown";
   return code === "lock_lost" ? "done" : "nothing";
 }

@@ -4,7 +4,7 @@ import type { Refusal } from "../../../src/machine/command.ts";
 import type { ServiceError } from "../../../src/service/service.ts";
 
 /** A call's outcome as the client sees it. As with the real API, there are four kinds. */
-export type ClientAnswer<Value> =
+export type ClientResult<Value> =
   | { readonly kind: "ok"; readonly value: Value }
   /** `isRounded`: the wire form omits some of the error's precision. */
   | { readonly kind: "refused"; readonly refusal: Refusal; readonly isRounded?: true }
@@ -13,7 +13,7 @@ export type ClientAnswer<Value> =
   | { readonly kind: "unknown" };
 
 /** Classifies a service result for the client. */
-export function answerOf<Value>(result: Result<Value, ServiceError>): ClientAnswer<Value> {
+export function resultOf<Value>(result: Result<Value, ServiceError>): ClientResult<Value> {
   if (result.ok) return { kind: "ok", value: result.value };
   const { error } = result;
   switch (error.kind) {

@@ -8,7 +8,7 @@ import { assert } from "../../../src/base/assert.ts";
 import type { Answers, CommandBody, Precondition, Refusal } from "../../../src/machine/command.ts";
 import { type LeaseId, parseLeaseId, toFence, toRevision, toTicket } from "../../../src/machine/types.ts";
 import type { StorePosition } from "../../../src/service/service.ts";
-import type { ClientAnswer } from "./client-answer.ts";
+import type { ClientResult } from "./client-result.ts";
 
 /** A request without its host. */
 export type RestCall = {
@@ -19,17 +19,17 @@ export type RestCall = {
 };
 
 /** A response with its parsed body. */
-export type RestAnswer = {
+export type RestResponse = {
   readonly status: number;
   readonly headers: Headers;
   readonly body: Readonly<Record<string, unknown>>;
 };
 
 /** A request's id, and the position that the client saw before its first attempt. Each is null if absent. */
-export type RestName = { readonly requestId: string | null; readonly since: StorePosition | null };
+export type RequestIdentity = { readonly requestId: string | null; readonly since: StorePosition | null };
 
 /** The idempotency headers. */
-export function nameHeaders(name: RestName): Record<string, string> {
+export function idempotencyHeaders(name: RequestIdentity): Record<string, string> {
   const named: Record<string, string> = {};
   if (name.requestId !== null) named["Idempotency-Key"] = name.requestId;
   if (name.since !== null) named["Keyhold-Request-Since"] = `${name.since.storeId}.${name.since.index}`;
@@ -37,8 +37,8 @@ export function nameHeaders(name: RestName): Record<string, string> {
 }
 
 /** `holdMs` is the long-poll duration of an acquire. */
-export function commandCall(body: CommandBody, name: RestName, holdMs: number): RestCall {
-  const named = nameHeaders(name);
+export function commandCall(body: CommandBody, name: RequestIdentity, holdMs: number): RestCall {
+  const named = idempotencyHeaders(name);
   const json = (method: string, path: string, value: object): RestCall => ({
     method,
     path,
@@ -98,50 +98,50 @@ function preconditionHeaders(precondition: Precondition): Record<string, string>
 }
 
 /** Decodes a command's response. Throws if the response violates the API contract. */
-export function commandAnswer<Kind extends CommandBody["kind"]>(
+export function decodeCommandResponse<Kind extends CommandBody["kind"]>(
   body: Extract<CommandBody, { readonly kind: Kind }>,
   requestId: string | null,
-  answer: RestAnswer,
-): ClientAnswer<Answers[Kind]> {
+  answer: RestResponse,
+): ClientResult<Answers[Kind]> {
   if (answer.status >= 200 && answer.status < 300) return { kind: "ok", value: writtenIn(body, answer) as Answers[Kind] };
   if (body.kind === "leaseRenew" && codeOf(answer) === "lease_not_found") {
     const value: Answers["leaseRenew"] = { renewals: [{ leaseId: leaseIdIn(answer.body["leaseId"]), ttlMs: null }] };
     return { kind: "ok", value: value as Answers[Kind] };
   }
-  return problemAnswer(requestId, answer);
+  return decodeErrorResponse(requestId, answer);
 }
 
-function writtenIn(body: CommandBody, { headers, status, body: said }: RestAnswer): Answers[keyof Answers] {
-  const revision = () => toRevision(numberIn(said["revision"]));
+function writtenIn(body: CommandBody, { headers, status, body: fields }: RestResponse): Answers[keyof Answers] {
+  const revision = () => toRevision(numberIn(fields["revision"]));
   switch (body.kind) {
     case "configPut":
     case "configAdd": {
       const created = status === 201;
-      assert(said["created"] === created, `created is ${said["created"]} under ${status}`);
+      assert(fields["created"] === created, `created is ${fields["created"]} under ${status}`);
       const modRevision = taggedRevision(headers);
-      assert(modRevision === said["modRevision"], `the ETag names ${modRevision}, the body ${said["modRevision"]}`);
-      const createRevision = toRevision(numberIn(said["createRevision"]));
-      const written = { created, version: numberIn(said["version"]), createRevision, modRevision };
-      return body.kind === "configAdd" ? { ...written, value: numberIn(said["value"]) } : written;
+      assert(modRevision === fields["modRevision"], `the ETag names ${modRevision}, the body ${fields["modRevision"]}`);
+      const createRevision = toRevision(numberIn(fields["createRevision"]));
+      const written = { created, version: numberIn(fields["version"]), createRevision, modRevision };
+      return body.kind === "configAdd" ? { ...written, value: numberIn(fields["value"]) } : written;
     }
     case "leaseGrant":
-      return { leaseId: leaseIdIn(said["leaseId"]), ttlMs: numberIn(said["ttlMs"]), revision: revision() };
+      return { leaseId: leaseIdIn(fields["leaseId"]), ttlMs: numberIn(fields["ttlMs"]), revision: revision() };
     case "leaseRenew":
-      return { renewals: [{ leaseId: leaseIdIn(said["leaseId"]), ttlMs: numberIn(said["ttlMs"]) }] };
+      return { renewals: [{ leaseId: leaseIdIn(fields["leaseId"]), ttlMs: numberIn(fields["ttlMs"]) }] };
     case "lockAcquire": {
-      const leaseId = leaseIdIn(said["leaseId"]);
-      const ttlMs = numberIn(said["ttlMs"]);
+      const leaseId = leaseIdIn(fields["leaseId"]);
+      const ttlMs = numberIn(fields["ttlMs"]);
       if (status === 202) {
-        const position = numberIn(said["position"]);
-        return { kind: "queued", ticket: toTicket(numberIn(said["ticket"])), position, leaseId, ttlMs };
+        const position = numberIn(fields["position"]);
+        return { kind: "queued", ticket: toTicket(numberIn(fields["ticket"])), position, leaseId, ttlMs };
       }
-      const ticket = said["ticket"] === null ? null : toTicket(numberIn(said["ticket"]));
-      return { kind: "granted", fence: toFence(numberIn(said["fence"])), leaseId, ttlMs, ticket };
+      const ticket = fields["ticket"] === null ? null : toTicket(numberIn(fields["ticket"]));
+      return { kind: "granted", fence: toFence(numberIn(fields["fence"])), leaseId, ttlMs, ticket };
     }
     case "lockBreak":
-      return { revision: revision(), fence: toFence(numberIn(said["fence"])) };
+      return { revision: revision(), fence: toFence(numberIn(fields["fence"])) };
     case "lockAsk":
-      return { revision: revision(), fences: (said["fences"] as readonly unknown[]).map((fence) => toFence(numberIn(fence))) };
+      return { revision: revision(), fences: (fields["fences"] as readonly unknown[]).map((fence) => toFence(numberIn(fence))) };
     case "configDelete":
     case "leaseRevoke":
     case "lockRelease":
@@ -153,7 +153,7 @@ function writtenIn(body: CommandBody, { headers, status, body: said }: RestAnswe
 }
 
 /** Classifies an error response: no effect, unknown outcome, or rejected. */
-export function problemAnswer(requestId: string | null, answer: RestAnswer): ClientAnswer<never> {
+export function decodeErrorResponse(requestId: string | null, answer: RestResponse): ClientResult<never> {
   const code = codeOf(answer);
   if (code === "outcome_unknown") return { kind: "unknown" };
   if (nothingDone.has(code)) return { kind: "notDone" };
@@ -167,50 +167,50 @@ const nothingDone: ReadonlySet<string> = new Set([
   ...["revision_not_reached", "compacted", "future_revision"],
 ]);
 
-function refusalOf(code: string, requestId: string | null, said: RestAnswer["body"]): Refusal {
+function refusalOf(code: string, requestId: string | null, fields: RestResponse["body"]): Refusal {
   switch (code) {
     case "revision_mismatch":
-      return { kind: "revisionMismatch", actual: said["actual"] === null ? null : toRevision(numberIn(said["actual"])) };
+      return { kind: "revisionMismatch", actual: fields["actual"] === null ? null : toRevision(numberIn(fields["actual"])) };
     case "key_not_found":
       return { kind: "keyNotFound" };
     case "out_of_range":
-      return { kind: "outOfRange", value: numberIn(said["value"]), min: numberIn(said["min"]), max: numberIn(said["max"]) };
+      return { kind: "outOfRange", value: numberIn(fields["value"]), min: numberIn(fields["min"]), max: numberIn(fields["max"]) };
     case "lease_not_found":
-      return { kind: "leaseNotFound", leaseId: leaseIdIn(said["leaseId"]) };
+      return { kind: "leaseNotFound", leaseId: leaseIdIn(fields["leaseId"]) };
     case "lock_held": {
-      const holder = said["holder"] as { readonly fence: number; readonly leaseId: string; readonly owner: string | null };
+      const holder = fields["holder"] as { readonly fence: number; readonly leaseId: string; readonly owner: string | null };
       const held = { fence: toFence(holder.fence), leaseId: leaseIdIn(holder.leaseId), ticket: null, owner: holder.owner };
-      const [remainingMs, queueLength] = [numberIn(said["remainingMs"]), numberIn(said["queueLength"])];
+      const [remainingMs, queueLength] = [numberIn(fields["remainingMs"]), numberIn(fields["queueLength"])];
       return { kind: "lockHeld", holder: { ...held, grantedAtWallMs: 0 }, remainingMs, queueLength };
     }
     case "already_held":
-      return { kind: "alreadyHeld", leaseId: leaseIdIn(said["leaseId"]) };
+      return { kind: "alreadyHeld", leaseId: leaseIdIn(fields["leaseId"]) };
     case "wait_timeout":
-      return { kind: "waitTimeout", ticket: toTicket(numberIn(said["ticket"])) };
+      return { kind: "waitTimeout", ticket: toTicket(numberIn(fields["ticket"])) };
     case "lease_gone":
-      return { kind: "leaseGone", leaseId: leaseIdIn(said["leaseId"]) };
+      return { kind: "leaseGone", leaseId: leaseIdIn(fields["leaseId"]) };
     case "wait_cancelled":
-      return { kind: "waitCancelled", ticket: toTicket(numberIn(said["ticket"])) };
+      return { kind: "waitCancelled", ticket: toTicket(numberIn(fields["ticket"])) };
     case "not_holder":
-      return { kind: "notHolder", fence: said["holderFence"] === null ? null : toFence(numberIn(said["holderFence"])) };
+      return { kind: "notHolder", fence: fields["holderFence"] === null ? null : toFence(numberIn(fields["holderFence"])) };
     case "ticket_not_found":
-      return { kind: "ticketNotFound", ticket: toTicket(numberIn(said["ticket"])) };
+      return { kind: "ticketNotFound", ticket: toTicket(numberIn(fields["ticket"])) };
     case "request_mismatch":
       return { kind: "requestMismatch", requestId: requestId ?? "" };
     case "limit_reached": {
       // The API contract types the limit's name as a string.
-      const limit = String(said["limit"]) as Extract<Refusal, { readonly kind: "limitReached" }>["limit"];
-      return { kind: "limitReached", limit, max: numberIn(said["max"]) };
+      const limit = String(fields["limit"]) as Extract<Refusal, { readonly kind: "limitReached" }>["limit"];
+      return { kind: "limitReached", limit, max: numberIn(fields["max"]) };
     }
     case "quota_exceeded":
-      return { kind: "quotaExceeded", used: numberIn(said["used"]), limit: numberIn(said["limit"]) };
+      return { kind: "quotaExceeded", used: numberIn(fields["used"]), limit: numberIn(fields["limit"]) };
     default:
-      throw new Error(`a client was answered ${JSON.stringify(said)}`);
+      throw new Error(`a client was answered ${JSON.stringify(fields)}`);
   }
 }
 
 /** An error response's code. Asserts that the status and content type match it. */
-export function codeOf({ status, headers, body }: RestAnswer): string {
+export function codeOf({ status, headers, body }: RestResponse): string {
   const code = String(body["code"]);
   const known: Readonly<Record<string, { readonly status: number }>> = problems;
   assert(known[code]?.status === status, `${code} came with status ${status}`);

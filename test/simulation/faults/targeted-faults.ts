@@ -2,15 +2,15 @@ import type { Role } from "../../../src/raft/types.ts";
 import type { ClusterView } from "../world/cluster-view.ts";
 import { type RandomStream, randomStreams } from "../world/random.ts";
 import type { SimNode } from "../world/sim-node.ts";
-import { type AmbushStyle, ambushStyles, type Fault } from "./plan.ts";
+import { type Fault, type TargetedFaultStyle, targetedFaultStyles } from "./plan.ts";
 
-type Ambush = { readonly fault: Extract<Fault, { readonly kind: "ambush" }>; readonly random: RandomStream; left: number };
+type TargetedFault = { readonly fault: Extract<Fault, { readonly kind: "ambush" }>; readonly random: RandomStream; left: number };
 
 /**
  * Whether the fault's duration follows the election timeout. A deposed leader must return before its successor has made up for
  * the leaderless time. A late response must arrive while its receiver still leads and another node may lead too.
  */
-function lastsElections(style: AmbushStyle): boolean {
+function lastsElections(style: TargetedFaultStyle): boolean {
   return style === "comeback" || style === "echo";
 }
 
@@ -18,45 +18,48 @@ function lastsElections(style: AmbushStyle): boolean {
  * Faults that are triggered when a node becomes leader or candidate: shortly afterwards it is partitioned, crashed, paused or
  * receives messages late. Faults at random times rarely hit these few decisive milliseconds.
  */
-export class Ambushes {
+export class TargetedFaults {
   readonly counts = { ambushes: 0 };
   readonly #cluster: ClusterView;
-  #laid: Ambush[] = [];
+  #armed: TargetedFault[] = [];
 
   constructor(cluster: ClusterView) {
     this.#cluster = cluster;
   }
 
-  add(fault: Ambush["fault"]): void {
-    this.#laid.push({ fault, random: randomStreams(fault.salt).proc, left: fault.times });
+  add(fault: TargetedFault["fault"]): void {
+    this.#armed.push({ fault, random: randomStreams(fault.salt).proc, left: fault.times });
   }
 
   end(): void {
-    this.#laid = [];
+    this.#armed = [];
   }
 
   onRole(node: SimNode, role: Role): void {
-    for (const ambush of this.#laid) if (ambush.fault.on === role && ambush.left > 0) this.#strikeSoon(ambush, node);
-    this.#laid = this.#laid.filter((ambush) => ambush.left > 0);
+    for (const targeted of this.#armed) if (targeted.fault.on === role && targeted.left > 0) this.#injectSoon(targeted, node);
+    this.#armed = this.#armed.filter((targeted) => targeted.left > 0);
   }
 
-  #strikeSoon(ambush: Ambush, node: SimNode): void {
-    ambush.left--;
-    const { fault, random } = ambush;
-    const style = fault.style === "mixed" ? random.pick(ambushStyles) : fault.style;
+  #injectSoon(targeted: TargetedFault, node: SimNode): void {
+    targeted.left--;
+    const { fault, random } = targeted;
+    const style = fault.style === "mixed" ? random.pick(targetedFaultStyles) : fault.style;
     const delayMs = random.between(0, 2 * fault.delayMs);
     const durationMs = random.between(0.2, 1.8) * (lastsElections(style) ? 2 * this.#cluster.electionMs : fault.durationMs);
     const other = random.pick(this.#cluster.living.filter((candidate) => candidate !== node).concat(node));
     this.#cluster.scheduler.after(delayMs, () => {
       if (this.#cluster.calm) return;
       this.counts.ambushes++;
-      if (style !== "echo" && style !== "lend") this.#cluster.watchClosely(node, durationMs);
-      this.#strike(style, { node, other, durationMs });
+      if (style !== "echo" && style !== "lend") this.#cluster.probeNode(node, durationMs);
+      this.#inject(style, { node, other, durationMs });
     });
   }
 
-  #strike(style: AmbushStyle, blow: { readonly node: SimNode; readonly other: SimNode; readonly durationMs: number }): void {
-    const { node, other, durationMs } = blow;
+  #inject(
+    style: TargetedFaultStyle,
+    target: { readonly node: SimNode; readonly other: SimNode; readonly durationMs: number },
+  ): void {
+    const { node, other, durationMs } = target;
     switch (style) {
       case "crash":
         node.crash({ downMs: durationMs });
@@ -77,15 +80,15 @@ export class Ambushes {
         this.#lend();
         return;
       default:
-        this.#cut(style, blow);
+        this.#cut(style, target);
     }
   }
 
   #cut(
-    style: Exclude<AmbushStyle, "crash" | "crashAtWrite" | "crashOther" | "pause" | "echo" | "lend">,
-    blow: { readonly node: SimNode; readonly other: SimNode; readonly durationMs: number },
+    style: Exclude<TargetedFaultStyle, "crash" | "crashAtWrite" | "crashOther" | "pause" | "echo" | "lend">,
+    target: { readonly node: SimNode; readonly other: SimNode; readonly durationMs: number },
   ): void {
-    const { node, other, durationMs } = blow;
+    const { node, other, durationMs } = target;
     const { network, living } = this.#cluster;
     for (const peer of living) {
       if (peer === node || (style === "keepOne" && peer === other)) continue;
@@ -112,7 +115,7 @@ export class Ambushes {
       this.#later(0.1 * lateMs, () => network.cut({ from: node.index, to: peer, durationMs }));
       this.#later(1.1 * lateMs, () => network.cut({ from: peer, to: node.index, durationMs }));
     }
-    this.#later(lateMs, () => this.#cluster.watchClosely(node, electionMs / 2));
+    this.#later(lateMs, () => this.#cluster.probeNode(node, electionMs / 2));
   }
 
   /**
@@ -121,9 +124,9 @@ export class Ambushes {
    */
   #lend(): void {
     const { electionMs, living, network } = this.#cluster;
-    const patience = (node: SimNode): number => node.process?.service.inside.raft.options.leasePromiseMs ?? 0;
-    const [lender] = living.filter((node) => node.alive).sort((a, b) => patience(b) - patience(a));
-    if (lender === undefined || patience(lender) <= electionMs) return;
+    const promiseMs = (node: SimNode): number => node.process?.service.inside.raft.options.leasePromiseMs ?? 0;
+    const [lender] = living.filter((node) => node.alive).sort((a, b) => promiseMs(b) - promiseMs(a));
+    if (lender === undefined || promiseMs(lender) <= electionMs) return;
     if (lender.role !== "leader") this.#cluster.handOver(lender);
     this.#later(electionMs / 2, () => {
       if (!lender.alive || lender.role !== "leader") return;
@@ -132,7 +135,7 @@ export class Ambushes {
         network.cut({ from: lender.index, to: peer, durationMs: 3 * electionMs });
         network.cut({ from: peer, to: lender.index, durationMs: 3 * electionMs });
       }
-      this.#later(electionMs, () => this.#cluster.watchClosely(lender, electionMs));
+      this.#later(electionMs, () => this.#cluster.probeNode(lender, electionMs));
     });
   }
 

@@ -4,7 +4,7 @@ import type { ConfigRecord } from "../../../src/machine/types.ts";
 import type { CheckName, Finding } from "./finding.ts";
 
 /** One replayed entry. `body` is null unless the entry executed a command. */
-export type JudgedEntry = {
+export type ReplayedEntry = {
   readonly nowMs: number;
   readonly body: CommandBody | null;
   readonly outcome: Outcome | undefined;
@@ -24,7 +24,7 @@ type Version = ConfigRecord & { readonly sinceMs: number };
  * Checks reentrancy, lock-delays, multi-lock acquires, guards, transaction conditions and rollouts during the log replay. It uses
  * only the commands, their results, and the changes that watches receive.
  */
-export class MeaningAudit {
+export class SemanticsAudit {
   readonly findings: Finding[] = [];
   readonly counts = { reentries: 0, lockDelays: 0, locksTogether: 0, guardsRefused: 0, rolloutSteps: 0, rolloutsFailed: 0 };
   readonly #holds = new Map<string, Hold>();
@@ -34,13 +34,13 @@ export class MeaningAudit {
   readonly #keys = new Map<string, Version>();
   readonly #rolling = new Set<string>();
 
-  applied(entry: JudgedEntry): void {
+  applied(entry: ReplayedEntry): void {
     const { body, outcome, changes, nowMs } = entry;
     // The compared keys have no lease, so they are as the previous entry left them.
     if (body?.kind === "transaction" && outcome?.ok === true && "unmet" in outcome.value)
       this.#compared(body.conditions, outcome.value.unmet);
     for (const change of changes) this.#take(change, entry);
-    if (body !== null && outcome !== undefined) this.#answered(body, outcome);
+    if (body !== null && outcome !== undefined) this.#checkOutcome(body, outcome);
     for (const [name, { by, leaseId }] of this.#holds) {
       if (by?.kind !== "lockAcquireAll" || changes.length >= 60) continue;
       this.#check(
@@ -61,7 +61,7 @@ export class MeaningAudit {
     }
   }
 
-  #take(change: Change, entry: JudgedEntry): void {
+  #take(change: Change, entry: ReplayedEntry): void {
     const { body, nowMs } = entry;
     if (change.kind === "lockQueued") this.#asked.set(change.ticket, body);
     if (change.kind === "lockReleased") this.#released(change, entry);
@@ -78,7 +78,7 @@ export class MeaningAudit {
     this.#holds.set(name, { fence, leaseId, count: 1, by: ticket === null ? body : (this.#asked.get(ticket) ?? null) });
   }
 
-  #released({ name, reason, expired, comment }: Extract<Change, { kind: "lockReleased" }>, { body, nowMs }: JudgedEntry): void {
+  #released({ name, reason, expired, comment }: Extract<Change, { kind: "lockReleased" }>, { body, nowMs }: ReplayedEntry): void {
     const { by = null, count = 1, innerDelayMs = 0 } = this.#holds.get(name) ?? {};
     this.#holds.delete(name);
     this.#check("terms of holds", reason !== "released" || count === 1, `${name} was freed with ${count - 1} releases missing`);
@@ -109,7 +109,7 @@ export class MeaningAudit {
     );
   }
 
-  #put({ key, record }: Extract<Change, { kind: "configPut" }>, { body, nowMs }: JudgedEntry): void {
+  #put({ key, record }: Extract<Change, { kind: "configPut" }>, { body, nowMs }: ReplayedEntry): void {
     const before = this.#keys.get(key);
     this.#keys.set(key, { ...record, sinceMs: nowMs });
     if (record.rollout !== undefined) this.#rolling.add(key);
@@ -130,7 +130,7 @@ export class MeaningAudit {
     this.counts[hasFailed ? "rolloutsFailed" : "rolloutSteps"]++;
   }
 
-  #answered(body: CommandBody, outcome: Outcome): void {
+  #checkOutcome(body: CommandBody, outcome: Outcome): void {
     if (body.kind === "lockAcquireAll" && outcome.ok) this.counts.locksTogether++;
     if (!("guard" in body)) return;
     const { name, fence } = body.guard;

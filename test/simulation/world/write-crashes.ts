@@ -7,7 +7,7 @@ import type { NodeWorld, Process } from "./node-world.ts";
 type Machine = { readonly id: string; readonly disk: DiskModel; readonly counts: { crashesAtWrite: number } };
 
 /** Gives each process its view of the disk, and can crash the process during a write. */
-export class WriteStrikes {
+export class WriteCrashes {
   readonly #machine: Machine;
   readonly #world: Pick<NodeWorld<unknown>, "scheduler" | "streams" | "options">;
   #armed: (() => void) | null = null;
@@ -34,12 +34,12 @@ export class WriteStrikes {
       begin(() => {
         if (process.alive) run(process, done);
       });
-      this.#strike(process);
+      this.#crashIfArmed(process);
     };
     return new GuardedDisk(this.#machine.disk, guarded);
   }
 
-  #strike(process: Process): void {
+  #crashIfArmed(process: Process): void {
     const crash = this.#armed;
     if (crash === null) return;
     this.#armed = null;

@@ -26,7 +26,7 @@ const oldLeasesMax = 10;
  * The second phase of a run: all data directories are wiped and a new cluster forms at the same addresses. Clients and watches
  * keep the old store's id and position. Their old request and lease ids must not be accepted by the new store.
  */
-export class Remake {
+export class Recreation {
   repeated = 0;
   oldLeasesRefused = 0;
   readonly #world: World;
@@ -46,7 +46,7 @@ export class Remake {
       .slice(-oldLeasesMax);
     for (const list of [records.operations, records.locks, records.answers, records.reads, records.routes]) list.length = 0;
     replaceResources(records);
-    for (const watcher of watchers) watcher.judged();
+    for (const watcher of watchers) watcher.clearRecords();
     for (const client of clients) client.forget();
     const named = again.clients.named;
     before.end();

@@ -5,16 +5,16 @@ import type { CheckName, Report } from "./finding.ts";
 
 type Actor = Pick<NodeView, "id" | "commitIndex" | "memberships" | "termAt" | "disk">;
 
-type GroundsWorld = {
+type PreconditionsWorld = {
   readonly report: Report;
   readonly nowMs: () => number;
   /** The term of each entry that is known to be committed, by index. */
   readonly committedTerms: readonly number[];
 };
 
-type Said<Kind extends Message["kind"]> = Extract<Message, { readonly kind: Kind }>;
+type MessageOf<Kind extends Message["kind"]> = Extract<Message, { readonly kind: Kind }>;
 /** A member's last heartbeat response in a term, as a message count, and when its read lease promise expires. */
-type Allegiance = { readonly answered: number; readonly promisedUntilMs: number };
+type HeartbeatRecord = { readonly answered: number; readonly promisedUntilMs: number };
 
 /**
  * Checks the protocol's preconditions on every sent message and log write. Some violations cause harm only if a rare fault
@@ -23,20 +23,20 @@ type Allegiance = { readonly answered: number; readonly promisedUntilMs: number 
  *
  * Not covered: the leader's own reads, which send no message, and a quarantine that a snapshot ends.
  */
-export class Grounds {
-  readonly #world: GroundsWorld;
+export class Preconditions {
+  readonly #world: PreconditionsWorld;
   #messages = 0;
   /** When each read was requested, as a message count, by node and read id. */
   readonly #reads = new Map<string, number>();
   /** By member and term. */
-  readonly #allegiances = new Map<string, Allegiance>();
+  readonly #heartbeats = new Map<string, HeartbeatRecord>();
   /** Terms whose leader has sent TimeoutNow. */
   readonly #handedOver = new Set<number>();
   /** The term in which each proposal was forwarded, by incarnation and sequence number. */
   readonly #forwardedIn = new Map<string, number>();
   readonly #changes: Entry[] = [];
 
-  constructor(world: GroundsWorld) {
+  constructor(world: PreconditionsWorld) {
     this.#world = world;
   }
 
@@ -44,7 +44,7 @@ export class Grounds {
   onSend(node: Actor, message: Message): void {
     this.#messages++;
     const { kind, from, term } = message;
-    if (kind === "heartbeatResponse" && message.round > 0) this.#noteAnswer(message);
+    if (kind === "heartbeatResponse" && message.round > 0) this.#recordResult(message);
     if (kind === "timeoutNow") this.#handedOver.add(term);
     if (kind === "proposeRequest")
       for (const { id } of message.proposals) this.#forwardedIn.set(`${id.runId}/${id.sequence}`, term);
@@ -60,9 +60,9 @@ export class Grounds {
     const { bare: log, hardState: before } = node.disk;
     if (before.lostLog !== null && hardState?.lostLog === null)
       this.#checkRecovered(node, before.lostLog, entries.at(-1)?.index ?? log.lastIndex);
-    for (const [place, entry] of entries.entries()) {
+    for (const [index, entry] of entries.entries()) {
       const { payload, term } = entry;
-      if (payload.kind === "noop") this.#checkClock(node, entry, entries[place - 1]);
+      if (payload.kind === "noop") this.#checkClock(node, entry, entries[index - 1]);
       if (payload.kind !== "command") continue;
       const forwardedIn = this.#forwardedIn.get(`${payload.id.runId}/${payload.id.sequence}`) ?? term;
       if (forwardedIn !== term)
@@ -70,10 +70,10 @@ export class Grounds {
     }
   }
 
-  #noteAnswer({ from, term, promiseMs }: Said<"heartbeatResponse">): void {
+  #recordResult({ from, term, promiseMs }: MessageOf<"heartbeatResponse">): void {
     const key = `${from}/${term}`;
-    const promisedUntilMs = Math.max(this.#allegiances.get(key)?.promisedUntilMs ?? 0, this.#world.nowMs() + promiseMs);
-    this.#allegiances.set(key, { answered: this.#messages, promisedUntilMs });
+    const promisedUntilMs = Math.max(this.#heartbeats.get(key)?.promisedUntilMs ?? 0, this.#world.nowMs() + promiseMs);
+    this.#heartbeats.set(key, { answered: this.#messages, promisedUntilMs });
   }
 
   /** Read ids must be unique, because the response to an earlier request may still be in flight, even across a restart. */
@@ -85,12 +85,12 @@ export class Grounds {
   /**
    * A quorum has responded to this leader since the read was requested (§6.4), or its read lease promises still hold (§6.4.1).
    */
-  #checkRead(node: Actor, { to, term, readId }: Said<"readIndexResponse">): void {
+  #checkRead(node: Actor, { to, term, readId }: MessageOf<"readIndexResponse">): void {
     const asked = this.#reads.get(`${to}/${readId}`) ?? 0;
     const confirms = (id: string): boolean => {
-      const said = this.#allegiances.get(`${id}/${term}`);
-      if (id === node.id || said === undefined) return id === node.id;
-      return said.answered > asked || (this.#world.nowMs() < said.promisedUntilMs && !this.#handedOver.has(term));
+      const heartbeat = this.#heartbeats.get(`${id}/${term}`);
+      if (id === node.id || heartbeat === undefined) return id === node.id;
+      return heartbeat.answered > asked || (this.#world.nowMs() < heartbeat.promisedUntilMs && !this.#handedOver.has(term));
     };
     const isMajority = (half: readonly string[]): boolean => half.length === 0 || half.filter(confirms).length * 2 > half.length;
     // One step may respond under one membership and append the next.

@@ -6,13 +6,13 @@ import { Client, type Workload } from "./workload.ts";
 const readersMax = 3;
 const writersMax = 3;
 const holdersMax = 3;
-const looks = 10;
+const probes = 10;
 
 /**
  * Clients that probe for a fault's effects: some read at the affected node, while others write and acquire locks elsewhere. A
  * stale read or an early lease expiry is visible only at that moment.
  */
-export class Scouts {
+export class FaultProbes {
   readonly #cluster: Cluster;
   readonly #random: RandomStream;
   readonly #readers: readonly Client[];
@@ -28,16 +28,16 @@ export class Scouts {
     this.#readers = clients(readersMax, 0);
     this.#writers = clients(writersMax, readersMax);
     this.#holders = clients(holdersMax, readersMax + writersMax);
-    cluster.onStrike.push((node, durationMs) => this.#look(node, durationMs));
+    cluster.onTargetedFault.push((node, durationMs) => this.#scheduleProbes(node, durationMs));
   }
 
   get busy(): boolean {
     return [...this.#readers, ...this.#writers, ...this.#holders].some((client) => client.busy);
   }
 
-  #look(node: SimNode, durationMs: number): void {
+  #scheduleProbes(node: SimNode, durationMs: number): void {
     const { scheduler } = this.#cluster;
-    for (let i = 0; i < looks; i++) {
+    for (let i = 0; i < probes; i++) {
       const salt = this.#random.integer(0, 0x7fff_fff0);
       scheduler.after(this.#random.between(0, 2 * durationMs), () => {
         if (!this.#cluster.calm) this.#send(salt, node);

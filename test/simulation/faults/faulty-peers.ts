@@ -5,53 +5,53 @@ import { CorruptRecord } from "../../../src/storage/errors.ts";
 import { type RandomStream, randomStreams } from "../world/random.ts";
 import type { SimNode } from "../world/sim-node.ts";
 
-const lieKinds = ["heartbeat", "appendEntries", "timeoutNow", "snapshot", "fallingTime", "beyondTheLog"] as const;
-type Lie = { readonly to: SimNode; readonly raft: RaftView; readonly leaderId: NodeId; readonly liar: SimNode };
+const violationKinds = ["heartbeat", "appendEntries", "timeoutNow", "snapshot", "fallingTime", "beyondTheLog"] as const;
+type Violation = { readonly to: SimNode; readonly raft: RaftView; readonly leaderId: NodeId; readonly faultyPeer: SimNode };
 
 /**
  * Sends the protocol violations that nodes promise to tolerate: a member claims another leader's term, transfers leadership that
  * it does not have, acknowledges entries that do not exist or replays an old snapshot, or a leader's entries go back in time. The
  * receiver must reject all of them. It can do so only if it knows its leader, so only such nodes are targeted.
  */
-export class Liars {
+export class FaultyPeers {
   readonly counts: Record<string, number> = {};
   readonly #nodes: () => readonly SimNode[];
-  readonly #tell: (line: string) => void;
+  readonly #log: (line: string) => void;
 
-  constructor(nodes: () => readonly SimNode[], tell: (line: string) => void) {
+  constructor(nodes: () => readonly SimNode[], log: (line: string) => void) {
     this.#nodes = nodes;
-    this.#tell = tell;
+    this.#log = log;
   }
 
   /** Whether any faulty message has been sent. */
-  get lied(): boolean {
+  get hasSent(): boolean {
     return Object.keys(this.counts).length > 0;
   }
 
   /** Sends `times` faulty messages, each to a random node that knows its leader. */
-  speak(fault: { readonly times: number; readonly salt: number }): void {
-    const random = randomStreams(fault.salt).folders;
+  send(fault: { readonly times: number; readonly salt: number }): void {
+    const random = randomStreams(fault.salt).directories;
     const nodes = this.#nodes().filter((node) => node.alive && !node.paused);
-    for (let left = fault.times; left > 0 && nodes.length > 0; left--) this.#lieTo(random.pick(nodes), random);
+    for (let left = fault.times; left > 0 && nodes.length > 0; left--) this.#sendViolationTo(random.pick(nodes), random);
   }
 
-  #lieTo(to: SimNode, random: RandomStream): void {
+  #sendViolationTo(to: SimNode, random: RandomStream): void {
     const raft = to.process?.service.inside.raft;
     const leaderId = raft?.status.leaderId ?? null;
     const others = this.#nodes().filter((node) => node !== to && node.id !== leaderId && node.alive);
     if (raft === undefined || leaderId === null || others.length === 0) return;
-    const kind = random.pick(lieKinds);
-    const lie = { to, raft, leaderId, liar: random.pick(others) };
-    if (!unlessRotten(() => this.#tellLie(kind, lie))) return;
+    const kind = random.pick(violationKinds);
+    const violation = { to, raft, leaderId, faultyPeer: random.pick(others) };
+    if (!unlessCorrupted(() => this.#sendViolation(kind, violation))) return;
     this.counts[`lies.${kind}`] = (this.counts[`lies.${kind}`] ?? 0) + 1;
-    this.#tell(`${to.id} is lied to: ${kind}`);
+    this.#log(`${to.id} is lied to: ${kind}`);
   }
 
-  #tellLie(kind: (typeof lieKinds)[number], lie: Lie): boolean {
-    const { to, raft, leaderId, liar } = lie;
+  #sendViolation(kind: (typeof violationKinds)[number], violation: Violation): boolean {
+    const { to, raft, leaderId, faultyPeer } = violation;
     const { currentTerm: term, role, lastIndex: prevLogIndex } = raft.status;
-    const header = { from: liar.id, to: to.id, term };
-    const say = (message: Message): boolean => {
+    const header = { from: faultyPeer.id, to: to.id, term };
+    const deliver = (message: Message): boolean => {
       to.receive(message, null);
       return true;
     };
@@ -60,23 +60,23 @@ export class Liars {
     const end = { prevLogIndex, prevLogTerm };
     switch (kind) {
       case "heartbeat":
-        return say({ ...header, kind, leaderCommit: toLogIndex(0), round: 0 });
+        return deliver({ ...header, kind, leaderCommit: toLogIndex(0), round: 0 });
       case "appendEntries":
-        return say({ ...header, kind, ...end, entries: [], leaderCommit: toLogIndex(0) });
+        return deliver({ ...header, kind, ...end, entries: [], leaderCommit: toLogIndex(0) });
       case "timeoutNow":
         // Only followers are targeted, because a leader does not campaign in its own term.
-        return role === "follower" && say({ ...header, kind });
+        return role === "follower" && deliver({ ...header, kind });
       case "beyondTheLog":
         if (role !== "leader") return false;
-        return say({ ...header, kind: "appendEntriesAccepted", matchIndex: toLogIndex(end.prevLogIndex + 1) });
+        return deliver({ ...header, kind: "appendEntriesAccepted", matchIndex: toLogIndex(end.prevLogIndex + 1) });
       case "snapshot":
-        return this.#repeatState(lie);
+        return this.#repeatState(violation);
       case "fallingTime": {
         const beforeMs = raft.lastClusterTimeMs();
         if (role === "leader" || beforeMs === 0) return false;
         const entry = { index: toLogIndex(end.prevLogIndex + 1), term, wallTimeMs: 0 };
         const entries = [{ ...entry, clusterTimeMs: toClusterTimeMs(beforeMs - 1), payload: { kind: "noop" } as const }];
-        return say({ ...header, from: leaderId, kind: "appendEntries", ...end, entries, leaderCommit: toLogIndex(0) });
+        return deliver({ ...header, from: leaderId, kind: "appendEntries", ...end, entries, leaderCommit: toLogIndex(0) });
       }
       default:
         return unreachable(kind);
@@ -84,26 +84,26 @@ export class Liars {
   }
 
   /** Offers a non-leader's snapshot, as if a transfer had delivered it. */
-  #repeatState({ to, raft, liar }: Lie): boolean {
-    const liarsRaft = liar.process?.service.inside.raft;
-    const index = liar.durableAppliedIndex as LogIndex;
-    if (liarsRaft === undefined || index < liarsRaft.status.baseIndex || index === 0) return false;
+  #repeatState({ to, raft, faultyPeer }: Violation): boolean {
+    const faultyRaft = faultyPeer.process?.service.inside.raft;
+    const index = faultyPeer.durableAppliedIndex as LogIndex;
+    if (faultyRaft === undefined || index < faultyRaft.status.baseIndex || index === 0) return false;
     const { process, disk } = to;
     if (process === null || to.paused || process.transfer.isReceiving) return false;
-    const snapshot = liarsRaft.snapshotMetaAt(index);
+    const snapshot = faultyRaft.snapshotMetaAt(index);
     to.enter(process, () => {
-      disk.receive(liar.disk.image(snapshot));
-      process.transfer.smuggled();
-      process.service.snapshotReceived({ from: liar.id, term: raft.status.currentTerm, snapshot });
+      disk.receive(faultyPeer.disk.image(snapshot));
+      process.transfer.markInjected();
+      process.service.snapshotReceived({ from: faultyPeer.id, term: raft.status.currentTerm, snapshot });
     });
     return true;
   }
 }
 
 /** A faulty message is built from the receiver's log. If that log is corrupted, the receiver must detect it itself. */
-function unlessRotten(tell: () => boolean): boolean {
+function unlessCorrupted(log: () => boolean): boolean {
   try {
-    return tell();
+    return log();
   } catch (error) {
     if (error instanceof CorruptRecord) return false;
     throw error;
