@@ -124,7 +124,8 @@ export class PeerLinks {
     if (sent !== null && sent.number > stream.received) {
       stream.received = sent.number;
       const { index: _index, ...sender } = stream.from;
-      this.#exchange.receive(sender, sent.report);
+      // Simulated `PEERS` writes are synchronous, so there is no write to wait for.
+      void this.#exchange.receive(sender, sent.report);
     }
     return true;
   }
