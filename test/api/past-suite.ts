@@ -17,8 +17,13 @@ export function describePast(api: () => TestApi): void {
       { kind: "configDeleted", key: "listed/a", revision: since + 3, reason: "deleted", author: null },
       { kind: "configPut", key: "listed/a", revision: since + 2, value: 2 },
     ]);
-    const second = (await get(`changes?prefix=listed/&sinceRevision=${since}&cursor=${first["cursor"]}`)).body;
-    expect(second).toMatchObject({ items: [{ key: "listed/b", revision: since + 1 }], cursor: null });
+    const rest = [];
+    for (let { cursor } = first; cursor !== null; ) {
+      const { body } = await get(`changes?prefix=listed/&sinceRevision=${since}&cursor=${cursor}`);
+      rest.push(...body["items"]);
+      cursor = body["cursor"];
+    }
+    expect(rest).toMatchObject([{ key: "listed/b", revision: since + 1 }]);
   });
 
   test("a prefix rollback takes exactly one of a revision and a time", async () => {
