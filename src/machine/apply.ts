@@ -13,9 +13,10 @@ import { advanceRollouts } from "./commands/rollout-commands.ts";
 import { checkSchemas } from "./commands/schema-check.ts";
 import { commandPermissions, definitionOf } from "./commands/table.ts";
 import { compact } from "./config/compaction.ts";
+import { beginLongHistory } from "./config/kept-versions.ts";
 import { countForPolicies } from "./config/policies.ts";
 import { authorize } from "./identity/authorize.ts";
-import { type Draft, newDraft } from "./state/draft.ts";
+import { type Draft, hasLongHistory, newDraft } from "./state/draft.ts";
 import { metaKey } from "./state/keys.ts";
 import { waitingTicket } from "./state/layouts.ts";
 import { forgetRequests, ownRequest, recallRequest, rememberRequest } from "./state/requests.ts";
@@ -103,7 +104,7 @@ function execute(draft: Draft, payload: SinglePayload): Outcome | undefined {
       changeMembership(draft, payload.membership);
       return undefined;
     case "clusterVersion":
-      draft.meta.clusterVersion = payload.version;
+      raiseClusterVersion(draft, payload.version);
       return undefined;
     case "noop":
     case "clock":
@@ -111,6 +112,12 @@ function execute(draft: Draft, payload: SinglePayload): Outcome | undefined {
     default:
       return unreachable(payload);
   }
+}
+
+function raiseClusterVersion(draft: Draft, version: number): void {
+  const hadLongHistory = hasLongHistory(draft);
+  draft.meta.clusterVersion = version;
+  if (!hadLongHistory && hasLongHistory(draft)) beginLongHistory(draft);
 }
 
 /** Authorizes the command again, because permissions may have been revoked since it was proposed. */

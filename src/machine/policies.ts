@@ -59,9 +59,11 @@ export function newPolicy(prefix: string, value: Uint8Array): PolicyRecord {
 
 /** The first policy that sets how many versions `key` keeps, or for how long. */
 export function retentionPolicyOf(policies: readonly PolicyRecord[] | undefined, key: string): PolicyRecord | undefined {
-  return policies?.find(
-    ({ prefix, policy }) => (policy.keptVersionsMax ?? policy.keptMsMax) !== undefined && isUnder(key, prefix),
-  );
+  return policies?.find((one) => setsRetention(one) && isUnder(key, one.prefix));
+}
+
+export function setsRetention({ policy }: PolicyRecord): boolean {
+  return (policy.keptVersionsMax ?? policy.keptMsMax) !== undefined;
 }
 
 /** Whether one of the policies keeps a version that left the window `ageMs` ago, and after which `newer` versions of its key have left it. */

@@ -3,7 +3,9 @@ import { beforeEach, describe, expect, test, vi } from "vitest";
 import { readChanges } from "../../src/machine/config/change-log.ts";
 import { deletedKeptMs, reviewIntervalMs } from "../../src/machine/limits.ts";
 import { hasBacklog } from "../../src/machine/reads/lookups.ts";
+import { keptRows } from "../../src/machine/state/keys.ts";
 import { readMeta } from "../../src/machine/state/meta.ts";
+import { rowBytes } from "../../src/machine/state/usage.ts";
 import { MachineFixture, make } from "./machine-fixture.ts";
 import { answer, countState, storedVersions } from "./questions.ts";
 
@@ -177,6 +179,39 @@ test("a policy and a compaction purge the old versions of a key, without further
   expect([historyOf("leaked"), historyOf("z1")]).toEqual([["rotated"], ["2", "1"]]);
 });
 
+test("a policy also limits the versions from before it, without a compaction", () => {
+  write("leaked", "secret", "rotated");
+  write("_policies/leaked", '{"keptVersionsMax":0}');
+  lockTraffic();
+  expect(historyOf("leaked")).toEqual(["rotated"]);
+  expect(hasBacklog(machine.tables)).toBe(false);
+});
+
+test("a compaction leaves no more versions than a policy keeps, without further writes", () => {
+  write("k", 1, 2, 3, 4);
+  write("_policies/k", '{"keptVersionsMax":1}');
+  machine.do({ kind: "historyCompact", revision: machine.revision });
+  while (hasBacklog(machine.tables)) machine.tick();
+  expect(historyOf("k")).toEqual(["4", "3"]);
+});
+
+test("large versions expire as fast as they are kept", () => {
+  write("_policies/k", '{"keptVersionsMax":2}');
+  write("k", ...upTo(60).map(() => "x".repeat(100_000)));
+  expect(storedVersions(machine.tables).length).toBeLessThan(25);
+});
+
+test("a key that moved onto a lease before the upgrade is not reported as absent before that", () => {
+  begin(5);
+  const [plain] = write("a/k", 1);
+  const { leaseId } = machine.do(make.lease(1_000));
+  machine.do(make.put("a/k", "on lease", { lease: leaseId }));
+  machine.apply({ kind: "clusterVersion", version: 6 });
+  machine.do(make.revoke(leaseId));
+  settle();
+  expect(listAt("a/", plain)).toEqual({ "a/k": "1" });
+});
+
 describe("when the quota is short", () => {
   beforeEach(() => machine.tables.put("meta", "state", { ...readMeta(machine.tables), quotaBytes: 60_000 }));
 
@@ -185,6 +220,19 @@ describe("when the quota is short", () => {
     for (let i = 0; i < 100; i++) write("hot", "x".repeat(1_400));
     expect(historyOf("a/pool")).toEqual(["3", "2", "1"]);
     expectCounted();
+  });
+
+  test("versions that a policy kept before the upgrade do not take the window from watchers", () => {
+    begin(5);
+    machine.tables.put("meta", "state", { ...readMeta(machine.tables), quotaBytes: 60_000 });
+    write("_policies/k", '{"keptVersionsMax":1000}');
+    write("k", ...upTo(200));
+    machine.apply({ kind: "clusterVersion", version: 6 });
+    write("k", ...upTo(200));
+    const { compactRevision, keptBytes } = readMeta(machine.tables);
+    expect(machine.revision - compactRevision).toBe(12);
+    const kept = [...machine.tables.range("history", keptRows)];
+    expect(keptBytes).toBe(kept.reduce((bytes, [row, record]) => bytes + rowBytes("history", row, record), 0));
   });
 
   test("keys take turns to lose their oldest versions, and no write is rejected for history", () => {

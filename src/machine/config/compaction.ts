@@ -22,8 +22,9 @@ import { takeChange, takeChangeHead, takeVersion } from "../state/layouts.ts";
 import type { ChangeRecord, MetaRecord } from "../state/records.ts";
 import { toRevision, valueBytesOf } from "../types.ts";
 import { oldestChangesSinceVersion } from "../versions.ts";
+import { firstRowAfter } from "./history.ts";
 import { horizonsOf } from "./horizon.ts";
-import { evictKept, keepVersion, mayKeep, reviewKept } from "./kept-versions.ts";
+import { type Ended, evictKept, keepVersion, mayKeep, requestReview, reviewKept } from "./kept-versions.ts";
 
 /** The bytes of values that were dropped or moved, and what that counts for in the limits of one entry. */
 type Dropped = { readonly bytes: number; readonly steps: number; readonly copies?: number };
@@ -31,6 +32,7 @@ type Dropped = { readonly bytes: number; readonly steps: number; readonly copies
 /** Compacts until the past is within its limits or the share of this entry is done. */
 export function compact(draft: Draft): void {
   const done = { rows: 0, bytes: 0, copies: 0 };
+  const wasRequested = isBelowRequest(draft.meta);
   while (done.rows < compactedPerEntryMax && done.bytes < compactedBytesPerEntryMax && done.copies < copiedPerEntryMax) {
     const dropped = compactNext(draft);
     if (dropped === undefined) break;
@@ -38,6 +40,8 @@ export function compact(draft: Draft): void {
     done.bytes += dropped.bytes;
     done.copies += dropped.copies ?? 0;
   }
+  // The versions that it copied may exceed what their keys keep.
+  if (wasRequested && !isBelowRequest(draft.meta)) requestReview(draft);
   reviewKept(draft, done);
 }
 
@@ -50,13 +54,23 @@ function compactNext(draft: Draft): Dropped | undefined {
   return hasTooMany || isCleaningRequested(meta) ? cleanNextChunk(draft) : undefined;
 }
 
-/** Whether a requested compaction has work left. */
+/** Whether a requested compaction or a new policy has left work to do. */
 export function isCompactionPending(meta: MetaRecord): boolean {
-  return (meta.compactTo ?? 0) > meta.compactRevision || isCleaningRequested(meta) || meta.isReviewRequested === true;
+  return isBelowRequest(meta) || isCleaningRequested(meta) || meta.isReviewRequested === true;
 }
 
-function isCleaningRequested({ compactTo, cleanedRevision, packedBytes = 0 }: MetaRecord): boolean {
-  return packedBytes > 0 && (compactTo ?? 0) > (cleanedRevision ?? 0);
+/** Whether the window or a chunk still reaches below the revision of a requested compaction. */
+function isBelowRequest(meta: MetaRecord): boolean {
+  const compactTo = meta.compactTo ?? 0;
+  return compactTo > meta.compactRevision || mayHaveChunksUpTo(meta, compactTo);
+}
+
+function isCleaningRequested(meta: MetaRecord): boolean {
+  return mayHaveChunksUpTo(meta, Math.max(meta.compactTo ?? 0, Math.min(meta.cleanTo ?? 0, meta.compactRevision)));
+}
+
+function mayHaveChunksUpTo({ cleanedRevision, packedBytes = 0 }: MetaRecord, revision: number): boolean {
+  return packedBytes > 0 && revision > (cleanedRevision ?? 0);
 }
 
 /** Whether the oldest change stays: it is in the window, or a watcher needs it and the hard cap allows that. */
@@ -73,12 +87,13 @@ function keepsOldest({ revision, compactRevision, compactTo, pins, clusterTimeMs
  * of the past, so neither lock traffic nor a busy key can displace them, and they cannot take the window from watchers.
  */
 export function dropOldest(draft: Draft): Dropped | undefined {
-  const { keptBytes = 0, pastBytes } = draft.meta;
+  const { keptBytes = 0, keptCountedFrom, pastBytes } = draft.meta;
   const evict = (): Dropped | undefined => {
     const bytes = evictKept(draft);
     return bytes === undefined ? undefined : { bytes, steps: 1 };
   };
-  if (!hasLongHistory(draft) || 2 * keptBytes > pastBytes) return evict() ?? cleanNextChunk(draft) ?? passNextChange(draft);
+  const isCounted = hasLongHistory(draft) && keptCountedFrom === undefined;
+  if (!isCounted || 2 * keptBytes > pastBytes) return evict() ?? cleanNextChunk(draft) ?? passNextChange(draft);
   return cleanNextChunk(draft) ?? passNextChange(draft) ?? evict();
 }
 
@@ -123,13 +138,21 @@ function dropRows(draft: Draft, { revision: endRevision, wallTimeMs, changes }: 
     const { key, superseded } = change;
     const row = historyKey(key, endRevision);
     let record = (isLong || !isShort(meta)) && mayKeep(draft, key) ? tables.get("history", row) : undefined;
-    // A deletion from before long history has no ending.
-    if (isLong && record !== undefined && change.kind === "configDeleted")
-      record = { ending: { reason: change.reason, wallTimeMs, author: null }, ...record };
+    if (record !== undefined && endRevision <= (meta.shortHistoryRevision ?? 0)) {
+      const reason = change.kind === "configDeleted" ? change.reason : leasedAt(draft, { key, record, endRevision });
+      if (reason !== undefined) record = { ...record, ending: { reason, wallTimeMs, author: null } };
+    }
     if (record !== undefined && keepVersion(draft, { key, record, endRevision })) copied += 1;
     tables.replace("history", row, { record: undefined, growth: -superseded.rowBytes });
   }
   return copied;
+}
+
+/** Tells whether the put that ended a version moved its key onto a lease. Any later move would have left a row before it. */
+function leasedAt({ tables, meta }: Draft, { key, record, endRevision }: Ended): "leased" | undefined {
+  if (record.leaseId !== null) return undefined;
+  const later = firstRowAfter(tables, key, endRevision, meta) ?? tables.get("config", key);
+  return later !== undefined && later.leaseId !== null ? "leased" : undefined;
 }
 
 /** Drops the part of the oldest chunk that has left the window, and copies forward the versions that their keys keep. */

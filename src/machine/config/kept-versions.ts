@@ -18,16 +18,25 @@ import { type Draft, hasLongHistory, valueBytesPerRow } from "../state/draft.ts"
 import { historyFrom, keptArea, keptKey, keptRows, parseHistoryEnd, parseHistoryName, parseKeptSince } from "../state/keys.ts";
 import { withOwnBytes } from "../state/layouts.ts";
 import type { HistoryRecord } from "../state/records.ts";
+import { compareKeys } from "../state/tables.ts";
 import { rowBytes } from "../state/usage.ts";
 import { type Revision, valueBytesOf } from "../types.ts";
 import { firstRowAfter } from "./history.ts";
 import { advanceHorizon } from "./horizon.ts";
 
-type Ended = { readonly key: string; readonly record: HistoryRecord; readonly endRevision: Revision };
+export type Ended = { readonly key: string; readonly record: HistoryRecord; readonly endRevision: Revision };
 /** How many newer kept rows the key has, and for how long this version has been one. */
 type Rank = { readonly newer: number; readonly ageMs: number };
 
 const newcomer: Rank = { newer: 0, ageMs: 0 };
+
+/** Call it when the cluster version first allows long history. */
+export function beginLongHistory(draft: Draft): void {
+  const { meta } = draft;
+  if (meta.revision > meta.compactRevision) meta.shortHistoryRevision = meta.revision;
+  if (meta.kept) meta.keptCountedFrom = keptRows.below;
+  requestReview(draft);
+}
 
 /** Whether a version of this key that leaves the window may be kept. If not, it need not be read. */
 export function mayKeep(draft: Draft, key: string): boolean {
@@ -48,10 +57,19 @@ export function keepVersion(draft: Draft, ended: Ended): boolean {
   draft.work += 1 + valueBytesOf(record) / valueBytesPerRow;
   meta.kept ??= { row: null, found: 0 };
   if (!hasLongHistory(draft)) return true;
-  meta.keptBytes = (meta.keptBytes ?? 0) + growth;
-  // Two for each, so that a cycle ends however fast rows are added.
-  if (mayDisplace(draft, ended)) meta.reviewsDue = (meta.reviewsDue ?? 0) + 2;
+  countKept(draft, row, growth);
+  // Two for each, so that a cycle ends however fast rows are added. A review is also limited in bytes, so large rows bring it sooner.
+  const reviews = Math.min(2 * Math.ceil(growth / valueBytesPerRow), reviewedTogether);
+  if (mayDisplace(draft, ended)) meta.reviewsDue = (meta.reviewsDue ?? 0) + reviews;
   return true;
+}
+
+function countKept(draft: Draft, row: string, growth: number): void {
+  if (hasLongHistory(draft) && isCounted(draft, row)) draft.meta.keptBytes = (draft.meta.keptBytes ?? 0) + growth;
+}
+
+function isCounted({ meta }: Draft, row: string): boolean {
+  return meta.keptCountedFrom === undefined || compareKeys(row, meta.keptCountedFrom) >= 0;
 }
 
 /** False while a key has had so few versions that the default keeps them all. */
@@ -126,6 +144,10 @@ function review(draft: Draft, left: { rows: number; bytes: number }): void {
       limit: Math.min(left.rows, reviewedTogether),
     };
     for (const [row, record] of tables.range("history", range)) {
+      if (!isCounted(draft, row)) {
+        meta.keptCountedFrom = row;
+        countKept(draft, row, rowBytes("history", row, record));
+      }
       const key = parseHistoryName(row);
       const newer = place.row !== null && parseHistoryName(place.row) === key ? place.found : 0;
       const rank = { newer, ageMs: meta.clusterTimeMs - parseKeptSince(row) };
@@ -143,16 +165,16 @@ function review(draft: Draft, left: { rows: number; bytes: number }): void {
     meta.kept = start.row === null ? null : { row: null, found: 0 };
     left.rows -= 1;
     if (meta.isReviewRequested === true) meta.isReviewRequested = false;
+    if (meta.keptCountedFrom !== undefined) delete meta.keptCountedFrom;
     // One cycle is enough for a few rows.
     if (hasLongHistory(draft)) return;
   }
 }
 
 function drop(draft: Draft, row: string, record: HistoryRecord, policyPrefix: string | undefined): void {
-  const { tables, meta } = draft;
   const bytes = rowBytes("history", row, record);
-  tables.replace("history", row, { record: undefined, growth: -bytes });
-  if (meta.keptBytes !== undefined) meta.keptBytes = Math.max(0, meta.keptBytes - bytes);
+  draft.tables.replace("history", row, { record: undefined, growth: -bytes });
+  countKept(draft, row, -bytes);
   noteDropped(draft, { record, endRevision: parseHistoryEnd(row) }, policyPrefix);
 }
 

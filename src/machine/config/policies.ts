@@ -5,7 +5,7 @@
 
 import type { Refusal } from "../command.ts";
 import { countedBytesPerEntryMax, countedPerEntryMax } from "../limits.ts";
-import { newPolicy, type PolicyRecord } from "../policies.ts";
+import { newPolicy, type PolicyRecord, setsRetention } from "../policies.ts";
 import { isUnder, policyScope } from "../rule-keys.ts";
 import { type Draft, valueBytesPerRow } from "../state/draft.ts";
 import { scanSelected } from "../state/scan.ts";
@@ -47,6 +47,9 @@ export function notePolicies({ meta }: Draft, change: KeyChange): void {
     const { policy: _, ...counted } = policies.find(({ prefix }) => prefix === scope) ?? {};
     const { version } = change;
     meta.policies = version === undefined ? others : [...others, { ...newPolicy(scope, version.value), ...counted }];
+    // No policy limits what is in a chunk.
+    const isLimited = meta.policies.some((one) => one.prefix === scope && setsRetention(one));
+    if (isLimited && meta.packedRevision !== undefined) meta.cleanTo = meta.packedRevision;
   } else if (meta.policies !== undefined && meta.policies.length > 0) {
     const isCounted = ({ prefix, countedTo }: PolicyRecord) =>
       isUnder(change.key, prefix) && (countedTo === null || compareKeys(change.key, countedTo) <= 0);

@@ -67,8 +67,14 @@ export type MetaRecord = {
   // The fields below belong to long history. Each is absent until it first changes.
   /** The share of `pastBytes` in chunks of versions. */
   readonly packedBytes?: number;
-  /** The share of `pastBytes` in kept rows, without those that policies kept before long history. */
+  /** The share of `pastBytes` in kept rows. */
   readonly keptBytes?: number;
+  /** Until the first review has counted what policies kept before long history, `keptBytes` lacks the rows below this one. */
+  readonly keptCountedFrom?: string;
+  /** The last revision before long history, if it was still in the window then. Rows that ended up to it have no `ending`. */
+  readonly shortHistoryRevision?: Revision;
+  /** Chunks up to this revision are cleaned as they leave the window, because they are older than a retention policy. */
+  readonly cleanTo?: Revision;
   /** No version in a chunk ended after `packedRevision`, or at or before `cleanedRevision`. */
   readonly packedRevision?: Revision;
   readonly cleanedRevision?: Revision;
