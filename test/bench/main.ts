@@ -7,6 +7,7 @@ import { runCompare } from "./compare/compare.ts";
 import { systemNames } from "./compare/systems.ts";
 import { runHandoffs, runRenewals, runSizes } from "./crowds.ts";
 import { runDoors } from "./doors.ts";
+import { runEndurance } from "./endurance.ts";
 import { runFailover } from "./failover.ts";
 import { runFirstLock } from "./first-lock.ts";
 import { runLeaseEnds } from "./lease-ends.ts";
@@ -54,12 +55,14 @@ bench
   .option("--rounds <count>", "how often everything is done; medians are printed", count, 3)
   .option("--seconds <count>", "how long each measurement is", count, 4)
   .option("--warmup <count>", "seconds of load after a start; Node.js needs some 10 until its code is compiled", count, 10)
+  .option("--writes <count>", "puts that each cluster applies before the warmup", (text) => Number(text), 200_000)
   .option("--quick", "every row once, and shortly: some three minutes")
   .option("--growth", "instead of the usual rows: more clients, keys, nodes, watchers and larger values; takes long")
   .option("--keys <count>", "size of the largest store of --growth", count, 1_000_000)
   .option("--processes <count>", "that share each load", count, 1)
   .option("--data-dir <dir>", "the disk for all data (default: that of the temporary directory)")
   .option("--json <file>", "write all measurements there")
+  .option("--plot <file>", "write an SVG chart of the ratios to etcd there")
   .option("--node <path>", "another Node.js for nodes and load")
   .action(runCompare);
 
@@ -79,6 +82,12 @@ bench
   .option("--rounds <count>", "measurements of each", count, 7)
   .option("--seconds <count>", "how long each is measured", count, 4)
   .action(runStoreSize);
+
+bench
+  .command("endurance")
+  .description("puts and locks without a pause: the heap and buffers of the nodes in each minute")
+  .option("--minutes <count>", "how long", count, 20)
+  .action(runEndurance);
 
 bench
   .command("overload")

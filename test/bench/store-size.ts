@@ -11,6 +11,7 @@ import { percentile } from "./closed-loop.ts";
 import { fill } from "./compare/fill.ts";
 import { type LoadJob, LoadPool, type LoadResult } from "./compare/load-pool.ts";
 import { type System, startSystem } from "./compare/systems.ts";
+import { age } from "./compare/warm-up.ts";
 
 /** The large store's key count, the number of rounds, and the seconds per round. */
 export type StoreSizeOptions = { readonly keys: number; readonly rounds: number; readonly seconds: number };
@@ -35,7 +36,7 @@ export async function runStoreSize({ keys, rounds, seconds }: StoreSizeOptions):
   const large = { system: largeSystem, pool: largePool, keys };
   print(`writing ${keys} keys ...`);
   await fill(largeSystem, { keys, bytes });
-  for (const store of [small, large]) await age(store);
+  for (const store of [small, large]) await age(store.system, store.pool, Math.max(requestsMax, revisionsKeptMax), store.keys);
   for (const adapter of ["keyhold-rest", "keyhold-sdk"] as const) {
     const pairs: (readonly [LoadResult, LoadResult])[] = [];
     for (const store of [small, large]) await put(store, { adapter, seconds: warmupSeconds });
@@ -47,18 +48,9 @@ export async function runStoreSize({ keys, rounds, seconds }: StoreSizeOptions):
     const ratio = (of: "perSecond" | "nodesUs") =>
       percentile(Float64Array.from(pairs, (pair) => at(pair, 1)[of] / at(pair, 0)[of]).sort(), 0.5).toFixed(2);
     print(
-      `${adapter}: with ${keys} keys ${ratio("perSecond")} times the puts of ${fewKeys}, ${ratio("nodesUs")} times the processor time`,
+      `${adapter}: with ${keys} keys ${ratio("perSecond")} times the puts of ${fewKeys}, ${ratio("nodesUs")} times the CPU time`,
     );
   }
-}
-
-/**
- * Fills the revision history and the request ID table first. Puts are cheaper until both are full,
- * which would favor the small store.
- */
-async function age(store: Store): Promise<void> {
-  for (let left = Math.max(requestsMax, revisionsKeptMax); left > 0; )
-    left -= warmupSeconds * (await put(store, { adapter: "keyhold-sdk", seconds: warmupSeconds })).perSecond;
 }
 
 async function put({ system, pool, keys }: Store, job: Pick<LoadJob, "adapter" | "seconds">): Promise<LoadResult> {

@@ -7,11 +7,12 @@ import { growthRows } from "./growth-rows.ts";
 import { LoadPool } from "./load-pool.ts";
 import { describeMachine } from "./machine.ts";
 import { withHealth } from "./node-health.ts";
+import { plotOf } from "./plot.ts";
 import { lineOf, type Measurement, markdownOf } from "./report.ts";
 import { type Row, rows, type Scale, type Side, sides } from "./rows.ts";
 import { durability, type SystemName, startSystem, systemNames } from "./systems.ts";
 import { provideSystems, versionsOf } from "./tools.ts";
-import { warmUp } from "./warm-up.ts";
+import { age, warmUp } from "./warm-up.ts";
 
 /** What is compared, how often and for how long. */
 export type CompareOptions = {
@@ -20,17 +21,19 @@ export type CompareOptions = {
   readonly rounds: number;
   readonly seconds: number;
   readonly warmup: number;
+  readonly writes: number;
   readonly quick?: boolean;
   readonly growth?: boolean;
   readonly keys: number;
   readonly processes: number;
   readonly dataDir?: string;
   readonly json?: string;
+  readonly plot?: string;
   readonly node?: string;
 };
 
 /** `--quick`: one short round. */
-const quick = { rounds: 1, seconds: 1.5, warmup: 6 };
+const quick = { rounds: 1, seconds: 1.5, warmup: 6, writes: 0 };
 
 /** Prints each measurement and a final table, and optionally writes the numbers to a file. */
 export async function runCompare(options: CompareOptions): Promise<void> {
@@ -39,7 +42,7 @@ export async function runCompare(options: CompareOptions): Promise<void> {
     process.exitCode = spawnSync(options.node, process.argv.slice(1), { stdio: "inherit" }).status ?? 1;
     return;
   }
-  const { rounds, seconds, warmup } = options.quick === true ? quick : options;
+  const { rounds, seconds, warmup, writes } = options.quick === true ? quick : options;
   const scale: Scale = { seconds, bytes: 256, keys: 10_000 };
   const offered = options.growth === true ? growthRows(options.keys) : rows;
   const chosen = offered.filter((row) => options.only?.some((part) => row.id.includes(part)) ?? true);
@@ -48,7 +51,7 @@ export async function runCompare(options: CompareOptions): Promise<void> {
   );
   provideSystems(systems);
   const directory = mkdtempSync(join(options.dataDir ?? tmpdir(), "keyhold-compare-"));
-  const about = { ...describeMachine(directory), rounds, ...scale, versions: versionsOf(systems), durability };
+  const about = { ...describeMachine(directory), rounds, writes, ...scale, versions: versionsOf(systems), durability };
   print(JSON.stringify(about, null, 2));
   const measurements: Measurement[] = [];
   const onMeasurement = (measurement: Measurement) => {
@@ -60,7 +63,7 @@ export async function runCompare(options: CompareOptions): Promise<void> {
       for (const name of systems) {
         for (const nodes of new Set(chosen.map(nodesOf))) {
           const runRows = chosen.filter((row) => nodesOf(row) === nodes && sidesOf(row, name).length > 0);
-          const systemRun = { name, nodes, rows: runRows, round, scale, directory, warmup, processes: options.processes };
+          const systemRun = { name, nodes, rows: runRows, round, scale, directory, warmup, writes, processes: options.processes };
           if (runRows.length > 0) await measureSystem(systemRun, onMeasurement);
         }
       }
@@ -69,6 +72,7 @@ export async function runCompare(options: CompareOptions): Promise<void> {
     rmSync(directory, { recursive: true, force: true });
   }
   print(`\n${markdownOf(chosen, measurements)}`);
+  if (options.plot !== undefined) writeFileSync(options.plot, plotOf(chosen, measurements));
   if (options.json !== undefined) writeFileSync(options.json, `${JSON.stringify({ about, measurements }, null, 1)}\n`);
 }
 
@@ -81,6 +85,7 @@ type SystemRun = {
   readonly scale: Scale;
   readonly directory: string;
   readonly warmup: number;
+  readonly writes: number;
   readonly processes: number;
 };
 
@@ -99,6 +104,7 @@ async function measureSystem(
   };
   for (const row of all.filter((each) => each.cold === true)) await measure(row);
   const warm = all.filter((row) => row.cold !== true);
+  if (warm.length > 0) await age(system, pool, systemRun.writes);
   for (const adapter of new Set(warm.flatMap((row) => sidesOf(row, name)).map((side) => sides[side].adapter))) {
     const bySecond = await warmUp(system, pool, { adapter, seconds: systemRun.warmup });
     if (round === 1) print(`    ${adapter}: operations in each second after its start: ${bySecond.join(", ")}`);

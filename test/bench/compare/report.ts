@@ -11,29 +11,40 @@ export function lineOf({ round, row, side, measured }: Measurement): string {
   return `${String(round).padStart(2)}  ${row.padEnd(18)} ${side.padEnd(13)} ${textOf(measured)}${loop}`;
 }
 
-/** The table as Markdown. */
-export function markdownOf(rows: readonly Row[], measurements: readonly Measurement[]): string {
-  const lines = rows.flatMap((row) =>
+/** The rounds of two sides in one row. A ratio above 1 means that Keyhold's median is the better one. */
+export type Comparison = {
+  readonly row: Row;
+  readonly pair: Pair;
+  readonly ours: readonly Measured[];
+  readonly theirs: readonly Measured[];
+  readonly ratio: number;
+};
+
+/** Compares each pair of which both sides were measured. */
+export function comparisonsOf(rows: readonly Row[], measurements: readonly Measurement[]): readonly Comparison[] {
+  return rows.flatMap((row) =>
     row.pairs.flatMap((pair) => {
-      const cells = pair.map((side) =>
+      const [ours = [], theirs = []] = pair.map((side) =>
         measurements.filter((each) => each.row === row.id && each.side === side).map((each) => each.measured),
       );
-      const [ours = [], theirs = []] = cells;
-      return ours.length === 0 || theirs.length === 0 ? [] : [comparison(row, pair, { ours, theirs })];
+      if (ours.length === 0 || theirs.length === 0) return [];
+      const [our, their] = [median(ours, row.verdict.metric), median(theirs, row.verdict.metric)];
+      return [{ row, pair, ours, theirs, ratio: row.verdict.better === "more" ? our / their : their / our }];
     }),
   );
+}
+
+/** The table as Markdown. */
+export function markdownOf(rows: readonly Row[], measurements: readonly Measurement[]): string {
+  const lines = comparisonsOf(rows, measurements).map(tableLine);
   return ["| work | Keyhold | beside | Keyhold is |", "|---|---|---|---|", ...lines].join("\n");
 }
 
 /** Smaller differences are ties, since rounds of one workload vary by more than this. */
 const levelWithin = 0.05;
 
-type Sides = { readonly ours: readonly Measured[]; readonly theirs: readonly Measured[] };
-
-function comparison({ title, verdict }: Row, [ourSide, theirSide]: Pair, { ours, theirs }: Sides): string {
-  const { metric, better } = verdict;
-  const [our, their] = [median(ours, metric), median(theirs, metric)];
-  const ratio = better === "more" ? our / their : their / our;
+function tableLine({ row: { title, verdict }, pair: [ourSide, theirSide], ours, theirs, ratio }: Comparison): string {
+  const { metric } = verdict;
   const word = Math.abs(ratio - 1) <= levelWithin ? "level" : ratio > 1 ? "**ahead**" : "behind";
   // Such a row also shows a rate, which is not the compared metric.
   const by = metric === "p50Ms" ? " by p50" : "";

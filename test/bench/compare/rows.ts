@@ -86,6 +86,7 @@ const loads: readonly Load[] = [
   { work: "put", clients: 64, title: "put, 64 clients" },
   { work: "put", clients: 512, title: "put, 512 clients" },
   { work: "put", clients: 1, title: "put, 1 client", verdict: latency },
+  { id: "put-five-nodes", work: "put", clients: 64, title: "put, 64 clients, five nodes", nodes: 5 },
   { work: "cas", clients: 64, title: "compare-and-set, 64 clients" },
   { work: "get", clients: 64, title: "linearizable get, 64 clients" },
   { work: "stale-get", clients: 64, title: "stale get, 64 clients" },

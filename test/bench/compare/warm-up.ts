@@ -19,3 +19,16 @@ export async function warmUp(system: System, pool: LoadPool, { adapter, seconds 
   const { bySecond } = await pool.run({ ...load, seconds: name === "keyhold" ? seconds : Math.min(seconds, nativeSecondsMax) });
   return bySecond;
 }
+
+/** Applies at least `writes` puts. A new store is faster than one whose history and request tables are full. */
+export async function age(system: System, pool: LoadPool, writes: number, keys = 10_000): Promise<void> {
+  if (system.name === "redis") return;
+  const adapter = system.name === "keyhold" ? "keyhold-sdk" : "etcd-native";
+  const load = { adapter, work: "put", clients: 512, bytes: 256, keys, warmupSeconds: 0, processIds: [] } as const;
+  const seconds = 3;
+  for (let left = writes; left > 0; ) {
+    const { perSecond, errors, firstError } = await pool.run({ ...load, urls: system.urls, seconds });
+    if (errors > 0) throw new Error(`${errors} puts failed: ${firstError}`);
+    left -= perSecond * seconds;
+  }
+}
