@@ -1,0 +1,35 @@
+import { expect, onTestFinished, test } from "vitest";
+import { freeBasePort } from "../cluster/ports.ts";
+import { temporaryFolder } from "../storage/temporary-folder.ts";
+import { nodesOf, send } from "./fixture.ts";
+import { builtRelease } from "./releases.ts";
+
+test.each(["stop", "kill"])(
+  "after a %s at cluster version 6, fa7984d exits and leaves the data intact",
+  async (end) => {
+    const release = builtRelease("fa7984d");
+    const [node] = nodesOf({ ids: ["n1"], basePort: await freeBasePort(1) }, temporaryFolder());
+    onTestFinished(() => node.kill());
+    const put = (value: number) =>
+      send(node.apiUrl, "PUT /v1/config/pool", value, { "idempotency-key": `put-${value}` }).then(({ body }) => body.version);
+    node.start(release.main);
+    await node.untilReady();
+    await put(1);
+    await node.stop();
+    node.start();
+    await node.untilReady();
+    await Promise.all([2, 3, 4].map(put));
+    await node[end]();
+
+    node.start(release.main);
+    expect(await node.untilEnded(60_000), node.lastOutput).toBe(78);
+    expect(node.lastOutput).toContain("version 6");
+
+    node.start();
+    await node.untilReady();
+    expect([await put(1), await put(5)]).toEqual([1, 5]);
+    const { items } = (await send(node.apiUrl, "GET /v1/history/pool")).body;
+    expect(items.map(({ version }) => version)).toEqual([5, 4, 3, 2, 1]);
+  },
+  300_000,
+);
