@@ -78,6 +78,8 @@ function createHttpServer(api: App, readThrottle: ReadThrottle<AppResponse>): Se
   const server = createServer(
     {
       ...classes,
+      // A request without a body skips the stream's events. Node.js 20 and its types lack this option.
+      ...{ optimizeEmptyRequests: true },
       maxHeaderSize: limits.headerBytesMax,
       headersTimeout: limits.headersTimeoutMs,
       requestTimeout: limits.bodyTimeoutMs,

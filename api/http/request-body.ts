@@ -1,18 +1,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { unreachable } from "../../src/base/assert.ts";
 import { err, ok, type Result } from "../../src/base/result.ts";
 import { type Problem, serviceProblem, tooLarge } from "../contract/problem.ts";
 import type { BodyBudget } from "../limits/body-budget.ts";
-
-type BodyFailure =
-  /** `drained` is false when the rest was left unread: the connection must be closed. */
-  | { readonly kind: "tooLarge"; readonly drained: boolean }
-  /** The body was evicted from the budget, so the connection must be closed. */
-  | { readonly kind: "evicted" }
-  /** The client has disconnected. */
-  | { readonly kind: "aborted" };
-
-type BodyOptions = { readonly bytesMax: number; readonly budget: BodyBudget };
 
 /** Bytes beyond the limit that are read and dropped, so that a client that is still sending can read the error. */
 const drainBytesMax = 4 * 1024 * 1024;
@@ -22,62 +11,58 @@ const storageBytesMin = 1024;
 /** A size limit, with the subject and the hint for its error message. */
 export type BodySize = { readonly bytesMax: number; readonly what: string; readonly hint: string };
 
-/** Reads the whole body into memory. Resolves with null if the client disconnects first. */
-export async function readRequestBody(
-  { request, response }: { readonly request: IncomingMessage; readonly response: ServerResponse },
-  { bytesMax, what, hint }: BodySize,
-  budget: BodyBudget,
-): Promise<Result<Buffer, Problem> | null> {
-  const read = await readBody(request, { bytesMax, budget });
-  if (read.ok) return read;
-  switch (read.error.kind) {
-    case "aborted":
-      return null;
-    case "evicted":
-      response.shouldKeepAlive = false;
-      return err(serviceProblem({ kind: "overloaded", limit: "unfinishedBodyBytes", max: budget.limits.unfinishedBytesMax }));
-    case "tooLarge":
-      if (!read.error.drained) response.shouldKeepAlive = false;
-      return err(tooLarge({ what, bytesMax, hint }));
-    default:
-      return unreachable(read.error);
-  }
+export function mayHaveBody({ headers }: IncomingMessage): boolean {
+  return headers["transfer-encoding"] !== undefined || Number(headers["content-length"] ?? 0) > 0;
 }
 
-function readBody(request: IncomingMessage, { bytesMax, budget }: BodyOptions): Promise<Result<Buffer, BodyFailure>> {
+type BodyResult = Result<Buffer, Problem> | null;
+
+/** Reads the whole body into memory. Resolves with null if the client disconnects first. */
+export function readRequestBody(
+  { request, response }: { readonly request: IncomingMessage; readonly response: ServerResponse },
+  size: BodySize,
+  budget: BodyBudget,
+): Promise<BodyResult> {
+  const { bytesMax } = size;
   const declared = Number(request.headers["content-length"] ?? 0);
-  if (declared > bytesMax + drainBytesMax) return Promise.resolve(err({ kind: "tooLarge", drained: false }));
-  return new Promise((resolve) => {
-    const store = new BodyStore(Math.min(bytesMax, declared === 0 ? bytesMax : declared));
-    let bytes = 0;
-    let settled = false;
-    const settle = (result: Result<Buffer, BodyFailure>): void => {
-      if (settled) return;
-      settled = true;
-      account.finished();
-      request.off("data", onData).off("end", onEnd).off("close", onClose).off("error", onClose);
-      resolve(result);
-    };
-    const giveUp = (failure: BodyFailure): void => {
-      store.clear();
-      request.pause();
-      settle(err(failure));
-    };
-    const account = budget.begin(() => giveUp({ kind: "evicted" }));
-    const onData = (chunk: Buffer): void => {
-      bytes += chunk.length;
-      if (bytes > bytesMax + drainBytesMax) {
-        giveUp({ kind: "tooLarge", drained: false });
-        return;
-      }
-      if (bytes <= bytesMax) store.add(chunk);
-      else store.clear();
-      account.grew(chunk.length, store.keptBytes);
-    };
-    const onEnd = (): void => settle(bytes > bytesMax ? err({ kind: "tooLarge", drained: true }) : ok(store.take()));
-    const onClose = (): void => settle(err({ kind: "aborted" }));
-    request.on("data", onData).on("end", onEnd).on("close", onClose).on("error", onClose);
-  });
+  const store = new BodyStore(Math.min(bytesMax, declared === 0 ? bytesMax : declared));
+  let bytes = 0;
+  // The listeners stay on the request, which may wait for a minute. After `settle` they no longer retain the body.
+  let resolve: ((result: BodyResult) => void) | undefined;
+  const promise = new Promise<BodyResult>((settled) => (resolve = settled));
+  const settle = (result: BodyResult): void => {
+    account.finished();
+    store.clear();
+    resolve?.(result);
+    resolve = undefined;
+  };
+  /** The rest of the body stays unread, so the connection must be closed. */
+  const giveUp = (problem: Problem): void => {
+    response.shouldKeepAlive = false;
+    request.pause();
+    settle(err(problem));
+  };
+  const account = budget.begin(() =>
+    giveUp(serviceProblem({ kind: "overloaded", limit: "unfinishedBodyBytes", max: budget.limits.unfinishedBytesMax })),
+  );
+  const onData = (chunk: Buffer): void => {
+    if (resolve === undefined) return;
+    bytes += chunk.length;
+    if (bytes > bytesMax + drainBytesMax) return giveUp(tooLarge(size));
+    if (bytes <= bytesMax) store.add(chunk);
+    else store.clear();
+    if (bytes !== declared) account.grew(chunk.length, store.keptBytes);
+  };
+  const onEnd = (): void => settle(bytes > bytesMax ? err(tooLarge(size)) : ok(store.take()));
+  if (declared > bytesMax + drainBytesMax) giveUp(tooLarge(size));
+  // With `optimizeEmptyRequests`, such a request emits no events.
+  else if (request.readableEnded && !mayHaveBody(request)) onEnd();
+  else
+    request
+      .on("data", onData)
+      .on("end", onEnd)
+      .on("close", () => settle(null));
+  return promise;
 }
 
 /**
@@ -123,8 +108,7 @@ class BodyStore {
 
   /** Returns the body without spare capacity. */
   take(): Buffer {
-    const whole = this.#storage.subarray(0, this.#length);
-    return whole.length === this.#storage.length ? whole : Buffer.from(whole);
+    return this.#length === this.#storage.length ? this.#storage : Buffer.from(this.#storage.subarray(0, this.#length));
   }
 }
 

@@ -19,7 +19,7 @@ import {
 import { noteSpelling } from "../contract/spelling.ts";
 import type { AppResponse } from "../http/native-classes.ts";
 import type { Reply } from "../http/reply.ts";
-import { type BodySize, readRequestBody } from "../http/request-body.ts";
+import { type BodySize, mayHaveBody, readRequestBody } from "../http/request-body.ts";
 import { requestTimeoutOf } from "../http/request-timeout.ts";
 import { plainBytesMax } from "../limits/bulk-queue.ts";
 import type { FlowControl } from "../limits/flow-control.ts";
@@ -257,10 +257,6 @@ function parseBody<Id extends OperationId>(operation: Operation<Id>, bytes: Buff
   noteSpelling(parsed.value, bytes, 1);
   const checked = operation.checkBody(parsed.value);
   return checked.ok ? checked : err(validationProblem(checked.error));
-}
-
-function mayHaveBody({ headers }: IncomingMessage): boolean {
-  return headers["transfer-encoding"] !== undefined || Number(headers["content-length"] ?? 0) > 0;
 }
 
 function isLargeJson({ headers }: IncomingMessage, bytes: Buffer): boolean {

@@ -335,8 +335,15 @@ export class KeyholdNode implements KeyholdService {
   position(): Position {
     const { revision, storeId, appliedIndex } = this.#reader.meta;
     const { options, status } = this.#driver.raft;
-    const leader = { stalenessMs: stalenessMs(status, this.#nowMs()), leaderUrl: otherLeaderUrl(status) };
-    return { nodeId: options.id, revision, term: status.currentTerm, storeId, appliedIndex, ...leader };
+    return {
+      nodeId: options.id,
+      revision,
+      term: status.currentTerm,
+      storeId,
+      appliedIndex,
+      stalenessMs: stalenessMs(status, this.#nowMs()),
+      leaderUrl: otherLeaderUrl(status),
+    };
   }
 
   /** The response to a joining node, or undefined if this node has no state yet. */

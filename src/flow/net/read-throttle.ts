@@ -26,9 +26,9 @@ type Connection<Response> = {
   heldBytes: number;
   /** The end of the stream waits behind the held bytes. */
   isEndHeld: boolean;
-  /** Unfinished responses, oldest first. */
-  readonly responses: Set<Response>;
-  /** The latest request, and how much of its `Content-Length` the parser has not seen. */
+  /** The latest response, until it has finished. Responses finish in order. */
+  response: Response | undefined;
+  /** The latest request, and how much of its `Content-Length` the parser has not seen. An idle connection keeps no request alive. */
   request: IncomingMessage | undefined;
   bodyBytes: number;
   bodyBytesLeft: number;
@@ -67,7 +67,7 @@ export class ReadThrottle<Response extends ServerResponse> {
       held: [],
       heldBytes: 0,
       isEndHeld: false,
-      responses: new Set(),
+      response: undefined,
       request: undefined,
       bodyBytes: 0,
       bodyBytesLeft: 0,
@@ -88,20 +88,22 @@ export class ReadThrottle<Response extends ServerResponse> {
   track(request: IncomingMessage, response: Response): void {
     const connection = this.#connections.get(request.socket);
     if (connection === undefined) return;
-    connection.responses.add(response);
+    connection.response = response;
     connection.request = request;
     connection.bodyBytes = 0;
     connection.bodyBytesLeft = Number(request.headers["content-length"] ?? 0);
     // A response closes when the kernel has taken all of it.
-    response.once("close", () => {
-      connection.responses.delete(response);
+    response.on("close", () => {
+      if (connection.response !== response) return;
+      connection.response = undefined;
+      if (request.complete) connection.request = undefined;
       this.#schedule(connection);
     });
   }
 
   /** The newest unfinished response on `socket`. */
   lastResponse(socket: object): Response | undefined {
-    return [...(this.#connections.get(socket)?.responses ?? [])].at(-1);
+    return this.#connections.get(socket)?.response;
   }
 
   /** Drops everything that `socket` has sent and will send. */
@@ -144,7 +146,8 @@ export class ReadThrottle<Response extends ServerResponse> {
       this.discard(socket);
       socket.destroy();
     }
-    return false;
+    // Stopping and restarting the socket takes two system calls, and most clients send nothing more before their response.
+    return isFirst && chunk.length <= smallBytesMax;
   }
 
   #priorityOf(connection: Connection<Response>): Priority {
@@ -173,8 +176,8 @@ function isInBody({ request }: Connection<unknown>): boolean {
 }
 
 function isReady(connection: Connection<unknown>): boolean {
-  const { mode, responses, socket } = connection;
-  return (mode === "unthrottled" || responses.size === 0 || isInBody(connection)) && !socket.isPaused();
+  const { mode, response, socket } = connection;
+  return (mode === "unthrottled" || response === undefined || isInBody(connection)) && !socket.isPaused();
 }
 
 /** Passes one task's worth of held bytes to the parser. Returns whether the stream wants more. */
