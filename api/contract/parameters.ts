@@ -56,8 +56,10 @@ export function compileParameters(
   const names = new Set(own.map((parameter) => parameter.name));
   const check = (values: Record<string, unknown>): Result<Record<string, unknown>, ValidationError> =>
     validate(values) ? ok(values) : err(firstError(validate, location));
+  const withDefault = readers.filter((reader) => reader.fallback !== undefined);
+  const defaults = Object.fromEntries(withDefault.map((reader) => [reader.name, reader.fallback]));
   // Most requests have no query and none of these headers, so that result is computed once.
-  const emptyResult = check(Object.freeze(defaultsOf(readers)));
+  const emptyResult = check(Object.freeze({ ...defaults }));
   return {
     has: (name) => names.has(name),
     read(text) {
@@ -65,17 +67,12 @@ export function compileParameters(
       for (const reader of readers) {
         const found = text(reader.name, reader.lowerName);
         if (found === undefined) continue;
-        values ??= defaultsOf(readers);
+        values ??= { ...defaults };
         values[reader.name] = fromText(found, reader.kind);
       }
       return values === undefined ? emptyResult : check(values);
     },
   };
-}
-
-function defaultsOf(readers: readonly Reader[]): Record<string, unknown> {
-  const withDefault = readers.filter((reader) => reader.fallback !== undefined);
-  return Object.fromEntries(withDefault.map((reader) => [reader.name, reader.fallback]));
 }
 
 /** Parses a query string. Fails on a malformed escape, and on an unknown or repeated parameter. */

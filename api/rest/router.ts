@@ -1,6 +1,6 @@
 // The steps that every REST request goes through: authentication, rate limit, validation, admission control, handler, response.
 import type { IncomingMessage } from "node:http";
-import type { Express, Request, Response } from "express";
+import type { Express, IRoute, Request, Response } from "express";
 import { err, ok, type Result } from "../../src/base/result.ts";
 import type { Caller } from "../../src/service/service.ts";
 import { type AuthContext, authenticateCaller } from "../auth/authenticate.ts";
@@ -61,7 +61,7 @@ export type RouteOptions = {
 };
 
 export type Router = {
-  /** Binds a handler to the method and path that the spec gives the operation. Routes are tried in the order of binding. */
+  /** Binds a handler to the method and path that the spec gives the operation. Paths are tried in the order of binding. */
   bind<Id extends OperationId>(id: Id, handler: Handler<Id>, options?: RouteOptions): void;
   readonly bound: ReadonlySet<OperationId>;
 };
@@ -76,6 +76,8 @@ type Route<Id extends OperationId> = {
 
 export function createRouter(app: Express, context: RouterContext): Router {
   const bound = new Set<OperationId>();
+  // The methods of a path share one route, so that Express matches and decodes the path once.
+  const routesByTemplate = new Map<string, IRoute>();
   const hint = "This operation takes only a few small fields.";
   const jsonBodySize = { bytesMax: context.limits.bodyBytesMax, what: "The request body", hint };
   return {
@@ -87,7 +89,9 @@ export function createRouter(app: Express, context: RouterContext): Router {
       // Only a read can wait for the budget, because it can run again. The result of a write is sent at once.
       const hasBackpressure = method === "get" && options.backpressure !== "none";
       bound.add(id);
-      app[method](expressPath(operation.template), (request: Request, expressResponse: Response) => {
+      const expressRoute = routesByTemplate.get(operation.template) ?? app.route(expressPath(operation.template));
+      routesByTemplate.set(operation.template, expressRoute);
+      expressRoute[method]((request: Request, expressResponse: Response) => {
         const response = expressResponse as unknown as AppResponse;
         response.route = operation.template;
         return (hasBackpressure && request.method !== "HEAD" ? serveRead : serve)(route, request, response);
