@@ -1,7 +1,8 @@
 /** A node's Prometheus registry. Requests are labelled by route template, never by key, to keep the cardinality bounded. */
-import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from "prom-client";
+import { Counter, collectDefaultMetrics, Gauge, type Metric, Registry } from "prom-client";
 import type { KeyholdService, NodeStatus } from "../../src/service/service.ts";
-import { type MetricName, metricSpecs, requestDuration } from "./definitions.ts";
+import { type MetricName, metricSpecs } from "./definitions.ts";
+import { RequestHistogram } from "./request-histogram.ts";
 
 /** A metric from the table, and how to read its current value. */
 export type MetricSource = { readonly name: MetricName; readonly value: () => number };
@@ -20,9 +21,6 @@ export type Metrics = {
     readonly seconds: number;
   }): void;
 };
-
-/** The upper bounds of the latency buckets: from a cached read to an acquire that waited its minute. */
-const latencyBucketsSeconds = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 61];
 
 const hourMs = 3_600_000;
 
@@ -75,12 +73,8 @@ export function createMetrics(service: Pick<KeyholdService, "status">): Metrics 
   collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: hourMs });
   for (const { name } of registry.getMetricsAsArray())
     if (name.startsWith("nodejs_eventloop_lag_")) registry.removeSingleMetric(name);
-  const requests = new Histogram({
-    ...requestDuration,
-    labelNames: ["method", "route", "status"] as const,
-    buckets: latencyBucketsSeconds,
-    registers: [registry],
-  });
+  const requests = new RequestHistogram();
+  registry.registerMetric(requests as unknown as Metric);
   const add: Metrics["add"] = ({ name, value }) => {
     const { type, help } = metricSpecs[name];
     if (type === "counter") registry.registerMetric(counterOf(`${name}_total`, help, value));
@@ -100,6 +94,6 @@ export function createMetrics(service: Pick<KeyholdService, "status">): Metrics 
   return {
     add,
     render: async () => ({ contentType: registry.contentType, text: await textOf() }),
-    observeRequest: ({ method, route, status, seconds }) => requests.observe({ method, route, status }, seconds),
+    observeRequest: (observation) => requests.observe(observation, observation.seconds),
   };
 }
