@@ -16,6 +16,7 @@ import { compact } from "./config/compaction.ts";
 import { beginLongHistory } from "./config/kept-versions.ts";
 import { countForPolicies } from "./config/policies.ts";
 import { authorize } from "./identity/authorize.ts";
+import { batchWorkMax } from "./limits.ts";
 import { type Draft, hasLongHistory, newDraft } from "./state/draft.ts";
 import { metaKey } from "./state/keys.ts";
 import { waitingTicket } from "./state/layouts.ts";
@@ -34,8 +35,8 @@ export type AppliedEntry = Omit<Entry, "payload"> & {
 export type Applied = {
   /** Undefined unless the entry held a single command. */
   readonly outcome: Outcome | undefined;
-  /** If the entry held a batch, the outcome of each command. */
-  readonly outcomes?: readonly Outcome[];
+  /** If the entry held a batch, the outcome of each command, or undefined for one that was skipped and must be proposed again. */
+  readonly outcomes?: readonly (Outcome | undefined)[];
   /** The changes, in revision order. */
   readonly batches: readonly ChangeBatch[];
 };
@@ -76,8 +77,11 @@ function applyNext(draft: Draft, entry: AppliedEntry): Applied {
   draft.wallTimeMs = entry.wallTimeMs;
   draft.batches = [];
   if (payload.kind !== "batch") return { outcome: applyPayload(draft, payload), batches: draft.batches };
-  // The result is the same as if each command had its own entry with this timestamp.
-  const outcomes = payload.commands.map((command) => applyPayload(draft, { kind: "command", command }) as Outcome);
+  // The result is the same as if each executed command had its own entry with this timestamp.
+  const workEnd = draft.work + batchWorkMax;
+  const outcomes = payload.commands.map((command) =>
+    draft.work < workEnd ? applyPayload(draft, { kind: "command", command }) : undefined,
+  );
   return { outcome: undefined, outcomes, batches: draft.batches };
 }
 

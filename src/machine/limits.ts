@@ -42,6 +42,11 @@ export const holdCountMax = 1_000;
 export const lockDelayMsMax = 60_000;
 /** Commands in one log entry. Apply cannot yield inside an entry, and each command has the work limits of a whole entry. */
 export const batchCommandsMax = 32;
+/**
+ * A batch skips its remaining commands after this much work (`Draft.work`), because apply cannot yield inside an entry. A full
+ * batch of ordinary commands stays below it, and one share of a mass expiry exceeds it.
+ */
+export const batchWorkMax = 1_024;
 /** Renewals in one command: some milliseconds of apply. */
 export const renewalsMax = 1_000;
 

@@ -390,7 +390,8 @@ export class Driver<Applied extends EntryResult = EntryResult> {
     if (payload.kind === "command" && payload.id.runId === runId) {
       const outcomes = result.outcomes ?? (result.outcome === undefined ? [] : [result.outcome]);
       for (const [i, outcome] of outcomes.entries())
-        this.#proposals.applied(payload.id.sequence + i, outcome as OutcomeIn<Applied>);
+        this.#proposals.applied(payload.id.sequence + i, outcome as OutcomeIn<Applied> | undefined);
+      if (this.#proposals.waiting) this.scheduleStep();
     }
     this.#machine.publish(result);
     this.#changes.applied(entry);

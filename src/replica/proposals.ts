@@ -243,12 +243,13 @@ export class Proposals<Outcome> {
     }
   }
 
-  /** A proposal of this incarnation was applied. It may have timed out already. */
-  applied(sequence: number, outcome: Outcome): void {
+  /** A proposal of this incarnation was applied. It may have timed out already. If its batch skipped it, it gets its own entry. */
+  applied(sequence: number, outcome: Outcome | undefined): void {
     const pending = this.#pending.get(sequence);
     if (pending === undefined) return;
     this.#pending.delete(sequence);
-    pending.settle({ kind: "applied", outcome });
+    if (outcome === undefined) this.#requeue({ ...pending, isBatchable: false });
+    else pending.settle({ kind: "applied", outcome });
   }
 
   /** An entry of `term` was applied, so the remaining proposals of earlier terms never will be. */

@@ -4,7 +4,7 @@ import type { Batching, NewProposal } from "./proposals.ts";
 
 /**
  * The result of applying one entry. The proposer receives `outcome` if it held one command, or `outcomes` if it held a
- * batch.
+ * batch. A command of a batch whose outcome is undefined was skipped, and is proposed again.
  */
 export type EntryResult = { readonly outcome: unknown; readonly outcomes?: readonly unknown[] };
 

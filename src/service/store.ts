@@ -146,7 +146,7 @@ export class Store {
             return { command, isUrgent: true, deadlineMs, settle };
           }),
       },
-      // Each command of a batch works off its share of a backlog, which would make one step many times as long.
+      // During a backlog, a batch would skip nearly all of its commands.
       batching: () => (readMeta(tables).clusterVersion < batchesSinceVersion || hasBacklog(tables) ? undefined : batching),
       wantsClockEntry: (nowMs) => wantsClockEntry(this.driver.raft, tables, nowMs),
       hasBacklog: () => leavesBacklog(this.driver.raft, tables),

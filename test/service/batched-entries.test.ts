@@ -68,6 +68,21 @@ test("an entry holds at most 32 commands, and a large value gets its own", () =>
   expect(run(cluster, puts(3, "1".repeat(17_000))).entries).toBe(3);
 });
 
+test("a batch stops after four revocations of 64 keys each, and the skipped commands run once in entries of their own", () => {
+  const cluster = clusterAt(6);
+  const grants = Array.from({ length: 8 }, () => ({ body: { kind: "leaseGrant", ttlMs: 600_000, owner: null } }));
+  const leaseIds = run(cluster, grants).outcomes.map(({ leaseId }) => leaseId);
+  for (const leaseId of leaseIds) {
+    const puts = Array.from({ length: 64 }, (_, i) => ({ body: make.put(`${leaseId}/${i}`, "1", { lease: leaseId }) }));
+    expect(run(cluster, puts).entries).toBe(2);
+  }
+  const revocations = leaseIds.map((leaseId) => ({ body: { kind: "leaseRevoke", leaseId } }));
+  expect(run(cluster, [...revocations, { body: make.put("k", "1") }])).toMatchObject({
+    entries: 6,
+    outcomes: [...[521, 522, 523, 524, 525, 526, 527, 528].map((revision) => ({ revision })), { version: 1, modRevision: 529 }],
+  });
+});
+
 const encode = (body: CommandBody) => encodeCommand({ caller: null, request: null, body });
 const put = encode(make.put("k", "1"));
 const pair = encodeBatch([put, put]);

@@ -17,6 +17,7 @@ export function checkQuota(draft: Draft, bytes: number): Refusal | undefined {
     const dropped = dropOldest(draft);
     if (dropped === undefined) break;
     steps += dropped.steps + (dropped.copies ?? 0);
+    draft.work += dropped.steps;
     if (meta.usedBytes + bytes <= meta.quotaBytes) return undefined;
   }
   return { kind: "quotaExceeded", used: meta.usedBytes, limit: meta.quotaBytes };

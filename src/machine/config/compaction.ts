@@ -43,6 +43,7 @@ export function compact(draft: Draft): void {
   // The versions that it copied may exceed what their keys keep.
   if (wasRequested && !isBelowRequest(draft.meta)) requestReview(draft);
   reviewKept(draft, done);
+  draft.work += done.rows;
 }
 
 function compactNext(draft: Draft): Dropped | undefined {

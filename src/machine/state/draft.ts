@@ -30,7 +30,10 @@ export type Draft = {
   rights: Rights;
   /** Who asked for the last command, and from where. */
   asked: Pick<Command, "caller" | "origin">;
-  /** The work done so far, roughly in rows written: for the bound on a turn. */
+  /**
+   * The work done so far, roughly in rows written. It limits a step, and it decides where a batch stops, so changing how it is
+   * counted requires a new cluster version. It must stay a multiple of 1/4096, so that sums are exact.
+   */
   work: number;
   /** Of the entry that is being applied. */
   batches: ChangeBatch[];

@@ -92,8 +92,10 @@ export function replay(
   }
   const snapshotFindings = [...checkSnapshots(tables, snapshotsAt.get(0) ?? [])];
   // Each command of a batch is applied as an entry of its own. The nodes apply batches whole, and must reach the same state.
+  const whole = new HashedTables();
+  writeInitialState(whole, start);
   const steps = entries.flatMap((entry) => {
-    const commands = entry.payload.kind === "command" ? decodeCommands(entry.payload.command) : [null];
+    const commands = executedCommands(whole, entry);
     return commands.map((command, position) => ({ entry, command, position, isLast: position === commands.length - 1 }));
   });
   const batching = {
@@ -156,6 +158,18 @@ export function replay(
   }
   quota.finish();
   return { facts, resultsAfterWait, stateHash: tables.hash(), audits: [batching, quota, semantics, rules], snapshotFindings };
+}
+
+/** Applies an entry, and returns its commands without those that its batch skipped. Null stands for any other payload. */
+function executedCommands(tables: TableWriter, entry: Entry): readonly (Command | null)[] {
+  const { payload } = entry;
+  if (payload.kind !== "command") {
+    applyEntries(tables, [{ ...entry, payload }]);
+    return [null];
+  }
+  const commands = decodeCommands(payload.command);
+  const { outcomes } = at(applyEntries(tables, [{ ...entry, payload: { kind: "batch", commands } }]), 0);
+  return commands.filter((_, position) => outcomes?.[position] !== undefined);
 }
 
 /** Whether the request was neither executed nor remembered, so that a retry may still execute it. */
