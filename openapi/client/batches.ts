@@ -27,8 +27,8 @@ export type BatchedCall = {
   readonly idempotencyKey: IdempotencyKey | undefined;
   /** The only store that may execute the call. */
   readonly storeId: string | undefined;
-  /** The time left for the node to respond. */
-  readonly timeoutMs: number;
+  /** When the node must have responded, on the monotonic clock. */
+  readonly deadlineMs: number;
   /** Cancelled when the attempt stops waiting for a response. */
   readonly cancellation: Cancellation;
   /** Called no later than when the request is sent. From then on, the operation may take effect. */
@@ -66,11 +66,8 @@ export type OperationFields = WithoutAdded<wire.BatchOperation>;
 
 type PendingCall = {
   readonly call: BatchedCall;
-  readonly deadlineMs: number;
   readonly resolve: (fetched: Fetched | Promise<Fetched>) => void;
   readonly reject: (error: unknown) => void;
-  /** Called when the call is cancelled. */
-  onCancelled: () => void;
 };
 
 /** The queue of one lane to one node. `callsInFlight` counts the calls in its in-flight requests. */
@@ -99,25 +96,21 @@ export class Batcher {
   /** Resolves with the response of the node at `baseUrl`, or rejects as `fetch` does. */
   join(baseUrl: string, call: BatchedCall): Promise<Fetched> {
     const key = call.lane === undefined ? baseUrl : `${call.lane} ${baseUrl}`;
-    const lane = this.#lanes.get(key) ?? {
-      waiting: [],
-      inFlight: 0,
-      callsInFlight: 0,
-      isFlushScheduled: false,
-      supportsBatches: true,
-    };
-    this.#lanes.set(key, lane);
+    const lane = this.#lanes.get(key) ?? this.#addLane(key);
     if (!lane.supportsBatches) return call.sendAlone();
     return new Promise((resolve, reject) => {
-      const deadlineMs = this.#clock.monotonicMs() + call.timeoutMs;
-      const waiting: PendingCall = { call, deadlineMs, resolve, reject, onCancelled: () => undefined };
-      call.cancellation.onCancel(() => {
-        reject(call.cancellation.reason);
-        waiting.onCancelled();
-      });
-      lane.waiting.push(waiting);
+      const { cancellation } = call;
+      if (cancellation.isCancelled) return reject(cancellation.reason);
+      cancellation.onCancel = () => reject(cancellation.reason);
+      lane.waiting.push({ call, resolve, reject });
       this.#scheduleFlush(baseUrl, lane);
     });
+  }
+
+  #addLane(key: string): Lane {
+    const lane = { waiting: [], inFlight: 0, callsInFlight: 0, isFlushScheduled: false, supportsBatches: true };
+    this.#lanes.set(key, lane);
+    return lane;
   }
 
   /**
@@ -154,13 +147,14 @@ export class Batcher {
     const controller = new AbortController();
     let left = calls.length;
     let deadlineMs = Number.POSITIVE_INFINITY;
-    for (const one of calls) {
-      one.onCancelled = () => {
+    for (const { call, reject } of calls) {
+      call.cancellation.onCancel = () => {
+        reject(call.cancellation.reason);
         left -= 1;
         if (left === 0) controller.abort(new Error("every call in this batch has ended"));
       };
-      deadlineMs = Math.min(deadlineMs, one.deadlineMs);
-      one.call.onSend();
+      deadlineMs = Math.min(deadlineMs, call.deadlineMs);
+      call.onSend();
     }
     const timeoutMs = deadlineMs - this.#clock.monotonicMs();
     const body = `{"inOrder":false,"operations":[${calls.map(operationText).join(",")}]}`;

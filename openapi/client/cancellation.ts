@@ -3,10 +3,11 @@
  * so one is created only on demand.
  */
 export class Cancellation {
+  /** The only listener. It is not called for a cancellation that has already happened. */
+  onCancel: (() => void) | undefined;
   #isCancelled = false;
   #reason: unknown;
   #controller: AbortController | undefined;
-  readonly #callbacks = new Set<() => void>();
 
   get isCancelled(): boolean {
     return this.#isCancelled;
@@ -26,15 +27,7 @@ export class Cancellation {
     if (this.#isCancelled) return;
     this.#isCancelled = true;
     this.#reason = reason;
-    for (const callback of [...this.#callbacks]) callback();
-    this.#callbacks.clear();
+    this.onCancel?.();
     this.#controller?.abort(reason);
-  }
-
-  /** Calls `callback` on cancellation, or at once if that has happened. Returns a function that unsubscribes. */
-  onCancel(callback: () => void): () => void {
-    if (this.#isCancelled) callback();
-    else this.#callbacks.add(callback);
-    return () => this.#callbacks.delete(callback);
   }
 }

@@ -113,7 +113,7 @@ async function drain({ settings, unfinished }: Transport, { timeoutMs, signal }:
   const drained = new AbortController();
   const paused = pause(settings.environment.clock, callTimeoutMs(settings, timeoutMs), drained.signal, signal);
   const waitForAll = async () => {
-    while (unfinished.size > 0) await Promise.allSettled([...unfinished]);
+    while (!unfinished.isEmpty) await Promise.allSettled(unfinished.toArray());
     drained.abort();
   };
   void waitForAll();

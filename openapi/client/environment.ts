@@ -1,3 +1,4 @@
+import { LinkedList } from "./linked-list.ts";
 import type { WatchSocket, WatchSocketOptions } from "./watch-socket.ts";
 
 /** Two clocks in milliseconds, and timers. `setTimer` returns a function that cancels the timer. */
@@ -94,7 +95,7 @@ export function elapsedMs(clock: Clock, moment: Moment): number {
   return Math.max(clock.monotonicMs() - moment.monotonicMs, wallTimeOf(clock) - moment.wallTimeMs);
 }
 
-const fanOuts = new WeakMap<AbortSignal, Set<() => void>>();
+const fanOuts = new WeakMap<AbortSignal, LinkedList<() => void>>();
 
 /**
  * Calls `callback` when `signal` aborts, or at once if it already has. Returns a function that unsubscribes. All callbacks share
@@ -105,20 +106,16 @@ export function onAbort(signal: AbortSignal, callback: () => void): () => void {
     callback();
     return () => {};
   }
-  const callbacks = fanOuts.get(signal) ?? listenOnce(signal);
-  // Wrapped, so that a function that is added twice is called twice.
-  const entry = () => callback();
-  callbacks.add(entry);
-  return () => callbacks.delete(entry);
+  return (fanOuts.get(signal) ?? listenOnce(signal)).add(callback);
 }
 
-function listenOnce(signal: AbortSignal): Set<() => void> {
-  const callbacks = new Set<() => void>();
+function listenOnce(signal: AbortSignal): LinkedList<() => void> {
+  const callbacks = new LinkedList<() => void>();
   fanOuts.set(signal, callbacks);
   signal.addEventListener(
     "abort",
     () => {
-      for (const callback of [...callbacks]) callback();
+      for (const callback of callbacks.toArray()) callback();
     },
     { once: true },
   );

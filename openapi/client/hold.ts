@@ -80,7 +80,10 @@ export class Hold {
   readonly ttlMs: number;
   readonly #transport: Transport;
   readonly #onEnd: (() => void) | undefined;
-  readonly #ended = new AbortController();
+  /** Why the hold has ended. */
+  #ending: { readonly reason: LockLostError["reason"]; readonly detail: string } | undefined;
+  /** Created on demand, because a signal and its error cost more than the rest of a lock cycle. */
+  #controller: AbortController | undefined;
   #unlinkClosed = () => {};
   /** Shared by all release attempts, so that a retry after a lost response does not get `not_holder`. */
   readonly #releaseKey: IdempotencyKey;
@@ -90,8 +93,8 @@ export class Hold {
    */
   #aliveAt: Moment;
   readonly #renewsUntilMs: number;
-  readonly #states: Listeners<HoldState>;
-  readonly #releaseRequests: Listeners<wire.ReleaseAsked>;
+  #states: Listeners<HoldState> | undefined;
+  #releaseRequests: Listeners<wire.ReleaseAsked> | undefined;
   #lastReleaseRequest: wire.ReleaseAsked | undefined;
   #state: HoldState = "held";
   #cancelRenewal = () => {};
@@ -110,8 +113,6 @@ export class Hold {
     this.#releaseKey = transport.newIdempotencyKey();
     this.#aliveAt = init.aliveAt;
     this.#renewsUntilMs = init.aliveAt.monotonicMs + (init.renewForMs ?? Number.POSITIVE_INFINITY);
-    this.#states = new Listeners(transport.settings.environment.clock);
-    this.#releaseRequests = new Listeners(transport.settings.environment.clock);
     this.#unlinkClosed = onAbort(transport.closed, () => {
       this.#end("expired", "the client was closed, so the hold is no longer renewed");
     });
@@ -124,7 +125,9 @@ export class Hold {
    */
   get signal(): AbortSignal {
     this.#checkDeadline();
-    return this.#ended.signal;
+    this.#controller ??= new AbortController();
+    this.#abortIfEnded();
+    return this.#controller.signal;
   }
 
   /**
@@ -140,7 +143,7 @@ export class Hold {
    */
   remainingMs(): number {
     this.#checkDeadline();
-    return this.#ended.signal.aborted ? 0 : this.#leftMs();
+    return this.#ending !== undefined ? 0 : this.#leftMs();
   }
 
   /** The hold's current state. It is accurate when read, even right after a suspend. */
@@ -162,6 +165,7 @@ export class Hold {
    * ```
    */
   onState(listener: (state: HoldState) => void): () => void {
+    this.#states ??= new Listeners(this.#transport.settings.environment.clock);
     return this.#states.add(listener);
   }
 
@@ -182,6 +186,7 @@ export class Hold {
    * ```
    */
   onReleaseAsked(listener: (asked: wire.ReleaseAsked) => void): () => void {
+    this.#releaseRequests ??= new Listeners(this.#transport.settings.environment.clock);
     return this.#releaseRequests.add(listener);
   }
 
@@ -289,7 +294,7 @@ export class Hold {
 
   #schedule(): void {
     this.#updateState();
-    if (this.#ended.signal.aborted) return;
+    if (this.#ending !== undefined) return;
     this.#armDeadline();
     this.#scheduleRenewal(this.ttlMs / 3 - elapsedMs(this.#transport.settings.environment.clock, this.#aliveAt));
   }
@@ -304,19 +309,19 @@ export class Hold {
 
   async #renew(): Promise<void> {
     this.#checkDeadline();
-    if (this.#ended.signal.aborted) return;
+    if (this.#ending !== undefined) return;
     const { settings } = this.#transport;
     if (settings.environment.clock.monotonicMs() >= this.#renewsUntilMs) return;
     const reply = await renewLease(this.#transport, this.leaseId, {
       // The time may have run out since the check above.
       timeoutMs: Math.max(0, this.#leftMs()),
       attemptTimeoutMs: renewalAttemptMs(this.ttlMs, settings.attemptTimeoutMs),
-      signal: this.#ended.signal,
+      signal: this.signal,
       storeId: this.storeId,
     });
     // An acknowledgement after the deadline has no effect: the signal was already aborted.
     this.#checkDeadline();
-    if (this.#ended.signal.aborted) return;
+    if (this.#ending !== undefined) return;
     if (reply.ok) {
       this.#aliveAt = reply.value.sentAt;
       this.#schedule();
@@ -336,7 +341,7 @@ export class Hold {
   #onReleaseRequest(asked: wire.ReleaseAsked | undefined): void {
     if (asked === undefined || asked.fence < this.fence || asked.revision === this.#lastReleaseRequest?.revision) return;
     this.#lastReleaseRequest = asked;
-    this.#releaseRequests.emit(asked);
+    this.#releaseRequests?.emit(asked);
   }
 
   #checkDeadline(): void {
@@ -345,13 +350,13 @@ export class Hold {
 
   #updateState(): void {
     this.#checkDeadline();
-    if (!this.#ended.signal.aborted) this.#setState(this.#untilJeopardyMs() > 0 ? "held" : "jeopardy");
+    if (this.#ending === undefined) this.#setState(this.#untilJeopardyMs() > 0 ? "held" : "jeopardy");
   }
 
   #setState(state: HoldState): void {
     if (this.#state === state) return;
     this.#state = state;
-    this.#states.emit(state);
+    this.#states?.emit(state);
   }
 
   #armDeadline(): void {
@@ -362,21 +367,27 @@ export class Hold {
       Math.min(untilJeopardyMs > 0 ? untilJeopardyMs : this.#leftMs(), clockCheckIntervalMs),
       () => {
         this.#updateState();
-        if (!this.#ended.signal.aborted) this.#armDeadline();
+        if (this.#ending === undefined) this.#armDeadline();
       },
     );
   }
 
   #end(reason: LockLostError["reason"], detail: string): void {
-    if (this.#ended.signal.aborted) return;
+    if (this.#ending !== undefined) return;
     this.#cancelRenewal();
     this.#cancelDeadline();
     this.#unlinkClosed();
     // Set first, because abort listeners may read the state.
     this.#state = reason === "released" || reason === "handedOver" ? "released" : "lost";
-    this.#ended.abort(new LockLostError(reason, detail));
-    this.#states.emit(this.#state);
+    this.#ending = { reason, detail };
+    this.#abortIfEnded();
+    this.#states?.emit(this.#state);
     if (reason !== "released") this.#onEnd?.();
+  }
+
+  #abortIfEnded(): void {
+    if (this.#ending !== undefined && this.#controller?.signal.aborted === false)
+      this.#controller.abort(new LockLostError(this.#ending.reason, this.#ending.detail));
   }
 
   #untilJeopardyMs(): number {

@@ -10,11 +10,11 @@ export type IdempotencyKey = {
 
 /** The highest store position in any response so far. */
 export class SeenPosition {
-  #seen: { readonly storeId: string; readonly index: number } | undefined;
+  #seen: { readonly storeId: string; readonly index: number; readonly text: string } | undefined;
 
   /** The value for `Keyhold-Request-Since`, or undefined before the first response. */
   get text(): string | undefined {
-    return this.#seen === undefined ? undefined : `${this.#seen.storeId}.${this.#seen.index}`;
+    return this.#seen?.text;
   }
 
   /** Whether the latest response came from a store other than `storeId`. False while either is unknown. */
@@ -24,10 +24,10 @@ export class SeenPosition {
 
   /** Records a response's `Keyhold-Position` header. A different store resets the position. */
   note(header: string | null): void {
-    const [, storeId, index] = /^(.+)\.([0-9]{1,15})$/.exec(header ?? "") ?? [];
+    const [text = "", storeId, index] = /^(.+)\.([0-9]{1,15})$/.exec(header ?? "") ?? [];
     if (storeId === undefined || index === undefined) return;
     if (storeId === this.#seen?.storeId && Number(index) <= this.#seen.index) return;
-    this.#seen = { storeId, index: Number(index) };
+    this.#seen = { storeId, index: Number(index), text };
   }
 }
 

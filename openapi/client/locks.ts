@@ -164,10 +164,9 @@ export type LockClient = {
 export function createLockClient(transport: Transport, defaultOwner?: () => string | undefined): LockClient {
   const contended = new ContendedLocks();
 
-  const owned = <Options extends AcquireAllOptions>(options: Options): Options => ({
-    ...options,
-    ...defined({ owner: options?.owner ?? defaultOwner?.() }),
-  });
+  const owned = <Options extends AcquireAllOptions>(options: Options): Options =>
+    // Faster than adding a field to a spread.
+    Object.assign({}, options, defined({ owner: options?.owner ?? defaultOwner?.() }));
 
   const acquire: LockClient["acquire"] = (name, options) =>
     tracked(transport, acquireHold({ transport, contended }, name, owned(options)));
@@ -178,8 +177,7 @@ export function createLockClient(transport: Transport, defaultOwner?: () => stri
     const hold = acquired.value;
     try {
       const value = await work(hold);
-      const { signal } = hold;
-      return signal.aborted ? (lostWhileWorking(hold, signal) ?? ok(value)) : ok(value);
+      return hold.remainingMs() > 0 ? ok(value) : (lostWhileWorking(hold, hold.signal) ?? ok(value));
     } catch (error) {
       const { signal } = hold;
       // An aborted operation throws the signal's reason, or an AbortError with that reason as its cause.

@@ -202,6 +202,7 @@ function toBaseUrl(endpoint: string): string {
 
 /** Returns a copy of `fields` without the undefined ones. */
 export function defined<Fields extends object>(fields: Fields): { [Name in keyof Fields]?: Exclude<Fields[Name], undefined> } {
-  const entries = Object.entries(fields).filter(([, value]) => value !== undefined);
-  return Object.fromEntries(entries) as { [Name in keyof Fields]?: Exclude<Fields[Name], undefined> };
+  const kept: { [Name in keyof Fields]?: Fields[Name] } = {};
+  for (const name of Object.keys(fields) as (keyof Fields)[]) if (fields[name] !== undefined) kept[name] = fields[name];
+  return kept as { [Name in keyof Fields]?: Exclude<Fields[Name], undefined> };
 }

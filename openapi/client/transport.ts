@@ -19,6 +19,7 @@ import {
 } from "./errors.ts";
 import { type OperationName, reportRetry } from "./hooks.ts";
 import { type IdempotencyKey, idempotencyHeaders, SeenPosition } from "./idempotency.ts";
+import { LinkedList } from "./linked-list.ts";
 import { callSafely } from "./listeners.ts";
 import { withExactNames } from "./names.ts";
 import type { Settings } from "./options.ts";
@@ -92,7 +93,7 @@ export type Transport = {
   /** Aborted when the client is closed. */
   readonly closed: AbortSignal;
   /** Operations that may still release a lock after the client is closed. `shutdown` waits for them. */
-  readonly unfinished: Set<Promise<unknown>>;
+  readonly unfinished: LinkedList<Promise<unknown>>;
   readonly endpoints: Endpoints;
   /**
    * Sends a call, with retries and failover, until it has a final response or its deadline passes. Arguments that cannot be
@@ -113,9 +114,7 @@ export function createTransport(settings: Settings, closed: AbortSignal): Transp
   const endpoints = createEndpoints(settings.endpoints, settings.environment);
   const seen = new SeenPosition();
   const rest = createRest(settings, { seen, endpoints });
-  const batches = createBatches(rest, settings);
-
-  const attempt = createAttempt(rest, settings, seen);
+  const parts: AttemptParts = { settings, rest, seen, batches: createBatches(rest, settings) };
 
   const call = async <Operation extends keyof operations>(
     request: Call<Operation>,
@@ -128,21 +127,13 @@ export function createTransport(settings: Settings, closed: AbortSignal): Transp
     const firstSentAt = momentOf(clock);
     const deadlineMs = firstSentAt.monotonicMs + callMs;
     const retries = newRetryState();
-    const context = { options: settings.retry, mutates: request.mutates, callMs, deadlineMs, random };
     const { idempotencyKey } = request;
     let isNew = idempotencyKey?.since === undefined;
     try {
-      for (;;) {
+      for (let sentAt = firstSentAt; ; sentAt = momentOf(clock)) {
         if (cancellation.isCancelled) return err(aborted(retries));
         const baseUrl = request.endpoint ?? (request.mutates ? endpoints.forWrites() : endpoints.current());
-        const limits = () => ({
-          baseUrl,
-          cancellation,
-          batches,
-          ...attemptTimeouts(request, settings, deadlineMs - clock.monotonicMs()),
-        });
-        const sentAt = momentOf(clock);
-        const outcome = await attempt(request, limits);
+        const outcome = await attempt(parts, request, { baseUrl, cancellation, nowMs: sentAt.monotonicMs, deadlineMs });
         if (request.endpoint === undefined && !cancellation.isCancelled) recordHealth(endpoints, baseUrl, outcome);
         if (outcome.kind === "succeeded") {
           // Responses are not validated here. Contract tests check them against the OpenAPI spec.
@@ -168,6 +159,7 @@ export function createTransport(settings: Settings, closed: AbortSignal): Transp
         if (outcome.kind === "rejected" && isFinal(outcome.problem)) return err(outcome.problem as Failure);
         const detail = outcome.kind === "rejected" ? outcome.problem.detail : outcome.detail;
         request.failed?.(baseUrl, detail);
+        const context = { options: settings.retry, mutates: request.mutates, callMs, deadlineMs, random };
         const next = planRetry(retries, outcome, { ...context, nowMs: clock.monotonicMs() });
         if (cancellation.isCancelled) return err(aborted(retries));
         if (next.kind === "giveUp") return err(next.error as Failure | ClientError);
@@ -182,7 +174,7 @@ export function createTransport(settings: Settings, closed: AbortSignal): Transp
   const pauseBefore = (retry: number) => backoffMs({ options: settings.retry, random, retry, floorMs: 0 });
   const newIdempotencyKey = ({ requestId }: WriteOptions = {}): IdempotencyKey =>
     requestId === undefined ? { id: settings.environment.newRequestId(), since: undefined } : { id: requestId, since: null };
-  const unfinished = new Set<Promise<unknown>>();
+  const unfinished = new LinkedList<Promise<unknown>>();
   return {
     rest,
     settings,
@@ -197,8 +189,7 @@ export function createTransport(settings: Settings, closed: AbortSignal): Transp
 
 /** Makes `shutdown` wait for `operation`, and returns it. */
 export function tracked<Value>({ unfinished }: Transport, operation: Promise<Value>): Promise<Value> {
-  const forget = () => unfinished.delete(operation);
-  unfinished.add(operation);
+  const forget = unfinished.add(operation);
   operation.then(forget, forget);
   return operation;
 }
@@ -233,41 +224,43 @@ function isSilentOnEarlierAttempts(code: string): boolean {
 /** Older nodes ignore `Keyhold-Store`, so the client also compares the store in their responses. */
 const wrongStore = { kind: "rejected", problem: storeChanged() } as const;
 
-/** Returns a function that makes one attempt, with the call's idempotency key and store id. */
-function createAttempt(
-  rest: Rest,
-  settings: Settings,
-  seen: SeenPosition,
-): (request: Call<keyof operations>, limits: () => AttemptLimits) => Promise<AttemptOutcome> {
-  /**
-   * Fixes the key's position before the first attempt. If no position is known yet, it fetches one within the attempt's timeout.
-   */
-  const fixPosition = async (
-    idempotencyKey: IdempotencyKey | undefined,
-    limits: AttemptLimits,
-  ): Promise<AttemptOutcome | undefined> => {
-    if (idempotencyKey === undefined || idempotencyKey.since !== undefined) return undefined;
-    if (seen.text === undefined) {
-      // Not parsed as JSON: a proxy that forwards only `/v1` may return an HTML page, which is not a failure.
-      const send: Call<"getLiveness">["send"] = (target) => rest.GET("/livez", { ...target, parseAs: "text" });
-      const probe = await attemptOnce(settings, { send }, { ...limits, headers: {} });
-      const isDown = probe.kind === "noResponse" && [502, 503, 504, undefined].includes(probe.gateway?.status);
-      if (isDown && seen.text === undefined) return { ...probe, wasSent: false };
-    }
-    // A node that has not joined a cluster sends no position, and executes nothing.
-    idempotencyKey.since = seen.text ?? null;
-    return undefined;
-  };
+type AttemptParts = { readonly settings: Settings; readonly rest: Rest; readonly seen: SeenPosition; readonly batches: Batcher };
 
-  return async (request, limits) => {
-    const { idempotencyKey, storeId } = request;
-    const failure = await fixPosition(idempotencyKey, limits());
-    if (failure !== undefined) return failure;
-    if (seen.isOther(storeId)) return wrongStore;
-    const headers = { ...idempotencyHeaders(idempotencyKey), ...(storeId === undefined ? {} : { "Keyhold-Store": storeId }) };
-    const outcome = await attemptOnce(settings, request, { headers, ...limits() });
-    return outcome.kind === "succeeded" && seen.isOther(storeId) ? wrongStore : outcome;
-  };
+/** `cancellation` and `deadlineMs` are those of the call. */
+type AttemptLimits = {
+  readonly baseUrl: string;
+  readonly cancellation: Cancellation;
+  readonly nowMs: number;
+  readonly deadlineMs: number;
+};
+
+/** Makes one attempt. The first one fixes the position of the idempotency key. */
+function attempt(parts: AttemptParts, request: Call<keyof operations>, limits: AttemptLimits): Promise<AttemptOutcome> {
+  const { idempotencyKey } = request;
+  if (idempotencyKey !== undefined && idempotencyKey.since === undefined) {
+    if (parts.seen.text === undefined) return attemptAfterProbe(parts, request, idempotencyKey, limits);
+    idempotencyKey.since = parts.seen.text;
+  }
+  return attemptOnce(parts, request, limits);
+}
+
+/** Fetches a position within the attempt's timeout, because none is known yet. */
+async function attemptAfterProbe(
+  parts: AttemptParts,
+  request: Call<keyof operations>,
+  idempotencyKey: IdempotencyKey,
+  limits: AttemptLimits,
+): Promise<AttemptOutcome> {
+  const { rest, seen, settings } = parts;
+  // Not parsed as JSON: a proxy that forwards only `/v1` may return an HTML page, which is not a failure.
+  const send: Call<"getLiveness">["send"] = (target) => rest.GET("/livez", { ...target, parseAs: "text" });
+  const { attemptTimeoutMs, longPollMs = 0 } = request;
+  const probe = await attemptOnce(parts, { send, attemptTimeoutMs, longPollMs }, limits);
+  const isDown = probe.kind === "noResponse" && [502, 503, 504, undefined].includes(probe.gateway?.status);
+  if (isDown && seen.text === undefined) return { ...probe, wasSent: false };
+  // A node that has not joined a cluster sends no position, and executes nothing.
+  idempotencyKey.since = seen.text ?? null;
+  return attemptOnce(parts, request, { ...limits, nowMs: settings.environment.clock.monotonicMs() });
 }
 
 /** Creates a REST client that records the store position and the leader from every response's headers. */
@@ -312,27 +305,10 @@ function createBatches(rest: Rest, { environment: { clock }, http: { fetch } }: 
   );
 }
 
-/** `nodeMs` is `timeoutMs` without the long poll. */
-type AttemptLimits = Pick<Target, "baseUrl"> & {
-  readonly cancellation: Cancellation;
-  readonly timeoutMs: number;
-  readonly nodeMs: number;
-  readonly batches: Batcher;
-};
-
 function recordHealth(endpoints: Endpoints, endpoint: string, outcome: AttemptOutcome): void {
   const isHealthy = outcome.kind === "succeeded" || (outcome.kind === "rejected" && isFinal(outcome.problem));
   if (isHealthy) endpoints.markHealthy(endpoint);
   else endpoints.markFailed(endpoint, outcome.kind === "rejected" ? "rejected" : "silent");
-}
-
-function attemptTimeouts(
-  { longPollMs = 0, attemptTimeoutMs }: Pick<Call<keyof operations>, "longPollMs" | "attemptTimeoutMs">,
-  settings: Settings,
-  leftMs: number,
-): Pick<AttemptLimits, "timeoutMs" | "nodeMs"> {
-  const nodeMs = attemptTimeoutMs ?? settings.attemptTimeoutMs;
-  return { timeoutMs: Math.min(nodeMs + longPollMs, leftMs), nodeMs: Math.min(nodeMs, leftMs) };
 }
 
 /** A forgotten request stays forgotten on every node. */
@@ -346,42 +322,59 @@ function isForgotten(problem: Problem): boolean {
 
 /** Sends one request to one endpoint. Never rejects. */
 async function attemptOnce(
-  settings: Settings,
-  request: Pick<Call<keyof operations>, "send" | "batched" | "lane" | "idempotencyKey" | "storeId">,
-  target: AttemptLimits & Pick<Target, "headers">,
+  { settings, seen, batches }: AttemptParts,
+  request: Pick<
+    Call<keyof operations>,
+    "send" | "batched" | "lane" | "idempotencyKey" | "storeId" | "attemptTimeoutMs" | "longPollMs"
+  >,
+  { baseUrl, cancellation: call, nowMs, deadlineMs }: AttemptLimits,
 ): Promise<AttemptOutcome> {
-  const cancellation = new Cancellation();
-  const unlink = target.cancellation.onCancel(() => cancellation.cancel(target.cancellation.reason));
+  const {
+    batched: operation,
+    lane,
+    idempotencyKey,
+    storeId,
+    attemptTimeoutMs = settings.attemptTimeoutMs,
+    longPollMs = 0,
+  } = request;
+  if (seen.isOther(storeId)) return wrongStore;
   const { clock } = settings.environment;
-  const beganAtMs = clock.monotonicMs();
-  const cancelTimer = clock.setTimer(target.timeoutMs, () => cancellation.cancel(new Error("timeout")));
+  const timeoutMs = Math.min(attemptTimeoutMs + longPollMs, deadlineMs - nowMs);
+  const nodeMs = Math.min(attemptTimeoutMs, deadlineMs - nowMs);
+  const cancellation = new Cancellation();
+  const cancel = () => cancellation.cancel(call.isCancelled ? call.reason : new Error("timeout"));
+  call.onCancel = cancel;
+  if (call.isCancelled) cancel();
+  const cancelTimer = clock.setTimer(timeoutMs, cancel);
   let isSent = false;
   const onSend = () => {
     isSent = true;
   };
+  const sendAlone = () => {
+    const headers = {
+      ...idempotencyHeaders(idempotencyKey),
+      ...(storeId === undefined ? {} : { "Keyhold-Store": storeId }),
+      // The call may have waited for a batch, or been part of one that was rejected.
+      "Keyhold-Timeout-Ms": String(wireTimeoutMs(nodeMs - Math.floor(clock.monotonicMs() - nowMs))),
+    };
+    return sendUnbatched(settings, request, { baseUrl, headers, signal: cancellation.signal, onSend });
+  };
   try {
-    const { baseUrl, nodeMs: timeoutMs } = target;
-    // The call may have waited for a batch, or been part of one that was rejected.
-    const leftMs = () => timeoutMs - Math.floor(clock.monotonicMs() - beganAtMs);
-    const headers = () => ({ ...target.headers, "Keyhold-Timeout-Ms": String(wireTimeoutMs(leftMs())) });
-    const sendAlone = () =>
-      sendUnbatched(settings, request, { baseUrl, headers: headers(), signal: cancellation.signal, onSend });
-    const { batched: operation, lane, idempotencyKey, storeId } = request;
     const { data, error, response } =
-      operation !== undefined && canBatch(idempotencyKey, timeoutMs, settings)
-        ? await target.batches.join(baseUrl, {
+      operation !== undefined && canBatch(idempotencyKey, nodeMs, settings)
+        ? await batches.join(baseUrl, {
             operation,
             lane,
             idempotencyKey,
             storeId,
-            timeoutMs,
+            deadlineMs: nowMs + nodeMs,
             cancellation,
             onSend,
             sendAlone,
           })
         : await sendAlone();
-    if (data !== undefined) return { kind: "succeeded", data };
-    const detail = `${target.baseUrl} returned HTTP ${response.status} without a Keyhold error body`;
+    if (data !== undefined) return seen.isOther(storeId) ? wrongStore : { kind: "succeeded", data };
+    const detail = `${baseUrl} returned HTTP ${response.status} without a Keyhold error body`;
     if (isGatewayFailure(response.status, error)) {
       const retryAfterMs = 1_000 * (Number(response.headers?.get("retry-after")) || 0);
       return { kind: "noResponse", detail, wasSent: true, gateway: { status: response.status, retryAfterMs } };
@@ -391,14 +384,14 @@ async function attemptOnce(
   } catch (error) {
     if (!isSent) return { kind: "noResponse", detail: "the request timed out before it was sent", wasSent: false };
     if (cancellation.isCancelled) {
-      const detail = `${target.baseUrl} did not respond within ${Math.round(target.timeoutMs)} ms`;
+      const detail = `${baseUrl} did not respond within ${Math.round(timeoutMs)} ms`;
       return { kind: "noResponse", detail, wasSent: true };
     }
     const { message, wasSent } = readNetworkError(error);
-    return { kind: "noResponse", detail: `${target.baseUrl}: ${message}`, wasSent };
+    return { kind: "noResponse", detail: `${baseUrl}: ${message}`, wasSent };
   } finally {
     cancelTimer();
-    unlink();
+    call.onCancel = undefined;
   }
 }
 

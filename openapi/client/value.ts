@@ -39,12 +39,14 @@ export function jsonOf({ bytes, contentType }: Body): string | undefined {
 
 /** Whether values of this content type are sent and returned as JSON. */
 export function isJson(contentType: string): boolean {
+  if (contentType === "application/json") return true;
   const type = (contentType.split(";", 1)[0] ?? "").trim().toLowerCase();
   return type === "application/json" || type.endsWith("+json");
 }
 
 /** Decodes a base64 value to bytes. */
 export function decodeEntry(entry: wire.ConfigEntry): ConfigEntry {
+  if (entry.encoding === undefined) return entry;
   const { encoding, ...rest } = entry;
   return encoding === "base64" && typeof rest.value === "string" ? { ...rest, value: decodeBase64(rest.value) } : rest;
 }

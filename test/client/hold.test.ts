@@ -81,6 +81,8 @@ describe("the state", () => {
     expect([hold.state, states]).toEqual(["held", []]);
     clock.advance(1);
     expect([hold.state, states]).toEqual(["jeopardy", ["jeopardy 6000"]]);
+    // The first renewal has just timed out. Let it schedule its retry.
+    await new Promise((resolve) => setImmediate(resolve));
     reply = renewed;
     const received = countOf(node, "keepalive");
     clock.advance(1_000);
