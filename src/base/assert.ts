@@ -11,6 +11,11 @@ export function assert(condition: boolean, message: string): asserts condition {
   if (!condition) throw new InvariantViolation(message);
 }
 
+/** For hot paths, where `assert` would build its message every time: `if (!condition) violated(message)`. */
+export function violated(message: string): never {
+  throw new InvariantViolation(message);
+}
+
 /** Makes a switch over a union exhaustive: tsc rejects the call if a case is missing. */
 export function unreachable(value: never): never {
   throw new InvariantViolation(`unreachable case: ${JSON.stringify(value)}`);

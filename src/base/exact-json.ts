@@ -109,8 +109,8 @@ function compactIfSpelled(json: string): string | undefined {
 
 type Replace = (name: string, value: unknown) => unknown;
 
-/** Only a number with 16 or more digits, or with a three-digit exponent, can be inexact. */
-const mayBeInexact = /\d[\d.]{15}|\d[eE][+-]?\d{3}/;
+/** Only a number with 16 or more digits, or with a three-digit exponent, can be inexact. Most UUIDs must not match. */
+const mayBeInexact = /\d[\d.]{15}|\d[eE][+-]?\d{3,}(?:[\s,\]}]|$)/;
 /** The shortest inexact numbers look like 1e400. */
 const inexactLengthMin = 5;
 /**

@@ -1,4 +1,4 @@
-import { assert } from "../../base/assert.ts";
+import { assert, violated } from "../../base/assert.ts";
 import { at } from "../../base/at.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import type { BodyOf, CommandKind, Guard, OutcomeOf, Refusal } from "../command.ts";
@@ -318,7 +318,7 @@ function settleWaitOf(draft: Draft, name: string, leaseId: LeaseId): void {
   const holding = draft.tables.get("holdings", lockHoldingKey(leaseId, name));
   if (holding?.kind !== "waiter") return;
   const record = draft.tables.get("waiters", waiterKey(name, holding.ticket));
-  assert(record !== undefined, `lease ${leaseId} waits as ${holding.ticket} for ${JSON.stringify(name)}, without a row`);
+  if (record === undefined) violated(`lease ${leaseId} waits as ${holding.ticket} for ${JSON.stringify(name)}, without a row`);
   if (!waits(draft.tables, record, draft.meta.clusterTimeMs)) endDueWait(draft, { name, record });
 }
 

@@ -1,7 +1,7 @@
 // Ends leases, holds and waits. Everything that ends together shares one revision. Each freed lock is then granted in a
 // revision of its own, because that revision is the fencing token.
 
-import { assert, unreachable } from "../../base/assert.ts";
+import { unreachable, violated } from "../../base/assert.ts";
 import { extended } from "../../base/extended.ts";
 import { err } from "../../base/result.ts";
 import { toClusterTimeMs } from "../../raft/types.ts";
@@ -87,7 +87,7 @@ export function endHold(
   const { name, reason, comment, leavesHoldings } = end;
   const { leaseId } = end.hold;
   const lease = draft.tables.get("leases", leaseKey(leaseId));
-  assert(lease !== undefined, `lock ${JSON.stringify(name)} is held by lease ${leaseId}, which is gone`);
+  if (lease === undefined) violated(`lock ${JSON.stringify(name)} is held by lease ${leaseId}, which is gone`);
   if (lease.ownedByLock === name) {
     const why = reason === "leaseEnded" ? (lease.ending ?? "expired") : "holdEnded";
     return endLease(draft, { leaseId, lease, reason: why, ownReason: reason, comment, leavesHoldings }).revision;
@@ -106,7 +106,7 @@ export function endHold(
 /** Ends the lock-delay of a lock, and hands the lock over. */
 export function endDelay(draft: Draft, name: string): void {
   const delay = dropDelay(draft, name);
-  assert(delay !== undefined, `lock ${JSON.stringify(name)} has a deadline and no delay`);
+  if (delay === undefined) violated(`lock ${JSON.stringify(name)} has a deadline and no delay`);
   handOver(draft, name, delay.hold);
 }
 
@@ -116,7 +116,7 @@ export function endWait(draft: Draft, end: Waiter & { readonly reason: WaitEndRe
   const { leaseId } = record;
   if (record.ownsLease) {
     const lease = draft.tables.get("leases", leaseKey(leaseId));
-    assert(lease !== undefined, `waiter ${record.ticket} for ${JSON.stringify(name)} owns lease ${leaseId}, which is gone`);
+    if (lease === undefined) violated(`waiter ${record.ticket} for ${JSON.stringify(name)} owns lease ${leaseId}, which is gone`);
     const why = reason === "leaseEnded" ? (lease.ending ?? "expired") : "waitEnded";
     return endLease(draft, { leaseId, lease, reason: why, ownReason: reason }).revision;
   }
@@ -192,7 +192,7 @@ function endHolding(
   switch (holding.kind) {
     case "config": {
       const previous = draft.tables.get("config", name);
-      assert(previous?.leaseId === leaseId, `key ${JSON.stringify(name)} is a row of lease ${leaseId}, which it does not name`);
+      if (previous?.leaseId !== leaseId) violated(`key ${JSON.stringify(name)} is a row of lease ${leaseId}, which it does not name`);
       deleteKey(draft, transaction, { key: name, previous, reason: "leaseEnded" });
       return undefined;
     }
@@ -201,7 +201,7 @@ function endHolding(
     case "waiter": {
       const { ticket } = holding;
       const record = draft.tables.get("waiters", waiterKey(name, ticket));
-      assert(record !== undefined, `lease ${leaseId} waits as ${ticket} for ${JSON.stringify(name)}, without a row`);
+      if (record === undefined) violated(`lease ${leaseId} waits as ${ticket} for ${JSON.stringify(name)}, without a row`);
       endWaiter(draft, transaction, { name, record, reason: "leaseEnded" });
       return undefined;
     }

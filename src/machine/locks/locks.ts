@@ -1,7 +1,7 @@
 // Invariant: a lock without a holder and without a lock-delay has no live waiter. Whatever frees a lock therefore hands it
 // over in the same entry.
 
-import { assert } from "../../base/assert.ts";
+import { violated } from "../../base/assert.ts";
 import { toClusterTimeMs } from "../../raft/types.ts";
 import type { Change } from "../change.ts";
 import type { LockAcquired } from "../command.ts";
@@ -61,7 +61,7 @@ export function grant(
 ): Granted {
   const { name, ticket, owner, limit } = to;
   const lock = readLock(draft.tables, name);
-  assert(canGrant(lock, limit), `lock ${JSON.stringify(name)} is granted while fence ${lock.holders[0]?.fence} holds it`);
+  if (!canGrant(lock, limit)) violated(`lock ${JSON.stringify(name)} is granted while fence ${lock.holders[0]?.fence} holds it`);
   const fence = toFence(transaction.revision);
   const { leaseId, ttlMs } = leaseFor(draft, transaction, to);
   const hold: LockHold = { fence, leaseId, ticket, owner, grantedAtWallMs: draft.wallTimeMs, ...sharing(limit), ...to.terms };
@@ -106,7 +106,7 @@ export function dropHold(
   const { name, leaseId, reason, comment } = end;
   const lock = readLock(draft.tables, name);
   const hold = lock.holders.find((holder) => holder.leaseId === leaseId);
-  assert(hold !== undefined, `lease ${leaseId} does not hold lock ${JSON.stringify(name)}`);
+  if (hold === undefined) violated(`lease ${leaseId} does not hold lock ${JSON.stringify(name)}`);
   writeLock(draft, name, { ...lock, holders: lock.holders.filter((holder) => holder !== hold) });
   const expiry = reason === "leaseEnded" ? expiryOf(draft, leaseId) : {};
   if (reason !== "released") delayAfter(draft, name, hold);
@@ -149,7 +149,7 @@ function leaseFor(
   }
   const { leaseId } = lease;
   const record = draft.tables.get("leases", leaseKey(leaseId));
-  assert(record !== undefined, `lock ${JSON.stringify(name)} is granted to lease ${leaseId}, which is gone`);
+  if (record === undefined) violated(`lock ${JSON.stringify(name)} is granted to lease ${leaseId}, which is gone`);
   const holding = { key: lockHoldingKey(leaseId, name), record: { kind: "lock" } } as const;
   // A waiter has a row already, unless it brought its own lease; the wait becomes the hold.
   if (ticket === null) addHolding(draft, leaseId, holding);

@@ -1,7 +1,7 @@
 // Lock queues are FIFO, in ticket order. Finding the head costs one range read, however long the queue is. Expired waiters are
 // skipped only once.
 
-import { assert } from "../../base/assert.ts";
+import { assert, violated } from "../../base/assert.ts";
 import { extended } from "../../base/extended.ts";
 import { ok } from "../../base/result.ts";
 import { type ClusterTimeMs, toClusterTimeMs } from "../../raft/types.ts";
@@ -150,7 +150,7 @@ function leaveQueue(draft: Draft, waiter: Waiter): void {
   draft.tables.delete("waiters", waiterKey(name, record.ticket));
   draft.tables.delete("deadlines", waiterDeadlineKey(record.deadlineMs, { name, ticket: record.ticket }));
   const lock = readLock(draft.tables, name);
-  assert(lock.queueLength > 0, `lock ${JSON.stringify(name)} counts no waiters, but ${record.ticket} waits`);
+  if (lock.queueLength === 0) violated(`lock ${JSON.stringify(name)} counts no waiters, but ${record.ticket} waits`);
   writeLock(draft, name, { ...lock, queueLength: lock.queueLength - 1 });
 }
 

@@ -3,7 +3,7 @@
  * entry makes. A transaction takes the next revision, and its changes are stored and reported together.
  */
 
-import { assert } from "../../base/assert.ts";
+import { violated } from "../../base/assert.ts";
 import { allRights, type Rights } from "../caller.ts";
 import type { Change, ChangeBatch, Expiry } from "../change.ts";
 import type { Command } from "../command.ts";
@@ -63,7 +63,7 @@ export function hasLongHistory({ meta }: Draft): boolean {
 
 /** Opens a transaction at the next revision. One at a time. */
 export function begin(draft: Draft): Transaction {
-  assert(draft.transaction === undefined, `revision ${draft.meta.revision + 1} begun twice`);
+  if (draft.transaction !== undefined) violated(`revision ${draft.meta.revision + 1} begun twice`);
   draft.transaction = { revision: toRevision(draft.meta.revision + 1), changes: [], stored: [] };
   return draft.transaction;
 }
@@ -95,8 +95,8 @@ export function addDelete(
 
 /** Closes the transaction and makes its revision the store's. It must have a change. */
 export function commit(draft: Draft, transaction: Transaction): void {
-  assert(draft.transaction === transaction, `revision ${transaction.revision} is not the open one`);
-  assert(transaction.changes.length > 0, `revision ${transaction.revision} changes nothing`);
+  if (draft.transaction !== transaction) violated(`revision ${transaction.revision} is not the open one`);
+  if (transaction.changes.length === 0) violated(`revision ${transaction.revision} changes nothing`);
   const { revision, changes, stored } = transaction;
   draft.transaction = undefined;
   draft.meta.revision = revision;
