@@ -243,8 +243,8 @@ export const lockMutants: readonly Mutant[] = [
     edits: [
       {
         file: "openapi/client/transport.ts",
-        find: 'const headers = { ...idempotencyHeaders(idempotencyKey), ...(storeId === undefined ? {} : { "Keyhold-Store": storeId }) };',
-        replace: "const headers = idempotencyHeaders(idempotencyKey);",
+        find: '...idempotencyHeaders(idempotencyKey), ...(storeId === undefined ? {} : { "Keyhold-Store": storeId }),',
+        replace: "...idempotencyHeaders(idempotencyKey),",
       },
     ],
   },
