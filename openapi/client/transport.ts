@@ -345,7 +345,7 @@ async function attemptOnce(
   const cancel = () => cancellation.cancel(call.isCancelled ? call.reason : new Error("timeout"));
   call.onCancel = cancel;
   if (call.isCancelled) cancel();
-  const cancelTimer = clock.setTimer(timeoutMs, cancel);
+  const cancelTimer = clock.setTimer(Math.max(0, timeoutMs), cancel);
   let isSent = false;
   const onSend = () => {
     isSent = true;
