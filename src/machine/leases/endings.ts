@@ -192,7 +192,8 @@ function endHolding(
   switch (holding.kind) {
     case "config": {
       const previous = draft.tables.get("config", name);
-      if (previous?.leaseId !== leaseId) violated(`key ${JSON.stringify(name)} is a row of lease ${leaseId}, which it does not name`);
+      if (previous?.leaseId !== leaseId)
+        violated(`key ${JSON.stringify(name)} is a row of lease ${leaseId}, which it does not name`);
       deleteKey(draft, transaction, { key: name, previous, reason: "leaseEnded" });
       return undefined;
     }
