@@ -19,7 +19,7 @@ export type ApiPorts = {
     /** Unix time in milliseconds. */
     wallTimeMs(): number;
   };
-  readonly turns: {
+  readonly eventLoop: {
     /** Runs `task` in a later event-loop iteration, after pending I/O and timers. */
     soon(task: () => void): void;
   };
@@ -41,7 +41,10 @@ export type ApiPorts = {
 };
 
 /** Verifies a JWT. Pending verifications are queued fairly by `source`. Never rejects. */
-export type VerifyJwt = (token: string, source: string) => Promise<Result<Extract<Proof, { vouched: string }>, ServiceError>>;
+export type VerifyJwt = (
+  token: string,
+  source: string,
+) => Promise<Result<Extract<Proof, { jwtPrincipal: string }>, ServiceError>>;
 
 /** A request to the API of another node. */
 export type NodeCall = {

@@ -4,7 +4,7 @@ import type { ApiPorts, VerifyJwt } from "../ports.ts";
 /** The interval between checks of all connections. While the signing keys are unchanged, each check is one cache lookup. */
 const sweepMs = 2_000;
 
-type Verified = { readonly token: string; readonly vouched: string; readonly expiresAtMs: number };
+type Verified = { readonly token: string; readonly jwtPrincipal: string; readonly expiresAtMs: number };
 
 /**
  * Remembers the last valid JWT of each connection, for two reasons. The next token of a known caller does not queue behind forged
@@ -26,7 +26,10 @@ export class JwtConnections {
 
   async verify(token: string, connection: Socket | undefined): ReturnType<VerifyJwt> {
     const before = connection && this.#known.get(connection);
-    const proof = await this.#verify(token, before === undefined ? `at ${connection?.remoteAddress}` : `of ${before.vouched}`);
+    const proof = await this.#verify(
+      token,
+      before === undefined ? `at ${connection?.remoteAddress}` : `of ${before.jwtPrincipal}`,
+    );
     if (proof.ok && connection !== undefined && before?.token !== token) this.#known.set(connection, { token, ...proof.value });
     return proof;
   }

@@ -2,7 +2,7 @@
 // the fields are validated too, because any client can compute a checksum.
 import { crc32 } from "node:zlib";
 import { err, ok, type Result } from "../../src/base/result.ts";
-import { nameFault, type Revision, toRevision } from "../../src/service/service.ts";
+import { nameTextError, type Revision, toRevision } from "../../src/service/service.ts";
 import { invalidRequest, type Problem } from "./problem.ts";
 
 /** The next page starts after the name `after`. `revision` is set if all pages are read at one revision. */
@@ -22,7 +22,7 @@ export function decodeCursor(list: string, cursor: string | undefined): Result<C
   const decoded = checksumOf(text).equals(bytes.subarray(0, checksumBytes)) ? parsed(text.toString("utf8")) : undefined;
   if (Array.isArray(decoded) && decoded.length === 3) {
     const [of, after, revision]: readonly unknown[] = decoded;
-    if (of === list && typeof after === "string" && nameFault(after) === null && canBeRevision(revision)) {
+    if (of === list && typeof after === "string" && nameTextError(after) === null && canBeRevision(revision)) {
       return ok({ after, revision: revision === null ? null : toRevision(revision) });
     }
   }

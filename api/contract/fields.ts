@@ -5,10 +5,10 @@
 import { err, ok, type Result } from "../../src/base/result.ts";
 import {
   commentBytesMax,
-  commentFault,
+  commentTextError,
   type LeaseId,
   labelBytesMax,
-  labelFault,
+  labelTextError,
   parseLeaseId,
 } from "../../src/service/service.ts";
 import { keyError } from "./key-path.ts";
@@ -17,7 +17,7 @@ import { invalidRequest, type Problem } from "./problem.ts";
 /** Returns null for an absent owner. */
 export function ownerOf(owner: string | undefined): Result<string | null, Problem> {
   if (owner === undefined) return ok(null);
-  const error = labelFault(owner);
+  const error = labelTextError(owner);
   if (error === null) return ok(owner);
   if (error.kind === "notUnicode")
     return err(invalidRequest("The owner contains an unpaired surrogate, which is not valid Unicode.", "body/owner"));
@@ -27,7 +27,7 @@ export function ownerOf(owner: string | undefined): Result<string | null, Proble
 /** Validates a comment or reason, and returns null if it is absent. `path` locates the field in the error. */
 export function commentOf(comment: string | undefined, path = "body/comment"): Result<string | null, Problem> {
   if (comment === undefined) return ok(null);
-  return commentFault(comment) === null
+  return commentTextError(comment) === null
     ? ok(comment)
     : err(
         invalidRequest(

@@ -3,7 +3,7 @@
 // other keys.
 import { unreachable } from "../../src/base/assert.ts";
 import { err, ok, type Result } from "../../src/base/result.ts";
-import { nameBytesMax, nameFault, type TextFault } from "../../src/service/service.ts";
+import { nameBytesMax, nameTextError, type TextError } from "../../src/service/service.ts";
 
 /** Paths that end with a key. */
 const keyRoots = ["config", "add", "history", "check", "resolve", "diff", "rollback", "approve", "barriers"].map(
@@ -35,7 +35,7 @@ export function normalizeKeyPath(method: string, url: string): Result<string, st
 
 /** Returns an error message, or null if `key` is valid. */
 export function keyError(key: string): string | null {
-  const error = nameFault(key);
+  const error = nameTextError(key);
   if (error !== null) return messageOf(error);
   for (const segment of key.split("/")) {
     if (segment === "." || segment === "..")
@@ -44,7 +44,7 @@ export function keyError(key: string): string | null {
   return null;
 }
 
-function messageOf(error: TextFault): string {
+function messageOf(error: TextError): string {
   switch (error.kind) {
     case "length":
       if (error.bytes === 0) return "A key or lock name must not be empty.";

@@ -1,12 +1,12 @@
 import { unreachable } from "../../src/base/assert.ts";
-import type { WatchRefusal, WatchTarget } from "../../src/service/service.ts";
+import type { WatchOpenError, WatchTarget } from "../../src/service/service.ts";
 import type { Schemas } from "./contract.ts";
 import { serviceProblem } from "./problem.ts";
 
 /** The reason why a watch could not be opened or has ended. */
 export type WatchEnd = Omit<Schemas["WatchError"], "watchId">;
 
-export function watchErrorOf(error: WatchRefusal): WatchEnd {
+export function watchErrorOf(error: WatchOpenError): WatchEnd {
   switch (error.kind) {
     case "compacted": {
       const { compactRevision } = error;

@@ -4,7 +4,7 @@
 import { isUtf8 } from "node:buffer";
 import { at } from "../../src/base/at.ts";
 import type {
-  Answers,
+  CommandResults,
   ConfigEntry,
   ConfigRecord,
   LeaseView,
@@ -206,7 +206,7 @@ export function memberShape(member: NodeStatus["members"][number]): Schemas["Mem
 const reasonsPerResponseMax = 32;
 
 /** A lease that occurs more than once reports its release request only the first time. */
-export function renewalsShape({ renewals }: Answers["leaseRenew"]): Answers["leaseRenew"]["renewals"] {
+export function renewalsShape({ renewals }: CommandResults["leaseRenew"]): CommandResults["leaseRenew"]["renewals"] {
   const reported = new Set<string>();
   return renewals.map((renewal) => {
     const { leaseId, ttlMs, releaseAsked } = renewal;

@@ -1,6 +1,6 @@
 // etcd's election service. An election is a lock, its leader is the holder, and the leader's value is the owner of the hold.
 import { type Err, ok, type Result } from "../../src/base/result.ts";
-import { type LockHold, labelBytesMax, labelFault, type Watch } from "../../src/service/service.ts";
+import { type LockHold, labelBytesMax, labelTextError, type Watch } from "../../src/service/service.ts";
 import { type Call, headerOf, rejectWithServiceError, writeOptions } from "./call.ts";
 import { type EtcdError, reject } from "./errors.ts";
 import { base64, keyValue, nameOf, numberOf } from "./keys.ts";
@@ -54,7 +54,7 @@ export async function proclaim({ leader, value }: Read<typeof proclaimRequest>, 
 
 function ownerIn(value: Buffer): Result<string, EtcdError> {
   const owner = value.toString("utf8");
-  const isOwner = Buffer.from(owner).equals(value) && labelFault(owner) === null;
+  const isOwner = Buffer.from(owner).equals(value) && labelTextError(owner) === null;
   return isOwner
     ? ok(owner)
     : reject("invalidArgument", `A leader's value must be valid UTF-8 of at most ${labelBytesMax} bytes.`);

@@ -2,7 +2,7 @@
 import { ok, type Result } from "../../src/base/result.ts";
 import {
   type ChangeBatch,
-  type QueryRefusal,
+  type QueryError,
   type Revision,
   toRevision,
   type Watch,
@@ -153,7 +153,7 @@ function created(create: CreateRequest, call: Call): object {
 /**
  * The message that cancels a watch. After compaction, `compact_revision` is the first revision from which the client can resume.
  */
-function cancelled(create: CreateRequest, error: QueryRefusal, call: Call): object {
+function cancelled(create: CreateRequest, error: QueryError, call: Call): object {
   const { detail } = rejectWithServiceError(error).error;
   const from = error.kind === "compacted" ? { compact_revision: error.compactRevision + 1 } : {};
   return { ...responseOf(create, call), canceled: true, ...from, cancel_reason: detail };

@@ -3,7 +3,7 @@
  * ordinary request, because otherwise every client with a token could write to the log without limit.
  */
 import { err, type Result } from "../../src/base/result.ts";
-import type { Answers, HolderCommand, ServiceError, WriteOptions } from "../../src/service/service.ts";
+import type { CommandResults, HolderCommand, ServiceError, WriteOptions } from "../../src/service/service.ts";
 import type { RouteContext } from "../context.ts";
 import type { RateLimited } from "../contract/problem.ts";
 import type { FlowControl } from "./flow-control.ts";
@@ -12,7 +12,7 @@ type Context = Pick<RouteContext, "service"> &
   Pick<FlowControl, "rateLimiter"> & {
     readonly ports: { readonly clock: Pick<RouteContext["ports"]["clock"], "monotonicMs"> };
   };
-type Executed<Kind extends HolderCommand["kind"]> = Promise<Result<Answers[Kind], ServiceError | RateLimited>>;
+type Executed<Kind extends HolderCommand["kind"]> = Promise<Result<CommandResults[Kind], ServiceError | RateLimited>>;
 
 /** Like `KeyholdService.execute`, subject to the caller's rate limit. */
 export function executeForHolder<Kind extends HolderCommand["kind"]>(

@@ -4,7 +4,7 @@ import { type ClusterNodes, createClient } from "../../openapi/client/index.ts";
 import { jsonAsWritten } from "../../src/base/exact-json.ts";
 import type { NodeView } from "./health.ts";
 import { type Rates, ratesBetween, type Sample, sampleOf } from "./rates.ts";
-import { authorization, isRefused, noteAnswer, token } from "./session.ts";
+import { authorization, isRefused, noteStatus, token } from "./session.ts";
 
 /** The API of the node that served this page, also behind a proxy that adds a path. */
 export const base = new URL(".", location.href).href.replace(/\/$/, "");
@@ -77,7 +77,7 @@ export function followRates(): () => void {
 
 async function ask(path: string): Promise<Response> {
   const response = await fetch(base + path, { headers: authorization, signal: AbortSignal.timeout(5_000) });
-  noteAnswer(response.status);
+  noteStatus(response.status);
   if (!response.ok) throw new Error(`${path} returned status ${response.status}`);
   return response;
 }

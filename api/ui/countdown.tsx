@@ -8,7 +8,7 @@ import { repeat } from "./cluster.ts";
 import { span } from "./words.ts";
 
 /** A response and the page time at which it was requested, so a countdown never overstates. */
-export type Heard<Value> = { readonly value: Value; readonly atMs: number };
+export type Received<Value> = { readonly value: Value; readonly atMs: number };
 
 const periodMs = 1_000;
 const frameMs = 200;
@@ -20,8 +20,8 @@ setInterval(() => {
 }, frameMs);
 
 /** Polls, restarting when `subject` changes. Keeps the last response until a new one arrives. */
-export function usePolled<Value>(ask: () => Promise<Value | undefined>, subject: string): Heard<Value> | undefined {
-  const [heard, setHeard] = useState<Heard<Value>>();
+export function usePolled<Value>(ask: () => Promise<Value | undefined>, subject: string): Received<Value> | undefined {
+  const [heard, setHeard] = useState<Received<Value>>();
   useEffect(() => {
     let isWanted = true;
     const stop = repeat(periodMs, async () => {

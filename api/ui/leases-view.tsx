@@ -1,7 +1,7 @@
 /** Shows the leases and the keys and locks attached to each. */
 import type { Lease } from "../../openapi/client/index.ts";
 import { base, client } from "./cluster.ts";
-import { type Heard, Remaining, usePolled } from "./countdown.tsx";
+import { type Received, Remaining, usePolled } from "./countdown.tsx";
 import { Empty, Ways } from "./parts.tsx";
 import { linkTo } from "./place.ts";
 import { count } from "./words.ts";
@@ -57,7 +57,7 @@ export function LeasesView() {
   );
 }
 
-function LeaseRow({ lease, heard }: { readonly lease: Lease; readonly heard: Heard<unknown> }) {
+function LeaseRow({ lease, heard }: { readonly lease: Lease; readonly heard: Received<unknown> }) {
   const { leaseId, owner, ttlMs, remainingMs, holdings } = lease;
   return (
     <tr>

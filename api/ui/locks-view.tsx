@@ -5,7 +5,7 @@
 import { useState } from "preact/hooks";
 import type { Lock } from "../../openapi/client/index.ts";
 import { base, client } from "./cluster.ts";
-import { type Heard, Remaining, usePolled } from "./countdown.tsx";
+import { type Received, Remaining, usePolled } from "./countdown.tsx";
 import { Confirm, Empty, Problem, Ways } from "./parts.tsx";
 import { count, isUnknown, moment, quoted } from "./words.ts";
 
@@ -115,7 +115,7 @@ function Break(props: { readonly name: string; readonly onBreak: (reason: string
   );
 }
 
-function LockRow(props: { readonly lock: Lock; readonly heard: Heard<unknown>; readonly onBreak: () => void }) {
+function LockRow(props: { readonly lock: Lock; readonly heard: Received<unknown>; readonly onBreak: () => void }) {
   const { lock, heard, onBreak } = props;
   const { name, holders, queueLength } = lock;
   const [isUnfolded, setUnfolded] = useState(false);

@@ -35,7 +35,7 @@ ${groups.join("\n")}
 ${watchesHtml(document)}
 <section id="refused"><h2>Errors before routing</h2>
 <p>Any request can get one of these responses before it is routed.</p>
-${answersHtml(document, recordOf(document["x-refused"]))}</section>
+${responsesHtml(document, recordOf(document["x-refused"]))}</section>
 <section id="schemas"><h2>Schemas</h2>
 ${schemas.map(([name, schema]) => schemaHtml(name, recordOf(schema))).join("\n")}
 </section>`;
@@ -64,11 +64,11 @@ ${samples.length === 0 ? "" : `<pre>${escaped(samples.join("\n"))}</pre>`}
 ${parametersHtml(listOf(about["parameters"]).map((parameter) => resolved(document, parameter)))}
 ${Object.keys(body).length === 0 ? "" : `<h4>Body</h4>${contentHtml(body)}`}
 <h4>Responses</h4>
-${answersHtml(document, recordOf(about["responses"]))}
+${responsesHtml(document, recordOf(about["responses"]))}
 </article>`;
 }
 
-function answersHtml(document: Json, responses: Json): string {
+function responsesHtml(document: Json, responses: Json): string {
   const rows = Object.entries(responses).map(([status, response]) => {
     const { description, content } = resolved(document, response);
     return `<div><dt>${status}</dt><dd>${marked.parseInline(textOf(description), { async: false })}${contentHtml({ content })}</dd></div>`;

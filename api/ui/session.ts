@@ -14,7 +14,7 @@ export const token = sessionStorage.getItem(name);
 export const access = signal<"open" | "asked" | "hidden">("open");
 
 /** Call with the HTTP status of each response about the cluster. */
-export function noteAnswer(status: number): void {
+export function noteStatus(status: number): void {
   access.value = status === 401 ? "asked" : status === 403 ? "hidden" : "open";
 }
 

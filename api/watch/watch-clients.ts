@@ -125,7 +125,8 @@ function createClient(connection: ClientConnection, host: SessionHost, locks: Lo
     budget: host.budget,
     smallBytesMax: context.limits.watch.smallBytesMax,
     nowMs: host.nowMs,
-    onOverflow: () => context.ports.turns.soon(() => client.disconnectSlow("it sends requests faster than it reads the replies")),
+    onOverflow: () =>
+      context.ports.eventLoop.soon(() => client.disconnectSlow("it sends requests faster than it reads the replies")),
   });
   const report = (error: unknown, event: string | undefined): void => {
     context.logger.error({ err: error, event }, "watch message failed");

@@ -4,7 +4,7 @@ import {
   bytesOfChange,
   type Change,
   type ChangeBatch,
-  type QueryRefusal,
+  type QueryError,
   type SnapshotPage,
   type WatchSnapshot,
 } from "../../src/service/service.ts";
@@ -22,7 +22,7 @@ export type WatchEncoder = {
   /** Like `eventsTail`, but splits the last batch if it exceeds `bytesMax`. No earlier batch can. */
   fragmentTails(targets: TargetSet, batches: readonly ChangeBatch[], bytesMax: number): readonly SharedTail[];
   /** The next page of a snapshot of `targets`. */
-  pageTail(targets: TargetSet, snapshot: WatchSnapshot, bytesMax: number): Result<SnapshotTail, QueryRefusal>;
+  pageTail(targets: TargetSet, snapshot: WatchSnapshot, bytesMax: number): Result<SnapshotTail, QueryError>;
 };
 
 /**

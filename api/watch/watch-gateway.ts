@@ -146,7 +146,7 @@ function guardConnections(
     });
     const share = new InboundBacklog({
       budget: backlog,
-      soon: ports.turns.soon,
+      soon: ports.eventLoop.soon,
       unfinishedBytes: () => unfinishedBytes(conn),
       evict() {
         warn("overloaded", "the backlog of unhandled messages is full");

@@ -4,7 +4,7 @@ import {
   type KeyholdService,
   toRevision,
   type Watch,
-  type WatchRefusal,
+  type WatchOpenError,
   type WatchSnapshot,
   type WatchTarget,
 } from "../../src/service/service.ts";
@@ -177,7 +177,7 @@ export function openAt(
     readonly from: number | "snapshot" | "now";
     readonly onReady: () => void;
   },
-): Result<OpenedWatch, WatchRefusal> {
+): Result<OpenedWatch, WatchOpenError> {
   const { caller, targets, storeId, from, onReady } = request;
   const taken = from === "snapshot" ? service.openSnapshot(targets, { caller }) : null;
   if (taken?.ok === false) return taken;

@@ -64,7 +64,7 @@ export function putNumber(writer: ByteWriter, value: number): void {
 }
 
 /** The most bytes that `putText` can need for `text`. */
-export function textRoom(text: string): number {
+export function textSizeMax(text: string): number {
   return 2 + 3 * text.length;
 }
 

@@ -14,7 +14,7 @@ import { IncarnationRegister, outdatedDetail, supersedes } from "./incarnations.
  * For this many peer timeouts an incarnation must keep sending beside a newer one before the newer one is rejected as a copy. Data that a
  * dead process left in transit arrives sooner.
  */
-const patienceTimeouts = 8;
+const waitTimeouts = 8;
 
 export type PeerCheckerOptions = {
   readonly nodeId: NodeId;
@@ -43,7 +43,7 @@ export function createPeerChecker(options: PeerCheckerOptions): PeerChecker {
   if (damaged !== undefined) warn({ damaged }, "the PEERS file is damaged; rebuilding it from the other members");
   // Release 0.1 noted the loss of the file under the node's own id.
   const others = [...stored].filter(([id]) => id !== options.nodeId);
-  const register = new IncarnationRegister(new Map(others), { patienceMs: patienceTimeouts * peerTimeoutMs });
+  const register = new IncarnationRegister(new Map(others), { patienceMs: waitTimeouts * peerTimeoutMs });
   /** The members that have sent a report to this process. */
   const reporters = new Set<NodeId>();
 

@@ -19,7 +19,7 @@ import {
   takeIntegerUpTo,
   takeNumber,
   takeText,
-  textRoom,
+  textSizeMax,
 } from "../base/byte-cursor.ts";
 import { clusterTimeMsMax, receivedIndexMax, termMax, validateMembership, wallTimeMsMax } from "../raft/ceilings.ts";
 import {
@@ -56,28 +56,28 @@ const clusterVersionMax = 2 ** 31;
 
 /** Term, cluster time, wall time and kind. */
 const entryBytesMin = 1 + 1 + 8 + 1;
-const entryHeadRoom = 2 * integerBytesMax + 8 + 1;
+const entryHeadBytesMax = 2 * integerBytesMax + 8 + 1;
 /** The length of the incarnation id, the sequence number, and the length of the command. */
 const proposalBytesMin = 3;
 
 /** The position before a list of entries, and the sender's term. */
-export type EntriesPlace = { readonly prevLogIndex: LogIndex; readonly prevLogTerm: Term; readonly term: Term };
+export type EntriesPosition = { readonly prevLogIndex: LogIndex; readonly prevLogTerm: Term; readonly term: Term };
 
 /** An upper limit on the encoded size. */
-export function entriesRoom(entries: readonly Entry[]): number {
+export function entriesSizeMax(entries: readonly Entry[]): number {
   let room = integerBytesMax;
   for (const { payload } of entries) {
-    room += entryHeadRoom;
+    room += entryHeadBytesMax;
     if ("migrated" in payload) room += 1 + integerBytesMax + payload.migrated.byteLength;
-    if (payload.kind === "command") room += proposalRoom(payload);
-    else if (payload.kind === "membership") room += membershipRoom(payload.membership);
+    if (payload.kind === "command") room += proposalSizeMax(payload);
+    else if (payload.kind === "membership") room += membershipSizeMax(payload.membership);
     else room += integerBytesMax;
   }
   return room;
 }
 
 /** Throws InvariantViolation unless the entries are a valid part of a log at `place`. */
-export function putEntries(writer: ByteWriter, entries: readonly Entry[], place: EntriesPlace): void {
+export function putEntries(writer: ByteWriter, entries: readonly Entry[], place: EntriesPosition): void {
   const fault = validateEntries(entries, place);
   if (fault !== null) throw new InvariantViolation(`entries to send: ${fault}`);
   putInteger(writer, entries.length);
@@ -85,7 +85,7 @@ export function putEntries(writer: ByteWriter, entries: readonly Entry[], place:
 }
 
 /** Throws MalformedBytes unless the entries are a valid part of a log at `place`. */
-export function takeEntries(reader: ByteReader, place: EntriesPlace): readonly Entry[] {
+export function takeEntries(reader: ByteReader, place: EntriesPosition): readonly Entry[] {
   const count = takeItemCount(reader, entryBytesMin);
   if (place.prevLogIndex + count > receivedIndexMax) throw new MalformedBytes(`${count} entries after ${place.prevLogIndex}`);
   const entries: Entry[] = [];
@@ -95,7 +95,7 @@ export function takeEntries(reader: ByteReader, place: EntriesPlace): readonly E
   return entries;
 }
 
-function validateEntries(entries: readonly Entry[], place: EntriesPlace): string | null {
+function validateEntries(entries: readonly Entry[], place: EntriesPosition): string | null {
   let index: number = place.prevLogIndex;
   let term = place.prevLogTerm;
   let clusterTimeMs = 0;
@@ -177,14 +177,14 @@ function takeMigrated(reader: ByteReader): Payload {
 }
 
 /** An upper limit on the encoded size. */
-export function proposalsRoom(proposals: readonly Proposal[]): number {
+export function proposalsSizeMax(proposals: readonly Proposal[]): number {
   let room = integerBytesMax;
-  for (const proposal of proposals) room += proposalRoom(proposal);
+  for (const proposal of proposals) room += proposalSizeMax(proposal);
   return room;
 }
 
-function proposalRoom({ id, command }: Proposal): number {
-  return textRoom(id.runId) + 2 * integerBytesMax + command.byteLength;
+function proposalSizeMax({ id, command }: Proposal): number {
+  return textSizeMax(id.runId) + 2 * integerBytesMax + command.byteLength;
 }
 
 /** The proposals must all be from one incarnation. */
@@ -246,11 +246,11 @@ export function takeNodeId(reader: ByteReader): NodeId {
 }
 
 /** An upper limit on the encoded size. */
-export function membershipRoom(membership: Membership): number {
+export function membershipSizeMax(membership: Membership): number {
   let room = 6 * integerBytesMax;
-  for (const ids of idLists(membership)) for (const id of ids) room += textRoom(id);
+  for (const ids of idLists(membership)) for (const id of ids) room += textSizeMax(id);
   for (const [id, { peerUrl, apiUrl }] of Object.entries(membership.addresses)) {
-    room += textRoom(id) + textRoom(peerUrl) + textRoom(apiUrl);
+    room += textSizeMax(id) + textSizeMax(peerUrl) + textSizeMax(apiUrl);
   }
   return room;
 }

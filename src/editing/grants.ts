@@ -31,7 +31,7 @@ export function grantText({ kind, verbs: granted, exact, prefix = "" }: Grant): 
 }
 
 /** Parses the arguments of `keyhold can ACTION KIND NAME`. */
-export function parseDeed(verb: string, kind: string, name = ""): Result<Deed, string> {
+export function parsePermissionQuery(verb: string, kind: string, name = ""): Result<Deed, string> {
   const grant = parseGrant(`${verb}:${kind}${name === "" ? "" : `:${name}`}`);
   if (!grant.ok) return grant;
   const { exact, prefix } = grant.value;

@@ -1,7 +1,7 @@
 import type { Result } from "../base/result.ts";
 import { bytesOfBase64, kindOf, storeReaders } from "./other-stores.ts";
 import { attempt, parseFile, syntaxes } from "./parse.ts";
-import { type Fields, FormatError, isFields, numberDoubt, type Typed, type Warn } from "./reading.ts";
+import { type Fields, FormatError, isFields, numberWarning, type Typed, type Warn } from "./reading.ts";
 
 /** The values of `--format`. */
 export const fileFormats = [...syntaxes, "configmap", "consul", "etcd"] as const;
@@ -39,7 +39,7 @@ export function readDocument(content: Uint8Array | string, options: DocumentOpti
     const { exportedFrom, entries } = document;
     const result = options.flatten === true ? flattened(entries) : entries;
     for (const [key, { value }] of exportedFrom === undefined ? result : []) {
-      const doubt = numberDoubt(value);
+      const doubt = numberWarning(value);
       if (doubt !== undefined) warn(`has ${key} = ${doubt}. Put it in quotes if it is text`);
     }
     return { ...document, entries: result };

@@ -33,7 +33,7 @@ export function tooDeep(): FormatError {
 }
 
 /** Describes a number that may be a version or an id, and that a program's JSON parser would change. */
-export function numberDoubt(value: unknown): string | undefined {
+export function numberWarning(value: unknown): string | undefined {
   if (!(value instanceof ExactNumber) || /^-?\d+\.0$/.test(value.text)) return undefined;
   return `${value.text}, a number that JavaScript programs read as ${Number(value.text)}`;
 }

@@ -2,7 +2,7 @@
 import { assert, unreachable } from "../base/assert.ts";
 import { err } from "../base/result.ts";
 import type { Entry, Payload } from "../raft/types.ts";
-import { allRights } from "./caller.ts";
+import { allPermissions } from "./caller.ts";
 import type { ChangeBatch } from "./change.ts";
 import type { Command, Outcome } from "./command.ts";
 import { expire } from "./commands/expiry.ts";
@@ -133,7 +133,7 @@ function executeAsCaller(draft: Draft, command: Command): Outcome {
   if (!authorized.ok) return executeOnce(draft, command, authorized);
   draft.rights = authorized.value;
   const outcome = executeOnce(draft, command, undefined);
-  draft.rights = allRights;
+  draft.rights = allPermissions;
   return outcome;
 }
 

@@ -62,13 +62,13 @@ export function loggedCaller(caller: Caller): PrincipalCaller | null {
 }
 
 /** A caller's current grants. If `principal` is null, everything is allowed. */
-export type Rights = { readonly principal: string | null; readonly grants: readonly Grant[] };
+export type Permissions = { readonly principal: string | null; readonly grants: readonly Grant[] };
 
 /** The permissions of trusted callers. */
-export const allRights: Rights = { principal: null, grants: [] };
+export const allPermissions: Permissions = { principal: null, grants: [] };
 
 /** Why a caller is denied. It reveals nothing about what exists. */
-export type AccessRefusal =
+export type AccessError =
   /** Its credential is unknown, wrong, expired or revoked. */
   | { readonly kind: "unauthenticated" }
   /** `name` is the requested name or prefix. */

@@ -2,7 +2,7 @@
 import type { Result } from "../base/result.ts";
 import type { LogIndex, NodeId } from "../raft/types.ts";
 import type { Origin } from "./audit.ts";
-import type { AccessRefusal, Grant, PrincipalCaller, TokenRecord } from "./caller.ts";
+import type { AccessError, Grant, PrincipalCaller, TokenRecord } from "./caller.ts";
 import type { Fence, HoldTerms, LeaseChoice, LeaseId, LockHold, ReleaseAsked, Revision, RolloutPlan, Ticket } from "./types.ts";
 
 /** A condition on a key. Only apply evaluates it. */
@@ -276,7 +276,7 @@ export type IdentityBegun = { readonly id: string; readonly label: string | null
 export type IdentityRecovered = { readonly approvedBy: readonly NodeId[]; readonly recovered: boolean };
 
 /** The result of each command when it succeeds. */
-export type Answers = {
+export type CommandResults = {
   readonly configPut: ConfigWritten;
   readonly configDelete: { readonly revision: Revision };
   /** If `deleted` is 0, `revision` is the newest one. */
@@ -313,8 +313,8 @@ export type Answers = {
 };
 
 /** Why a command changed nothing. */
-export type Refusal =
-  | AccessRefusal
+export type CommandError =
+  | AccessError
   /** `actual` is the key's modRevision, null when it does not exist. */
   | { readonly kind: "revisionMismatch"; readonly actual: Revision | null }
   | { readonly kind: "keyNotFound" }
@@ -395,5 +395,5 @@ export type LimitName =
 /** A schema or a value changed after the write was validated. The proposer validates it again, and nothing is remembered. */
 export type CheckOutdated = { readonly kind: "checkOutdated" };
 
-export type Outcome = Result<Answers[keyof Answers], Refusal | CheckOutdated>;
-export type OutcomeOf<Kind extends keyof Answers> = Result<Answers[Kind], Refusal>;
+export type Outcome = Result<CommandResults[keyof CommandResults], CommandError | CheckOutdated>;
+export type OutcomeOf<Kind extends keyof CommandResults> = Result<CommandResults[Kind], CommandError>;

@@ -147,9 +147,9 @@ export const copiedPerEntryMax = 1_000;
 export const compactedBytesPerEntryMax = 8 * 1024 * 1024;
 
 /** Bytes of kept versions that one review may read: some hundred microseconds, with the one that reaches it. */
-export const keptLookedAtBytesMin = 64 * 1024;
+export const keptScannedBytesMin = 64 * 1024;
 /** Changes that a write compacts at most when it lacks room: 1,024 of them take some 10 ms of apply. */
-export const compactedPerRefusalMax = 1_024;
+export const compactedPerRejectionMax = 1_024;
 /** Bytes of state before any member published what it can hold: no more than the smallest allowed map gives (a test compares). */
 export const quotaBytesDefault = 128 * 1024 * 1024;
 

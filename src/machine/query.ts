@@ -4,9 +4,9 @@
 
 import type { Result } from "../base/result.ts";
 import type { AuditAction, AuditRecord } from "./audit.ts";
-import type { AccessRefusal, Grant, Permission, RoleRecord, TokenRecord } from "./caller.ts";
+import type { AccessError, Grant, Permission, RoleRecord, TokenRecord } from "./caller.ts";
 import type { ChangeBatch } from "./change.ts";
-import type { RangeDelete, Refusal } from "./command.ts";
+import type { CommandError, RangeDelete } from "./command.ts";
 import type { PastVersion } from "./config/history.ts";
 import type { PolicyRecord } from "./policies.ts";
 import type { Ending } from "./state/records.ts";
@@ -34,7 +34,7 @@ export type Query =
       readonly kind: "configChanges";
       readonly prefix: string;
       readonly since: Since;
-      readonly after: ChangesPlace | null;
+      readonly after: ChangesCursor | null;
       readonly limit: number;
       readonly bytesMax: number;
     }
@@ -82,7 +82,7 @@ export type ConfigEntry = { readonly key: string; readonly record: ConfigRecord 
 /** Selects the changes that are later than both the revision and the Unix time. */
 export type Since = { readonly revision: Revision; readonly wallTimeMs: number };
 /** A list of changes continues with those of `key` before `revision`, or with the next key if that is null. */
-export type ChangesPlace = { readonly key: string; readonly revision: Revision | null };
+export type ChangesCursor = { readonly key: string; readonly revision: Revision | null };
 /** A change in the history of a key. */
 export type KeyEvent =
   | { readonly kind: "configPut"; readonly key: string; readonly record: ConfigRecord }
@@ -156,14 +156,14 @@ export type SelfView = {
 export type Page<Item> = { readonly items: readonly Item[]; readonly next: string | null; readonly revision: Revision };
 
 /** The answer to each kind of query; null where the thing does not exist. A lock always does: any name that is not held is free. */
-export type QueryAnswers = {
+export type QueryResults = {
   readonly config: ConfigEntry | null;
   readonly configVersion: ConfigEntry | null;
   readonly configList: Page<ConfigEntry>;
   readonly configHistory: Page<PastVersion>;
   /** `isComplete` is false if changes that belong on the page may have been dropped from history. */
-  readonly configChanges: Omit<Page<KeyEvent>, "next"> & { readonly next: ChangesPlace | null; readonly isComplete: boolean };
-  readonly rangeDeletePlan: Result<{ readonly keys: readonly string[]; readonly revision: Revision }, Refusal>;
+  readonly configChanges: Omit<Page<KeyEvent>, "next"> & { readonly next: ChangesCursor | null; readonly isComplete: boolean };
+  readonly rangeDeletePlan: Result<{ readonly keys: readonly string[]; readonly revision: Revision }, CommandError>;
   readonly oldestChanges: ChangeBatch | null;
   readonly policies: readonly PolicyRecord[];
   readonly lease: LeaseView | null;
@@ -181,7 +181,7 @@ export type QueryAnswers = {
 };
 
 /** Why a question has no answer. */
-export type QueryRefusal =
-  | AccessRefusal
+export type QueryError =
+  | AccessError
   | { readonly kind: "compacted"; readonly compactRevision: Revision }
   | { readonly kind: "futureRevision"; readonly revision: Revision };

@@ -4,7 +4,7 @@ import { commentBytesMax, labelBytesMax, nameBytesMax } from "./limits.ts";
 /** Length limits in UTF-8 bytes. */
 export type TextBytes = { readonly min: number; readonly max: number };
 
-export type TextFault =
+export type TextError =
   /** It contains an unpaired surrogate, which UTF-8 cannot encode. */
   | { readonly kind: "notUnicode" }
   /** It has too few or too many bytes of UTF-8. */
@@ -13,24 +13,24 @@ export type TextFault =
   | { readonly kind: "control" };
 
 /** Returns the validation error, or null if `text` is well-formed and within the limits. */
-export function textFault(text: string, { min, max }: TextBytes): TextFault | null {
+export function textError(text: string, { min, max }: TextBytes): TextError | null {
   const bytes = utf8Bytes(text);
   if (bytes === -1) return { kind: "notUnicode" };
   return bytes < min || bytes > max ? { kind: "length", bytes, min, max } : null;
 }
 
 /** A name must not be empty or contain control characters. */
-export function nameFault(name: string, bytesMax = nameBytesMax): TextFault | null {
-  return textFault(name, { min: 1, max: bytesMax }) ?? (hasControl(name) ? { kind: "control" } : null);
+export function nameTextError(name: string, bytesMax = nameBytesMax): TextError | null {
+  return textError(name, { min: 1, max: bytesMax }) ?? (hasControl(name) ? { kind: "control" } : null);
 }
 
 /** A label is the name of an owner or an author. */
-export function labelFault(label: string): TextFault | null {
-  return textFault(label, { min: 0, max: labelBytesMax });
+export function labelTextError(label: string): TextError | null {
+  return textError(label, { min: 0, max: labelBytesMax });
 }
 
-export function commentFault(comment: string): TextFault | null {
-  return textFault(comment, { min: 0, max: commentBytesMax });
+export function commentTextError(comment: string): TextError | null {
+  return textError(comment, { min: 0, max: commentBytesMax });
 }
 
 /**

@@ -3,13 +3,13 @@ import { join } from "node:path";
 import type { Cipher } from "../security/encryption/keyring.ts";
 import {
   beginState,
-  logFolder,
+  logDirectory,
   presentState,
   publishState,
   removeOldStates,
   removeUnfinishedStates,
-  type StateFolder,
-  syncFolder,
+  type StateDirectory,
+  syncDirectory,
 } from "../storage/directory.ts";
 import { isDamage, StorageError } from "../storage/errors.ts";
 import { writeIdentity } from "../storage/identity-file.ts";
@@ -65,12 +65,12 @@ function needsMigration(directory: string): boolean {
 }
 
 /** Later formats keep the log in a directory of its own. */
-function isFormat2(state: StateFolder): boolean {
-  return !existsSync(logFolder(state));
+function isFormat2(state: StateDirectory): boolean {
+  return !existsSync(logDirectory(state));
 }
 
 /** The old release created its state before BIRTH. A node that stopped between the two has never voted, and starts as new. */
-async function removeIfUnused(state: StateFolder): Promise<void> {
+async function removeIfUnused(state: StateDirectory): Promise<void> {
   let source: Format2State | undefined;
   try {
     source = new Format2State(state.path);
@@ -85,7 +85,7 @@ async function removeIfUnused(state: StateFolder): Promise<void> {
   rmSync(state.path, { recursive: true });
 }
 
-async function stage(state: StateFolder, options: MigrationOptions): Promise<void> {
+async function stage(state: StateDirectory, options: MigrationOptions): Promise<void> {
   const { directory } = options;
   const staging = join(directory, stagingName);
   rmSync(staging, { recursive: true, force: true });
@@ -113,7 +113,7 @@ async function stage(state: StateFolder, options: MigrationOptions): Promise<voi
     // `first` is empty because format 2 did not derive the cluster id from instance ids. The replicated state has them.
     const standing = { kind: "established", clusterId, genesis, first: {} } as const;
     writeIdentity(staging, { nodeId, instanceId, line: emptyHistory, leasePromiseMs: options.leasePromiseMs, standing });
-    syncFolder(directory);
+    syncDirectory(directory);
   } catch (error) {
     rmSync(staging, { recursive: true, force: true });
     throw explained(error, directory);
@@ -158,7 +158,7 @@ async function finish(directory: string): Promise<void> {
   for (const name of ["KEYS", "IDENTITY"]) {
     if (existsSync(join(staging, name))) renameSync(join(staging, name), join(directory, name));
   }
-  syncFolder(directory);
+  syncDirectory(directory);
   for (const name of readdirSync(directory)) {
     // States that the old release set aside are unencrypted, and no later release can read them.
     const isObsolete = [stagingName, "DAMAGED", `${birthName}.new`].includes(name) || /^damaged-\d{8}$/.test(name);
@@ -166,5 +166,5 @@ async function finish(directory: string): Promise<void> {
   }
   await removeOldStates(directory);
   rmSync(join(directory, birthName), { force: true });
-  syncFolder(directory);
+  syncDirectory(directory);
 }

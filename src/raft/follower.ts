@@ -6,7 +6,7 @@ import { isQuarantined, noteLeaderCommit } from "./quarantine.ts";
 import type { Raft } from "./raft.ts";
 import { promise } from "./read-lease.ts";
 import { type Entry, type LogIndex, type Message, type NodeId, type SnapshotMeta, toLogIndex } from "./types.ts";
-import { reportRefused } from "./validation.ts";
+import { reportRejected } from "./validation.ts";
 
 /** Truncates conflicting entries, appends new ones, and responds once they are durable. */
 export function onAppendEntries(raft: Raft, message: Extract<Message, { kind: "appendEntries" }>): void {
@@ -23,7 +23,7 @@ export function onAppendEntries(raft: Raft, message: Extract<Message, { kind: "a
     return;
   }
   if (movesTimeBackwards(raft, entries)) {
-    reportRefused(raft, { from, messageKind: message.kind, reason: "fallingTime" });
+    reportRejected(raft, { from, messageKind: message.kind, reason: "fallingTime" });
     return;
   }
   appendNew(raft, entries);

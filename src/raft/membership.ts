@@ -10,7 +10,7 @@ import { memberIdsMax, membersMax, validateMembership } from "./ceilings.ts";
 import { hasCommittedInTerm, lastIndex } from "./log.ts";
 import { membersOf } from "./members.ts";
 import { type LeaderState, membershipOf, type Raft } from "./raft.ts";
-import type { MemberAddress, Membership, MembershipChange, MembershipRefusal, NodeId } from "./types.ts";
+import type { MemberAddress, Membership, MembershipChange, MembershipChangeError, NodeId } from "./types.ts";
 
 /**
  * Returns the next membership for `change`, or why the change cannot start now. The result passes
@@ -20,7 +20,7 @@ export function membershipAfter(
   raft: Raft,
   leader: LeaderState,
   change: MembershipChange,
-): Result<Membership, MembershipRefusal> {
+): Result<Membership, MembershipChangeError> {
   if (leader.transferTo !== null) return err({ kind: "leadershipTransfer" });
   if (isChangeInProgress(raft)) return err({ kind: "changeInProgress" });
   const next = changed(raft, leader, change);
@@ -28,7 +28,7 @@ export function membershipAfter(
   const fault = validateMembership(next.value);
   if (fault !== null) return err({ kind: "impossible", fault });
   const isForced = change.kind !== "addLearner" && change.force === true;
-  const refusal = isForced ? null : refuseQuorumLoss(raft, leader, next.value);
+  const refusal = isForced ? null : quorumLossError(raft, leader, next.value);
   return refusal === null ? next : err(refusal);
 }
 
@@ -36,7 +36,7 @@ export function membershipAfter(
  * Rejects a change whose new voters have no live majority. A membership takes effect when it is
  * appended (§4.1), so nothing could be committed afterwards, not even a revert.
  */
-function refuseQuorumLoss(raft: Raft, leader: LeaderState, { voters, votersOutgoing }: Membership): MembershipRefusal | null {
+function quorumLossError(raft: Raft, leader: LeaderState, { voters, votersOutgoing }: Membership): MembershipChangeError | null {
   if (votersOutgoing.length === 0) return null;
   const unreachable = voters.filter((id) => {
     const silentTicks = leader.progress.get(id)?.silentTicks ?? null;
@@ -73,7 +73,7 @@ export function isAlready(membership: Membership, change: MembershipChange): boo
   }
 }
 
-function changed(raft: Raft, leader: LeaderState, change: MembershipChange): Result<Membership, MembershipRefusal> {
+function changed(raft: Raft, leader: LeaderState, change: MembershipChange): Result<Membership, MembershipChangeError> {
   const current = membershipOf(raft);
   switch (change.kind) {
     case "addLearner": {
@@ -91,7 +91,7 @@ function changed(raft: Raft, leader: LeaderState, change: MembershipChange): Res
     }
     case "promote": {
       if (!membersOf(current).includes(change.id)) return err({ kind: "notMember" });
-      const refusal = refusePromotion(raft, leader, change.id);
+      const refusal = promotionError(raft, leader, change.id);
       if (refusal !== null) return err(refusal);
       return ok(enterJoint(current, { voters: [...current.voters, change.id], promoted: change.id }));
     }
@@ -103,7 +103,7 @@ function changed(raft: Raft, leader: LeaderState, change: MembershipChange): Res
     }
     case "replace": {
       if (!current.voters.includes(change.id)) return err({ kind: "notMember" });
-      const refusal = refusePromotion(raft, leader, change.by);
+      const refusal = promotionError(raft, leader, change.by);
       if (refusal !== null) return err(refusal);
       const voters = [...current.voters.filter((id) => id !== change.id), change.by];
       return ok(enterJoint(current, { voters, promoted: change.by }));
@@ -142,7 +142,7 @@ function isChangeInProgress(raft: Raft): boolean {
 }
 
 /** Returns why the leader's log and progress do not allow promoting `id` now, or null. */
-export function refusePromotion(raft: Raft, leader: LeaderState, id: NodeId): MembershipRefusal | null {
+export function promotionError(raft: Raft, leader: LeaderState, id: NodeId): MembershipChangeError | null {
   const current = membershipOf(raft);
   if (current.voters.includes(id)) return alreadyMember(current, id);
   if (!current.learners.includes(id)) return { kind: "notLearner" };
@@ -155,7 +155,7 @@ export function refusePromotion(raft: Raft, leader: LeaderState, id: NodeId): Me
   return caughtUp ? null : { kind: "notCaughtUp", lagEntries };
 }
 
-function alreadyMember(current: Membership, id: NodeId): MembershipRefusal {
+function alreadyMember(current: Membership, id: NodeId): MembershipChangeError {
   const address = own(current.addresses, id) ?? { peerUrl: "", apiUrl: "" };
   return { kind: "alreadyMember", as: current.learners.includes(id) ? "learner" : "voter", address };
 }

@@ -4,7 +4,7 @@
  */
 import { clusterTimeAt } from "./cluster-clock.ts";
 import { durableIndex, entriesBetween, lastClusterTimeMs, lastIndex, snapshotMetaAt, termAt } from "./log.ts";
-import { refusePromotion } from "./membership.ts";
+import { promotionError } from "./membership.ts";
 import type { RaftOptions } from "./options.ts";
 import type { Flow, Progress } from "./progress.ts";
 import { createRaft, membershipOf, type PersistedState, type Raft } from "./raft.ts";
@@ -19,7 +19,7 @@ import type {
   LogReader,
   LostLog,
   Membership,
-  MembershipRefusal,
+  MembershipChangeError,
   NodeId,
   Role,
   SnapshotMeta,
@@ -88,7 +88,7 @@ export type RaftView = {
   /** Snapshot metadata for `index`, which must be in an emitted `apply` and not be compacted. */
   snapshotMetaAt(index: LogIndex): SnapshotMeta;
   /** Why the leader would not promote `id` now. Null if it would, or if this node is not leader. */
-  refusePromotion(id: NodeId): MembershipRefusal | null;
+  promotionError(id: NodeId): MembershipChangeError | null;
 };
 
 /** A Raft node, as its driver uses it. */
@@ -157,9 +157,9 @@ class RaftNodeImpl implements RaftNode {
     return snapshotMetaAt(this.#raft, index);
   }
 
-  refusePromotion(id: NodeId): MembershipRefusal | null {
+  promotionError(id: NodeId): MembershipChangeError | null {
     const { role } = this.#raft;
-    return role.kind === "leader" ? refusePromotion(this.#raft, role, id) : null;
+    return role.kind === "leader" ? promotionError(this.#raft, role, id) : null;
   }
 }
 

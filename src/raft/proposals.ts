@@ -4,7 +4,7 @@ import { appendAsLeader } from "./leader.ts";
 import { send } from "./outbox.ts";
 import { isFlushed } from "./proposal-flush.ts";
 import type { LeaderState, Raft } from "./raft.ts";
-import type { Message, Proposal, RefusalReason } from "./types.ts";
+import type { Message, Proposal, RejectionReason } from "./types.ts";
 
 /**
  * Handles local proposals. Each appears in exactly one `proposalsPlaced` or `proposalsRefused`
@@ -48,7 +48,7 @@ function appendAll(
   raft: Raft,
   leader: LeaderState,
   proposals: readonly Proposal[],
-): { sequences: readonly number[]; reason: RefusalReason } | null {
+): { sequences: readonly number[]; reason: RejectionReason } | null {
   for (const [position, { id, command }] of proposals.entries()) {
     const reason = refusal(raft, leader, command.byteLength);
     if (reason !== null) return { sequences: proposals.slice(position).map((proposal) => proposal.id.sequence), reason };
@@ -57,7 +57,7 @@ function appendAll(
   return null;
 }
 
-function refusal(raft: Raft, leader: LeaderState, bytes: number): RefusalReason | null {
+function refusal(raft: Raft, leader: LeaderState, bytes: number): RejectionReason | null {
   const { uncommittedBytesMax, applyLagEntriesMax } = raft.options;
   if (leader.transferTo !== null) return "leadershipTransfer";
   if (raft.commitIndex - raft.appliedIndex > applyLagEntriesMax) return "applyLag";

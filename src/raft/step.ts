@@ -38,7 +38,7 @@ import {
   type Input,
   type LogReader,
   type MembershipChange,
-  type MembershipRefusal,
+  type MembershipChangeError,
   type Message,
   type NodeId,
   type Payload,
@@ -46,7 +46,7 @@ import {
   type Term,
   toLogIndex,
 } from "./types.ts";
-import { reportRefused, validateMessage, validateSnapshot } from "./validation.ts";
+import { reportRejected, validateMessage, validateSnapshot } from "./validation.ts";
 
 /** A follower whose leader's stream broke starts a PreVote within this many ticks, however long the election timeout is. */
 const crashTicksMax = 4;
@@ -142,7 +142,7 @@ function handleInput(raft: Raft, input: Input): void {
 function onMessage(raft: Raft, message: Message): void {
   const reason = validateMessage(raft, message);
   if (reason !== null) {
-    reportRefused(raft, { from: message.from, messageKind: message.kind, reason });
+    reportRejected(raft, { from: message.from, messageKind: message.kind, reason });
     if (raft.conflicted) becomeFollower(raft, raft.currentTerm, null);
     return;
   }
@@ -284,7 +284,7 @@ function onSnapshotReceived(raft: Raft, input: { from: NodeId; term: Term; snaps
   if (input.term !== raft.currentTerm) return;
   const reason = validateSnapshot(raft, input);
   if (reason !== null) {
-    reportRefused(raft, { from: input.from, messageKind: "snapshot", reason });
+    reportRejected(raft, { from: input.from, messageKind: "snapshot", reason });
     if (raft.conflicted) becomeFollower(raft, raft.currentTerm, null);
     return;
   }
@@ -308,7 +308,7 @@ function proposeMembership(raft: Raft, changeId: number, change: MembershipChang
 }
 
 /** Returns the entry for `change`. If the change is a no-op, that is a clock entry. */
-function payloadFor(raft: Raft, leader: LeaderState, change: MembershipChange): Result<Payload, MembershipRefusal> {
+function payloadFor(raft: Raft, leader: LeaderState, change: MembershipChange): Result<Payload, MembershipChangeError> {
   if (leader.transferTo === null && isAlready(membershipOf(raft), change)) {
     if (leader.uncommittedBytes > raft.options.uncommittedBytesMax) return err({ kind: "changeInProgress" });
     // Only committing a new entry proves that no other leader has been elected meanwhile.

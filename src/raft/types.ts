@@ -197,7 +197,7 @@ export type Message = Header &
         readonly kind: "proposeRefused";
         readonly runId: string;
         readonly sequences: readonly number[];
-        readonly reason: RefusalReason;
+        readonly reason: RejectionReason;
       }
     /** Requests the leader's last index and abandons requests with lower epochs (`proposal-flush.ts`). */
     | { readonly kind: "proposeBarrier"; readonly runId: string; readonly epoch: number }
@@ -206,7 +206,7 @@ export type Message = Header &
   );
 
 /** Why a proposal was definitely not accepted. */
-export type RefusalReason = "noLeader" | "leadershipTransfer" | "uncommittedLimit" | "applyLag";
+export type RejectionReason = "noLeader" | "leadershipTransfer" | "uncommittedLimit" | "applyLag";
 
 /**
  * Why a message was rejected:
@@ -217,7 +217,7 @@ export type RefusalReason = "noLeader" | "leadershipTransfer" | "uncommittedLimi
  * - `logConflict`: it contradicts committed entries, or relies on entries that this node lacks.
  * - `fallingTime`, `malformed`, `notForThisNode`: no correct node sends it.
  */
-export type MessageRefusal =
+export type MessageError =
   | "notForThisNode"
   | "notMember"
   | "removed"
@@ -316,7 +316,7 @@ export type Effect =
    */
   | { readonly kind: "barrierReached"; readonly epoch: number; readonly term: Term; readonly index: LogIndex }
   /** These are definitely not accepted. */
-  | { readonly kind: "proposalsRefused"; readonly sequences: readonly number[]; readonly reason: RefusalReason }
+  | { readonly kind: "proposalsRefused"; readonly sequences: readonly number[]; readonly reason: RejectionReason }
   /**
    * `changed` is false for a no-op. Committing its entry only proves that the leader was current.
    */
@@ -327,7 +327,7 @@ export type Effect =
       readonly term: Term;
       readonly changed: boolean;
     }
-  | { readonly kind: "membershipRefused"; readonly changeId: number; readonly refusal: MembershipRefusal }
+  | { readonly kind: "membershipRefused"; readonly changeId: number; readonly refusal: MembershipChangeError }
   /** A membership takes effect when its entry is appended, not when it commits (§4.1). */
   | { readonly kind: "membershipChanged"; readonly membership: Membership }
   | { readonly kind: "roleChanged"; readonly role: Role; readonly term: Term; readonly leaderId: NodeId | null }
@@ -336,7 +336,7 @@ export type Effect =
       readonly kind: "messageRefused";
       readonly from: NodeId;
       readonly messageKind: Message["kind"] | "snapshot";
-      readonly reason: MessageRefusal;
+      readonly reason: MessageError;
     }
   /**
    * Committed local entries contradict the log of a leader that is a member, or that leader relies
@@ -356,7 +356,7 @@ export type Effect =
   | { readonly kind: "sendSnapshot"; readonly to: NodeId };
 
 /** Why a membership change was rejected. No entry was appended. */
-export type MembershipRefusal =
+export type MembershipChangeError =
   | { readonly kind: "notLeader"; readonly leaderId: NodeId | null }
   | { readonly kind: "changeInProgress" }
   | { readonly kind: "leadershipTransfer" }

@@ -21,7 +21,7 @@ import { lastIndex, termAt } from "./log.ts";
 import { membersOf } from "./members.ts";
 import { isQuarantined } from "./quarantine.ts";
 import type { Raft } from "./raft.ts";
-import type { Effect, LogIndex, Message, MessageRefusal, NodeId, SnapshotMeta, Term } from "./types.ts";
+import type { Effect, LogIndex, Message, MessageError, NodeId, SnapshotMeta, Term } from "./types.ts";
 
 type Conflict = { readonly index: LogIndex; readonly ownTerm: Term | null; readonly leaderTerm: Term };
 type FromLeader = Extract<Message, { kind: "appendEntries" | "heartbeat" }>;
@@ -30,7 +30,7 @@ type FromLeader = Extract<Message, { kind: "appendEntries" | "heartbeat" }>;
  * Returns why `message` must be rejected, or null if it is valid. A log conflict proven by a member
  * also sets `raft.conflicted`, which stops this node.
  */
-export function validateMessage(raft: Raft, message: Message): MessageRefusal | null {
+export function validateMessage(raft: Raft, message: Message): MessageError | null {
   const { from } = message;
   if (message.to !== raft.options.id || from === raft.options.id) return "notForThisNode";
   if (wasRemoved(raft, from)) return "removed";
@@ -40,7 +40,7 @@ export function validateMessage(raft: Raft, message: Message): MessageRefusal | 
     case "heartbeat":
       if (message.term < raft.currentTerm) return null;
       if (isSecondLeader(raft, message)) return "secondLeader";
-      return refuseConflict(raft, from, conflictOf(raft, message));
+      return conflictError(raft, from, conflictOf(raft, message));
     case "appendEntriesAccepted":
       return raft.role.kind === "leader" && message.term === raft.currentTerm && message.matchIndex > lastIndex(raft)
         ? "beyondOwnLog"
@@ -69,7 +69,7 @@ export function validateMessage(raft: Raft, message: Message): MessageRefusal | 
 export function validateSnapshot(
   raft: Raft,
   received: { readonly from: NodeId; readonly term: Term; readonly snapshot: SnapshotMeta },
-): MessageRefusal | null {
+): MessageError | null {
   const { from, term, snapshot } = received;
   const { lastIncludedIndex: index, lastIncludedTerm } = snapshot;
   if (from === raft.options.id) return "notForThisNode";
@@ -77,11 +77,11 @@ export function validateSnapshot(
   if (isSecondLeader(raft, received)) return "secondLeader";
   if (term > termMax || index > receivedIndexMax || lastIncludedTerm > term) return "malformed";
   if (validateMembership(snapshot.membership) !== null) return "malformed";
-  return refuseConflict(raft, from, termConflict(raft, index, lastIncludedTerm));
+  return conflictError(raft, from, termConflict(raft, index, lastIncludedTerm));
 }
 
 /** Emits `messageRefused`, which the driver counts and logs. */
-export function reportRefused(
+export function reportRejected(
   raft: Raft,
   refused: Pick<Extract<Effect, { kind: "messageRefused" }>, "from" | "messageKind" | "reason">,
 ): void {
@@ -162,7 +162,7 @@ function termConflict(raft: Raft, index: LogIndex, leaderTerm: Term): Conflict |
   return ownTerm === undefined || ownTerm === leaderTerm ? null : { index, ownTerm, leaderTerm };
 }
 
-function refuseConflict(raft: Raft, leaderId: NodeId, conflict: Conflict | null): MessageRefusal | null {
+function conflictError(raft: Raft, leaderId: NodeId, conflict: Conflict | null): MessageError | null {
   if (conflict === null) return null;
   if (isMember(raft, leaderId)) {
     raft.conflicted = true;

@@ -24,7 +24,7 @@ export type StateEntriesMax = { readonly entriesMax: number };
 export const stateWriteLimits: StateWriteLimits = { changeAgeMsMax: 3_000, rowsMax: 12_000, valueBytesMax: 8 * 1024 * 1024 };
 
 /** The state up to an entry, as it goes to disk. */
-type SealedState = { readonly writes: readonly TableWrite[]; readonly appliedIndex: LogIndex; readonly appliedTerm: Term };
+type FrozenState = { readonly writes: readonly TableWrite[]; readonly appliedIndex: LogIndex; readonly appliedTerm: Term };
 
 /** Writes the state, one transaction at a time. */
 export class StateWriter {
@@ -32,7 +32,7 @@ export class StateWriter {
   readonly #tables: StagedTables;
   readonly #limits: StateWriteLimits & StateEntriesMax;
   /** Waits for the log. */
-  #sealed: SealedState | undefined;
+  #sealed: FrozenState | undefined;
   #writing = false;
   /** When a tick first saw changes that are not sealed. */
   #changedAtMs: number | undefined;
@@ -107,7 +107,7 @@ export class StateWriter {
     this.#cuttableIndex = lastIncludedIndex;
   }
 
-  #seal(): SealedState {
+  #seal(): FrozenState {
     this.#isDue = false;
     this.#changedAtMs = undefined;
     const { appliedIndex, appliedTerm } = readMeta(this.#tables);

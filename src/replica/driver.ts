@@ -10,7 +10,7 @@ import { type LeadershipTransferRequest, LeadershipTransfers } from "./leadershi
 import { LogWriter, type WriteStats } from "./log-writer.ts";
 import { MembershipChanges, type MembershipRequest } from "./membership-changes.ts";
 import { peersOf } from "./peers.ts";
-import type { Clock, Disk, Network, Snapshots, Turns } from "./ports.ts";
+import type { Clock, Disk, EventLoop, Network, Snapshots } from "./ports.ts";
 import { type NewProposal, Proposals } from "./proposals.ts";
 import { type PendingRead, ReadIndexQueue } from "./read-index.ts";
 import { type CompactionLimits, compactionIndex, LogSize } from "./snapshots/compaction.ts";
@@ -34,7 +34,7 @@ export type DriverPorts = {
   readonly network: Network;
   readonly snapshots: Snapshots;
   readonly clock: Clock;
-  readonly turns: Turns;
+  readonly eventLoop: EventLoop;
 };
 
 /** See the effects with these names in `raft/types.ts`. */
@@ -234,7 +234,7 @@ export class Driver<Applied extends EntryResult = EntryResult> {
   scheduleStep(): void {
     if (this.#isStepScheduled || this.#isStopped) return;
     this.#isStepScheduled = true;
-    this.#ports.turns.soon(() => {
+    this.#ports.eventLoop.soon(() => {
       this.#isStepScheduled = false;
       if (this.#isStopped) return;
       try {

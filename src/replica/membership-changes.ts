@@ -1,6 +1,6 @@
-import type { Effect, Entry, LogIndex, Membership, MembershipChange, MembershipRefusal, Term } from "../raft/types.ts";
+import type { Effect, Entry, LogIndex, Membership, MembershipChange, MembershipChangeError, Term } from "../raft/types.ts";
 
-export type ChangeResult<Refusal = MembershipRefusal> =
+export type ChangeResult<Refusal = MembershipChangeError> =
   | { readonly kind: "made"; readonly membership: Membership }
   /** The membership was already as requested, and a quorum has confirmed that. */
   | { readonly kind: "unchanged" }

@@ -64,7 +64,7 @@ export interface Clock {
 }
 
 /** Defers work to a later event-loop iteration, which lets the driver batch its inputs. */
-export interface Turns {
+export interface EventLoop {
   /** Runs `task` after the current call has returned and all pending I/O events have been delivered. */
   soon(task: () => void): void;
 }

@@ -1,7 +1,7 @@
 import { unreachable } from "../base/assert.ts";
 import { at } from "../base/at.ts";
 import type { RaftStatus } from "../raft/index.ts";
-import type { Effect, LogIndex, NodeId, Proposal, RefusalReason, Term } from "../raft/types.ts";
+import type { Effect, LogIndex, NodeId, Proposal, RejectionReason, Term } from "../raft/types.ts";
 
 /** Every kind except `applied` and `outcomeUnknown` guarantees that the command was not executed and never will be. */
 export type ProposalResult<Outcome> =
@@ -223,7 +223,7 @@ export class Proposals<Outcome> {
    * The retry waits for a tick unless a newer leader is known. Two nodes that each take the other for the leader would otherwise
    * forward proposals back and forth in a busy loop.
    */
-  refused(sequences: readonly number[], refusal: { readonly reason: RefusalReason; readonly max: number }): void {
+  refused(sequences: readonly number[], refusal: { readonly reason: RejectionReason; readonly max: number }): void {
     for (const [sequence, pending] of this.#commandsOf(sequences)) {
       this.#pending.delete(sequence);
       switch (refusal.reason) {

@@ -8,7 +8,7 @@ import { existsSync } from "node:fs";
 import { readFile, rename, rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { digestOf, type KeyholdService, labelFault, partsOfToken, thisNode, tokenText } from "../service/service.ts";
+import { digestOf, type KeyholdService, labelTextError, partsOfToken, thisNode, tokenText } from "../service/service.ts";
 import { syncPath, writePrivateAsync } from "../storage/directory.ts";
 import { newSecret } from "./api-ports.ts";
 
@@ -58,7 +58,7 @@ async function tryOnce({ service, nodeId, dataDir, logger }: FirstAdminOptions):
     return false;
   }
   const location = `${nodeId}: ${path}`;
-  const label = labelFault(location) === null ? location : nodeId;
+  const label = labelTextError(location) === null ? location : nodeId;
   const body = { kind: "identityBegin", id: parts.id, digest: digestOf(parts.secret), label } as const;
   const begun = await service.execute<"identityBegin">(body, { caller: thisNode, requestId: null, timeoutMs });
   if (!begun.ok) return false;

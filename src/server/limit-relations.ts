@@ -7,7 +7,7 @@ import { assert } from "../base/assert.ts";
 import { itemsMax } from "../codec/entry-codec.ts";
 import * as machine from "../machine/limits.ts";
 import { rowsPerPageMax } from "../machine/reads/page.ts";
-import { waitersLookedAtMax, waitersShownMax } from "../machine/reads/views.ts";
+import { waitersScannedMax, waitersShownMax } from "../machine/reads/views.ts";
 import { addressLengthMax, memberIdsMax, membersMax, receivedMembersMax } from "../raft/ceilings.ts";
 import { proposalsPerMessageMax } from "../service/writes/commands.ts";
 import { historyLengthMax } from "../storage/incarnation-history.ts";
@@ -101,7 +101,7 @@ function ofState(): readonly Relation[] {
     ],
     [
       ["waiters that are shown", waitersShownMax],
-      ["waiters that are scanned", waitersLookedAtMax],
+      ["waiters that are scanned", waitersScannedMax],
     ],
     [
       ["what is attached to one lease", machine.holdingsPerLeaseMax],

@@ -9,7 +9,7 @@ import { join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { at } from "../base/at.ts";
 import { digestOf, type KeyholdService, thisNode, tokenText, toNodeId } from "../service/service.ts";
-import { syncFolder, writePrivate } from "../storage/directory.ts";
+import { syncDirectory, writePrivate } from "../storage/directory.ts";
 import { StorageError } from "../storage/errors.ts";
 import { readIdentity } from "../storage/identity-file.ts";
 import { type Ownership, takeOwnership } from "../storage/ownership.ts";
@@ -72,7 +72,7 @@ function createToken(directory: string, principal: string): { readonly wanted: W
   const tokenPath = resolve(join(directory, recoveredTokenFile));
   // Persist before any approval. Otherwise a crash could leave a valid token that no one has.
   writePrivate(tokenPath, `${tokenText(id, secret)}\n`);
-  syncFolder(directory);
+  syncDirectory(directory);
   return { tokenPath, wanted: { principal, id, digest: digestOf(secret) } };
 }
 

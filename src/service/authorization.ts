@@ -3,12 +3,12 @@ import { hash, timingSafeEqual } from "node:crypto";
 import { err, ok, type Result } from "../base/result.ts";
 import { Semaphore } from "../flow/semaphore.ts";
 import {
-  type AccessRefusal,
+  type AccessError,
   type Caller,
   isTrusted,
   type Permission,
+  type Permissions,
   type PrincipalCaller,
-  type Rights,
 } from "../machine/caller.ts";
 import type { CommandBody, HolderCommand } from "../machine/command.ts";
 import { commandPermissions } from "../machine/commands/table.ts";
@@ -56,7 +56,7 @@ const confirmationsMax = overloaded("refusalsAtOnceMax", 256);
 /** Why a denial could not be confirmed. */
 type Unconfirmed = Extract<Unavailable, { readonly kind: "noLeader" | "shuttingDown" | "overloaded" }>;
 type ClusterChangeDenied =
-  | AccessRefusal
+  | AccessError
   | { readonly kind: "shuttingDown" }
   | { readonly kind: "notLeader"; readonly leaderId: null };
 
@@ -71,7 +71,7 @@ export class Authorizer {
   /** Callers by token, as of identity index `#callersIndex`. */
   readonly #callers = new Map<string, PrincipalCaller>();
   #callersIndex = 0;
-  readonly #known = new WeakMap<Caller, Validity & { readonly rights: Rights }>();
+  readonly #known = new WeakMap<Caller, Validity & { readonly rights: Permissions }>();
   readonly #tables: TableReader;
   readonly #driver: Pick<Driver, "readIndex">;
   readonly #clock: Clock;
@@ -87,7 +87,7 @@ export class Authorizer {
   }
 
   /** Returns the caller's permissions if they include all the required ones. */
-  rights(caller: Caller, required: readonly Permission[]): Result<Rights, AccessRefusal> {
+  rights(caller: Caller, required: readonly Permission[]): Result<Permissions, AccessError> {
     const known = this.#known.get(caller);
     if (known !== undefined && this.isValid(known)) return checkPermissions(known.rights, required);
     const validity = this.validityOf(caller);
@@ -138,8 +138,8 @@ export class Authorizer {
   /** Runs `check`. If that fails, runs it again after this node has applied everything that was committed before. */
   confirmed<Value>(
     options: { readonly timeoutMs: number },
-    check: () => Result<Value, AccessRefusal>,
-  ): Promise<Result<Value, AccessRefusal | Unconfirmed>> {
+    check: () => Result<Value, AccessError>,
+  ): Promise<Result<Value, AccessError | Unconfirmed>> {
     const found = check();
     return found.ok ? Promise.resolve(found) : this.#afterReadIndex(this.#confirmations, options, check);
   }
@@ -158,8 +158,8 @@ export class Authorizer {
   #afterReadIndex<Value>(
     semaphore: Semaphore<Overloaded>,
     { timeoutMs }: { readonly timeoutMs: number },
-    check: () => Result<Value, AccessRefusal>,
-  ): Promise<Result<Value, AccessRefusal | Unconfirmed>> {
+    check: () => Result<Value, AccessError>,
+  ): Promise<Result<Value, AccessError | Unconfirmed>> {
     const permit = semaphore.tryAcquire();
     if (!permit.ok) return Promise.resolve(permit);
     return new Promise((settled, failed) => {
@@ -170,7 +170,7 @@ export class Authorizer {
   }
 
   /** A denial that cannot be confirmed is reported as `notLeader`, because no leader could make the change either. */
-  async mayChangeCluster(options: CallOptions): Promise<Result<Rights, ClusterChangeDenied>> {
+  async mayChangeCluster(options: CallOptions): Promise<Result<Permissions, ClusterChangeDenied>> {
     const found = await this.confirmed(options, () => this.rights(options.caller, clusterPermissions("change")));
     if (found.ok) return found;
     const { error } = found;
@@ -185,11 +185,11 @@ export class Authorizer {
     return found.ok || !this.#mayBeNew(proof) ? Promise.resolve(found) : this.confirmed(options, check);
   }
 
-  #verified(proof: Exclude<Proof, string>): Result<Caller, AccessRefusal> {
+  #verified(proof: Exclude<Proof, string>): Result<Caller, AccessError> {
     const caller: Caller =
       "certified" in proof
         ? { kind: "principal", name: proof.certified, credential: { kind: "certificate" } }
-        : { kind: "principal", name: proof.vouched, credential: { kind: "jwt", expiresAtMs: proof.expiresAtMs } };
+        : { kind: "principal", name: proof.jwtPrincipal, credential: { kind: "jwt", expiresAtMs: proof.expiresAtMs } };
     const rights = this.rights(caller, []);
     return rights.ok ? ok(caller) : rights;
   }
@@ -201,7 +201,7 @@ export class Authorizer {
   }
 
   /** Authenticates a token against this node's state only. */
-  callerOf(token: string): Result<Caller, AccessRefusal> {
+  callerOf(token: string): Result<Caller, AccessError> {
     const { identityIndex } = readMeta(this.#tables);
     if (identityIndex !== this.#callersIndex || this.#callers.size >= cachedCallersMax) this.#callers.clear();
     this.#callersIndex = identityIndex;
@@ -211,7 +211,7 @@ export class Authorizer {
     return rights.ok ? found : rights;
   }
 
-  #lookUp(token: string): Result<PrincipalCaller, AccessRefusal> {
+  #lookUp(token: string): Result<PrincipalCaller, AccessError> {
     const { id, secret } = partsOfToken(token) ?? { id: "", secret: "" };
     const record = id === "" ? undefined : this.#tables.get("tokens", id);
     const matches = timingSafeEqual(Buffer.from(digestOf(secret)), Buffer.from(record?.digest ?? dummyDigest));

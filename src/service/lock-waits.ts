@@ -1,6 +1,6 @@
 import { err, ok } from "../base/result.ts";
 import type { Change, ChangeBatch } from "../machine/change.ts";
-import type { Answers, OutcomeOf } from "../machine/command.ts";
+import type { CommandResults, OutcomeOf } from "../machine/command.ts";
 import { leaseTtlMsMin, renewalsMax } from "../machine/limits.ts";
 import type { LeaseId, Ticket } from "../machine/types.ts";
 import type { Timers } from "../replica/ports.ts";
@@ -70,7 +70,7 @@ export class LockWaits {
   longPoll(
     wait: Wait,
     poll: {
-      readonly queued: Answers["lockAcquire"];
+      readonly queued: CommandResults["lockAcquire"];
       readonly holdMs: number;
       readonly signal: AbortSignal;
       readonly timers: Pick<Timers, "after">;

@@ -2,11 +2,11 @@ import { own } from "../base/own.ts";
 import { err, ok, type Result } from "../base/result.ts";
 import type { Scheduler } from "../flow/scheduler.ts";
 import { Semaphore } from "../flow/semaphore.ts";
-import type { AccessRefusal, Caller } from "../machine/caller.ts";
+import type { AccessError, Caller } from "../machine/caller.ts";
 import type { WatchTarget } from "../machine/change.ts";
-import type { Answers, CommandBody } from "../machine/command.ts";
+import type { CommandBody, CommandResults } from "../machine/command.ts";
 import { clusterPermissions } from "../machine/identity/permissions.ts";
-import type { Query, QueryAnswers } from "../machine/query.ts";
+import type { Query, QueryResults } from "../machine/query.ts";
 import { readMeta } from "../machine/state/meta.ts";
 import type { Revision } from "../machine/types.ts";
 import { membersOf } from "../raft/index.ts";
@@ -38,8 +38,8 @@ import type {
   ReadOptions,
   ServiceError,
   Watch,
+  WatchOpenError,
   WatchOptions,
-  WatchRefusal,
   WatchSnapshot,
   WriteOptions,
 } from "./types.ts";
@@ -142,7 +142,7 @@ export class KeyholdNode implements KeyholdService {
     this.#proposer = new ValidatingProposer(this.#store, { ...ports, pendingWrites: this.#writes.usual });
     this.#reader = new StateReader(driver, { clock, scheduler: ports.scheduler, authorizer: this.#authorizer });
     this.#watches = new AuthorizedWatches(this.#authorizer);
-    this.#hub = new WatchHub({ ...options, changeLog: changeLogOf(driver.tables), soon: (task) => ports.turns.soon(task) });
+    this.#hub = new WatchHub({ ...options, changeLog: changeLogOf(driver.tables), soon: (task) => ports.eventLoop.soon(task) });
     this.#pinHistory = historyPins(id, { hub: this.#hub, store: this.#store });
     const { instanceId, stateBytesMax } = options;
     const version = (options.driver.software ?? softwareVersion).supported;
@@ -193,11 +193,11 @@ export class KeyholdNode implements KeyholdService {
   execute<Kind extends CommandBody["kind"]>(
     command: Extract<CommandBody, { readonly kind: Kind }>,
     options: WriteOptions,
-  ): Promise<Result<Answers[Kind], ServiceError>> {
+  ): Promise<Result<CommandResults[Kind], ServiceError>> {
     return this.#authorizer.whenAllowed(command, options, (remaining) => this.#write<Kind>(command, remaining));
   }
 
-  acquire(command: Acquire, options: AcquireOptions): Promise<Result<Answers["lockAcquire"], ServiceError>> {
+  acquire(command: Acquire, options: AcquireOptions): Promise<Result<CommandResults["lockAcquire"], ServiceError>> {
     return this.#authorizer.whenAllowed(command, options, (remaining) => {
       // A pause of the process before the long poll starts must not make the request last longer.
       const deadlineMs = this.#nowMs() + remaining.timeoutMs + options.holdMs;
@@ -221,15 +221,15 @@ export class KeyholdNode implements KeyholdService {
   #write<Kind extends CommandBody["kind"]>(
     command: Extract<CommandBody, { readonly kind: Kind }>,
     options: WriteOptions,
-    hold?: (value: Answers[Kind], respond: (result: Result<Answers[Kind], ServiceError>) => void) => boolean,
-  ): Promise<Result<Answers[Kind], ServiceError>> {
+    hold?: (value: CommandResults[Kind], respond: (result: Result<CommandResults[Kind], ServiceError>) => void) => boolean,
+  ): Promise<Result<CommandResults[Kind], ServiceError>> {
     const permit = this.#writes.tryAcquire(command, options.caller);
     if (!permit.ok) return Promise.resolve(permit);
     return new Promise((settled, failed) => {
       const [resolve, reject] = [releasing(permit.value, settled), releasing(permit.value, failed)];
       const settle = (ended: CommandResult) => {
         // Apply returns the outcome that belongs to the command's kind.
-        const result = (ended.kind === "applied" ? ended.outcome : err(ended)) as Result<Answers[Kind], ServiceError>;
+        const result = (ended.kind === "applied" ? ended.outcome : err(ended)) as Result<CommandResults[Kind], ServiceError>;
         // A held request frees its slot. The length of the lock's queue limits those.
         if (result.ok && hold?.(result.value, resolve) === true) permit.value();
         else resolve(result);
@@ -245,7 +245,7 @@ export class KeyholdNode implements KeyholdService {
   read<Kind extends Query["kind"]>(
     query: Extract<Query, { readonly kind: Kind }>,
     options: ReadOptions,
-  ): Promise<Result<QueryAnswers[Kind], ServiceError>> {
+  ): Promise<Result<QueryResults[Kind], ServiceError>> {
     // Fast path: most stale reads have nothing to wait for.
     const priority = readPriorities[query.kind];
     if (options.consistency === "stale" && options.minRevision === null && this.#readQueue.admit(priority))
@@ -279,15 +279,15 @@ export class KeyholdNode implements KeyholdService {
     });
   }
 
-  changeMembership(change: MembershipChange, options: CallOptions): Promise<MembershipResult | AccessRefusal> {
+  changeMembership(change: MembershipChange, options: CallOptions): Promise<MembershipResult | AccessError> {
     return changeMembership(this.#clusterParts, change, options);
   }
 
-  transferLeadership(to: NodeId | null, options: CallOptions): Promise<LeadershipTransferResult | AccessRefusal> {
+  transferLeadership(to: NodeId | null, options: CallOptions): Promise<LeadershipTransferResult | AccessError> {
     return transferLeadership(this.#clusterParts, to, options);
   }
 
-  openWatch(options: WatchOptions): Result<Watch, WatchRefusal> {
+  openWatch(options: WatchOptions): Result<Watch, WatchOpenError> {
     const { onReady, storeId = null } = options;
     const currentStoreId = readMeta(this.#driver.tables).storeId;
     if (this.#isRecovering) return err({ kind: "recovering" });
@@ -300,7 +300,7 @@ export class KeyholdNode implements KeyholdService {
     return opened.ok ? ok(this.#watches.watch(opened.value, guarded)) : opened;
   }
 
-  openSnapshot(targets: readonly WatchTarget[], { caller }: { readonly caller: Caller }): Result<WatchSnapshot, WatchRefusal> {
+  openSnapshot(targets: readonly WatchTarget[], { caller }: { readonly caller: Caller }): Result<WatchSnapshot, WatchOpenError> {
     if (this.#isRecovering) return err({ kind: "recovering" });
     const rights = this.#watches.check({ caller, targets });
     if (!rights.ok) return rights;
@@ -318,7 +318,7 @@ export class KeyholdNode implements KeyholdService {
 
   readonly catchUp: KeyholdService["catchUp"] = (options) => this.#authorizer.catchUp(options);
 
-  statusFor({ caller }: { readonly caller: Caller }): Result<NodeStatus, AccessRefusal> {
+  statusFor({ caller }: { readonly caller: Caller }): Result<NodeStatus, AccessError> {
     const rights = this.#authorizer.rights(caller, clusterPermissions("look"));
     return rights.ok ? ok(this.status()) : rights;
   }

@@ -1,11 +1,12 @@
 // The only entry point for `api/`: the `KeyholdService` interface, its types, and the rules that are built on it.
 
 export type { Origin } from "../machine/audit.ts";
-export { type AccessRefusal, anyone, type Caller, type Grant, type Permission, thisNode } from "../machine/caller.ts";
+export { type AccessError, anyone, type Caller, type Grant, type Permission, thisNode } from "../machine/caller.ts";
 export type { Change, ChangeBatch, WatchTarget } from "../machine/change.ts";
 export type {
-  Answers,
   CommandBody,
+  CommandError,
+  CommandResults,
   Condition,
   ConfigWritten,
   Guard,
@@ -13,7 +14,6 @@ export type {
   LockAcquired,
   Precondition,
   RangeDelete,
-  Refusal,
   SchemaViolation,
   StorePosition,
   Write,
@@ -41,15 +41,15 @@ export type {
   LockView,
   Page,
   Query,
-  QueryAnswers,
-  QueryRefusal,
+  QueryError,
+  QueryResults,
   SelfView,
   TokenView,
 } from "../machine/query.ts";
 export { waitersShownMax } from "../machine/reads/views.ts";
 export { isReserved, stagedRoot } from "../machine/rule-keys.ts";
 export { compareKeys } from "../machine/state/tables.ts";
-export { commentFault, labelFault, nameFault, type TextFault } from "../machine/texts.ts";
+export { commentTextError, labelTextError, nameTextError, type TextError } from "../machine/texts.ts";
 export type { ConfigRecord, Fence, LeaseId, LockHold, Revision, Rollout, Ticket } from "../machine/types.ts";
 export { parseLeaseId, termsOf, toFence, toRevision, toTicket } from "../machine/types.ts";
 export { spellingsSinceVersion } from "../machine/versions.ts";

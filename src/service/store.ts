@@ -16,7 +16,7 @@ import { Driver, type DriverEvents, type DriverOptions, type DriverPorts } from 
 import type { StateMachine } from "../replica/state-machine.ts";
 import { type RevisionWait, RevisionWaits } from "./reads/revision-waits.ts";
 import type { CommandResult } from "./types.ts";
-import { type SoftwareVersion, softwareVersion, VersionGate } from "./version-check.ts";
+import { type SoftwareVersion, softwareVersion, VersionCheck } from "./version-check.ts";
 import { Commands } from "./writes/commands.ts";
 import { leavesBacklog, wantsClockEntry } from "./writes/lease-clock.ts";
 import { Renewals } from "./writes/renewals.ts";
@@ -62,7 +62,7 @@ const batching = { lengthMax: batchCommandsMax, join: encodeBatch };
 /** The replicated store: Keyhold's state machine on a Raft driver. Commands are encoded and decoded here. */
 export class Store {
   readonly driver: Driver<Applied>;
-  readonly #versions: VersionGate;
+  readonly #versions: VersionCheck;
   readonly #commands: Commands;
   readonly #renewals: Renewals;
   readonly #revisionWaits = new RevisionWaits();
@@ -78,7 +78,7 @@ export class Store {
       const membership = options.genesis ?? disk.log.base.membership;
       writeInitialState(tables, { storeId: options.storeId, membership, instances: options.firstInstances ?? {} });
     }
-    this.#versions = new VersionGate(options.raft.id, options.software ?? softwareVersion);
+    this.#versions = new VersionCheck(options.raft.id, options.software ?? softwareVersion);
     this.#versions.checkState(tables);
     this.#commands = new Commands(this.#versions);
     this.#renewals = new Renewals({ leaseIdsMax: options.renewalsPerCommandMax });

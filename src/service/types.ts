@@ -1,11 +1,19 @@
 import type { Result } from "../base/result.ts";
 import type { Origin } from "../machine/audit.ts";
-import type { AccessRefusal, Caller, Rights } from "../machine/caller.ts";
+import type { AccessError, Caller, Permissions } from "../machine/caller.ts";
 import type { ChangeBatch, WatchTarget } from "../machine/change.ts";
-import type { Answers, CommandBody, Guard, HolderCommand, Outcome, Refusal, StorePosition } from "../machine/command.ts";
-import type { ConfigEntry, LeaseView, LockView, Query, QueryAnswers, QueryRefusal } from "../machine/query.ts";
+import type {
+  CommandBody,
+  CommandError,
+  CommandResults,
+  Guard,
+  HolderCommand,
+  Outcome,
+  StorePosition,
+} from "../machine/command.ts";
+import type { ConfigEntry, LeaseView, LockView, Query, QueryError, QueryResults } from "../machine/query.ts";
 import type { LeaseId, Revision } from "../machine/types.ts";
-import type { LogIndex, MemberAddress, MembershipChange, MembershipRefusal, NodeId, Role, Term } from "../raft/types.ts";
+import type { LogIndex, MemberAddress, MembershipChange, MembershipChangeError, NodeId, Role, Term } from "../raft/types.ts";
 import type { LeadershipTransferResult } from "../replica/leadership-transfers.ts";
 import type { ChangeResult } from "../replica/membership-changes.ts";
 import type { TransferProgress } from "../replica/snapshots/snapshot-transfer.ts";
@@ -28,7 +36,7 @@ export type Unavailable =
   | { readonly kind: "revisionNotReached"; readonly wanted: Revision; readonly actual: Revision };
 
 /** Every expected failure of the service. */
-export type ServiceError = Refusal | QueryRefusal | Unavailable;
+export type ServiceError = CommandError | QueryError | Unavailable;
 
 /** How a proposed command ended. */
 export type CommandResult =
@@ -36,7 +44,7 @@ export type CommandResult =
   | Exclude<Unavailable, { readonly kind: "recovering" | "revisionNotReached" }>;
 
 export type MembershipError =
-  | MembershipRefusal
+  | MembershipChangeError
   /** `fault` completes a sentence that starts with the name of the field. */
   | { readonly kind: "badAddress"; readonly field: keyof MemberAddress; readonly fault: string }
   /** The learner has not published its instance ID. If it voted and then lost its data directory, no node would notice. */
@@ -45,7 +53,7 @@ export type MembershipError =
 export type MembershipResult = ChangeResult<MembershipError>;
 
 /** A caller's credential: a token, or the subject of a certificate or JWT that has already been verified. */
-export type Proof = string | { readonly certified: string } | { readonly vouched: string; readonly expiresAtMs: number };
+export type Proof = string | { readonly certified: string } | { readonly jwtPrincipal: string; readonly expiresAtMs: number };
 
 /** `origin` is the client's address, for the audit log. */
 export type CallOptions = { readonly caller: Caller; readonly origin?: Origin; readonly timeoutMs: number };
@@ -156,12 +164,12 @@ export interface Watch {
    * Returns the next matching batches, oldest first, or none if there is nothing new. Stops at `batchesMax`, or after the batch
    * that reaches `bytesMax`. Fails permanently if compaction has overtaken the watch.
    */
-  next(limits: { readonly batchesMax: number; readonly bytesMax: number }): Result<readonly ChangeBatch[], QueryRefusal>;
+  next(limits: { readonly batchesMax: number; readonly bytesMax: number }): Result<readonly ChangeBatch[], QueryError>;
   close(): void;
 }
 
-export type WatchRefusal =
-  | QueryRefusal
+export type WatchOpenError =
+  | QueryError
   /** This node's state may be empty, which a snapshot would report as everything deleted. Another node can serve the watch. */
   | { readonly kind: "recovering" }
   /** `from` is a revision of another store, so it has no meaning in this one. */
@@ -191,7 +199,7 @@ export interface WatchSnapshot {
    * Returns the next page, stopping after the item that reaches `bytesMax`. Fails, and closes the snapshot, if compaction has
    * overtaken it or too many locks and leases have changed.
    */
-  next(limits: { readonly bytesMax: number }): Result<SnapshotPage, QueryRefusal>;
+  next(limits: { readonly bytesMax: number }): Result<SnapshotPage, QueryError>;
   /** Continues from the cursor of another snapshot with the same revision and targets. */
   skip(place: string): void;
   /** Must be called unless the snapshot was read to the end. */
@@ -217,7 +225,7 @@ export interface KeyholdService {
   execute<Kind extends CommandBody["kind"]>(
     command: Extract<CommandBody, { readonly kind: Kind }>,
     options: WriteOptions,
-  ): Promise<Result<Answers[Kind], ServiceError>>;
+  ): Promise<Result<CommandResults[Kind], ServiceError>>;
   /** Runs the schema validation of a write without executing it. */
   check(command: CommandBody, options: CallOptions): Promise<Result<null, ServiceError>>;
   /**
@@ -229,26 +237,26 @@ export interface KeyholdService {
   acquire(
     command: Extract<CommandBody, { readonly kind: "lockAcquire" }>,
     options: WriteOptions & { readonly holdMs: number; readonly signal: AbortSignal },
-  ): Promise<Result<Answers["lockAcquire"], ServiceError>>;
+  ): Promise<Result<CommandResults["lockAcquire"], ServiceError>>;
   read<Kind extends Query["kind"]>(
     query: Extract<Query, { readonly kind: Kind }>,
     options: ReadOptions,
-  ): Promise<Result<QueryAnswers[Kind], ServiceError>>;
+  ): Promise<Result<QueryResults[Kind], ServiceError>>;
   /**
    * Changes the membership, and settles once the change and the end of its joint configuration are applied on this node. Returns
    * `unchanged` if a quorum confirms that there is nothing to change, so a retry is safe. A follower changes nothing and returns
    * `notLeader` with the leader's ID.
    */
-  changeMembership(change: MembershipChange, options: CallOptions): Promise<MembershipResult | AccessRefusal>;
+  changeMembership(change: MembershipChange, options: CallOptions): Promise<MembershipResult | AccessError>;
   /** Transfers leadership to `to`, or if that is null, to the responsive voter with the longest log. Only the leader can. */
-  transferLeadership(to: NodeId | null, options: CallOptions): Promise<LeadershipTransferResult | AccessRefusal>;
+  transferLeadership(to: NodeId | null, options: CallOptions): Promise<LeadershipTransferResult | AccessError>;
   /** The caller must be allowed to read each target in full (see `visibleTargets`). The watch fails when that changes. */
-  openWatch(options: WatchOptions): Result<Watch, WatchRefusal>;
+  openWatch(options: WatchOptions): Result<Watch, WatchOpenError>;
   /**
    * Opens a snapshot at this node's current revision. A watch from the next revision, opened synchronously, continues it without
    * a gap.
    */
-  openSnapshot(targets: readonly WatchTarget[], options: { readonly caller: Caller }): Result<WatchSnapshot, WatchRefusal>;
+  openSnapshot(targets: readonly WatchTarget[], options: { readonly caller: Caller }): Result<WatchSnapshot, WatchOpenError>;
   /**
    * Narrows `targets` to what the caller may read. Fails if nothing is left of one. A result longer than `targetsMax` is
    * incomplete.
@@ -260,7 +268,7 @@ export interface KeyholdService {
   /** Authenticates a caller. Fails with `unauthenticated` if the credential is unknown, revoked or expired. */
   identify(proof: Proof, options: { readonly timeoutMs: number }): Promise<Result<Caller, ServiceError>>;
   /** The caller's permissions according to this node's state. Long-lived connections use it to check again. */
-  permissionsOf(caller: Caller): Result<Rights, AccessRefusal>;
+  permissionsOf(caller: Caller): Result<Permissions, AccessError>;
   /**
    * Whether a command names no lease, hold or ticket that the caller may use, according to this node's state. Returns false if
    * the caller's credential is no longer valid, because such a command never reaches the log.
@@ -269,7 +277,7 @@ export interface KeyholdService {
   /** Settles once this node has applied everything that was committed before the call. Only a few calls can be pending. */
   catchUp(options: { readonly timeoutMs: number }): Promise<Result<null, ServiceError>>;
   /** Like `status`, but checks the caller's permission. */
-  statusFor(options: { readonly caller: Caller }): Result<NodeStatus, AccessRefusal>;
+  statusFor(options: { readonly caller: Caller }): Result<NodeStatus, AccessError>;
   /**
    * Waits until this node has reached `revision`, for example after a client has switched from a node that is ahead. Returns
    * false on timeout, at shutdown, or if too many reads are pending.

@@ -28,7 +28,7 @@ type NodeState = {
   readonly tables: TableReader;
 };
 
-export class VersionGate {
+export class VersionCheck {
   readonly #self: NodeId;
   readonly #software: SoftwareVersion;
   /** One proposal in a term is enough: it is lost only with the term. */

@@ -6,9 +6,9 @@ import { createHash } from "node:crypto";
 import { readFileSync, renameSync } from "node:fs";
 import { rename } from "node:fs/promises";
 import { dirname } from "node:path";
-import { syncFolder, syncPath, writePrivate, writePrivateAsync } from "./directory.ts";
+import { syncDirectory, syncPath, writePrivate, writePrivateAsync } from "./directory.ts";
 import { StorageError } from "./errors.ts";
-import { isNoRoom, NoRoom } from "./reserve.ts";
+import { isOutOfSpace, NoRoom } from "./reserve.ts";
 
 /** `otherFormat` is an intact file from another version of Keyhold. */
 export type FileContent =
@@ -61,7 +61,7 @@ export function writeChecksummed(path: string, body: object): void {
     throw writeError(path, error);
   }
   renameSync(`${path}.new`, path);
-  syncFolder(dirname(path));
+  syncDirectory(dirname(path));
 }
 
 /** As `writeChecksummed`. Await one write of a path before the next. */
@@ -102,7 +102,7 @@ function encode(body: object): string {
 }
 
 function writeError(path: string, error: unknown): unknown {
-  return isNoRoom(error) ? new NoRoom(path, { now: 0, needed: fileBytesMax }, error) : error;
+  return isOutOfSpace(error) ? new NoRoom(path, { now: 0, needed: fileBytesMax }, error) : error;
 }
 
 /** Covers the format number too, or a flipped bit in it would look like another version. */

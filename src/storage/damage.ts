@@ -4,7 +4,7 @@
  */
 import { readFileSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { syncFolder, writePrivate } from "./directory.ts";
+import { syncDirectory, writePrivate } from "./directory.ts";
 import type { CorruptRecord } from "./errors.ts";
 
 const markerName = "DAMAGED";
@@ -22,7 +22,7 @@ export function writeMarker(directory: string, damage: Damage): void {
   const path = join(directory, markerName);
   writePrivate(`${path}.new`, `${JSON.stringify(damage)}\n`);
   renameSync(`${path}.new`, path);
-  syncFolder(directory);
+  syncDirectory(directory);
 }
 
 /** As `writeMarker`, for a node that ends in any case: returns why the marker could not be written, null when it was. */
@@ -51,7 +51,7 @@ export function readMarker(directory: string, present: number): Damage | undefin
 export function removeMarker(directory: string): void {
   rmSync(join(directory, `${markerName}.new`), { force: true });
   rmSync(join(directory, markerName), { force: true });
-  syncFolder(directory);
+  syncDirectory(directory);
 }
 
 function parse(text: string): Damage | undefined {

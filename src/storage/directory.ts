@@ -36,7 +36,7 @@ const damagedPattern = /^damaged-\d{8}$/;
 const newPattern = /^state-(\d{8})\.new$/;
 
 /** One numbered state; `path` is its folder. */
-export type StateFolder = { readonly number: number; readonly path: string };
+export type StateDirectory = { readonly number: number; readonly path: string };
 
 /**
  * Makes the directory, readable by its owner only, if it does not exist, and checks that it can be written. Throws StorageError
@@ -45,7 +45,7 @@ export type StateFolder = { readonly number: number; readonly path: string };
 export function ensureDirectory(directory: string): void {
   try {
     const path = resolve(directory);
-    if (makeFolders(path)) syncFolder(dirname(path));
+    if (makeDirectories(path)) syncDirectory(dirname(path));
     // On some file systems a folder can be made, but no file in it: better noticed here than during a start.
     const probe = join(path, "PROBE");
     const fd = openSync(probe, "w", 0o600);
@@ -64,16 +64,16 @@ export function ensureDirectory(directory: string): void {
 }
 
 /** One folder at a time: with `recursive`, Node.js tries for ever where none can be made, as below /proc. */
-function makeFolders(path: string): boolean {
+function makeDirectories(path: string): boolean {
   if (statSync(path, { throwIfNoEntry: false })?.isDirectory() === true) return false;
   const parent = dirname(path);
-  if (parent !== path) makeFolders(parent);
+  if (parent !== path) makeDirectories(parent);
   mkdirSync(path, { mode: 0o700 });
   return true;
 }
 
 /** The present state, which has the highest number; undefined when there has never been one. */
-export function presentState(directory: string): StateFolder | undefined {
+export function presentState(directory: string): StateDirectory | undefined {
   return states(directory).at(-1);
 }
 
@@ -111,11 +111,11 @@ export function setAside(directory: string, number: number): void {
     if (damagedPattern.test(name)) rmSync(join(directory, name), { recursive: true });
   }
   renameSync(state.path, damagedPath(directory, number));
-  syncFolder(directory);
+  syncDirectory(directory);
 }
 
 /** An empty folder, under a number of its own, for a state that is to follow the present one. */
-export async function beginState(directory: string): Promise<StateFolder> {
+export async function beginState(directory: string): Promise<StateDirectory> {
   // A state under construction that is being discarded may still exist.
   const taken = (await readdir(directory)).map((name) => statePattern.exec(name)?.[1] ?? newPattern.exec(name)?.[1] ?? 0);
   const number = Math.max(0, ...taken.map(Number)) + 1;
@@ -126,17 +126,17 @@ export async function beginState(directory: string): Promise<StateFolder> {
 }
 
 /** Removes a closed state that was not published. */
-export function discardState(state: StateFolder): Promise<void> {
+export function discardState(state: StateDirectory): Promise<void> {
   return rm(state.path, { recursive: true });
 }
 
 /** The folder of a state's log. */
-export function logFolder(state: StateFolder): string {
+export function logDirectory(state: StateDirectory): string {
   return join(state.path, "log");
 }
 
 /** Makes a finished, closed state the present one. It is, durably, when this resolves; what is in its log must be so before. */
-export async function publishState(directory: string, state: StateFolder): Promise<StateFolder> {
+export async function publishState(directory: string, state: StateDirectory): Promise<StateDirectory> {
   for (const entry of await readdir(state.path, { withFileTypes: true }))
     if (entry.isFile()) await syncPath(join(state.path, entry.name), "r+");
   await syncPath(state.path);
@@ -150,8 +150,8 @@ function digits(number: number): string {
   return String(number).padStart(8, "0");
 }
 
-function states(directory: string): readonly StateFolder[] {
-  const found: StateFolder[] = [];
+function states(directory: string): readonly StateDirectory[] {
+  const found: StateDirectory[] = [];
   for (const name of readdirSync(directory)) {
     const match = statePattern.exec(name);
     if (match !== null) found.push({ number: Number(match[1]), path: join(directory, name) });
@@ -160,7 +160,7 @@ function states(directory: string): readonly StateFolder[] {
 }
 
 /** A new name in a folder is durable only when the folder is synced. */
-export function syncFolder(path: string): void {
+export function syncDirectory(path: string): void {
   const fd = openSync(path, "r");
   try {
     fsyncSync(fd);

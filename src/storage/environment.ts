@@ -12,7 +12,7 @@ import type { Cipher } from "../security/encryption/keyring.ts";
 import { CommitFailure } from "./errors.ts";
 import { growthBytes, type TreeShape } from "./growth.ts";
 import { PlannedWrite } from "./planned-write.ts";
-import { makeRoomToOpen, Reserve } from "./reserve.ts";
+import { makeSpaceToOpen, Reserve } from "./reserve.ts";
 
 /**
  * Bytes of address space beyond the planned map, in case the plan is too small: LMDB would move its map under its
@@ -73,7 +73,7 @@ export class Environment {
     path: string,
     { mapSizeBytes, cipher }: { readonly mapSizeBytes: number; readonly cipher?: Cipher | undefined },
   ): Promise<Environment> {
-    const { isNew } = await makeRoomToOpen(path);
+    const { isNew } = await makeSpaceToOpen(path);
     const root = open<Uint8Array, string>(path, {
       // Measured over 80 power cuts: with overlapping sync acknowledged writes were lost, without it none.
       overlappingSync: false,

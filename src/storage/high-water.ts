@@ -6,15 +6,15 @@ import { constants, existsSync, readFileSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { join } from "node:path";
 import { crc32 } from "node:zlib";
-import { type StateFolder, syncFolder, writePrivate } from "./directory.ts";
+import { type StateDirectory, syncDirectory, writePrivate } from "./directory.ts";
 import { flush, writeThroughFlag } from "./durable-writes.ts";
 import { CorruptRecord } from "./errors.ts";
-import type { Place } from "./log/record-places.ts";
+import type { RecordPosition } from "./log/record-positions.ts";
 import { beyondRepair, type Owner } from "./node-records.ts";
-import { isNoRoom, NoRoom } from "./reserve.ts";
+import { isOutOfSpace, NoRoom } from "./reserve.ts";
 
 /** Where the next record of a log goes, and the number of its state. It only grows, in the order of state, segment and sector. */
-type LogEnd = Place & { readonly state: number };
+type LogEnd = RecordPosition & { readonly state: number };
 
 const fileName = "HIGH-WATER";
 /** Every mark has this many bytes, less than a sector: it is overwritten in place, which needs no room and is not torn. */
@@ -22,7 +22,7 @@ const markBytes = 64;
 const nowhere: LogEnd = { state: 0, segment: 0, sector: 0 };
 
 /** The end of the log of `state`. */
-export function endIn(state: StateFolder, { segment, sector }: Place): LogEnd {
+export function endIn(state: StateDirectory, { segment, sector }: RecordPosition): LogEnd {
   return { state: state.number, segment, sector };
 }
 
@@ -47,16 +47,16 @@ export class HighWater {
     try {
       writePrivate(this.#path, textOf(end));
     } catch (error) {
-      throw isNoRoom(error) ? new NoRoom(this.#path, { now: 0, needed: markBytes }, error) : error;
+      throw isOutOfSpace(error) ? new NoRoom(this.#path, { now: 0, needed: markBytes }, error) : error;
     }
-    syncFolder(this.#owner.directory);
+    syncDirectory(this.#owner.directory);
   }
 
   /** Throws StorageError `beyondRepair` when a log that ends at `end` has lost writes that were synced. */
   check(end: LogEnd): void {
     const mark = this.#found ?? nowhere;
     if ((end.state - mark.state || end.segment - mark.segment || end.sector - mark.sector) >= 0) return;
-    const why = `it ends at ${placeText(end)} but had reached ${placeText(mark)}: a file is missing, or was replaced by an older copy`;
+    const why = `it ends at ${positionText(end)} but had reached ${positionText(mark)}: a file is missing, or was replaced by an older copy`;
     throw beyondRepair(this.#owner, new CorruptRecord("log", "end", why));
   }
 
@@ -83,7 +83,7 @@ export class HighWater {
   }
 }
 
-function placeText({ state, segment, sector }: LogEnd): string {
+function positionText({ state, segment, sector }: LogEnd): string {
   return `state ${state}, segment ${segment}, sector ${sector}`;
 }
 

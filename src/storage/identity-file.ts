@@ -53,7 +53,7 @@ export function readIdentity(directory: string): IdentityRecord | undefined {
   const content = readChecksummed(path);
   switch (content.kind) {
     case "absent":
-      refuseUnlessNew(directory);
+      requireNewDirectory(directory);
       return undefined;
     case "damaged":
       throw new StorageError("beyondRepair", `${path} is damaged: ${content.why}. To recover, ${replaceAdvice}.`);
@@ -75,7 +75,7 @@ export function readIdentity(directory: string): IdentityRecord | undefined {
 }
 
 /** The file is the first one that is written to a directory: if there are others, it was lost. */
-function refuseUnlessNew(directory: string): void {
+function requireNewDirectory(directory: string): void {
   const traces = tracesOfState(directory);
   if (existsSync(join(directory, peersFileName))) traces.push(peersFileName);
   const [trace] = traces;

@@ -13,17 +13,18 @@ import {
   damagedPath,
   discardState,
   ensureDirectory,
-  logFolder,
+  logDirectory,
   presentState,
   publishState,
   removeOldStates,
   removeUnfinishedStates,
-  type StateFolder,
+  type StateDirectory,
   setAside,
 } from "./directory.ts";
 import { Environment, mapSlackBytes } from "./environment.ts";
 import { asCorruptRecord, CommitFailure, CorruptRecord, StorageError, StorageFailure } from "./errors.ts";
 import { endIn, HighWater } from "./high-water.ts";
+import { InFlightWrites } from "./in-flight-writes.ts";
 import { LmdbTables } from "./lmdb-tables.ts";
 import { checkLogWrite, type LogWrite } from "./log/log-write.ts";
 import { createLog, SegmentedLog } from "./log/segmented-log.ts";
@@ -36,11 +37,10 @@ import { SnapshotSource } from "./snapshot-source.ts";
 import type { LmdbStorageOptions } from "./storage-options.ts";
 import { planTableWrites } from "./table-plan.ts";
 import { checkTableWrites } from "./writes.ts";
-import { WritesUnderWay } from "./writes-under-way.ts";
 
 /** What belongs to the directory, and outlasts each of its states. */
 type Held = { readonly ownership: Ownership; readonly highWater: HighWater };
-type Present = { readonly environment: Environment; readonly state: StateFolder };
+type Present = { readonly environment: Environment; readonly state: StateDirectory };
 type Opened = Present & { readonly log: SegmentedLog; readonly tables: LmdbTables };
 
 /** Implements the node's `Disk`. */
@@ -48,10 +48,10 @@ export class LmdbStorage {
   readonly #options: LmdbStorageOptions;
   readonly #held: Held;
   #environment: Environment;
-  #state: StateFolder;
+  #state: StateDirectory;
   readonly #log: SegmentedLog;
   readonly #tables: LmdbTables;
-  readonly #writes = new WritesUnderWay({ hasFailed: () => this.#failed, onFailed: (error) => this.#fail(error) });
+  readonly #writes = new InFlightWrites({ hasFailed: () => this.#failed, onFailed: (error) => this.#fail(error) });
   #sink: SnapshotSink | undefined;
   /** Settles when no replaced environment is open any more. */
   #retired: Promise<void> = Promise.resolve();
@@ -99,7 +99,7 @@ export class LmdbStorage {
   }
 
   /** Opens one state; returns the damage if it finds any. */
-  static async #tryState(options: LmdbStorageOptions, held: Held, state: StateFolder): Promise<LmdbStorage | Damage> {
+  static async #tryState(options: LmdbStorageOptions, held: Held, state: StateDirectory): Promise<LmdbStorage | Damage> {
     checkLayout(state);
     let storage: LmdbStorage | undefined;
     // What is found before the storage is open is handled here.
@@ -108,7 +108,7 @@ export class LmdbStorage {
     };
     const opened: { close(): Promise<void> }[] = [];
     try {
-      const log = new SegmentedLog(logFolder(state), {
+      const log = new SegmentedLog(logDirectory(state), {
         segmentBytes: options.logSegmentBytes,
         cacheBytesMax: options.logCacheBytesMax,
         cipher: options.cipher,
@@ -280,7 +280,7 @@ export class LmdbStorage {
     const { sink, ...content } = next;
     const folder = await sink.close();
     assert(folder !== undefined, "a complete snapshot has no directory");
-    await createLog(logFolder(folder), { ...content, ...logSettingsOf(this.#options) });
+    await createLog(logDirectory(folder), { ...content, ...logSettingsOf(this.#options) });
     const state = await publishState(this.#options.directory, folder);
     await this.#held.highWater.passed(endIn(state, { segment: 0, sector: 0 }));
     return { state, environment: await Environment.open(state.path, this.#options) };
@@ -293,7 +293,7 @@ export class LmdbStorage {
     this.#state = present.state;
     this.#environment = present.environment;
     this.#fileBytes = 0;
-    const logClosed = this.#log.attach(logFolder(this.#state));
+    const logClosed = this.#log.attach(logDirectory(this.#state));
     this.#tables.attach(this.#environment);
     this.#tellEndOf(lostLog);
     this.#sink = undefined;

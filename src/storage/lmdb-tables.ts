@@ -2,7 +2,7 @@ import { assert } from "../base/assert.ts";
 import { type KeyRange, type TableName, type TableReader, type Tables, tableNames } from "../machine/state/tables.ts";
 import type { Environment, Reading } from "./environment.ts";
 import { asCorruptRecord, CorruptRecord } from "./errors.ts";
-import { checkSeal, decodedIn, encodedIn } from "./records.ts";
+import { decodedIn, encodedIn, verifyChecksum } from "./records.ts";
 import { decodeRow } from "./rows.ts";
 import { isKey } from "./writes.ts";
 
@@ -10,8 +10,8 @@ import { isKey } from "./writes.ts";
 const lowestKey = "\u0000";
 
 /** Rows that are read ahead with one cursor: a page of small rows, or one large value. */
-const portionRowsMax = 128;
-const portionBytesMax = 64 * 1024;
+const rangePageRowsMax = 128;
+const rangePageBytesMax = 64 * 1024;
 
 type RangeOptions = {
   readonly start?: string;
@@ -49,7 +49,7 @@ export class LmdbTables implements TableReader {
       try {
         for (const { key, value } of tables[table].getRange({ start: lowestKey, ...pin })) {
           place = key;
-          checkSeal(value, table, key);
+          verifyChecksum(value, table, key);
           rows += 1;
         }
         // lmdb's types do not say what its statistics hold.
@@ -93,7 +93,7 @@ export class LmdbTables implements TableReader {
         // No cursor is open while the caller handles the rows, and after the last portion nothing is held, so a caller may leave at any
         // time.
         if (complete) reading.end();
-        for (const [key, sealed] of rows) yield [key, this.#unseal(table, key, sealed)];
+        for (const [key, sealed] of rows) yield [key, this.#readRow(table, key, sealed)];
         const last = rows.at(-1);
         if (complete || last === undefined) return;
         rowsLeft -= rows.length;
@@ -113,14 +113,14 @@ export class LmdbTables implements TableReader {
     readonly rowsLeft: number;
   }): { readonly rows: readonly (readonly [key: string, sealed: Uint8Array])[]; readonly complete: boolean } {
     const { environment, reading, table, bounds, rowsLeft } = options;
-    const limit = Math.min(rowsLeft, portionRowsMax);
+    const limit = Math.min(rowsLeft, rangePageRowsMax);
     const rows: [string, Uint8Array][] = [];
     let bytes = 0;
     try {
       for (const { key, value } of environment.tables[table].getRange({ limit, ...bounds, ...reading.pin })) {
         rows.push([key, value]);
         bytes += value.byteLength;
-        if (bytes >= portionBytesMax) return { rows, complete: rows.length === rowsLeft };
+        if (bytes >= rangePageBytesMax) return { rows, complete: rows.length === rowsLeft };
       }
     } catch (error) {
       throw this.#failed(error, table, bounds.start ?? "");
@@ -128,7 +128,7 @@ export class LmdbTables implements TableReader {
     return { rows, complete: rows.length < limit || limit === rowsLeft };
   }
 
-  #unseal<Name extends TableName>(table: Name, key: string, sealed: Uint8Array): Tables[Name] {
+  #readRow<Name extends TableName>(table: Name, key: string, sealed: Uint8Array): Tables[Name] {
     try {
       return this.#decode(table, key, sealed);
     } catch (error) {

@@ -14,13 +14,13 @@ import {
   toTerm,
 } from "../raft/types.ts";
 import type { Cipher } from "../security/encryption/keyring.ts";
-import { beginState, logFolder, publishState, type StateFolder } from "./directory.ts";
+import { beginState, logDirectory, publishState, type StateDirectory } from "./directory.ts";
 import { Environment } from "./environment.ts";
 import { CorruptRecord, StorageError } from "./errors.ts";
 import type { LmdbTables } from "./lmdb-tables.ts";
 import { createLog, type LogSettings } from "./log/segmented-log.ts";
 import { encryptedFormatVersion, formatVersion, type Identity } from "./records.ts";
-import { faultOf } from "./tables-and-log.ts";
+import { findMismatch } from "./tables-and-log.ts";
 
 /** Whose state it is, and where. */
 export type Owner = {
@@ -47,7 +47,7 @@ export function logSettingsOf({ clusterId, nodeId, logSegmentBytes, cipher }: Ow
 export async function createState(
   owner: Owner,
   begin: { readonly hardState: HardState; readonly membership: Membership },
-): Promise<StateFolder> {
+): Promise<StateDirectory> {
   const state = await beginState(owner.directory);
   await (await Environment.open(state.path, owner)).close();
   const base: SnapshotMeta = {
@@ -56,7 +56,7 @@ export async function createState(
     clusterTimeMs: toClusterTimeMs(0),
     membership: begin.membership,
   };
-  await createLog(logFolder(state), { ...logSettingsOf(owner), hardState: begin.hardState, base, entries: [] });
+  await createLog(logDirectory(state), { ...logSettingsOf(owner), hardState: begin.hardState, base, entries: [] });
   return publishState(owner.directory, state);
 }
 
@@ -71,8 +71,8 @@ const startAfresh =
   "and migrates format 2. Start the version of Keyhold that wrote it, or remove this node from its cluster, and add a node with a new id and an empty data directory.";
 
 /** Throws StorageError when a state has no log: format 4 kept it in the tables' file, and only versions that were never released wrote that. */
-export function checkLayout(state: StateFolder): void {
-  if (existsSync(logFolder(state))) return;
+export function checkLayout(state: StateDirectory): void {
+  if (existsSync(logDirectory(state))) return;
   throw new StorageError(
     "unknownFormat",
     `${state.path} has no log directory, so it is incomplete or has an unsupported format; this version reads format ${formatVersion} ${startAfresh}`,
@@ -108,7 +108,7 @@ export function checkIdentity(found: Identity, { directory, clusterId, nodeId, c
 /** Throws CorruptRecord when the tables are damaged, or lack what was cut; StorageError when the log has lost a write that was synced. */
 export function checkTables(owner: Owner, state: { readonly tables: LmdbTables; readonly log: LogReader }): void {
   state.tables.checkAll();
-  const fault = faultOf(state);
+  const fault = findMismatch(state);
   if (fault?.kind === "logBehind") throw beyondRepair(owner, new CorruptRecord("log", "end", fault.why));
   if (fault !== undefined) throw new CorruptRecord("tables", "appliedIndex", fault.why);
 }

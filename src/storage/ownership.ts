@@ -97,7 +97,7 @@ function link(from: string, to: string): boolean {
 }
 
 async function removeIfStale(directory: string, short: string): Promise<void> {
-  await refuseIfAlive(directory, join(short, lockName));
+  await rejectIfAlive(directory, join(short, lockName));
   // Another process may have replaced the dead lock meanwhile: what is moved aside is checked again before it is removed.
   const aside = `${lockName}.${randomBytes(6).toString("hex")}`;
   try {
@@ -107,7 +107,7 @@ async function removeIfStale(directory: string, short: string): Promise<void> {
     throw error;
   }
   try {
-    await refuseIfAlive(directory, join(short, aside));
+    await rejectIfAlive(directory, join(short, aside));
   } catch (error) {
     link(join(directory, aside), join(directory, lockName));
     throw error;
@@ -117,7 +117,7 @@ async function removeIfStale(directory: string, short: string): Promise<void> {
 }
 
 /** Throws `inUse` if a process listens at `path`. */
-function refuseIfAlive(directory: string, path: string): Promise<void> {
+function rejectIfAlive(directory: string, path: string): Promise<void> {
   return new Promise((resolve, reject) => {
     const socket = connect(path);
     let owner = "";

@@ -3,7 +3,7 @@
  */
 import type { TableReader, TableWrite } from "../machine/state/tables.ts";
 import type { HardState, SnapshotMeta } from "../raft/types.ts";
-import { beginState, logFolder, publishState, type StateFolder } from "./directory.ts";
+import { beginState, logDirectory, publishState, type StateDirectory } from "./directory.ts";
 import { Environment } from "./environment.ts";
 import { LmdbTables } from "./lmdb-tables.ts";
 import { createLog } from "./log/segmented-log.ts";
@@ -15,7 +15,7 @@ export class PreparedState {
   /** The rows written so far. */
   readonly tables: TableReader;
   readonly #owner: Owner;
-  readonly #folder: StateFolder;
+  readonly #folder: StateDirectory;
   readonly #environment: Environment;
 
   /** Begins it in the folder of `owner`, which must exist and hold no state. Rejects with NoRoom when the disk is full. */
@@ -24,7 +24,7 @@ export class PreparedState {
     return new PreparedState(owner, folder, await Environment.open(folder.path, owner));
   }
 
-  private constructor(owner: Owner, folder: StateFolder, environment: Environment) {
+  private constructor(owner: Owner, folder: StateDirectory, environment: Environment) {
     this.#owner = owner;
     this.#folder = folder;
     this.#environment = environment;
@@ -43,7 +43,7 @@ export class PreparedState {
     hardState: HardState = { ...firstHardState, currentTerm: base.lastIncludedTerm },
   ): Promise<void> {
     await this.#environment.close();
-    await createLog(logFolder(this.#folder), { ...logSettingsOf(this.#owner), hardState, base, entries: [] });
+    await createLog(logDirectory(this.#folder), { ...logSettingsOf(this.#owner), hardState, base, entries: [] });
     await publishState(this.#owner.directory, this.#folder);
   }
 

@@ -5,14 +5,14 @@
  */
 import { type LostLog, type Membership, toLogIndex } from "../raft/types.ts";
 import { type Damage, writeMarker } from "./damage.ts";
-import { logFolder, type StateFolder } from "./directory.ts";
+import { logDirectory, type StateDirectory } from "./directory.ts";
 import { CorruptRecord } from "./errors.ts";
 import { endIn, type HighWater } from "./high-water.ts";
 import { type Salvaged, salvageLog } from "./log/salvage.ts";
 import { beyondRepair, checkIdentity, createState, type Owner } from "./node-records.ts";
 
 /** The new, empty state, and the log that it has lost. */
-export type Quarantine = { readonly state: StateFolder; readonly lostLog: LostLog };
+export type Quarantine = { readonly state: StateDirectory; readonly lostLog: LostLog };
 
 /**
  * Makes an empty state the present one, in place of `damaged`, which stays where it is. Throws StorageError
@@ -20,7 +20,7 @@ export type Quarantine = { readonly state: StateFolder; readonly lostLog: LostLo
  */
 export async function quarantine(
   owner: Owner & { readonly initialMembership: Membership },
-  { state: damaged, damage }: { readonly state: StateFolder; readonly damage: Damage },
+  { state: damaged, damage }: { readonly state: StateDirectory; readonly damage: Damage },
   highWater: HighWater,
 ): Promise<Quarantine> {
   const { hardState: before, lastIndex, end } = salvage(owner, damaged);
@@ -33,9 +33,9 @@ export async function quarantine(
   return { state: await createState(owner, begin), lostLog };
 }
 
-function salvage(owner: Owner, damaged: StateFolder): Salvaged {
+function salvage(owner: Owner, damaged: StateDirectory): Salvaged {
   try {
-    return salvageLog(logFolder(damaged), (identity) => checkIdentity(identity, owner));
+    return salvageLog(logDirectory(damaged), (identity) => checkIdentity(identity, owner));
   } catch (error) {
     throw error instanceof CorruptRecord ? beyondRepair(owner, error) : error;
   }

@@ -43,7 +43,7 @@ const decoder = new TextDecoder();
  * Seals the records of one write side by side in a few large buffers: LMDB asks for the address of every buffer once,
  * and reads them in place until the write is done, so a sealer is used for one write only.
  */
-export class Sealer {
+export class RecordEncoder {
   readonly #cipher: Cipher | undefined;
   #slab: Buffer = Buffer.alloc(0);
   #used = 0;
@@ -69,7 +69,7 @@ export class Sealer {
       this.#used = 0;
     }
     const sealed = this.#slab.subarray(this.#used, this.#used + size);
-    sealed.writeUInt32BE(crc32(body, placeChecksum(table, key)), 0);
+    sealed.writeUInt32BE(crc32(body, keyChecksum(table, key)), 0);
     sealed.set(body, checksumBytes);
     this.#used += size;
     this.bytes += size;
@@ -91,7 +91,7 @@ export function decodeRecord(body: Uint8Array): unknown {
  * The record in `bytes`. `bytes` may be memory that is about to change: nothing of it is kept. Throws CorruptRecord,
  * naming `table` and `key`, when the checksum or the encoding is wrong.
  */
-export function unseal(bytes: Uint8Array, table: string, key: number | string, cipher?: Cipher): unknown {
+export function decodeChecked(bytes: Uint8Array, table: string, key: number | string, cipher?: Cipher): unknown {
   return decodedIn(encodedIn(bytes, table, key, cipher), { table, key }, decodeRecord);
 }
 
@@ -110,7 +110,7 @@ export function decodedIn<Record>(
 
 /** The record in `bytes`, decrypted and not decoded. Throws CorruptRecord. */
 export function encodedIn(bytes: Uint8Array, table: string, key: number | string, cipher?: Cipher): Uint8Array {
-  const body = checkSeal(bytes, table, key);
+  const body = verifyChecksum(bytes, table, key);
   if (cipher === undefined) return body;
   const plain = cipher.decrypt(body, `${table}/${key}`);
   if (!plain.ok) throw new CorruptRecord(table, key, "it does not decrypt");
@@ -119,12 +119,12 @@ export function encodedIn(bytes: Uint8Array, table: string, key: number | string
 }
 
 /** The sealed record in `bytes`, not decoded and in the same memory; throws CorruptRecord when the checksum is wrong. */
-export function checkSeal(bytes: Uint8Array, table: string, key: number | string): Uint8Array {
+export function verifyChecksum(bytes: Uint8Array, table: string, key: number | string): Uint8Array {
   // Not `byteLength`, which for LMDB's reused buffer is the capacity; `length` is the size of what was read last.
   const size = bytes.length;
   if (size <= checksumBytes) throw new CorruptRecord(table, key, `only ${size} bytes`);
   const body = new Uint8Array(bytes.buffer, bytes.byteOffset + checksumBytes, size - checksumBytes);
-  const found = crc32(body, placeChecksum(table, key));
+  const found = crc32(body, keyChecksum(table, key));
   const stored = new DataView(bytes.buffer, bytes.byteOffset, checksumBytes).getUint32(0);
   if (found !== stored) throw new CorruptRecord(table, key, `the checksum is ${found}, stored ${stored}`);
   return body;
@@ -134,7 +134,7 @@ export function checkSeal(bytes: Uint8Array, table: string, key: number | string
  * The start value of a record's checksum. A row of a table does not contain its key, so the checksum covers it. The number of a chunk is
  * checked by whoever receives it.
  */
-function placeChecksum(table: string, key: number | string): number {
+function keyChecksum(table: string, key: number | string): number {
   return typeof key === "number" ? 0 : crc32(`${table}/${key}`);
 }
 

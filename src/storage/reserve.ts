@@ -87,7 +87,7 @@ export class Reserve {
  * To be called before LMDB opens an environment in `folder`, which no process has open. Makes its table of readers, if it is not
  * there with all its bytes; rejects with NoRoom when it cannot be, or when a new data file would not fit.
  */
-export async function makeRoomToOpen(folder: string): Promise<{ readonly isNew: boolean }> {
+export async function makeSpaceToOpen(folder: string): Promise<{ readonly isNew: boolean }> {
   const lock = join(folder, "lock.mdb");
   // A file that was only extended by its length gets blocks when its memory is written, where an error cannot be reported.
   const found = statSync(lock, { throwIfNoEntry: false });
@@ -119,9 +119,9 @@ async function fillWithZeros(fd: number, file: string, bytes: number): Promise<n
 }
 
 /** Whether an error means that the disk, or this process's quota on it, is full. */
-export function isNoRoom(error: unknown): boolean {
-  return error instanceof NoRoom || noRoomCodes.some((code) => hasCode(error, code));
+export function isOutOfSpace(error: unknown): boolean {
+  return error instanceof NoRoom || outOfSpaceCodes.some((code) => hasCode(error, code));
 }
 
-const noRoomCodes = ["ENOSPC", "EDQUOT", "EFBIG"];
+const outOfSpaceCodes = ["ENOSPC", "EDQUOT", "EFBIG"];
 const writeAt = promisify(write);

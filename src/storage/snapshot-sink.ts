@@ -4,13 +4,13 @@
 import { assert, unreachable } from "../base/assert.ts";
 import { type TableName, tableNames } from "../machine/state/tables.ts";
 import type { SnapshotMeta } from "../raft/types.ts";
-import { beginState, discardState, type StateFolder } from "./directory.ts";
+import { beginState, discardState, type StateDirectory } from "./directory.ts";
 import { Environment } from "./environment.ts";
 import { StorageError } from "./errors.ts";
-import { checkSeal, Sealer, type SnapshotChunk, snapshotChunk, unseal } from "./records.ts";
+import { decodeChecked, RecordEncoder, type SnapshotChunk, snapshotChunk, verifyChecksum } from "./records.ts";
 import type { LmdbStorageOptions } from "./storage-options.ts";
 
-type Staged = { readonly folder: StateFolder; readonly environment: Environment };
+type Staged = { readonly folder: StateDirectory; readonly environment: Environment };
 
 /** One snapshot that is being received. */
 export class SnapshotSink {
@@ -72,7 +72,7 @@ export class SnapshotSink {
   }
 
   /** Closes the environment, and returns its directory if one was created. */
-  async close(): Promise<StateFolder | undefined> {
+  async close(): Promise<StateDirectory | undefined> {
     const staged = await this.#staged?.catch(() => undefined);
     await staged?.environment.close();
     return staged?.folder;
@@ -84,9 +84,9 @@ export class SnapshotSink {
     assert(this.#staged !== undefined, "rows before the head");
     const { environment } = await this.#staged;
     const { cipher } = environment;
-    const sealer = new Sealer(cipher);
+    const sealer = new RecordEncoder(cipher);
     const stored = rows.map(([key, sealed]) => {
-      const encoded = checkSeal(sealed, name, key);
+      const encoded = verifyChecksum(sealed, name, key);
       return [key, cipher === undefined ? sealed : sealer.sealEncoded(encoded, name, key)] as const;
     });
     this.#rows += rows.length;
@@ -97,7 +97,7 @@ export class SnapshotSink {
 
   #parse(bytes: Uint8Array, sequence: number): SnapshotChunk {
     try {
-      return snapshotChunk(unseal(bytes, "snapshot", sequence));
+      return snapshotChunk(decodeChecked(bytes, "snapshot", sequence));
     } catch (cause) {
       throw bad(sequence, cause instanceof Error ? cause.message : String(cause), cause);
     }

@@ -8,11 +8,11 @@ import { type TableName, tableNames } from "../machine/state/tables.ts";
 import type { SnapshotMeta } from "../raft/types.ts";
 import type { Environment } from "./environment.ts";
 import { asCorruptRecord } from "./errors.ts";
-import { encodedIn, Sealer, type SnapshotChunk } from "./records.ts";
+import { encodedIn, RecordEncoder, type SnapshotChunk } from "./records.ts";
 import type { TablesFormat } from "./rows.ts";
 
 /** Where a chunk starts: at the row after `after` of a table; before the head, and after the last table, no row is. */
-type Place =
+type ReadPosition =
   | { readonly kind: "head" }
   | { readonly kind: "rows"; readonly table: number; readonly after: string; readonly rows: number }
   | { readonly kind: "end"; readonly rows: number };
@@ -36,7 +36,7 @@ export class SnapshotSource {
   readonly #options: SnapshotSourceOptions;
   readonly #environment: Environment;
   readonly #pin: Environment["pin"];
-  readonly #places: Place[] = [{ kind: "head" }];
+  readonly #places: ReadPosition[] = [{ kind: "head" }];
   #closed = false;
   #givenUpBecause: string | undefined;
 
@@ -61,7 +61,7 @@ export class SnapshotSource {
     if (sequence === this.#places.length) return null;
     const { chunk, next } = this.#checkedChunk(at(this.#places, sequence));
     if (sequence + 1 === this.#places.length && next !== undefined) this.#places.push(next);
-    return new Sealer().seal(chunk, "snapshot", sequence);
+    return new RecordEncoder().seal(chunk, "snapshot", sequence);
   }
 
   get closed(): boolean {
@@ -82,7 +82,7 @@ export class SnapshotSource {
     this.#environment.release();
   }
 
-  #checkedChunk(place: Place): { readonly chunk: SnapshotChunk; readonly next: Place | undefined } {
+  #checkedChunk(place: ReadPosition): { readonly chunk: SnapshotChunk; readonly next: ReadPosition | undefined } {
     try {
       return this.#chunk(place);
     } catch (error) {
@@ -92,7 +92,7 @@ export class SnapshotSource {
     }
   }
 
-  #chunk(place: Place): { readonly chunk: SnapshotChunk; readonly next: Place | undefined } {
+  #chunk(place: ReadPosition): { readonly chunk: SnapshotChunk; readonly next: ReadPosition | undefined } {
     if (place.kind === "head") {
       const { clusterId, formatVersion, meta } = this.#options;
       return { chunk: { kind: "head", formatVersion, clusterId, meta }, next: this.#placeFrom({ table: 0, after: "", rows: 0 }) };
@@ -101,7 +101,7 @@ export class SnapshotSource {
     const table = at(tableNames, place.table);
     const rows: [string, Uint8Array][] = [];
     const { cipher } = this.#environment;
-    const sealer = new Sealer();
+    const sealer = new RecordEncoder();
     let bytes = 0;
     for (const [key, sealed] of this.#rows(table, place.after)) {
       const encoded = encodedIn(sealed, table, key, cipher);
@@ -117,7 +117,7 @@ export class SnapshotSource {
   }
 
   /** The first place at or after the given one where there is something to read. */
-  #placeFrom(start: { readonly table: number; readonly after: string; readonly rows: number }): Place {
+  #placeFrom(start: { readonly table: number; readonly after: string; readonly rows: number }): ReadPosition {
     let { table, after } = start;
     for (; table < tableNames.length; table++) {
       for (const _ of this.#rows(at(tableNames, table), after)) return { kind: "rows", table, after, rows: start.rows };

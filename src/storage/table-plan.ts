@@ -2,7 +2,7 @@ import { setImmediate as nextIteration } from "node:timers/promises";
 import type { TableName, TableWrite } from "../machine/state/tables.ts";
 import type { Environment } from "./environment.ts";
 import type { PlannedWrite } from "./planned-write.ts";
-import { Sealer } from "./records.ts";
+import { RecordEncoder } from "./records.ts";
 import { encodeRow, requestOrderWrite, tablesFormatOf } from "./rows.ts";
 
 /** Rows, and bytes of them, that are encoded in one event-loop iteration: about 2 ms. */
@@ -17,7 +17,7 @@ const rowsPerList = 16;
  */
 export async function planTableWrites(environment: Environment, writes: readonly TableWrite[]): Promise<PlannedWrite<TableName>> {
   const plan = environment.plan();
-  const sealer = new Sealer(environment.cipher);
+  const sealer = new RecordEncoder(environment.cipher);
   const meta = writes.find((write) => write.table === "meta")?.record;
   const format = meta === undefined ? 9 : tablesFormatOf(meta);
   const add = ({ table, key, record }: TableWrite): void => {

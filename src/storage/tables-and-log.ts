@@ -10,10 +10,16 @@ import type { LogReader } from "../raft/types.ts";
  * What is wrong with a state. `tablesBehind`: they lack entries that were cut. `logBehind`: it ends before what was applied, so it has lost
  * a write that was synced, and with it perhaps a vote.
  */
-export type StateFault = { readonly kind: "tablesBehind" | "logBehind"; readonly why: string };
+export type StateMismatch = { readonly kind: "tablesBehind" | "logBehind"; readonly why: string };
 
 /** Undefined when the tables can be brought up to the end of the log. */
-export function faultOf({ tables, log }: { readonly tables: TableReader; readonly log: LogReader }): StateFault | undefined {
+export function findMismatch({
+  tables,
+  log,
+}: {
+  readonly tables: TableReader;
+  readonly log: LogReader;
+}): StateMismatch | undefined {
   const { appliedIndex, appliedTerm } = readMeta(tables);
   if (appliedIndex > log.lastIndex) {
     return { kind: "logBehind", why: `it ends at ${log.lastIndex}, and entries up to ${appliedIndex} were applied` };

@@ -15,7 +15,7 @@ import {
   takeEnd,
   takeInteger,
   takeText,
-  textRoom,
+  textSizeMax,
   writtenBytes,
 } from "../base/byte-cursor.ts";
 import { isNodeId, type NodeId } from "../raft/types.ts";
@@ -28,14 +28,14 @@ const reportKind = 255;
 export const reportedMax = 256;
 /** An incarnation without its strings: two numbers and the length of a list. */
 const fixedBytesMin = 3;
-const fixedRoom = fixedBytesMin * integerBytesMax;
+const fixedSizeMax = fixedBytesMin * integerBytesMax;
 
 /** Encodes a whole frame with its header. */
 export function encodeReport(starts: ReadonlyMap<NodeId, Incarnation>): Buffer {
   const reported = [...starts].slice(0, reportedMax);
   const room = reported.reduce(
     (sum, [id, { instanceId, runId, ancestors }]) =>
-      [id, instanceId, runId, ...ancestors].reduce((room, text) => room + textRoom(text), sum + fixedRoom),
+      [id, instanceId, runId, ...ancestors].reduce((room, text) => room + textSizeMax(text), sum + fixedSizeMax),
     2 + integerBytesMax,
   );
   const writer = createWriter(frameHeaderBytes + room);

@@ -111,7 +111,7 @@ const lingerMsMax = 200;
  */
 const reportTicks = 2 * intervalsPerTimeout;
 
-const refuseChunk: OnSnapshotChunk = () => Promise.resolve({ kind: "refused", reason: "this node does not accept snapshots" });
+const rejectChunk: OnSnapshotChunk = () => Promise.resolve({ kind: "refused", reason: "this node does not accept snapshots" });
 
 /** Ordered, lossy delivery between the nodes of one cluster. */
 export class HttpTransport implements AsyncDisposable {
@@ -172,7 +172,7 @@ export class HttpTransport implements AsyncDisposable {
         transport.#outgoing.get(peer)?.peerStalled();
         options.onStalled?.(peer);
       },
-      onSnapshotChunk: options.onSnapshotChunk ?? refuseChunk,
+      onSnapshotChunk: options.onSnapshotChunk ?? rejectChunk,
       isRemoved: options.isRemoved ?? (() => false),
       admit: (incarnation, other) => transport.#admit(incarnation, other),
       onGenesis: options.onGenesis ?? (() => undefined),

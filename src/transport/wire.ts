@@ -21,12 +21,12 @@ import {
   takeFlag,
   takeInteger,
   takeText,
-  textRoom,
+  textSizeMax,
   writtenBytes,
 } from "../base/byte-cursor.ts";
 import {
-  entriesRoom,
-  proposalsRoom,
+  entriesSizeMax,
+  proposalsSizeMax,
   putEntries,
   putNodeId,
   putProposals,
@@ -37,7 +37,7 @@ import {
   takeProposals,
   takeTerm,
 } from "../codec/entry-codec.ts";
-import type { Message, NodeId, RefusalReason, Term } from "../raft/types.ts";
+import type { Message, NodeId, RejectionReason, Term } from "../raft/types.ts";
 import { finishFrame, frameHeaderBytes } from "./frame.ts";
 
 type Kind = Message["kind"];
@@ -62,7 +62,7 @@ const kinds = [
   "proposeBarrier",
   "proposeBarrierReached",
 ] as const satisfies readonly Kind[];
-const reasons = ["noLeader", "leadershipTransfer", "uncommittedLimit", "applyLag"] as const satisfies readonly RefusalReason[];
+const reasons = ["noLeader", "leadershipTransfer", "uncommittedLimit", "applyLag"] as const satisfies readonly RejectionReason[];
 
 // Records, so that the compiler reports a kind or reason that is missing in the lists above.
 const kindCodes = Object.fromEntries(kinds.map((kind, code) => [kind, code])) as Record<
@@ -72,7 +72,7 @@ const kindCodes = Object.fromEntries(kinds.map((kind, code) => [kind, code])) as
 const reasonCodes = Object.fromEntries(reasons.map((reason, code) => [reason, code])) as Record<
   (typeof reasons)[number],
   number
-> satisfies Record<RefusalReason, number>;
+> satisfies Record<RejectionReason, number>;
 
 /** Returns a complete frame. Throws InvariantViolation for a message that no node may send. */
 export function encodeMessage(message: Message): Buffer {
@@ -88,17 +88,17 @@ export function encodeMessage(message: Message): Buffer {
 
 /** An upper limit on the encoded size. */
 function encodedBytesMax(message: Message): number {
-  const fixed = 2 + textRoom(message.from) + textRoom(message.to) + 5 * integerBytesMax;
+  const fixed = 2 + textSizeMax(message.from) + textSizeMax(message.to) + 5 * integerBytesMax;
   switch (message.kind) {
     case "appendEntries":
-      return fixed + entriesRoom(message.entries);
+      return fixed + entriesSizeMax(message.entries);
     case "proposeRequest":
-      return fixed + proposalsRoom(message.proposals);
+      return fixed + proposalsSizeMax(message.proposals);
     case "proposeBarrier":
     case "proposeBarrierReached":
-      return fixed + textRoom(message.runId);
+      return fixed + textSizeMax(message.runId);
     case "proposeRefused":
-      return fixed + textRoom(message.runId) + integerBytesMax * message.sequences.length;
+      return fixed + textSizeMax(message.runId) + integerBytesMax * message.sequences.length;
     case "preVoteRequest":
     case "preVoteResponse":
     case "voteRequest":
@@ -261,7 +261,7 @@ function takePastTerm(reader: ByteReader, own: Term): Term {
   return term;
 }
 
-function takeReason(reader: ByteReader): RefusalReason {
+function takeReason(reader: ByteReader): RejectionReason {
   const code = takeByte(reader);
   const reason = reasons[code];
   if (reason === undefined) throw new MalformedBytes(`rejection reason ${code}`);

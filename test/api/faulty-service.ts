@@ -8,8 +8,8 @@ import type {
   NodeStatus,
   ServiceError,
   Watch,
+  WatchOpenError,
   WatchOptions,
-  WatchRefusal,
 } from "../../src/service/service.ts";
 import { testLimits } from "./limits.ts";
 
@@ -20,7 +20,7 @@ export type Fault = ServiceError | Error;
 export class FaultyService implements KeyholdService {
   readonly #service: KeyholdService;
   #faults: Fault[] = [];
-  #watchFaults: WatchRefusal[] = [];
+  #watchFaults: WatchOpenError[] = [];
   #readFaults: Error[] = [];
   #changeEnds: MembershipResult[] = [];
   #transferEnds: LeadershipTransferResult[] = [];
@@ -37,7 +37,7 @@ export class FaultyService implements KeyholdService {
   }
 
   /** The next `openWatch` fails. */
-  refuseNextWatch(refusal: WatchRefusal): void {
+  refuseNextWatch(refusal: WatchOpenError): void {
     this.#watchFaults.push(refusal);
   }
 
@@ -109,7 +109,7 @@ export class FaultyService implements KeyholdService {
     return end === undefined ? this.#service.transferLeadership(to, options) : Promise.resolve(end);
   };
 
-  openWatch(options: WatchOptions): Result<Watch, WatchRefusal> {
+  openWatch(options: WatchOptions): Result<Watch, WatchOpenError> {
     const refusal = this.#watchFaults.shift();
     if (refusal !== undefined) return err(refusal);
     const opened = this.#service.openWatch(options);

@@ -3,7 +3,7 @@ import { recordsIn } from "../../src/bootstrap/directory-records.ts";
 import { createPeerChecker, type PeerCheckerOptions } from "../../src/bootstrap/peer-checker.ts";
 import { type NodeId, toNodeId } from "../../src/raft/types.ts";
 import { readPeersFile, writePeersFile } from "../../src/storage/peers-file.ts";
-import { temporaryFolder } from "../storage/temporary-folder.ts";
+import { temporaryDirectory } from "../storage/temporary-directory.ts";
 
 const [n1, n2, n3, n4] = [toNodeId("n1"), toNodeId("n2"), toNodeId("n3"), toNodeId("n4")];
 const alone = { alive: false, heardMs: 0 };
@@ -33,7 +33,7 @@ function keeperIn(directory: string, options: Partial<PeerCheckerOptions> = {}) 
 
 describe("a node without a record of a peer", () => {
   test("accepts the original after an old copy has connected first, and then rejects the copy", () => {
-    const { admit, starts } = keeperIn(temporaryFolder());
+    const { admit, starts } = keeperIn(temporaryDirectory());
     const [original, copy] = [incarnation(n3, 7), incarnation(n3, 7, "copy")];
     expect(admit(copy, alone)).toEqual(accepted);
     starts.receive(copy, []);
@@ -45,23 +45,23 @@ describe("a node without a record of a peer", () => {
   });
 
   test("stores the peer once another member has reported, even if that one knows nothing", () => {
-    const { starts } = keeperIn(temporaryFolder());
+    const { starts } = keeperIn(temporaryDirectory());
     starts.receive(witness, []);
     starts.receive(incarnation(n3, 7), []);
     expect(starts.known().get(n3)?.runId).toBe("run7");
   });
 
   test("stores a first incarnation at once, and so the only other member", () => {
-    const ofThree = keeperIn(temporaryFolder()).starts;
+    const ofThree = keeperIn(temporaryDirectory()).starts;
     ofThree.receive(incarnation(n3, 1), []);
-    const ofTwo = keeperIn(temporaryFolder(), { memberIds: () => [n1, n3] }).starts;
+    const ofTwo = keeperIn(temporaryDirectory(), { memberIds: () => [n1, n3] }).starts;
     ofTwo.receive(incarnation(n3, 7), []);
     expect([ofThree.known().get(n3)?.runId, ofTwo.known().get(n3)?.runId]).toEqual(["run1", "run7"]);
   });
 
   test("accepts a node that it does not know as a member, and stores it once it is one", () => {
     const members = [n1, n2, n3];
-    const { admit, starts } = keeperIn(temporaryFolder(), { memberIds: () => members });
+    const { admit, starts } = keeperIn(temporaryDirectory(), { memberIds: () => members });
     starts.receive(witness, []);
     expect(admit(incarnation(n4, 2), alone)).toEqual(accepted);
     starts.receive(incarnation(n4, 2), []);
@@ -72,7 +72,7 @@ describe("a node without a record of a peer", () => {
   });
 
   test("stops neither of two live processes", () => {
-    const { admit, starts } = keeperIn(temporaryFolder(), { peerTimeoutMs: 0 });
+    const { admit, starts } = keeperIn(temporaryDirectory(), { peerTimeoutMs: 0 });
     const beside = { alive: true, heardMs: 0 };
     expect(admit(incarnation(n3, 9), beside)).toMatchObject({ forGood: false, code: "start_duplicate" });
     starts.receive(witness, [incarnation(n3, 8)]);
@@ -82,7 +82,7 @@ describe("a node without a record of a peer", () => {
 
 describe("a member's report", () => {
   test("survives a restart, and earlier or diverged incarnations are rejected from then on", () => {
-    const directory = temporaryFolder();
+    const directory = temporaryDirectory();
     keeperIn(directory).starts.receive(witness, [incarnation(n3, 7)]);
     const check = (start: number, runId?: string) => keeperIn(directory).admit(incarnation(n3, start, runId), alone);
     expect(check(6)).toMatchObject({ forGood: true, code: "start_outdated" });
@@ -92,7 +92,7 @@ describe("a member's report", () => {
   });
 
   test("changes nothing when it is known, older, or about another data directory", () => {
-    const { starts } = keeperIn(temporaryFolder());
+    const { starts } = keeperIn(temporaryDirectory());
     starts.receive(witness, [incarnation(n3, 7)]);
     const before = starts.known();
     const other = { ...incarnation(n3, 9), instanceId: "another" };
@@ -101,14 +101,14 @@ describe("a member's report", () => {
   });
 
   test("is ignored when it comes from a non-member or is about one", () => {
-    const { starts } = keeperIn(temporaryFolder());
+    const { starts } = keeperIn(temporaryDirectory());
     expect(starts.receive(incarnation(n4, 1), [incarnation(n3, 7)])).toEqual([]);
     expect(starts.receive(witness, [incarnation(n4, 7)])).toEqual([]);
   });
 
   test("stops this node only when it names a later incarnation of its own data directory", () => {
     const outdated: string[] = [];
-    const { starts } = keeperIn(temporaryFolder(), { onOutdated: (by, detail) => outdated.push(`${by}: ${detail}`) });
+    const { starts } = keeperIn(temporaryDirectory(), { onOutdated: (by, detail) => outdated.push(`${by}: ${detail}`) });
     starts.receive(witness, [incarnation(n1, 5), incarnation(n1, 4), { ...incarnation(n1, 9), instanceId: "another" }]);
     expect(outdated).toEqual([]);
     starts.receive(witness, [incarnation(n1, 6)]);
@@ -117,7 +117,7 @@ describe("a member's report", () => {
 });
 
 test("a PEERS file of release 0.1 keeps its records, without the one under the node's own id", () => {
-  const directory = temporaryFolder();
+  const directory = temporaryDirectory();
   const records = [incarnation(n1, 2), incarnation(n3, 7)].map(
     ({ nodeId, ...start }) => [nodeId, { ...start, vouched: false }] as const,
   );

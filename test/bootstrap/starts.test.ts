@@ -9,7 +9,7 @@ import { IncarnationRegister, type PeerContext } from "../../src/bootstrap/incar
 import { type NodeId, toNodeId } from "../../src/raft/types.ts";
 import { historyLengthMax, withIncarnation } from "../../src/storage/incarnation-history.ts";
 import type { Incarnation, PeerIncarnation } from "../../src/transport/incarnation.ts";
-import { LineOfRuns } from "./line-of-runs.ts";
+import { LineOfRuns } from "./incarnation-history.ts";
 
 const n2 = toNodeId("n2");
 const calm: PeerContext = { alive: false, instanceId: "folder", heardMs: 0 };

@@ -11,11 +11,11 @@ import { keyringOf, newKey } from "../../src/security/encryption/keyring.ts";
 import { keyhold } from "../cli/command.ts";
 import { privateValue } from "../logged-secrets.ts";
 import { filesWith } from "../storage/files-with.ts";
-import { temporaryFolder } from "../storage/temporary-folder.ts";
+import { temporaryDirectory } from "../storage/temporary-directory.ts";
 import { TestCluster } from "./test-cluster.ts";
 
 test("no value reaches a disk in plaintext, and none is lost in a key rotation", async () => {
-  const directory = temporaryFolder();
+  const directory = temporaryDirectory();
   const [keyFile, saved] = [join(directory, "master.key"), join(directory, "saved")];
   const setKeys = (...keys: readonly Buffer[]) =>
     writeFileSync(keyFile, keys.map((key) => key.toString("hex")).join("\n"), { mode: 0o600 });

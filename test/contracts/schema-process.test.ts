@@ -6,7 +6,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { SchemaProcess } from "../../src/schemas/schema-process.ts";
 import { LmdbStorage } from "../../src/storage/lmdb-storage.ts";
 import { optionsFor } from "../storage/storage-options.ts";
-import { temporaryFolder } from "../storage/temporary-folder.ts";
+import { temporaryDirectory } from "../storage/temporary-directory.ts";
 
 const endless = ['{"pattern":"^(a+)+$"}', [Buffer.from(`"${"a".repeat(60)}!"`)]] as const;
 
@@ -27,7 +27,7 @@ async function started() {
 test.runIf(process.platform === "linux")(
   "it holds neither a data file nor the working directory, and keeps its memory out of core dumps",
   async () => {
-    const directory = temporaryFolder();
+    const directory = temporaryDirectory();
     await using _storage = await LmdbStorage.open(optionsFor(directory));
     const { child } = await started();
     const held = spawnSync("ls", ["-l", `/proc/${child.pid}/fd`], { encoding: "utf8" }).stdout;

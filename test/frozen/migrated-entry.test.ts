@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { createReader, createWriter, writtenBytes } from "../../src/base/byte-cursor.ts";
-import { entriesRoom, putEntries, takeEntries } from "../../src/codec/entry-codec.ts";
+import { entriesSizeMax, putEntries, takeEntries } from "../../src/codec/entry-codec.ts";
 import { decodeTableWrites, encodeTableWrites } from "../../src/codec/table-writes-codec.ts";
 import { MalformedCommand } from "../../src/machine/commands/fields.ts";
 import { type Entry, toClusterTimeMs, toLogIndex, toTerm } from "../../src/raft/types.ts";
@@ -10,7 +10,7 @@ const place = { prevLogIndex: toLogIndex(0), prevLogTerm: toTerm(0), term: toTer
 const head = { index: toLogIndex(1), term: toTerm(1), clusterTimeMs: toClusterTimeMs(2), wallTimeMs: 0 };
 
 function bytesOf(entry: Entry): Buffer {
-  const writer = createWriter(entriesRoom([entry]));
+  const writer = createWriter(entriesSizeMax([entry]));
   putEntries(writer, [entry], place);
   return Buffer.from(writtenBytes(writer));
 }

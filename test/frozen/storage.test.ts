@@ -15,9 +15,9 @@ import { type IdentityRecord, readIdentity, writeIdentity } from "../../src/stor
 import { encodeRecord, isWhole, type LogRecord, readContent, readHead } from "../../src/storage/log/record.ts";
 import { encodeSegmentHead, Segment } from "../../src/storage/log/segment.ts";
 import { readPeersFile, writePeersFile } from "../../src/storage/peers-file.ts";
-import { formatVersion, Sealer, type SnapshotChunk, snapshotChunk, unseal } from "../../src/storage/records.ts";
+import { decodeChecked, formatVersion, RecordEncoder, type SnapshotChunk, snapshotChunk } from "../../src/storage/records.ts";
 import { decodeRow, encodeRow } from "../../src/storage/rows.ts";
-import { temporaryFolder } from "../storage/temporary-folder.ts";
+import { temporaryDirectory } from "../storage/temporary-directory.ts";
 import { bytesOf, expectFrozen } from "./frozen.ts";
 import { frozenStorage } from "./storage-bytes.ts";
 
@@ -86,7 +86,7 @@ test("the first sector of a segment has its frozen bytes", () => {
   const bytes = encodeSegmentHead({ number: 2, sectors: 2, identity, id: new Uint8Array(16).fill(5) });
   const end = bytes.findLastIndex((byte) => byte !== 0) + 1;
   expectFrozen(bytes.subarray(0, end), frozen.toString("hex"), raiseFormat);
-  const folder = temporaryFolder();
+  const folder = temporaryDirectory();
   writeFileSync(join(folder, "00000002.log"), Buffer.concat([frozen, Buffer.alloc(1024 - frozen.byteLength)]));
   const segment = new Segment(folder, 2);
   expect([segment.identity, segment.sectors]).toEqual([identity, 2]);
@@ -189,8 +189,8 @@ describe("a row of the machine has its frozen bytes", () => {
   for (const [table, row] of Object.entries(rows)) {
     test(table, () => {
       const frozen = frozenStorage[`row ${table}`];
-      expectFrozen(new Sealer().seal(row, table, "key"), frozen, raiseFormat);
-      const read = unseal(bytesOf(frozen), table, "key");
+      expectFrozen(new RecordEncoder().seal(row, table, "key"), frozen, raiseFormat);
+      const read = decodeChecked(bytesOf(frozen), table, "key");
       const hasValue = table === "config" || table === "history";
       expect(hasValue ? { ...config, value: expect.anything() } : row).toEqual(hasValue ? { ...(read as object) } : read);
     });
@@ -229,14 +229,14 @@ describe("a packed row of format 10 has its frozen bytes", () => {
 describe("a chunk of a snapshot has its frozen bytes", () => {
   const chunks: readonly SnapshotChunk[] = [
     { kind: "head", formatVersion, clusterId: "c", meta: base },
-    { kind: "rows", table: "deadlines", rows: [["key", new Sealer().seal(true, "deadlines", "key")]] },
+    { kind: "rows", table: "deadlines", rows: [["key", new RecordEncoder().seal(true, "deadlines", "key")]] },
     { kind: "end", rows: 1 },
   ];
   for (const [sequence, chunk] of chunks.entries()) {
     test(chunk.kind, () => {
       const frozen = frozenStorage[`chunk ${chunk.kind}`];
-      expectFrozen(new Sealer().seal(chunk, "snapshot", sequence), frozen, raiseFormat);
-      expect(snapshotChunk(unseal(bytesOf(frozen), "snapshot", sequence)).kind).toBe(chunk.kind);
+      expectFrozen(new RecordEncoder().seal(chunk, "snapshot", sequence), frozen, raiseFormat);
+      expect(snapshotChunk(decodeChecked(bytesOf(frozen), "snapshot", sequence)).kind).toBe(chunk.kind);
     });
   }
 });
@@ -255,7 +255,7 @@ describe("a file beside LMDB has its frozen bytes", () => {
   for (const record of records) {
     const { kind } = record.standing;
     test(`IDENTITY ${kind}`, () => {
-      const directory = temporaryFolder();
+      const directory = temporaryDirectory();
       writeIdentity(directory, record);
       const frozen = frozenStorage[`IDENTITY ${kind}`];
       expectFrozen(readFileSync(join(directory, "IDENTITY"), "utf8"), frozen, raiseSealed);
@@ -267,7 +267,7 @@ describe("a file beside LMDB has its frozen bytes", () => {
   }
 
   test("PEERS", () => {
-    const directory = temporaryFolder();
+    const directory = temporaryDirectory();
     const starts = new Map([
       [n2, { instanceId: "other", start: 3, runId: "run", ancestors: ["before"], forgotten: 1, vouched: true }],
     ]);

@@ -8,7 +8,7 @@ import { readChanges } from "../../src/machine/config/change-log.ts";
 import type { PastVersion } from "../../src/machine/config/history.ts";
 import { historyBytesMax } from "../../src/machine/limits.ts";
 import type { Policy } from "../../src/machine/policies.ts";
-import type { Page, QueryRefusal } from "../../src/machine/query.ts";
+import type { Page, QueryError } from "../../src/machine/query.ts";
 import { readMeta, writeInitialState } from "../../src/machine/state/meta.ts";
 import { type Revision, toRevision } from "../../src/machine/types.ts";
 import { toNodeId } from "../../src/raft/types.ts";
@@ -44,7 +44,7 @@ function historyOf(key: string, fixture = machine): readonly string[] {
   const values: string[] = [];
   let before: Revision | null = null;
   do {
-    const page: Result<Page<PastVersion>, QueryRefusal> = answer(fixture.tables, {
+    const page: Result<Page<PastVersion>, QueryError> = answer(fixture.tables, {
       kind: "configHistory",
       key,
       before,

@@ -5,7 +5,7 @@ import { at } from "../../src/base/at.ts";
 import { type Applied, type AppliedEntry, applyEntries } from "../../src/machine/apply.ts";
 import type { PrincipalCaller } from "../../src/machine/caller.ts";
 import type { Change, ChangeBatch } from "../../src/machine/change.ts";
-import type { Answers, CommandBody, Condition, OutcomeOf, Precondition, RangeDelete } from "../../src/machine/command.ts";
+import type { CommandBody, CommandResults, Condition, OutcomeOf, Precondition, RangeDelete } from "../../src/machine/command.ts";
 import { readMeta } from "../../src/machine/state/meta.ts";
 import type { TableWriter } from "../../src/machine/state/tables.ts";
 import { type LeaseId, parseLeaseId, type RolloutPlan, toFence, toRevision, toTicket } from "../../src/machine/types.ts";
@@ -140,7 +140,7 @@ export class MachineFixture {
   }
 
   /** As `run`, for a body that must succeed. */
-  do<Body extends CommandBody>(body: Body): Answers[Body["kind"]] {
+  do<Body extends CommandBody>(body: Body): CommandResults[Body["kind"]] {
     const outcome = this.run(body);
     if (!outcome.ok) throw new Error(`${body.kind} was refused: ${JSON.stringify(outcome.error)}`);
     return outcome.value;

@@ -4,13 +4,13 @@
  */
 import { err, ok } from "../../src/base/result.ts";
 import type { Grant, PrincipalCaller, ResourceKind, Verb } from "../../src/machine/caller.ts";
-import type { CommandBody, Outcome, Refusal } from "../../src/machine/command.ts";
+import type { CommandBody, CommandError, Outcome } from "../../src/machine/command.ts";
 
 type Token = Omit<Extract<CommandBody, { readonly kind: "tokenCreate" }>, "kind">;
 /** What is done to one thing, or to all whose names begin with the name; the name is empty where things have none. */
 type Deed = { readonly verb: Verb; readonly kind: ResourceKind; readonly name: string; readonly toAll?: true };
 /** Why a command is refused before it is run. */
-type Denial = Extract<Refusal, { readonly kind: "unauthenticated" | "permissionDenied" }>;
+type Denial = Extract<CommandError, { readonly kind: "unauthenticated" | "permissionDenied" }>;
 
 /** All that a command may do that takes a right. */
 function deedsOf(body: CommandBody): readonly Deed[] {

@@ -1,7 +1,7 @@
 /**
  * This file names what the naive model keeps: plain objects in arrays.
  */
-import type { CommandBody, Condition, Precondition, Refusal } from "../../src/machine/command.ts";
+import type { CommandBody, CommandError, Condition, Precondition } from "../../src/machine/command.ts";
 import {
   type ConfigRecord,
   type LeaseEnding,
@@ -81,7 +81,7 @@ export function firstDue(model: {
 }
 
 /** What the request of a waiter is told in the end. */
-export function refusalOf(reason: WaitEnd, ticket: Ticket, leaseId: LeaseId): Refusal {
+export function refusalOf(reason: WaitEnd, ticket: Ticket, leaseId: LeaseId): CommandError {
   const refusals = {
     cancelled: { kind: "waitCancelled", ticket },
     waitTimeout: { kind: "waitTimeout", ticket },
@@ -94,7 +94,7 @@ export function refusalOf(reason: WaitEnd, ticket: Ticket, leaseId: LeaseId): Re
 export function heldBy(
   holder: Hold & { readonly grantedAtWallMs: number },
   lock: { readonly remainingMs: number; readonly queueLength: number; readonly delayed?: true; readonly name?: string },
-): Refusal {
+): CommandError {
   const { name: _, fence, ticket, limit, ...rest } = holder;
   const shown = {
     ...{ fence: toFence(fence), ticket: ticket === null ? null : toTicket(ticket), ...rest },
@@ -152,7 +152,7 @@ export function versionOf(
 }
 
 /** What a precondition that does not hold is refused with. */
-export function mismatch(body: { readonly precondition: Precondition }, old: ConfigRecord | undefined): Refusal | undefined {
+export function mismatch(body: { readonly precondition: Precondition }, old: ConfigRecord | undefined): CommandError | undefined {
   const wanted = body.precondition;
   const wrong =
     (wanted.kind === "absent" && old !== undefined) ||

@@ -2,7 +2,7 @@
  * This file says naively what policies allow and how much history stays: all keys are counted anew for each write, and the end of history is one
  * formula. The naive model and the simulator both judge by it.
  */
-import type { CommandBody, Refusal } from "../../src/machine/command.ts";
+import type { CommandBody, CommandError } from "../../src/machine/command.ts";
 import { compactedPerEntryMax, pinMs, revisionsKeptMax, revisionsPinnedMax } from "../../src/machine/limits.ts";
 import type { Policy } from "../../src/machine/policies.ts";
 import { deletionType } from "../../src/machine/rule-keys.ts";
@@ -18,7 +18,7 @@ export type Wanted = {
 const textOf = (value: Uint8Array) => Buffer.from(value).toString();
 
 /** Why the policies among `keys`, which are in the order in which they were written, refuse writes that `principal` makes together. */
-export function breachOf(keys: readonly Key[], wanted: readonly Wanted[], principal: string | null): Refusal | undefined {
+export function breachOf(keys: readonly Key[], wanted: readonly Wanted[], principal: string | null): CommandError | undefined {
   const kept = keys.filter(({ key }) => wanted.every((one) => one.key !== key));
   const after = [...kept, ...wanted.flatMap(({ key, version }) => (version === undefined ? [] : [{ key, record: version }]))];
   for (const { prefix, policy } of policiesIn(keys)) {

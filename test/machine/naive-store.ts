@@ -5,7 +5,7 @@
 import { err, ok } from "../../src/base/result.ts";
 import type { PrincipalCaller } from "../../src/machine/caller.ts";
 import type { Change } from "../../src/machine/change.ts";
-import type { Outcome, Refusal } from "../../src/machine/command.ts";
+import type { CommandError, Outcome } from "../../src/machine/command.ts";
 import { type ConfigRecord, type LeaseId, type Revision, toFence, toRevision } from "../../src/machine/types.ts";
 import { NaiveIdentity } from "./naive-identity.ts";
 import type { Body, Hold, Key, Lease, Version } from "./naive-records.ts";
@@ -53,7 +53,7 @@ export abstract class NaiveStore {
     return this.leases.some(({ id, ending, deadlineMs }) => id === leaseId && ending === null && deadlineMs <= this.nowMs);
   }
 
-  #unguarded({ guard }: Pick<Body<"configPut">, "guard">): Refusal | undefined {
+  #unguarded({ guard }: Pick<Body<"configPut">, "guard">): CommandError | undefined {
     if (guard === undefined || isMet(this, { kind: "fence", ...guard })) return undefined;
     const holder = this.holds.find(({ name, leaseId }) => name === guard.name && this.lease(leaseId) !== undefined);
     return { kind: "notHolder", fence: holder === undefined ? null : toFence(holder.fence) };

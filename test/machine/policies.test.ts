@@ -6,7 +6,7 @@ import { applyEntries } from "../../src/machine/apply.ts";
 import type { PrincipalCaller } from "../../src/machine/caller.ts";
 import type { CommandBody, OutcomeOf, Precondition } from "../../src/machine/command.ts";
 import type { Policy } from "../../src/machine/policies.ts";
-import { measuredAnswer } from "../../src/machine/reads/answer.ts";
+import { runQuery } from "../../src/machine/reads/run-query.ts";
 import { readMeta } from "../../src/machine/state/meta.ts";
 import { toLogIndex } from "../../src/raft/types.ts";
 import { MachineFixture, make } from "./machine-fixture.ts";
@@ -153,6 +153,6 @@ test("policies are shown to who may read all that they are for", () => {
   machine.do({ kind: "rolePut", name: "reader", grants: [{ kind: "config", verbs: ["read"], prefix: "a" }] });
   machine.do({ kind: "principalPut", name: "ann", roles: ["reader"] });
   const caller: PrincipalCaller = { kind: "principal", name: "ann", credential: { kind: "certificate" } };
-  const { result } = measuredAnswer<"policies">(machine.tables, { kind: "policies" }, { caller, wallTimeMs: 0, elapsedMs: 0 });
+  const { result } = runQuery<"policies">(machine.tables, { kind: "policies" }, { caller, wallTimeMs: 0, elapsedMs: 0 });
   expect(result.ok && result.value.map(({ prefix }) => prefix)).toEqual(["a/"]);
 });

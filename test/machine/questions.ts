@@ -7,8 +7,8 @@ import { anyone } from "../../src/machine/caller.ts";
 import type { Outcome } from "../../src/machine/command.ts";
 import { liveLease, waits } from "../../src/machine/leases/due.ts";
 import { type Granted, readLock } from "../../src/machine/locks/locks.ts";
-import type { Query, QueryAnswers, QueryRefusal } from "../../src/machine/query.ts";
-import { type Asked, measuredAnswer } from "../../src/machine/reads/answer.ts";
+import type { Query, QueryError, QueryResults } from "../../src/machine/query.ts";
+import { type QueryContext, runQuery } from "../../src/machine/reads/run-query.ts";
 import { mapChunk } from "../../src/machine/state/chunks.ts";
 import { toFormat9 } from "../../src/machine/state/format-9.ts";
 import { parseHistoryEnd, waiterKey } from "../../src/machine/state/keys.ts";
@@ -23,9 +23,9 @@ import type { Ticket } from "../../src/machine/types.ts";
 export function answer<Kind extends Query["kind"]>(
   tables: TableReader,
   query: Extract<Query, { readonly kind: Kind }>,
-  { elapsedMs = 0, caller = anyone, wallTimeMs = 0 }: Partial<Asked> = {},
-): Result<QueryAnswers[Kind], QueryRefusal> {
-  return measuredAnswer<Kind>(tables, query, { elapsedMs, caller, wallTimeMs }).result;
+  { elapsedMs = 0, caller = anyone, wallTimeMs = 0 }: Partial<QueryContext> = {},
+): Result<QueryResults[Kind], QueryError> {
+  return runQuery<Kind>(tables, query, { elapsedMs, caller, wallTimeMs }).result;
 }
 
 /** What became of a place in a queue. "gone" is a wait that ended without a grant, and a hold that ended since. */

@@ -5,7 +5,7 @@ import { expect } from "vitest";
 import { at } from "../../src/base/at.ts";
 import type { Result } from "../../src/base/result.ts";
 import type { PrincipalCaller, ResourceKind } from "../../src/machine/caller.ts";
-import type { ConfigEntry, Page, QueryRefusal } from "../../src/machine/query.ts";
+import type { ConfigEntry, Page, QueryError } from "../../src/machine/query.ts";
 import type { TableReader } from "../../src/machine/state/tables.ts";
 import type { NaiveModel } from "./naive-model.ts";
 import { answer } from "./questions.ts";
@@ -33,7 +33,7 @@ export function expectSameFor(tables: TableReader, model: NaiveModel, caller: Pr
   const keys: string[] = [];
   for (let after: string | null = null; ; ) {
     const list = { kind: "configList", prefix: "", revision: null, limit: 1, bytesMax: 1_000 } as const;
-    const page: Result<Page<ConfigEntry>, QueryRefusal> = answer(tables, { ...list, after }, ask);
+    const page: Result<Page<ConfigEntry>, QueryError> = answer(tables, { ...list, after }, ask);
     if (!page.ok) {
       expectSame(page.error, { kind: "permissionDenied", verb: "read", resource: "config", name: "" });
       break;

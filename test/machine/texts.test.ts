@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { labelFault, nameFault, type TextFault } from "../../src/machine/texts.ts";
+import { labelTextError, nameTextError, type TextError } from "../../src/machine/texts.ts";
 
-const tooLong = (bytes: number, max: number): TextFault => ({ kind: "length", bytes, min: 1, max });
+const tooLong = (bytes: number, max: number): TextError => ({ kind: "length", bytes, min: 1, max });
 
 describe("a name", () => {
   for (const { name, is, fault } of [
@@ -23,25 +23,25 @@ describe("a name", () => {
     { name: "\ude00\ud83d", is: "a pair the wrong way round", fault: { kind: "notUnicode" } },
   ] as const) {
     test(`${is}: ${fault === null ? "taken" : "refused"}`, () => {
-      expect(nameFault(name)).toEqual(fault);
+      expect(nameTextError(name)).toEqual(fault);
     });
   }
 
   test("may be bounded by less than the name of a key", () => {
-    expect(nameFault("k".repeat(128), 128)).toBeNull();
-    expect(nameFault("k".repeat(129), 128)).toEqual(tooLong(129, 128));
+    expect(nameTextError("k".repeat(128), 128)).toBeNull();
+    expect(nameTextError("k".repeat(129), 128)).toEqual(tooLong(129, 128));
   });
 });
 
 describe("a label", () => {
   test("may be empty, and may hold control characters", () => {
-    expect(labelFault("")).toBeNull();
-    expect(labelFault("first line\nsecond line")).toBeNull();
+    expect(labelTextError("")).toBeNull();
+    expect(labelTextError("first line\nsecond line")).toBeNull();
   });
 
   test("has at most 256 bytes, of valid Unicode", () => {
-    expect(labelFault("é".repeat(128))).toBeNull();
-    expect(labelFault(`${"é".repeat(128)}k`)).toEqual({ kind: "length", bytes: 257, min: 0, max: 256 });
-    expect(labelFault("\ud800")).toEqual({ kind: "notUnicode" });
+    expect(labelTextError("é".repeat(128))).toBeNull();
+    expect(labelTextError(`${"é".repeat(128)}k`)).toEqual({ kind: "length", bytes: 257, min: 0, max: 256 });
+    expect(labelTextError("\ud800")).toEqual({ kind: "notUnicode" });
   });
 });

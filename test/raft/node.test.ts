@@ -43,7 +43,7 @@ describe("a node that does not lead", () => {
     const { node } = createNodeFixture({ term: 1, log: [1] });
     expect(node.progress()).toEqual([]);
     expect(node.clusterTimeMs(10)).toBeNull();
-    expect(node.refusePromotion(n2)).toBeNull();
+    expect(node.promotionError(n2)).toBeNull();
   });
 });
 
@@ -56,6 +56,6 @@ describe("a leader", () => {
     expect(node.clusterTimeMs(700)).toBe(toClusterTimeMs(700));
     expect(node.termAt(index(3))).toBe(toTerm(2));
     expect(node.termAt(index(4))).toBeUndefined();
-    expect(node.refusePromotion(n1)).toMatchObject({ kind: "alreadyMember", as: "voter" });
+    expect(node.promotionError(n1)).toMatchObject({ kind: "alreadyMember", as: "voter" });
   });
 });

@@ -70,11 +70,11 @@ export class Machine {
       setPeers: (peers) => line.setPeers(peers),
     };
     const clock = { monotonicMs: () => this.nowMs, wallTimeMs: () => 0 };
-    const turns = { soon: (turn: () => void) => void this.#turnsDue.push(turn) };
+    const eventLoop = { soon: (turn: () => void) => void this.#turnsDue.push(turn) };
     this.#boot = (software, genesis) =>
       new Store(
         { ...driverOptions(this.id, ++this.#runs), software, genesis },
-        { disk: this.storage, network, snapshots, clock, turns },
+        { disk: this.storage, network, snapshots, clock, eventLoop },
         {
           onBatches: (batches) => this.told.push(`${batches.length} published`),
           onRoleChanged: () => undefined,

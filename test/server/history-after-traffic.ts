@@ -3,7 +3,7 @@ import { createClient } from "../../openapi/client/index.ts";
 import { loadConfig } from "../../src/config/config.ts";
 import { startNode } from "../../src/server/start-node.ts";
 import { freePorts } from "../cluster/ports.ts";
-import { temporaryFolder } from "../storage/temporary-folder.ts";
+import { temporaryDirectory } from "../storage/temporary-directory.ts";
 
 const silent = { debug: () => undefined, info: () => undefined, warn: () => undefined, error: () => undefined };
 const fail = (error: unknown) => {
@@ -17,7 +17,7 @@ const must = async (call) => {
 /** Writes a key three times and deletes another, runs lock operations on a real node, restarts it, and rolls back. */
 export async function rollBackAfterLockTraffic(operations: number): Promise<void> {
   const [peerPort, apiPort] = await freePorts(2);
-  const flags = { dataDir: temporaryFolder(), peerPort, apiPort };
+  const flags = { dataDir: temporaryDirectory(), peerPort, apiPort };
   const config = await must(loadConfig({ flags, env: {}, configFile: undefined, readText: () => "" }));
   const start = () => startNode(config, { logger: silent, onFatal: fail, onRetired: fail });
   let node = await start();

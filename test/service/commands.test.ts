@@ -2,12 +2,12 @@ import { describe, expect, test } from "vitest";
 import { encodeCommand } from "../../src/codec/command-codec.ts";
 import type { CommandBody } from "../../src/machine/command.ts";
 import { type Entry, type Message, toClusterTimeMs, toLogIndex, toNodeId, toTerm } from "../../src/raft/types.ts";
-import { softwareVersion, VersionGate } from "../../src/service/version-check.ts";
+import { softwareVersion, VersionCheck } from "../../src/service/version-check.ts";
 import { Commands, proposalsPerMessageMax } from "../../src/service/writes/commands.ts";
 import { make } from "../machine/machine-fixture.ts";
 
 const [n1, n2] = [toNodeId("n1"), toNodeId("n2")];
-const commands = () => new Commands(new VersionGate(n1, softwareVersion));
+const commands = () => new Commands(new VersionCheck(n1, softwareVersion));
 
 const put = make.put("app/colour/ü", "123", { lease: "l7", precondition: make.modRevision(2 ** 52) });
 const acquire = make.acquire("n", { owner: "me" });

@@ -108,7 +108,7 @@ export class NodeCluster {
         },
         schemas: memorySchemaChecks(),
         clock: { monotonicMs: () => nowMs, wallTimeMs: () => 0 },
-        turns: { soon: (turn) => void due.push(turn) },
+        eventLoop: { soon: (turn) => void due.push(turn) },
         scheduler: new Scheduler({ nowMs: () => nowMs, soon: (task) => void due.push(task) }),
         timers: {
           every: (_ms, act) => {

@@ -9,13 +9,13 @@ import { type Keyring, keyringOf, newKey } from "../../src/security/encryption/k
 import { openDataKeys } from "../../src/storage/data-keys.ts";
 import { LmdbStorage } from "../../src/storage/lmdb-storage.ts";
 import { ensurePrivate } from "../../src/storage/permissions.ts";
-import { encodedIn, Sealer, unseal } from "../../src/storage/records.ts";
+import { decodeChecked, encodedIn, RecordEncoder } from "../../src/storage/records.ts";
 import { appliedAt, baseAt, noop } from "../contracts/entries.ts";
 import { written } from "../contracts/storage-contract.ts";
 import { privateValue } from "../logged-secrets.ts";
 import { filesWith } from "./files-with.ts";
 import { optionsFor } from "./storage-options.ts";
-import { temporaryFolder } from "./temporary-folder.ts";
+import { temporaryDirectory } from "./temporary-directory.ts";
 
 const [oldKey, nextKey] = [newKey(), newKey()];
 const [old, next] = [keyringOf([oldKey]), keyringOf([nextKey])];
@@ -33,7 +33,7 @@ const open = async (folder: string, keys?: Keyring) =>
   LmdbStorage.open({ ...optionsFor(folder), cipher: openDataKeys(folder, keys) });
 
 async function filledFolder(keys?: Keyring): Promise<string> {
-  const folder = temporaryFolder();
+  const folder = temporaryDirectory();
   await using storage = await open(folder, keys);
   await write(storage, 1);
   return folder;
@@ -103,15 +103,15 @@ test.each([
 });
 
 test("a row that is moved to another key, with a checksum that fits, is damage", () => {
-  const encrypted = encodedIn(new Sealer(old).seal("v", "config", "a"), "config", "a");
-  const movedTo = (key: string) => unseal(new Sealer().sealEncoded(encrypted, "config", key), "config", key, old);
+  const encrypted = encodedIn(new RecordEncoder(old).seal("v", "config", "a"), "config", "a");
+  const movedTo = (key: string) => decodeChecked(new RecordEncoder().sealEncoded(encrypted, "config", key), "config", key, old);
   expect(movedTo("a")).toBe("v");
   expect(() => movedTo("b")).toThrow("does not decrypt");
 });
 
 test("a snapshot goes between folders with different keys, and is never on a disk in clear", async () => {
   await using sender = await open(await filledFolder(old), old);
-  const folder = temporaryFolder();
+  const folder = temporaryDirectory();
   await using receiver = await open(folder, next);
   const [source, sink] = [sender.openSnapshot({ meta: baseAt(1, 1), chunkBytesMax: 100 }), receiver.beginSnapshot()];
   for (let bytes = source.read(0); bytes !== null; bytes = source.read(sink.nextSequence)) await sink.write(bytes);
@@ -134,7 +134,7 @@ test.each([
 });
 
 test("an empty volume is made private", () => {
-  const folder = temporaryFolder();
+  const folder = temporaryDirectory();
   mkdirSync(join(folder, "lost+found"));
   chmodSync(folder, 0o755);
   ensurePrivate(folder);

@@ -24,7 +24,7 @@ import { noop } from "../contracts/entries.ts";
 import { written } from "../contracts/storage-contract.ts";
 import { waitForOwnerGreeting } from "./owner-greeting.ts";
 import { optionsFor } from "./storage-options.ts";
-import { temporaryFolder } from "./temporary-folder.ts";
+import { temporaryDirectory } from "./temporary-directory.ts";
 
 const refusal = async (options: LmdbStorageOptions): Promise<unknown> => {
   const opened = LmdbStorage.open(options);
@@ -43,7 +43,7 @@ const create = async (directory: string, entries = [noop(1, 1)]) => {
 };
 
 test("a directory of another cluster is refused, with its name", async () => {
-  const directory = temporaryFolder();
+  const directory = temporaryDirectory();
   await create(directory);
   expect(await refusal({ ...optionsFor(directory), clusterId: "cluster-2" })).toMatchObject({
     code: "foreignCluster",
@@ -52,7 +52,7 @@ test("a directory of another cluster is refused, with its name", async () => {
 });
 
 test("a directory of another node is refused, with its name", async () => {
-  const directory = temporaryFolder();
+  const directory = temporaryDirectory();
   await create(directory);
   expect(await refusal({ ...optionsFor(directory), nodeId: toNodeId("b") })).toMatchObject({
     code: "foreignNode",
@@ -62,7 +62,7 @@ test("a directory of another node is refused, with its name", async () => {
 
 test("a directory in use is refused, and free again after close", async () => {
   waitForOwnerGreeting();
-  const directory = temporaryFolder();
+  const directory = temporaryDirectory();
   const first = await LmdbStorage.open(optionsFor(directory));
   expect(await refusal(optionsFor(directory))).toMatchObject({
     code: "inUse",
@@ -73,7 +73,7 @@ test("a directory in use is refused, and free again after close", async () => {
 });
 
 test("of many that open a directory at once exactly one gets it", async () => {
-  const directory = temporaryFolder();
+  const directory = temporaryDirectory();
   await create(directory);
   const results = await Promise.allSettled(Array.from({ length: 6 }, () => LmdbStorage.open(optionsFor(directory))));
   const opened = results.flatMap((result) => (result.status === "fulfilled" ? [result.value] : []));
@@ -82,7 +82,7 @@ test("of many that open a directory at once exactly one gets it", async () => {
 });
 
 test("a path too long for a socket address works", async () => {
-  const directory = join(temporaryFolder(), "x".repeat(100), "y".repeat(100));
+  const directory = join(temporaryDirectory(), "x".repeat(100), "y".repeat(100));
   await create(directory);
   const first = await LmdbStorage.open(optionsFor(directory));
   expect(await refusal(optionsFor(directory))).toMatchObject({ code: "inUse" });
@@ -90,20 +90,20 @@ test("a path too long for a socket address works", async () => {
 });
 
 test("only the owner may look into the directory", async () => {
-  const directory = join(temporaryFolder(), "data");
+  const directory = join(temporaryDirectory(), "data");
   await create(directory);
   expect(statSync(directory).mode & 0o777).toBe(0o700);
   expect(statSync(join(directory, "state-00000001")).mode & 0o777).toBe(0o700);
 });
 
 test("after close nothing but the state and its mark are left in the directory", async () => {
-  const directory = temporaryFolder();
+  const directory = temporaryDirectory();
   await create(directory);
   expect(readdirSync(directory)).toEqual(["HIGH-WATER", "state-00000001"]);
 });
 
 test("a first start that was cut short does not matter", async () => {
-  const directory = temporaryFolder();
+  const directory = temporaryDirectory();
   mkdirSync(join(directory, "state-00000001.new"));
   writeFileSync(join(directory, "state-00000001.new", "data.mdb"), Buffer.alloc(4096, 0xff));
   await create(directory);
@@ -111,7 +111,7 @@ test("a first start that was cut short does not matter", async () => {
 });
 
 test("the state with the highest number counts, older and unfinished ones are removed", async () => {
-  const directory = temporaryFolder();
+  const directory = temporaryDirectory();
   await create(directory);
   cpSync(join(directory, "state-00000001"), join(directory, "state-00000003.new"), { recursive: true });
   renameSync(join(directory, "state-00000001"), join(directory, "state-00000002"));
@@ -146,14 +146,14 @@ const broken = [
   { what: "of another format", change: otherFormat, why: "it has data format 999, not 2" },
 ];
 test.each(broken)("a file of tables that is $what is set aside, and the vote is kept", async ({ change, why }) => {
-  const directory = temporaryFolder();
+  const directory = temporaryDirectory();
   await create(directory);
   writeFileSync(dataFile(directory), change(readFileSync(dataFile(directory))));
   expect(await beginsAnew(directory)).toEqual([why]);
 });
 
 test("a file of tables that is missing is replaced, and the vote is kept", async () => {
-  const directory = temporaryFolder();
+  const directory = temporaryDirectory();
   await create(directory);
   rmSync(dataFile(directory));
   const events: StorageEvent[] = [];
@@ -174,7 +174,7 @@ function bytesOfPages(file: string): number {
 test.each([0.9, 0.5, 0.1])(
   "a file of tables cut to %d of its size is set aside instead of killing the process",
   async (share) => {
-    const directory = temporaryFolder();
+    const directory = temporaryDirectory();
     {
       await using storage = await LmdbStorage.open(optionsFor(directory));
       await written(storage, { entries: [noop(1, 1)], tableWrites: [largeRow] });
@@ -185,7 +185,7 @@ test.each([0.9, 0.5, 0.1])(
 );
 
 test("a file of tables that lacks only pages nobody uses is opened", async () => {
-  const directory = temporaryFolder();
+  const directory = temporaryDirectory();
   const row = (record: string) => ({ table: "requestOrder", key: "l", record }) as const;
   {
     await using storage = await LmdbStorage.open(optionsFor(directory));
@@ -202,7 +202,7 @@ test("a file of tables that lacks only pages nobody uses is opened", async () =>
 });
 
 test("a state from before the log had files of its own is refused, with what to do, and left as it is", async () => {
-  const directory = temporaryFolder();
+  const directory = temporaryDirectory();
   await create(directory);
   rmSync(join(directory, "state-00000001", "log"), { recursive: true });
   rmSync(join(directory, "HIGH-WATER"));

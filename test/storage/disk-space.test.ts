@@ -12,7 +12,7 @@ import { written } from "../contracts/storage-contract.ts";
 import { MachineFixture, make } from "../machine/machine-fixture.ts";
 import { answer } from "../machine/questions.ts";
 import { optionsFor } from "./storage-options.ts";
-import { temporaryFolder } from "./temporary-folder.ts";
+import { temporaryDirectory } from "./temporary-directory.ts";
 
 const MIB = 1024 * 1024;
 const row = (key: string, record: string) => ({ table: "requestOrder", key, record }) as const;
@@ -23,14 +23,14 @@ function rows(count: number, bytes: number, name = "k") {
 
 describe("an iteration", () => {
   test("that is left before its end does not keep the storage open", { timeout: 10_000 }, async () => {
-    const storage = await LmdbStorage.open(optionsFor(temporaryFolder()));
+    const storage = await LmdbStorage.open(optionsFor(temporaryDirectory()));
     await written(storage, { tableWrites: rows(1000, 100) });
     for (let i = 0; i < 5; i++) storage.tables.range("requestOrder", {})[Symbol.iterator]().next();
     await storage.close();
   });
 
   test("that is left keeps no pages: a page of an old list, then a file that does not grow", async () => {
-    await using storage = await LmdbStorage.open(optionsFor(temporaryFolder()));
+    await using storage = await LmdbStorage.open(optionsFor(temporaryDirectory()));
     const staged = new StagedTables(storage.tables);
     const fixture = new MachineFixture(staged);
     for (let i = 0; i < 300; i++) fixture.do(make.put(`k${i}`, "x"));
@@ -49,7 +49,7 @@ describe("an iteration", () => {
   });
 
   test("goes on over a table of many portions, forwards, backwards and bounded", async () => {
-    await using storage = await LmdbStorage.open(optionsFor(temporaryFolder()));
+    await using storage = await LmdbStorage.open(optionsFor(temporaryDirectory()));
     const all = rows(1000, 300);
     await written(storage, { tableWrites: all });
     const keys = all.map(({ key }) => key);
@@ -64,7 +64,7 @@ describe("an iteration", () => {
 describe("a snapshot that is open", () => {
   test("is given up when it makes the file grow too far, and the file stays", async () => {
     const events: StorageEvent[] = [];
-    const options = { ...optionsFor(temporaryFolder()), onEvent: (event: StorageEvent) => events.push(event) };
+    const options = { ...optionsFor(temporaryDirectory()), onEvent: (event: StorageEvent) => events.push(event) };
     await using storage = await LmdbStorage.open(options);
     await written(storage, { tableWrites: rows(8, MIB) });
     const source = storage.openSnapshot({ meta: baseAt(0, 0), chunkBytesMax: 1000 });
@@ -83,7 +83,7 @@ describe("a snapshot that is open", () => {
     timeout: 60_000,
   }, async () => {
     const events: StorageEvent[] = [];
-    const options = { ...optionsFor(temporaryFolder()), onEvent: (event: StorageEvent) => events.push(event) };
+    const options = { ...optionsFor(temporaryDirectory()), onEvent: (event: StorageEvent) => events.push(event) };
     await using storage = await LmdbStorage.open(options);
     await written(storage, { tableWrites: rows(8, MIB) });
     const before = storage.usage();
@@ -111,7 +111,7 @@ describe("a snapshot that is open", () => {
   });
 
   test("is not given up while there is room", async () => {
-    await using storage = await LmdbStorage.open(optionsFor(temporaryFolder()));
+    await using storage = await LmdbStorage.open(optionsFor(temporaryDirectory()));
     await written(storage, { tableWrites: rows(8, MIB) });
     const source = storage.openSnapshot({ meta: baseAt(0, 0), chunkBytesMax: 1000 });
     for (let i = 0; i < 10; i++) await written(storage, { tableWrites: [row("k", String(i % 10).repeat(MIB))] });
@@ -121,7 +121,7 @@ describe("a snapshot that is open", () => {
 });
 
 test("what is in use falls when data is deleted, and the file keeps its size", async () => {
-  await using storage = await LmdbStorage.open(optionsFor(temporaryFolder()));
+  await using storage = await LmdbStorage.open(optionsFor(temporaryDirectory()));
   await written(storage, { tableWrites: rows(20, MIB) });
   const full = storage.usage();
   expect(full.usedBytes).toBeGreaterThan(20 * MIB);

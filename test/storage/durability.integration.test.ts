@@ -14,7 +14,7 @@ import { logWrite } from "../contracts/entries.ts";
 import { oneScript } from "../one-script.ts";
 import { waitForOwnerGreeting } from "./owner-greeting.ts";
 import { optionsFor } from "./storage-options.ts";
-import { temporaryFolder } from "./temporary-folder.ts";
+import { temporaryDirectory } from "./temporary-directory.ts";
 
 const nodeArguments = [oneScript(join(import.meta.dirname, "writer-process.ts"))];
 
@@ -35,7 +35,7 @@ async function startWriter(directory: string, acknowledged: number): Promise<{ c
 }
 
 test("kill -9 loses no acknowledged write, and the next owner takes over at once", async () => {
-  const directory = temporaryFolder();
+  const directory = temporaryDirectory();
   for (const acknowledged of [30, 1, 55]) {
     const { child, lines } = await startWriter(directory, acknowledged);
     child.kill("SIGKILL");
@@ -57,7 +57,7 @@ test("kill -9 loses no acknowledged write, and the next owner takes over at once
 
 test("a second process is refused while the first lives, and told who has the directory", async () => {
   waitForOwnerGreeting();
-  const directory = temporaryFolder();
+  const directory = temporaryDirectory();
   const { child } = await startWriter(directory, 1);
   await expect(LmdbStorage.open(optionsFor(directory))).rejects.toMatchObject({
     code: "inUse",
@@ -85,7 +85,7 @@ function linesOf(trace: string): string[] {
 test.skipIf(mayGoWithout)(
   "every acknowledgement comes after the log was written through, and then the tables were synced and their meta page written through",
   () => {
-    const directory = temporaryFolder();
+    const directory = temporaryDirectory();
     const trace = join(directory, "trace.txt");
     const calls = "trace=fdatasync,pwrite64,openat,write";
     const strace = ["-f", "-s", "16", "-e", calls, "-o", trace, process.execPath, ...nodeArguments, join(directory, "data"), "5"];
@@ -132,7 +132,7 @@ test.skipIf(mayGoWithout)(
 test.skipIf(mayGoWithout)(
   "a start writes the last record through again before anything relies on it: a failed write may have left it in memory alone",
   () => {
-    const directory = temporaryFolder();
+    const directory = temporaryDirectory();
     const trace = join(directory, "trace.txt");
     /** What a process wrote into the log: the first bytes of each write, its length and its place. */
     const writesUntil = (end: string) => {
@@ -155,7 +155,7 @@ test.skipIf(mayGoWithout)(
 
 /** What the command did to names in folders, one system call a line; the paths of what it synced are in it. */
 function traceOfNames(...command: string[]): string[] {
-  const trace = join(temporaryFolder(), "trace.txt");
+  const trace = join(temporaryDirectory(), "trace.txt");
   const calls = "trace=/^(mkdir|rename|fsync|write)";
   const { error } = spawnSync("strace", ["-f", "-y", "-s", "16", "-e", calls, "-o", trace, ...command], { timeout: 60_000 });
   expect(error).toBe(undefined);
@@ -175,7 +175,7 @@ function expectInOrder(story: readonly string[], steps: readonly (readonly [call
 test.skipIf(mayGoWithout)(
   "a new directory and the state in it have their names on disk before anything is acknowledged",
   () => {
-    const parent = temporaryFolder();
+    const parent = temporaryDirectory();
     const directory = join(parent, "data");
     const story = traceOfNames(process.execPath, ...nodeArguments, directory, "1");
     const fresh = join(directory, "state-00000001.new");
@@ -197,7 +197,7 @@ test.skipIf(mayGoWithout)(
 test.skipIf(mayGoWithout)(
   "a state is published by one rename, after all of it was synced, and the folder is synced after it",
   () => {
-    const directory = temporaryFolder();
+    const directory = temporaryDirectory();
     const source = JSON.stringify(join(import.meta.dirname, "../../src/storage/directory.ts"));
     const script = `
       import { writeFileSync } from "node:fs";
@@ -220,7 +220,7 @@ test.skipIf(mayGoWithout)(
 test.skipIf(mayGoWithout)(
   "while a snapshot is received and installed, the main thread syncs nothing and writes only LMDB's initial meta pages",
   () => {
-    const directory = temporaryFolder();
+    const directory = temporaryDirectory();
     const trace = join(directory, "trace.txt");
     const receiver = [process.execPath, oneScript(join(import.meta.dirname, "receiver-process.ts")), directory];
     // Without -f, strace follows only the main thread.
@@ -234,7 +234,7 @@ test.skipIf(mayGoWithout)(
 );
 
 test("a file that cannot grow ends the process with one clear line, and every write before it is there", async () => {
-  const directory = temporaryFolder();
+  const directory = temporaryDirectory();
   const limited = `ulimit -f 1024; exec "$0" "$@"`;
   const { signal, stdout } = spawnSync("bash", ["-c", limited, process.execPath, ...nodeArguments, directory], {
     encoding: "utf8",
@@ -260,7 +260,7 @@ test("a file that cannot grow ends the process with one clear line, and every wr
 
 test("a database beyond its limit refuses to write on, once, and never acknowledges", { timeout: 60_000 }, async () => {
   // It writes more than 128 MiB, which is what a map has beyond its plan.
-  const directory = temporaryFolder();
+  const directory = temporaryDirectory();
   const failures: Error[] = [];
   const events = new EventEmitter();
   const fatal = once(events, "fatal");

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { toTerm } from "../../src/raft/types.ts";
 import { LmdbStorage } from "../../src/storage/lmdb-storage.ts";
 import { optionsFor } from "./storage-options.ts";
-import { memoryFolder } from "./temporary-folder.ts";
+import { memoryFolder } from "./temporary-directory.ts";
 
 // File names are looked up in /proc.
 test.runIf(process.platform === "linux").for([

@@ -6,7 +6,7 @@ import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { oneScript } from "../one-script.ts";
-import { temporaryFolder } from "./temporary-folder.ts";
+import { temporaryDirectory } from "./temporary-directory.ts";
 
 /** Runs a command with a small file system of its own, in memory, at `folder`; it goes when the command ends. */
 function onSmallDisk(folder: string, ...command: readonly string[]) {
@@ -22,7 +22,7 @@ const cannotMount = onSmallDisk("/tmp", "true").status !== 0;
 test.skipIf(cannotMount)(
   "with any room left on its disk, a write of any kind completes or says that there is none",
   () => {
-    const folder = temporaryFolder();
+    const folder = temporaryDirectory();
     const writer = oneScript(join(import.meta.dirname, "full-disk-process.ts"));
     const { status, signal, stdout, stderr } = onSmallDisk(folder, process.execPath, writer, folder);
     const told = stdout

@@ -8,7 +8,7 @@ import { LmdbStorage } from "../../src/storage/lmdb-storage.ts";
 import { command } from "../contracts/entries.ts";
 import { written } from "../contracts/storage-contract.ts";
 import { optionsFor } from "./storage-options.ts";
-import { temporaryFolder } from "./temporary-folder.ts";
+import { temporaryDirectory } from "./temporary-directory.ts";
 
 const state = "state-00000001";
 const mark = "HIGH-WATER";
@@ -18,7 +18,7 @@ const append = (storage: LmdbStorage, bytes = 300) =>
 
 /** What a kill would leave of `directory` now, but for a segment that is being made. */
 function copyOf(directory: string): string {
-  const copy = temporaryFolder();
+  const copy = temporaryDirectory();
   cpSync(directory, copy, { recursive: true, filter: (path) => !/LOCK|\.new$/.test(path) });
   return copy;
 }
@@ -40,7 +40,7 @@ async function startIn(directory: string): Promise<unknown> {
 
 /** A folder that was killed right after entry 3 began its second segment. */
 async function killedInSecondSegment(): Promise<string> {
-  const directory = temporaryFolder();
+  const directory = temporaryDirectory();
   await using storage = await open(directory);
   for (const bytes of [300, 300, 7_000]) await append(storage, bytes);
   const killed = copyOf(directory);
@@ -71,7 +71,7 @@ test("and no quarantine begins with the vote of such a log, when it is damaged a
 });
 
 test("of all the states and marks that a folder had, a state is taken with its own mark and older ones, and not after a later run", async () => {
-  const directory = temporaryFolder();
+  const directory = temporaryDirectory();
   const images: { readonly folder: string; readonly lastIndex: number; readonly marked: number }[] = [];
   for (let run = 0; run < 2; run++) {
     const storage = await open(directory);
@@ -93,7 +93,7 @@ test("of all the states and marks that a folder had, a state is taken with its o
 });
 
 test("a run that writes nothing marks what the killed one before it had written", async () => {
-  const directory = temporaryFolder();
+  const directory = temporaryDirectory();
   await using storage = await open(directory);
   await append(storage);
   const early = copyOf(directory);

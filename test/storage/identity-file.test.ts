@@ -9,7 +9,7 @@ import { type NodeId, toNodeId } from "../../src/raft/types.ts";
 import { readChecksummed, writeChecksummed } from "../../src/storage/checksummed-file.ts";
 import { type IdentityRecord, readIdentity, writeIdentity } from "../../src/storage/identity-file.ts";
 import { type PeerRecord, readPeersFile, writePeersFile } from "../../src/storage/peers-file.ts";
-import { temporaryFolder } from "./temporary-folder.ts";
+import { temporaryDirectory } from "./temporary-directory.ts";
 
 const n1 = toNodeId("n1");
 // A name that every plain object seems to have.
@@ -47,7 +47,7 @@ const checksumOfFormatThree = "9c6cb7fc2b842a98ada02f589f9805f5361ba3b95d9ebc266
 
 /** A folder that has taken part: its record, and something in place of its state. */
 function memberFolder(record = established): string {
-  const folder = temporaryFolder();
+  const folder = temporaryDirectory();
   mkdirSync(join(folder, "state-00000001"));
   writeIdentity(folder, record);
   return folder;
@@ -145,7 +145,7 @@ describe("the record of a folder", () => {
 
   const traces = ["state-00000001", "state-00000007.new", "damaged-00000002", "DAMAGED", "PEERS"];
   test.each(traces)("that is missing beside %s is refused", (trace) => {
-    const folder = temporaryFolder();
+    const folder = temporaryDirectory();
     writeFileSync(join(folder, trace), "");
     expect(refusal(() => readIdentity(folder))).toMatchObject({
       code: "beyondRepair",
@@ -166,14 +166,14 @@ describe("the record of a folder", () => {
 
   test("that has not taken part may come without a state: a first start was cut short", () => {
     for (const record of [fresh, locked]) {
-      const folder = temporaryFolder();
+      const folder = temporaryDirectory();
       writeIdentity(folder, record);
       expect(readIdentity(folder)).toEqual(record);
     }
   });
 
   test("cannot be read: refused, and nothing is written", () => {
-    const folder = temporaryFolder();
+    const folder = temporaryDirectory();
     mkdirSync(join(folder, "IDENTITY"));
     expect(refusal(() => readIdentity(folder))).toMatchObject({
       code: "unreadable",
@@ -190,7 +190,7 @@ describe("the record of a folder", () => {
   });
 
   test("an empty folder, and one that only a starting process has touched, are new", () => {
-    const folder = temporaryFolder();
+    const folder = temporaryDirectory();
     expect(readIdentity(folder)).toBeUndefined();
     writeFileSync(join(folder, "LOCK"), "");
     writeFileSync(join(folder, "IDENTITY.new"), '{"format":2');
@@ -236,14 +236,14 @@ describe("replacing it", () => {
 
 describe("what is remembered of other nodes' starts", () => {
   test("comes back as it was written, and nothing is remembered at first", () => {
-    const folder = temporaryFolder();
+    const folder = temporaryDirectory();
     expect(readPeersFile(folder)).toEqual({ starts: new Map(), damaged: undefined });
     writePeersFile(folder, starts);
     expect(readPeersFile(folder)).toEqual({ starts, damaged: undefined });
   });
 
   test("with any byte damaged is reported as lost", () => {
-    const folder = temporaryFolder();
+    const folder = temporaryDirectory();
     const path = join(folder, "PEERS");
     writePeersFile(folder, starts);
     for (const { bytes, at } of flipped(readFileSync(path))) {
@@ -263,21 +263,21 @@ describe("what is remembered of other nodes' starts", () => {
       { n1: { instanceId: "one", start: 3, runId: "r", ancestors: [], forgotten: 0 } },
       ["n1"],
     ]) {
-      const folder = temporaryFolder();
+      const folder = temporaryDirectory();
       writeChecksummed(join(folder, "PEERS"), body);
       expect(readPeersFile(folder)).toEqual({ starts: new Map(), damaged: expect.stringContaining("makes no sense") });
     }
   });
 
   test("that cannot be read is refused", () => {
-    const folder = temporaryFolder();
+    const folder = temporaryDirectory();
     mkdirSync(join(folder, "PEERS"));
     expect(refusal(() => readPeersFile(folder))).toMatchObject({ code: "unreadable" });
   });
 });
 
 test("a sealed file that is no record at all is damaged", () => {
-  const path = join(temporaryFolder(), "SEALED");
+  const path = join(temporaryDirectory(), "SEALED");
   for (const text of ["", "null", "[]", "7", '"text"', "{}", "{", '{"format":2,"sha256":"","body":{}}']) {
     writeFileSync(path, text);
     expect(readChecksummed(path).kind, text).toBe("damaged");

@@ -16,7 +16,7 @@ import type { LogWrite } from "../../src/storage/log/log-write.ts";
 import { appliedAt, baseAt, command } from "../contracts/entries.ts";
 import { describeStorage, written } from "../contracts/storage-contract.ts";
 import { optionsFor } from "./storage-options.ts";
-import { temporaryFolder } from "./temporary-folder.ts";
+import { temporaryDirectory } from "./temporary-directory.ts";
 
 const variants = [
   { logCacheBytesMax: 1024 * 1024 },
@@ -58,7 +58,7 @@ test("the storage is the disk that the node asks for", () => {
 });
 
 test("cached and uncached entries are read as one log", async () => {
-  const directory = temporaryFolder();
+  const directory = temporaryDirectory();
   await using storage = await LmdbStorage.open({ ...optionsFor(directory), logCacheBytesMax: 300 });
   await written(storage, { entries: [1, 2, 3, 4, 5, 6].map((index) => command(index, 1, 36)) });
   const range = { from: toLogIndex(2), to: toLogIndex(5), bytesMax: 10_000 };
@@ -69,7 +69,7 @@ test("cached and uncached entries are read as one log", async () => {
 });
 
 test("a commit that LMDB has made and not yet reported is not seen by reads", async () => {
-  await using storage = await LmdbStorage.open(optionsFor(temporaryFolder()));
+  await using storage = await LmdbStorage.open(optionsFor(temporaryDirectory()));
   const row = (record: string) => ({ table: "requestOrder", key: "k", record }) as const;
   const read = () => [storage.tables.get("requestOrder", "k"), ...storage.tables.range("requestOrder", {})];
   await written(storage, { tableWrites: [row("old")] });
@@ -87,7 +87,7 @@ test("a commit that LMDB has made and not yet reported is not seen by reads", as
 });
 
 test("usage says how many bytes the file of the tables holds and grows with it", async () => {
-  await using storage = await LmdbStorage.open(optionsFor(temporaryFolder()));
+  await using storage = await LmdbStorage.open(optionsFor(temporaryDirectory()));
   const before = storage.usage();
   expect(before.bytes).toBeLessThan(100_000);
   expect(before.mapBytes).toBeGreaterThanOrEqual(64 * 1024 * 1024);

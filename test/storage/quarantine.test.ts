@@ -22,7 +22,7 @@ import type { StorageEvent } from "../../src/storage/storage-event.ts";
 import { appliedAt, baseAt, command, membership, noop } from "../contracts/entries.ts";
 import { written } from "../contracts/storage-contract.ts";
 import { optionsFor } from "./storage-options.ts";
-import { temporaryFolder } from "./temporary-folder.ts";
+import { temporaryDirectory } from "./temporary-directory.ts";
 
 const vote: HardState = { currentTerm: toTerm(7), votedFor: toNodeId("b"), lostLog: null };
 const dataFile = (directory: string) => join(directory, "state-00000001", "data.mdb");
@@ -71,7 +71,7 @@ const refusal = (directory: string): Promise<unknown> =>
   );
 
 test("a flipped bit in an entry sets the state aside, and the node begins anew with its vote, in quarantine", async () => {
-  const directory = temporaryFolder();
+  const directory = temporaryDirectory();
   await create(directory);
   damage(logFile(directory), Buffer.alloc(300, 2), 150);
   const bytes = readFileSync(logFile(directory));
@@ -94,7 +94,7 @@ for (const { what, bytes } of [
 ]) {
   test(`damage to ${what} is found at the start`, async () => {
     const lostLog = { lastIndex: 3, term: 7 };
-    const directory = temporaryFolder();
+    const directory = temporaryDirectory();
     await create(directory);
     {
       await using storage = await LmdbStorage.open(optionsFor(directory));
@@ -121,7 +121,7 @@ function takeBackLast(directory: string): void {
 }
 
 test("tables that lost their newest transaction do no harm while the log covers it, and are damage when it does not", async () => {
-  const directory = temporaryFolder();
+  const directory = temporaryDirectory();
   await create(directory);
   const write = async (...parts: Parameters<typeof written>[1][]) => {
     await using storage = await LmdbStorage.open(optionsFor(directory));
@@ -146,7 +146,7 @@ test("tables that lost their newest transaction do no harm while the log covers 
 });
 
 test("a log that ends before what was applied has lost a write that was synced, and perhaps a vote: the node does not start", async () => {
-  const directory = temporaryFolder();
+  const directory = temporaryDirectory();
   await create(directory);
   const before = readFileSync(logFile(directory));
   {
@@ -164,7 +164,7 @@ test("a log that ends before what was applied has lost a write that was synced, 
 });
 
 test("a row whose key has changed is found at the start, since no read of its key would find it", async () => {
-  const directory = temporaryFolder();
+  const directory = temporaryDirectory();
   await create(directory);
   {
     await using storage = await LmdbStorage.open(optionsFor(directory));
@@ -177,7 +177,7 @@ test("a row whose key has changed is found at the start, since no read of its ke
 });
 
 test("a row under a key that is not its own is found, in a range and by its key", async () => {
-  const directory = temporaryFolder();
+  const directory = temporaryDirectory();
   await create(directory);
   {
     await using storage = await LmdbStorage.open(optionsFor(directory));
@@ -204,7 +204,7 @@ const reads = [
   },
 ];
 test.each(reads)("a bad record found in $how while the node runs ends it once, and the next start knows", async ({ read }) => {
-  const directory = temporaryFolder();
+  const directory = temporaryDirectory();
   await create(directory);
   {
     const { storage, failures } = await open(directory);
@@ -232,7 +232,7 @@ test.each(reads)("a bad record found in $how while the node runs ends it once, a
 });
 
 test("a node whose last vote cannot be read does not start, and is told why and what to do", async () => {
-  const directory = temporaryFolder();
+  const directory = temporaryDirectory();
   await create(directory);
   const before = readFileSync(logFile(directory));
   // The vote is in the head of each record; that of the last one counts.
@@ -250,11 +250,11 @@ test("a node whose last vote cannot be read does not start, and is told why and 
 });
 
 test("the quarantine lasts over restarts and snapshots, and ends in the write that says so", async () => {
-  const directory = temporaryFolder();
+  const directory = temporaryDirectory();
   await create(directory);
   damage(logFile(directory), Buffer.alloc(300, 2), 150);
   await (await open(directory)).storage.close();
-  const sender = await LmdbStorage.open({ ...optionsFor(temporaryFolder()), nodeId: toNodeId("b") });
+  const sender = await LmdbStorage.open({ ...optionsFor(temporaryDirectory()), nodeId: toNodeId("b") });
   await written(sender, { tableWrites: [appliedAt(baseAt(2, 1))] });
   {
     const { storage, events } = await open(directory);
@@ -280,7 +280,7 @@ test("the quarantine lasts over restarts and snapshots, and ends in the write th
 });
 
 test("damage during the quarantine does not shorten it, and only the newest damaged state is kept", async () => {
-  const directory = temporaryFolder();
+  const directory = temporaryDirectory();
   await create(directory);
   damage(logFile(directory), Buffer.alloc(300, 2), 150);
   {
@@ -298,7 +298,7 @@ test("damage during the quarantine does not shorten it, and only the newest dama
 });
 
 test("a crash right after the new state took over changes nothing", async () => {
-  const directory = temporaryFolder();
+  const directory = temporaryDirectory();
   await create(directory);
   damage(logFile(directory), Buffer.alloc(300, 2), 150);
   await (await open(directory)).storage.close();
@@ -311,7 +311,7 @@ test("a crash right after the new state took over changes nothing", async () => 
 });
 
 test("a crash right before the new state takes over leaves the damage to the next start", async () => {
-  const directory = temporaryFolder();
+  const directory = temporaryDirectory();
   await create(directory);
   // The record is whole again, as a bad cable may have it: what was seen once is not believed any more.
   writeFileSync(join(directory, "DAMAGED"), '{"state":1,"table":"log","key":"1/2","why":"sum"}\n');
@@ -325,7 +325,7 @@ test("a crash right before the new state takes over leaves the damage to the nex
 });
 
 test("a marker that cannot be read is believed", async () => {
-  const directory = temporaryFolder();
+  const directory = temporaryDirectory();
   await create(directory);
   writeFileSync(join(directory, "DAMAGED"), "");
   const { storage, events } = await open(directory);

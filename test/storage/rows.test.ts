@@ -3,13 +3,13 @@ import { readMeta } from "../../src/machine/state/meta.ts";
 import { StagedTables } from "../../src/machine/state/staged-tables.ts";
 import { toNodeId } from "../../src/raft/types.ts";
 import { LmdbStorage } from "../../src/storage/lmdb-storage.ts";
-import { unseal } from "../../src/storage/records.ts";
+import { decodeChecked } from "../../src/storage/records.ts";
 import { baseAt } from "../contracts/entries.ts";
 import { written } from "../contracts/storage-contract.ts";
 import { MachineFixture, make } from "../machine/machine-fixture.ts";
 import { stateHash } from "../machine/state-hash.ts";
 import { optionsFor } from "./storage-options.ts";
-import { temporaryFolder } from "./temporary-folder.ts";
+import { temporaryDirectory } from "./temporary-directory.ts";
 
 /** Sends a snapshot. Returns its format, and for each table the formats of its rows. */
 async function transfer(sender: LmdbStorage, receiver: LmdbStorage) {
@@ -17,7 +17,7 @@ async function transfer(sender: LmdbStorage, receiver: LmdbStorage) {
   const sink = receiver.beginSnapshot();
   const formats = {};
   for (let bytes = source.read(0); bytes !== null; bytes = source.read(sink.nextSequence)) {
-    const { kind, formatVersion, table, rows } = unseal(bytes, "snapshot", sink.nextSequence);
+    const { kind, formatVersion, table, rows } = decodeChecked(bytes, "snapshot", sink.nextSequence);
     if (kind === "head") formats.head = formatVersion;
     if (kind === "rows") formats[table] = rows.map(([, row]) => (row[4] === 0xc1 ? 10 : 9));
     await sink.write(bytes);
@@ -28,8 +28,8 @@ async function transfer(sender: LmdbStorage, receiver: LmdbStorage) {
 }
 
 test("rows have format 9 below cluster version 6, and take format 10 when they are next written", async () => {
-  await using storage = await LmdbStorage.open(optionsFor(temporaryFolder()));
-  await using receiver = await LmdbStorage.open({ ...optionsFor(temporaryFolder()), nodeId: toNodeId("b") });
+  await using storage = await LmdbStorage.open(optionsFor(temporaryDirectory()));
+  await using receiver = await LmdbStorage.open({ ...optionsFor(temporaryDirectory()), nodeId: toNodeId("b") });
   const staged = new StagedTables(storage.tables);
   const [stored, inMemory] = [new MachineFixture(staged), new MachineFixture()];
   const run = async (version: number, keys: readonly string[]) => {

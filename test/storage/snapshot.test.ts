@@ -12,7 +12,7 @@ import type { SnapshotSource } from "../../src/storage/snapshot-source.ts";
 import { appliedAt, baseAt, command, noop } from "../contracts/entries.ts";
 import { written } from "../contracts/storage-contract.ts";
 import { optionsFor } from "./storage-options.ts";
-import { temporaryFolder } from "./temporary-folder.ts";
+import { temporaryDirectory } from "./temporary-directory.ts";
 
 const rowsOf = (storage: LmdbStorage) => [...storage.tables.range("requestOrder", {})];
 const row = (key: string, record: string) => ({ table: "requestOrder", key, record }) as const;
@@ -21,7 +21,7 @@ const installed = (storage: LmdbStorage, batch: Parameters<LmdbStorage["installS
   new Promise<void>((resolve) => storage.installSnapshot(batch, resolve));
 
 /** A storage with rows k000 to k099 of 100 bytes, and `true` under `lease` in another table. */
-async function filled(directory = temporaryFolder()): Promise<LmdbStorage> {
+async function filled(directory = temporaryDirectory()): Promise<LmdbStorage> {
   const storage = await LmdbStorage.open(optionsFor(directory));
   const tableWrites = Array.from({ length: 100 }, (_, i) => row(`k${String(i).padStart(3, "0")}`, "v".repeat(100)));
   await written(storage, {
@@ -38,7 +38,7 @@ async function copy(source: SnapshotSource, sink: SnapshotSink): Promise<void> {
 
 test("a snapshot holds the moment in which it was opened, in chunks of bounded size", async () => {
   await using sender = await filled();
-  await using receiver = await LmdbStorage.open({ ...optionsFor(temporaryFolder()), nodeId: toNodeId("b") });
+  await using receiver = await LmdbStorage.open({ ...optionsFor(temporaryDirectory()), nodeId: toNodeId("b") });
   const source = sender.openSnapshot({ meta: baseAt(2, 3), chunkBytesMax: 1000 });
   const sink = receiver.beginSnapshot();
   const sizes: number[] = [];
@@ -62,7 +62,7 @@ test("a snapshot holds the moment in which it was opened, in chunks of bounded s
 
 test("installing replaces log, vote and tables in one step, and writing goes on", async () => {
   await using sender = await filled();
-  const directory = temporaryFolder();
+  const directory = temporaryDirectory();
   const vote = { currentTerm: toTerm(4), votedFor: toNodeId("b"), lostLog: null };
   {
     await using receiver = await LmdbStorage.open(optionsFor(directory));
@@ -99,8 +99,8 @@ test("a chunk can be read again, so that a transfer goes on after a break", asyn
 
 test("chunks that are damaged, out of order, incomplete or foreign are refused", async () => {
   await using sender = await filled();
-  await using receiver = await LmdbStorage.open(optionsFor(temporaryFolder()));
-  await using stranger = await LmdbStorage.open({ ...optionsFor(temporaryFolder()), clusterId: "cluster-2" });
+  await using receiver = await LmdbStorage.open(optionsFor(temporaryDirectory()));
+  await using stranger = await LmdbStorage.open({ ...optionsFor(temporaryDirectory()), clusterId: "cluster-2" });
   const source = sender.openSnapshot({ meta: baseAt(2, 3), chunkBytesMax: 6_000 });
   const chunks: Uint8Array[] = [];
   for (let bytes = source.read(0); bytes !== null; bytes = source.read(chunks.length)) chunks.push(bytes);
@@ -120,7 +120,7 @@ test("chunks that are damaged, out of order, incomplete or foreign are refused",
 
 test("a snapshot that is given up, or cut short by a crash, leaves nothing behind", async () => {
   await using sender = await filled();
-  const directory = temporaryFolder();
+  const directory = temporaryDirectory();
   const receiver = await LmdbStorage.open(optionsFor(directory));
   await written(receiver, { tableWrites: [row("own", "x")] });
   const source = sender.openSnapshot({ meta: baseAt(2, 3), chunkBytesMax: 100_000 });
@@ -129,7 +129,7 @@ test("a snapshot that is given up, or cut short by a crash, leaves nothing behin
   expect(states(directory)).toEqual(["state-00000001"]);
   await copy(source, receiver.beginSnapshot());
   // What a crash just before the install leaves on disk.
-  const crashed = join(temporaryFolder(), "crashed");
+  const crashed = join(temporaryDirectory(), "crashed");
   cpSync(join(directory, "state-00000002.new"), join(crashed, "state-00000002.new"), { recursive: true });
   await receiver.close();
   cpSync(join(directory, "state-00000001"), join(crashed, "state-00000001"), { recursive: true });
@@ -140,7 +140,7 @@ test("a snapshot that is given up, or cut short by a crash, leaves nothing behin
 
 test("the next snapshot may be begun while the last one is still being given up", async () => {
   await using sender = await filled();
-  const directory = temporaryFolder();
+  const directory = temporaryDirectory();
   await using receiver = await LmdbStorage.open(optionsFor(directory));
   const source = sender.openSnapshot({ meta: baseAt(2, 3), chunkBytesMax: 100_000 });
   await copy(source, receiver.beginSnapshot());
@@ -154,7 +154,7 @@ test("the next snapshot may be begun while the last one is still being given up"
 
 test("an iteration over the old state survives the install", async () => {
   await using sender = await filled();
-  const directory = temporaryFolder();
+  const directory = temporaryDirectory();
   await using receiver = await LmdbStorage.open(optionsFor(directory));
   await written(receiver, { tableWrites: [row("a", "1"), row("b", "2"), row("c", "3")] });
   await copy(sender.openSnapshot({ meta: baseAt(2, 3), chunkBytesMax: 100_000 }), receiver.beginSnapshot());
@@ -169,7 +169,7 @@ test("an iteration over the old state survives the install", async () => {
 
 test("removing the old state spares the present one while its successor is being published", async () => {
   await using sender = await filled();
-  const directory = temporaryFolder();
+  const directory = temporaryDirectory();
   await using receiver = await filled(directory);
   await copy(sender.openSnapshot({ meta: baseAt(2, 3), chunkBytesMax: 100_000 }), receiver.beginSnapshot());
   // The iteration delays the removal until the next install has renamed its directory, which is not durable yet.
@@ -184,7 +184,7 @@ test("removing the old state spares the present one while its successor is being
 
 test("many snapshots can be received one after the other", async () => {
   await using sender = await filled();
-  const directory = temporaryFolder();
+  const directory = temporaryDirectory();
   await using receiver = await LmdbStorage.open(optionsFor(directory));
   for (let i = 0; i < 5; i++) {
     await written(sender, { entries: [noop(3 + i, 3)], tableWrites: [row("round", String(i))] });

@@ -9,7 +9,7 @@ import {
   type Message,
   type NodeId,
   type Payload,
-  type RefusalReason,
+  type RejectionReason,
   toClusterTimeMs,
   toLogIndex,
   toNodeId,
@@ -77,7 +77,7 @@ const logPiece = fc
     return { term: toTerm(at.term + terms), prevLogIndex: toLogIndex(prevLogIndex), prevLogTerm: toTerm(prevLogTerm), entries };
   });
 
-const reason = fc.constantFrom<RefusalReason>("noLeader", "leadershipTransfer", "uncommittedLimit", "applyLag");
+const reason = fc.constantFrom<RejectionReason>("noLeader", "leadershipTransfer", "uncommittedLimit", "applyLag");
 
 const pastTerm = fc.tuple(term, term).map(([a, b]) => ({ term: toTerm(Math.max(a, b)), lastLogTerm: toTerm(Math.min(a, b)) }));
 

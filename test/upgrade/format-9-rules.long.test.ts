@@ -11,7 +11,7 @@ import { MemoryTables } from "../contracts/memory-tables.ts";
 import { stepModel, steps } from "../machine/histories.ts";
 import { make } from "../machine/machine-fixture.ts";
 import { NaiveModel } from "../machine/naive-model.ts";
-import { temporaryFolder } from "../storage/temporary-folder.ts";
+import { temporaryDirectory } from "../storage/temporary-directory.ts";
 import { builtRelease } from "./releases.ts";
 
 // Small enough that short runs slide the window and forget requests.
@@ -20,7 +20,7 @@ vi.mock("../../src/machine/limits.ts", async (original) => ({ ...(await original
 
 /** The state machine of the release, with the same small limits. */
 async function releasedMachine() {
-  const copy = temporaryFolder();
+  const copy = temporaryDirectory();
   for (const name of ["base", "raft", "machine"])
     cpSync(join(builtRelease("fa7984d").root, "src", name), join(copy, name), { recursive: true });
   const file = join(copy, "machine/limits.ts");

@@ -26,7 +26,7 @@ import { takeOwnership } from "../../src/storage/ownership.ts";
 import { MemoryTables, writeAll } from "../contracts/memory-tables.ts";
 import { stateHash } from "../machine/state-hash.ts";
 import { optionsFor } from "../storage/storage-options.ts";
-import { memoryFolder } from "../storage/temporary-folder.ts";
+import { memoryFolder } from "../storage/temporary-directory.ts";
 import { itemsIn, masterKey, unpackFixture } from "./fixture.ts";
 
 const masterKeys = keyringOf([Buffer.from(masterKey, "hex")]);

@@ -4,12 +4,12 @@ import { createClient } from "../../openapi/client/index.ts";
 import { freeBasePort } from "../cluster/ports.ts";
 import { call, RotatingCaller } from "../cluster/rest.ts";
 import { withFault } from "../cluster/stalls.ts";
-import { temporaryFolder } from "../storage/temporary-folder.ts";
+import { temporaryDirectory } from "../storage/temporary-directory.ts";
 import { nodesOf } from "./fixture.ts";
 import { builtRelease } from "./releases.ts";
 
 test("beside a follower of fa7984d, a leader that is blocked for 2 s keeps its term", { timeout: 900_000 }, async () => {
-  const nodes = nodesOf({ ids: ["n1", "n2", "n3"], basePort: await freeBasePort(3) }, temporaryFolder());
+  const nodes = nodesOf({ ids: ["n1", "n2", "n3"], basePort: await freeBasePort(3) }, temporaryDirectory());
   onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.kill()))));
   const [leader, follower, old] = nodes;
   const settings = { KEYHOLD_LOG_LEVEL: "info" };

@@ -5,14 +5,14 @@ import { at } from "../../src/base/at.ts";
 import { freeBasePort } from "../cluster/ports.ts";
 import { RotatingCaller } from "../cluster/rest.ts";
 import type { TestNode } from "../cluster/test-node.ts";
-import { temporaryFolder } from "../storage/temporary-folder.ts";
+import { temporaryDirectory } from "../storage/temporary-directory.ts";
 import { nodesOf } from "./fixture.ts";
 import { builtRelease } from "./releases.ts";
 
 // A node of fa7984d sends nothing until peers approve its start. In each step below, the cluster needs that node's vote.
 test("a node of fa7984d can restart when its only peer is already upgraded", { timeout: 900_000 }, async () => {
   const old = builtRelease("fa7984d").main;
-  const nodes = nodesOf({ ids: ["n1", "n2", "n3"], basePort: await freeBasePort(3) }, temporaryFolder());
+  const nodes = nodesOf({ ids: ["n1", "n2", "n3"], basePort: await freeBasePort(3) }, temporaryDirectory());
   onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.kill()))));
   const [n1, n2] = [at(nodes, 0), at(nodes, 1)];
   const caller = new RotatingCaller([n1.apiUrl, n2.apiUrl], 0);

@@ -7,11 +7,11 @@ import { expect, onTestFinished, test } from "vitest";
 import { keyhold } from "../cli/command.ts";
 import { keyholdMain, type TestNode } from "../cluster/test-node.ts";
 import { until } from "../cluster/until.ts";
-import { temporaryFolder } from "../storage/temporary-folder.ts";
+import { temporaryDirectory } from "../storage/temporary-directory.ts";
 import { type Fixture, firstWaiter, masterKey, nodesOf, type Reply, send, unpackFixture } from "./fixture.ts";
 
 function open(name: string) {
-  const root = temporaryFolder();
+  const root = temporaryDirectory();
   const fixture = unpackFixture(name, root);
   const nodes = nodesOf(fixture, root);
   onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.kill()))));

@@ -5,7 +5,7 @@ import { promisify } from "node:util";
 import { expect, onTestFinished, test } from "vitest";
 import { freeBasePort } from "../cluster/ports.ts";
 import { until } from "../cluster/until.ts";
-import { temporaryFolder } from "../storage/temporary-folder.ts";
+import { temporaryDirectory } from "../storage/temporary-directory.ts";
 import { nodesOf, send } from "./fixture.ts";
 import { builtRelease } from "./releases.ts";
 
@@ -16,7 +16,7 @@ test("a rolling upgrade from fa7984d is invisible to that release's SDK and CLI"
   const sdk: typeof import("../../openapi/client/index.ts") = await import(
     pathToFileURL(join(release.root, "openapi/dist/client/index.js")).href
   );
-  const nodes = nodesOf({ ids: ["n1", "n2", "n3"], basePort: await freeBasePort(3) }, temporaryFolder());
+  const nodes = nodesOf({ ids: ["n1", "n2", "n3"], basePort: await freeBasePort(3) }, temporaryDirectory());
   onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.kill()))));
   // A short log makes a node that was down catch up by snapshot, from a leader of either version.
   const settings = { KEYHOLD_LOG_ENTRIES_MAX: "100", KEYHOLD_ELECTION_TICKS: "75" };

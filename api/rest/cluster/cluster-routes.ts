@@ -1,11 +1,5 @@
 import { err, ok } from "../../../src/base/result.ts";
-import {
-  type AccessRefusal,
-  type Caller,
-  type MembershipChange,
-  type NodeStatus,
-  toNodeId,
-} from "../../../src/service/service.ts";
+import { type AccessError, type Caller, type MembershipChange, type NodeStatus, toNodeId } from "../../../src/service/service.ts";
 import { forwardedCredentials } from "../../auth/authenticate.ts";
 import type { Diagnostics, RouteContext } from "../../context.ts";
 import { type ChangedMember, changeProblem, membershipProblem, transferProblem } from "../../contract/problem.ts";
@@ -90,7 +84,7 @@ function transferLeadership(exchange: Exchange<"transferLeadership">, context: C
   });
 }
 
-function isDenied(result: { readonly kind: string }): result is AccessRefusal {
+function isDenied(result: { readonly kind: string }): result is AccessError {
   return result.kind === "unauthenticated" || result.kind === "permissionDenied";
 }
 

@@ -4,7 +4,7 @@ import {
   digestOf,
   type Grant,
   labelBytesMax,
-  labelFault,
+  labelTextError,
   nameBytesMax,
   type Page,
   type Query,
@@ -114,7 +114,7 @@ async function change(body: Change, exchange: WriteExchange, context: Context): 
 
 async function createToken(exchange: Exchange<"createToken">, context: Context): Promise<RouteResult> {
   const { principal, expiresInMs, label = null } = exchange.body;
-  if (label !== null && labelFault(label) !== null)
+  if (label !== null && labelTextError(label) !== null)
     return err(invalidRequest(`The label exceeds the limit of ${labelBytesMax} bytes of UTF-8.`, "body/label"));
   const { newId, newSecret, clock } = context.ports;
   const options = optionsOf(exchange, context);

@@ -2,7 +2,7 @@
 // only property is `"$ref": "keyhold:KEY"`.
 import { exactJson } from "../../../src/base/exact-json.ts";
 import { err, ok, type Result } from "../../../src/base/result.ts";
-import { nameBytesMax, nameFault, type ReadOptions, toRevision } from "../../../src/service/service.ts";
+import { nameBytesMax, nameTextError, type ReadOptions, toRevision } from "../../../src/service/service.ts";
 import type { RouteContext } from "../../context.ts";
 import { parseParts } from "../../contract/json-text.ts";
 import { valueKindOf } from "../../contract/media-type.ts";
@@ -100,7 +100,7 @@ class Resolution {
     const top = { value: parsed.value.value };
     for (const reference of referencesIn(top)) {
       // An invalid name must not reach the state machine.
-      if (nameFault(reference.key) !== null) return broken(key, reference.key.slice(0, nameBytesMax), "is not a valid key");
+      if (nameTextError(reference.key) !== null) return broken(key, reference.key.slice(0, nameBytesMax), "is not a valid key");
       const longerChain = [...chain, key];
       if (longerChain.includes(reference.key)) return broken(key, reference.key, "creates a reference cycle");
       if (longerChain.length > chainLengthMax)

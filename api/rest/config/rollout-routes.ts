@@ -3,7 +3,7 @@ import {
   hasUnreachableStep,
   isReserved,
   labelBytesMax,
-  labelFault,
+  labelTextError,
   type Rollout,
   rolloutBytesMax,
 } from "../../../src/service/service.ts";
@@ -72,7 +72,7 @@ function planOf(body: BodyOf<"startRollout">, { limits, service }: RouteContext)
   if (hasUnreachableStep(steps))
     return err(invalidRequest("Only the last step may omit `forMs`. Later steps would never start.", "body/steps"));
   const labels = Object.entries(body.labels ?? {});
-  if (labels.flat().some((text) => labelFault(text) !== null))
+  if (labels.flat().some((text) => labelTextError(text) !== null))
     return err(invalidRequest(`Label names and values must be valid Unicode of at most ${labelBytesMax} bytes.`, "body/labels"));
   const healthKey = body.healthKey === undefined ? ok(null) : keyOf(body.healthKey, "body/healthKey");
   return healthKey.ok ? ok({ value, steps, labels, healthKey: healthKey.value }) : healthKey;

@@ -28,7 +28,7 @@ export function bindChangesRoute(router: Router, context: Context): void {
     "streamChanges",
     (exchange) => {
       const target = exchange.query.kind === "audit" ? ok(null) : check(targetInQuery(exchange.query));
-      return target.ok ? streamInPlace({ ...exchange, target: target.value && targetOf(target.value) }, context) : err(noTarget);
+      return target.ok ? streamInSlot({ ...exchange, target: target.value && targetOf(target.value) }, context) : err(noTarget);
     },
     { backpressure: "none" },
   );
@@ -48,16 +48,16 @@ function targetInQuery({ kind, key, prefix = "", events, previous }: Exchange<"s
 }
 
 /** `target` is null for the audit log. */
-type Asked = Exchange<"streamChanges"> & { readonly target: WatchTarget | null };
+type ChangesRequest = Exchange<"streamChanges"> & { readonly target: WatchTarget | null };
 
-async function streamInPlace(exchange: Asked, context: Context): Promise<RouteResult> {
+async function streamInSlot(exchange: ChangesRequest, context: Context): Promise<RouteResult> {
   const { caller } = exchange;
   const opened = await context.watches.openStream(caller, () => streamChanges(exchange, context));
   if (opened.ok) return ok({ status: 200, headers: streamHeaders, body: "", stream: opened.value });
   return err("limit" in opened.error ? tooManyOpen(opened.error) : opened.error);
 }
 
-async function streamChanges(exchange: Asked, context: Context): Promise<Result<BodyStream, Problem>> {
+async function streamChanges(exchange: ChangesRequest, context: Context): Promise<Result<BodyStream, Problem>> {
   const { query, headers, caller, target } = exchange;
   const { service } = context;
   const leftMs = timeLeft(exchange.timeoutMs, context);

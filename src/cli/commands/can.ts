@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { parseDeed } from "../../editing/grants.ts";
+import { parsePermissionQuery } from "../../editing/grants.ts";
 import { onCluster, withClusterFlags } from "../cluster/session.ts";
 import { examples, fail, failWith } from "../terminal/messages.ts";
 
@@ -11,7 +11,7 @@ export function define(command: Command): void {
     .addHelpText("after", examples("keyhold can write config payments/pool", "keyhold can acquire lock 'reports/*' && echo yes"))
     .action(
       onCluster<object, [string, string, string | undefined]>(async ({ client, print }, verb, kind, name) => {
-        const query = parseDeed(verb, kind, name);
+        const query = parsePermissionQuery(verb, kind, name);
         if (!query.ok) return fail("usage", query.error);
         const result = await client.identity.can(query.value);
         if (!result.ok) return failWith("permission check", result.error);

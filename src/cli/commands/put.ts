@@ -2,7 +2,7 @@ import { type Command, Option } from "commander";
 import type { Expectation, Guard } from "../../../openapi/client/index.ts";
 import { defined } from "../../../openapi/client/options.ts";
 import { err, ok, type Result } from "../../base/result.ts";
-import { numberDoubt } from "../../formats/reading.ts";
+import { numberWarning } from "../../formats/reading.ts";
 import { utf8Of } from "../../formats/text.ts";
 import { valueBytesMax } from "../../machine/limits.ts";
 import { onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
@@ -78,7 +78,7 @@ async function put({ client, flags, print }: Session<Flags>, key: string, text: 
     if (lease !== undefined && exit !== "unknown" && exit !== "unavailable") await client.leases.revoke(lease.value.leaseId);
     return exit;
   }
-  const warning = numberDoubt(value);
+  const warning = numberWarning(value);
   if (warning !== undefined) say(`Stored ${warning}. Use --string if it is text.`);
   const { created, modRevision } = written.value;
   await print({

@@ -1,9 +1,9 @@
 import { unreachable } from "../../base/assert.ts";
 import { err, ok, type Result } from "../../base/result.ts";
-import type { BodyOf, ConfigWritten, Guard, OutcomeOf, Precondition, Refusal } from "../command.ts";
+import type { BodyOf, CommandError, ConfigWritten, Guard, OutcomeOf, Precondition } from "../command.ts";
 import { numberValue, sumOf } from "../config/counters.ts";
 import { type ConfigVersion, deleteKey, putKey } from "../config/entries.ts";
-import { policyRefusal } from "../config/policies.ts";
+import { policyError } from "../config/policies.ts";
 import { covers, denied } from "../identity/authorize.ts";
 import { guarded, one, putPermissions } from "../identity/permissions.ts";
 import { liveLease, namedLease } from "../leases/due.ts";
@@ -103,8 +103,8 @@ export function putVersion(
   draft: Draft,
   put: Put,
   { isConditional }: { readonly isConditional: boolean },
-): Result<ConfigWritten, Refusal> {
-  const refusal = policyRefusal(draft, [put], () => isConditional) ?? checkTie(draft, put) ?? checkGrowth(draft, growthOf(put));
+): Result<ConfigWritten, CommandError> {
+  const refusal = policyError(draft, [put], () => isConditional) ?? checkTie(draft, put) ?? checkGrowth(draft, growthOf(put));
   return refusal === undefined ? ok(commitPut(draft, put)) : err(refusal);
 }
 
@@ -123,7 +123,7 @@ function configDelete(draft: Draft, command: BodyOf<"configDelete">): OutcomeOf<
   const mismatch = checkGuard(draft, command.guard) ?? checkPrecondition(command.precondition, previous);
   if (mismatch !== undefined) return err(mismatch);
   if (previous === undefined) return err({ kind: "keyNotFound" });
-  const refusal = policyRefusal(draft, [{ key, previous }], () => hasCondition(command));
+  const refusal = policyError(draft, [{ key, previous }], () => hasCondition(command));
   if (refusal !== undefined) return err(refusal);
   const transaction = begin(draft);
   writeDelete(draft, transaction, { key, previous });
@@ -140,7 +140,7 @@ export function growthOf({ key, previous, version }: Put): number {
   return grows ? putGrowth(key, version) : 0;
 }
 
-export function checkGrowth(draft: Draft, bytes: number): Refusal | undefined {
+export function checkGrowth(draft: Draft, bytes: number): CommandError | undefined {
   return bytes === 0 ? undefined : checkQuota(draft, bytes);
 }
 
@@ -182,13 +182,13 @@ function hasCondition({ precondition, guard }: { readonly precondition: Precondi
   return precondition.kind !== "none" || guard !== undefined;
 }
 
-function checkGuard(draft: Draft, guard: Guard | undefined): Refusal | undefined {
+function checkGuard(draft: Draft, guard: Guard | undefined): CommandError | undefined {
   if (guard === undefined) return undefined;
   const holders = liveHolders(draft, guard.name);
   return holders.some(({ fence }) => fence === guard.fence) ? undefined : { kind: "notHolder", fence: holders[0]?.fence ?? null };
 }
 
-export function checkPrecondition(precondition: Precondition, record: ConfigRecord | undefined): Refusal | undefined {
+export function checkPrecondition(precondition: Precondition, record: ConfigRecord | undefined): CommandError | undefined {
   return holds(precondition, record) ? undefined : { kind: "revisionMismatch", actual: record?.modRevision ?? null };
 }
 
@@ -211,14 +211,14 @@ export function holds(precondition: Precondition, record: ConfigRecord | undefin
  * Checks that the key can be attached to its lease, to which the same transaction attaches `others` keys first. A key may stay
  * on its current lease, whoever owns that. Otherwise only the owner could change the value without detaching it.
  */
-export function checkTie(draft: Draft, put: Put, others = 0): Refusal | undefined {
+export function checkTie(draft: Draft, put: Put, others = 0): CommandError | undefined {
   const { leaseId } = put.version;
   if (leaseId === null || leaseId === put.previous?.leaseId) return undefined;
   return checkHoldable(draft, leaseId, others) ?? checkMayEnd(draft, put);
 }
 
 /** A key ends with its lease, so attaching an existing key requires `delete`, unless the caller could already end it. */
-function checkMayEnd(draft: Draft, { key, previous }: Put): Refusal | undefined {
+function checkMayEnd(draft: Draft, { key, previous }: Put): CommandError | undefined {
   if (previous === undefined) return undefined;
   if (previous.leaseId !== null && namedLease(draft, previous.leaseId) !== undefined) return undefined;
   const permission = { kind: "config", verb: "delete", exact: key } as const;

@@ -27,7 +27,7 @@ import {
   nameBytesMax,
   valueBytesMax,
 } from "../limits.ts";
-import { hasControl, textFault } from "../texts.ts";
+import { hasControl, textError } from "../texts.ts";
 import { type LeaseId, leaseIdAt, parseLeaseId, type Revision, toRevision } from "../types.ts";
 
 /** The data is not a valid command. The message names the field and what was expected, never the value. */
@@ -257,7 +257,7 @@ export function text(min: number, max: number, { lengthOffset = 0, allowsControl
     write(writer, value) {
       if (typeof value !== "string") throw invalid();
       if (value.length >= min && value.length <= max && putIfPrintable(writer, value, lengthOffset)) return;
-      if (textFault(value, { min, max }) !== null) throw invalid();
+      if (textError(value, { min, max }) !== null) throw invalid();
       putUtf8(writer, checked(value), lengthOffset);
     },
     read(reader) {

@@ -5,7 +5,7 @@ import { putFlag, takeFlag } from "../../base/byte-cursor.ts";
 import { err, ok } from "../../base/result.ts";
 import type { AuditEvent } from "../audit.ts";
 import { adminRole, type Grant, resourceKinds, verbs } from "../caller.ts";
-import type { BodyOf, IdentityWritten, OutcomeOf, Refusal } from "../command.ts";
+import type { BodyOf, CommandError, IdentityWritten, OutcomeOf } from "../command.ts";
 import { findAdminToken, type Without } from "../identity/admin-token.ts";
 import { audit } from "../identity/audit-trail.ts";
 import { isExpired } from "../identity/authorize.ts";
@@ -214,7 +214,11 @@ function dropTokens(
   for (const [id, token] of [...tables.range("tokens", {})]) if (isDropped(token)) tables.delete("tokens", id);
 }
 
-function checkCount({ tables }: Draft, table: TableName & ("roles" | "principals" | "tokens"), max: number): Refusal | undefined {
+function checkCount(
+  { tables }: Draft,
+  table: TableName & ("roles" | "principals" | "tokens"),
+  max: number,
+): CommandError | undefined {
   let count = 0;
   for (const _ of tables.range(table, {})) count += 1;
   return count < max ? undefined : { kind: "limitReached", limit: table, max };

@@ -1,4 +1,4 @@
-import type { Refusal } from "../command.ts";
+import type { CommandError } from "../command.ts";
 import { allowanceOf } from "../leases/allowance.ts";
 import { leasesMax } from "../limits.ts";
 import type { Draft } from "../state/draft.ts";
@@ -10,7 +10,7 @@ export function expireIfAtLeaseLimit(draft: Draft): void {
 }
 
 /** Checks the store's limit on leases, and the principal's own. */
-export function checkLeaseCount({ tables, meta, rights }: Draft): Refusal | undefined {
+export function checkLeaseCount({ tables, meta, rights }: Draft): CommandError | undefined {
   if (meta.leaseCount >= leasesMax) return { kind: "limitReached", limit: "leases", max: leasesMax };
   const own = allowanceOf(tables, rights.principal);
   return own === undefined || own.count < own.max

@@ -1,7 +1,7 @@
 import { assert, violated } from "../../base/assert.ts";
 import { at } from "../../base/at.ts";
 import { err, ok, type Result } from "../../base/result.ts";
-import type { BodyOf, CommandKind, Guard, OutcomeOf, Refusal } from "../command.ts";
+import type { BodyOf, CommandError, CommandKind, Guard, OutcomeOf } from "../command.ts";
 import { audit, auditForeignEnding } from "../identity/audit-trail.ts";
 import { one } from "../identity/permissions.ts";
 import { isDue, namedLease, waits } from "../leases/due.ts";
@@ -243,7 +243,10 @@ function lockRelease(draft: Draft, command: BodyOf<"lockRelease">): OutcomeOf<"l
 type NamedHold = { readonly hold: LockHold; readonly lease: LeaseRecord };
 
 /** The caller's hold with this lease and fencing token. The error has the fencing token of the current holder. */
-function namedHold(draft: Draft, { name, leaseId, fence }: Guard & { readonly leaseId: LeaseId }): Result<NamedHold, Refusal> {
+function namedHold(
+  draft: Draft,
+  { name, leaseId, fence }: Guard & { readonly leaseId: LeaseId },
+): Result<NamedHold, CommandError> {
   settleHolders(draft, name);
   const { holders } = readLock(draft.tables, name);
   const hold = holders.find((holder) => holder.fence === fence && holder.leaseId === leaseId);
@@ -322,7 +325,7 @@ function settleWaitOf(draft: Draft, name: string, leaseId: LeaseId): void {
   if (!waits(draft.tables, record, draft.meta.clusterTimeMs)) endDueWait(draft, { name, record });
 }
 
-function checkNotHeldBy(draft: Draft, acquire: { readonly name: string; readonly lease: LeaseChoice }): Refusal | undefined {
+function checkNotHeldBy(draft: Draft, acquire: { readonly name: string; readonly lease: LeaseChoice }): CommandError | undefined {
   if (acquire.lease.kind === "own") return undefined;
   const { leaseId } = acquire.lease;
   const lease = namedLease(draft, leaseId);
@@ -332,7 +335,7 @@ function checkNotHeldBy(draft: Draft, acquire: { readonly name: string; readonly
   return { kind: "alreadyHeld", leaseId };
 }
 
-function checkCanQueue(draft: Draft, acquire: { readonly lock: LockRecord; readonly waitMs: number }): Refusal | undefined {
+function checkCanQueue(draft: Draft, acquire: { readonly lock: LockRecord; readonly waitMs: number }): CommandError | undefined {
   const { holders, queueLength, delay } = acquire.lock;
   const holder = delay?.hold ?? holders[0];
   if (holder === undefined) return undefined;
@@ -343,7 +346,7 @@ function checkCanQueue(draft: Draft, acquire: { readonly lock: LockRecord; reado
   return { kind: "limitReached", limit: "queueLength", max: queueLengthMax };
 }
 
-function checkLeaseLimit(draft: Draft, lease: LeaseChoice, others = 0): Refusal | undefined {
+function checkLeaseLimit(draft: Draft, lease: LeaseChoice, others = 0): CommandError | undefined {
   if (lease.kind === "existing") return checkHoldable(draft, lease.leaseId, others);
   return checkLeaseCount(draft);
 }

@@ -3,17 +3,17 @@
  * refused by all nodes alike. What frees room or keeps promises (deletes, releases, renewals, ends, puts that make a key no larger)
  * always passes. When room is short, history is compacted earlier, so that what is deleted really becomes free.
  */
-import type { Refusal } from "../command.ts";
+import type { CommandError } from "../command.ts";
 import { dropOldest } from "../config/compaction.ts";
-import { compactedPerRefusalMax, quotaBytesDefault } from "../limits.ts";
+import { compactedPerRejectionMax, quotaBytesDefault } from "../limits.ts";
 import type { Draft } from "../state/draft.ts";
 import type { TableReader } from "../state/tables.ts";
 
 /** Why the state cannot grow by `bytes` (`putGrowth`, `holdGrowth`), or undefined. Compacts history before it refuses. */
-export function checkQuota(draft: Draft, bytes: number): Refusal | undefined {
+export function checkQuota(draft: Draft, bytes: number): CommandError | undefined {
   const { meta } = draft;
   if (meta.usedBytes + bytes <= meta.quotaBytes) return undefined;
-  for (let steps = 0; steps < compactedPerRefusalMax; ) {
+  for (let steps = 0; steps < compactedPerRejectionMax; ) {
     const dropped = dropOldest(draft);
     if (dropped === undefined) break;
     steps += dropped.steps + (dropped.copies ?? 0);

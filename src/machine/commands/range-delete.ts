@@ -1,7 +1,7 @@
 import { err, ok, type Result } from "../../base/result.ts";
-import type { Rights } from "../caller.ts";
-import type { OutcomeOf, RangeDelete, Refusal } from "../command.ts";
-import { policyRefusal } from "../config/policies.ts";
+import type { Permissions } from "../caller.ts";
+import type { CommandError, OutcomeOf, RangeDelete } from "../command.ts";
+import { policyError } from "../config/policies.ts";
 import { rangeDeletePermissions } from "../identity/permissions.ts";
 import { liveLease } from "../leases/due.ts";
 import {
@@ -44,7 +44,7 @@ type Deletion = { readonly key: string; readonly previous: ConfigRecord };
 /** The keys to delete, in order. `due` are the other keys in the range: their lease has ended, so they already count as deleted. */
 type Plan = { readonly deletions: readonly Deletion[]; readonly due: readonly string[] };
 
-type State = { readonly tables: TableReader; readonly meta: MetaRecord; readonly rights: Rights };
+type State = { readonly tables: TableReader; readonly meta: MetaRecord; readonly rights: Permissions };
 
 const limits = { keysMax: rangeDeleteKeysMax, bytesMax: rangeDeleteBytesMax, keyBytesMax: rangeDeleteKeyBytesMax };
 
@@ -69,7 +69,11 @@ function deleteRange(draft: Draft, command: RangeDelete): OutcomeOf<"configDelet
  * Finds what a range delete would do, or why it fails, without changing anything. A dry run calls this too, so it predicts the same
  * errors. The scan stops at the first key past a limit, and reports the size of each value that it reads to `onRead`.
  */
-export function planRangeDelete(state: State, command: RangeDelete, onRead?: (bytes: number) => void): Result<Plan, Refusal> {
+export function planRangeDelete(
+  state: State,
+  command: RangeDelete,
+  onRead?: (bytes: number) => void,
+): Result<Plan, CommandError> {
   const { tables, meta } = state;
   const { prefix, from, below, unchangedSince, guard } = command;
   const isLive = (leaseId: LeaseId | null) => leaseId === null || liveLease(tables, leaseId, meta.clusterTimeMs) !== undefined;
@@ -95,6 +99,6 @@ export function planRangeDelete(state: State, command: RangeDelete, onRead?: (by
   }
   const changed = deletions.find(({ previous }) => unchangedSince !== null && previous.modRevision > unchangedSince);
   if (changed !== undefined) return err({ kind: "revisionMismatch", actual: changed.previous.modRevision });
-  const refusal = policyRefusal(state, deletions, () => unchangedSince !== null || guard !== null);
+  const refusal = policyError(state, deletions, () => unchangedSince !== null || guard !== null);
   return refusal === undefined ? ok({ deletions, due }) : err(refusal);
 }

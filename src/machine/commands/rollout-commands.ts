@@ -3,9 +3,9 @@
 
 import { err, ok } from "../../base/result.ts";
 import type { BodyOf, OutcomeOf } from "../command.ts";
-import { approvalRefusal } from "../config/approvals.ts";
+import { approvalError } from "../config/approvals.ts";
 import type { ConfigVersion } from "../config/entries.ts";
-import { policyRefusal } from "../config/policies.ts";
+import { policyError } from "../config/policies.ts";
 import { isHealthy } from "../config/rollouts.ts";
 import { one } from "../identity/permissions.ts";
 import {
@@ -86,7 +86,7 @@ function rolloutEnd(draft: Draft, { key, outcome, precondition }: BodyOf<"rollou
   if (previous?.rollout === undefined) return err({ kind: "rolloutNotFound" });
   const ended = outcome === "promoted" ? promoted(previous, previous.rollout) : aborted(previous, "rollout aborted");
   const put = { key, previous, version: { ...ended, author: draft.rights.principal } };
-  const refusal = outcome === "promoted" ? policyRefusal(draft, [put], () => precondition.kind !== "none") : undefined;
+  const refusal = outcome === "promoted" ? policyError(draft, [put], () => precondition.kind !== "none") : undefined;
   return refusal === undefined ? ok(commitPut(draft, put)) : err(refusal);
 }
 
@@ -101,7 +101,7 @@ export function advanceRollouts(draft: Draft): void {
     const previous = settledKey(draft, due.key);
     if (previous?.rollout === undefined) continue;
     const put = { key: due.key, previous, version: afterStep(previous, previous.rollout) };
-    const isProtected = approvalRefusal(draft, [put]) !== undefined;
+    const isProtected = approvalError(draft, [put]) !== undefined;
     commitPut(draft, isProtected ? { ...put, version: aborted(previous, "rollout aborted: its key needs approvals now") } : put);
   }
 }

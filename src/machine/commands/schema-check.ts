@@ -1,6 +1,6 @@
 // Apply does not validate values, because nodes with different versions of the validator would diverge. The node that
 // proposes a write validates it and records the revision that it saw. Apply checks that nothing relevant has changed since.
-import type { Checked, CheckOutdated, Command, Refusal } from "../command.ts";
+import type { Checked, CheckOutdated, Command, CommandError } from "../command.ts";
 import { keysChangedSince } from "../config/change-log.ts";
 import { isUnder, schemaScope } from "../rule-keys.ts";
 import type { Draft } from "../state/draft.ts";
@@ -11,7 +11,7 @@ import { computedKeyOf, keysPut } from "./table.ts";
 const unchecked: Checked = { revision: toRevision(0), finding: "kept" };
 
 /** Rejects a write whose value violates a schema, or whose validation is out of date. */
-export function checkSchemas(draft: Draft, { checked = unchecked, body }: Command): Refusal | CheckOutdated | undefined {
+export function checkSchemas(draft: Draft, { checked = unchecked, body }: Command): CommandError | CheckOutdated | undefined {
   const computedKey = computedKeyOf(body);
   // A key whose lease has expired is deleted first, which outdates a value that was computed from it.
   if (computedKey !== undefined) currentVersion(draft, computedKey);

@@ -1,9 +1,9 @@
 import { unreachable } from "../../base/assert.ts";
 import { err, ok } from "../../base/result.ts";
 import type { Permission } from "../caller.ts";
-import type { BodyOf, Condition, OutcomeOf, Refusal, Write } from "../command.ts";
+import type { BodyOf, CommandError, Condition, OutcomeOf, Write } from "../command.ts";
 import { isSameBytes } from "../config/key-change.ts";
-import { policyRefusal } from "../config/policies.ts";
+import { policyError } from "../config/policies.ts";
 import { one, putPermissions } from "../identity/permissions.ts";
 import { liveLease } from "../leases/due.ts";
 import { conditionsMax, transactionWritesMax, valueBytesMax } from "../limits.ts";
@@ -102,7 +102,7 @@ function transact(draft: Draft, { conditions, writes, otherwise }: Body): Outcom
   // No condition guards the writes in `otherwise`.
   const isConditional = (key: string) => unmet === null && conditions.some((one) => one.kind === "fence" || one.key === key);
   const refusal =
-    policyRefusal(draft, changes, isConditional) ?? checkTies(draft, puts) ?? checkGrowth(draft, sum(puts.map(growthOf)));
+    policyError(draft, changes, isConditional) ?? checkTies(draft, puts) ?? checkGrowth(draft, sum(puts.map(growthOf)));
   if (refusal !== undefined) return err(refusal);
   if (changes.length === 0) return ok({ unmet, revision: draft.meta.revision });
   const open = begin(draft);
@@ -150,7 +150,7 @@ function changeOf(draft: Draft, write: Write): Change | undefined {
   return { key, previous, version: { ...write, author: draft.rights.principal } };
 }
 
-function checkTies(draft: Draft, puts: readonly Put[]): Refusal | undefined {
+function checkTies(draft: Draft, puts: readonly Put[]): CommandError | undefined {
   const counts = new Map<LeaseId, number>();
   for (const put of puts) {
     const { leaseId } = put.version;

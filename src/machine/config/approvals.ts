@@ -2,17 +2,17 @@
  * This file holds changes to the rule of two principals. Where a policy asks for it, a key changes only in a transaction that also deletes the
  * very same change under `_staged/`, written there by somebody else.
  */
-import type { Rights } from "../caller.ts";
-import type { Refusal } from "../command.ts";
+import type { Permissions } from "../caller.ts";
+import type { CommandError } from "../command.ts";
 import { deletionType, isReserved, stagedRoot } from "../rule-keys.ts";
 import type { MetaRecord } from "../state/records.ts";
 import { isSameBytes, type KeyChange } from "./key-change.ts";
 
 /** What a policy check needs to know: the policies, and who writes. */
-export type Writer = { readonly meta: MetaRecord; readonly rights: Rights };
+export type Writer = { readonly meta: MetaRecord; readonly rights: Permissions };
 
 /** Why changes that are made together lack an approval, or undefined. */
-export function approvalRefusal(draft: Writer, changes: readonly KeyChange[]): Refusal | undefined {
+export function approvalError(draft: Writer, changes: readonly KeyChange[]): CommandError | undefined {
   const { policies } = draft.meta;
   if (policies === undefined) return undefined;
   for (const change of changes) {

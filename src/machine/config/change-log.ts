@@ -6,7 +6,7 @@
 import { assert, unreachable } from "../../base/assert.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import type { Change, ChangeBatch } from "../change.ts";
-import type { QueryRefusal } from "../query.ts";
+import type { QueryError } from "../query.ts";
 import { ChunkReader } from "../state/chunks.ts";
 import { changesKey } from "../state/keys.ts";
 import { takeChange, takeChangeHead } from "../state/layouts.ts";
@@ -17,7 +17,7 @@ import { type ConfigRecord, type Revision, toRevision, valueBytesOf } from "../t
 import { configAt } from "./reads.ts";
 
 /** How far to read at most; the batch that takes the bytes of values to `bytesMax` or past it is the last. */
-export type ChangeBounds = {
+export type ChangeLimits = {
   readonly after: Revision;
   readonly batchesMax: number;
   readonly bytesMax: number;
@@ -26,7 +26,7 @@ export type ChangeBounds = {
 };
 
 /** The batches that follow revision `after`, in order and without a gap; none when it is the newest. */
-export function readChanges(tables: TableReader, bounds: ChangeBounds): Result<readonly ChangeBatch[], QueryRefusal> {
+export function readChanges(tables: TableReader, bounds: ChangeLimits): Result<readonly ChangeBatch[], QueryError> {
   const { after, batchesMax, bytesMax, wants = () => true } = bounds;
   const { revision: newest, compactRevision } = readMeta(tables);
   if (after > newest) return err({ kind: "futureRevision", revision: newest });

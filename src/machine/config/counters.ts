@@ -3,7 +3,7 @@
  */
 import { exactJson } from "../../base/exact-json.ts";
 import { err, ok, type Result } from "../../base/result.ts";
-import type { CommandBody, Refusal } from "../command.ts";
+import type { CommandBody, CommandError } from "../command.ts";
 import { clusterVersionSupported, spellingsSinceVersion } from "../versions.ts";
 
 type Addition = Pick<Extract<CommandBody, { readonly kind: "configAdd" }>, "by" | "min" | "max">;
@@ -21,7 +21,7 @@ export function sumOf(
   value: Uint8Array | undefined,
   { by, min, max }: Addition,
   clusterVersion: number = clusterVersionSupported,
-): Result<number, Refusal> {
+): Result<number, CommandError> {
   const present = value === undefined ? 0 : numberIn(value, clusterVersion);
   if (present === undefined) return err({ kind: "notANumber" });
   // Both are safe integers, so a sum that is rounded is beyond `min` or `max` anyway.

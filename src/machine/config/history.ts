@@ -16,7 +16,7 @@ type EndedVersion = { readonly record: ConfigRecord; readonly endRevision: Revis
 type Window = Pick<MetaRecord, "revision" | "compactRevision">;
 
 /** Values may be a MiB each, and a portion may be read as a whole. */
-const portion = 16;
+const pageRows = 16;
 
 /** The retained versions of a key that ended at `before` or earlier, or all of them, the newest first. */
 export function* endedVersions(tables: TableReader, key: string, before: Revision | null): Generator<EndedVersion, void> {
@@ -27,9 +27,9 @@ export function* endedVersions(tables: TableReader, key: string, before: Revisio
   if (start !== undefined) yield* chain(tables, key, start);
   for (const area of historyAreas(toRevision(0), { revision: newest, compactRevision }).reverse()) {
     let range = endedUpTo(area, key, newest);
-    for (let found = portion; found === portion; ) {
+    for (let found = pageRows; found === pageRows; ) {
       found = 0;
-      for (const [row, { ending, ...record }] of tables.range("history", { ...range, reverse: true, limit: portion })) {
+      for (const [row, { ending, ...record }] of tables.range("history", { ...range, reverse: true, limit: pageRows })) {
         yield { record, endRevision: parseHistoryEnd(row), ...(ending && { ending }) };
         if (record.version > 1) yield* chain(tables, key, record.modRevision);
         range = { ...range, below: row };

@@ -8,7 +8,7 @@
 import {
   compactedPerEntryMax,
   deletedKeptMs,
-  keptLookedAtBytesMin,
+  keptScannedBytesMin,
   reviewedTogether,
   reviewIntervalMs,
   versionsKeptDefault,
@@ -129,7 +129,7 @@ export function reviewKept(draft: Draft, passed: { readonly rows: number; readon
     meta.reviewsDue = 0;
     meta.reviewedMs = meta.clusterTimeMs;
   }
-  review(draft, { rows, bytes: keptLookedAtBytesMin + 2 * passed.bytes });
+  review(draft, { rows, bytes: keptScannedBytesMin + 2 * passed.bytes });
 }
 
 function review(draft: Draft, left: { rows: number; bytes: number }): void {

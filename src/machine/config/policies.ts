@@ -3,7 +3,7 @@
  * counted a portion with each entry, in the order of keys; until that is over, the policy limits what it has counted.
  */
 
-import type { Refusal } from "../command.ts";
+import type { CommandError } from "../command.ts";
 import { countedBytesPerEntryMax, countedPerEntryMax } from "../limits.ts";
 import { newPolicy, type PolicyRecord, setsRetention } from "../policies.ts";
 import { isUnder, policyScope } from "../rule-keys.ts";
@@ -12,15 +12,15 @@ import { scanSelected } from "../state/scan.ts";
 import { compareKeys } from "../state/tables.ts";
 import { valueBytesOf } from "../types.ts";
 import { schemasSinceVersion } from "../versions.ts";
-import { approvalRefusal, type Writer } from "./approvals.ts";
+import { approvalError, type Writer } from "./approvals.ts";
 import type { KeyChange } from "./key-change.ts";
 
 /** Why a policy refuses changes that are made together. `isConditional` says whether their author named what must hold for a key. */
-export function policyRefusal(
+export function policyError(
   draft: Writer,
   changes: readonly KeyChange[],
   isConditional: (key: string) => boolean,
-): Refusal | undefined {
+): CommandError | undefined {
   for (const { prefix, policy, keys, bytes } of draft.meta.policies ?? []) {
     const under = changes.filter(({ key }) => isUnder(key, prefix));
     if (policy.preconditionRequired === true && under.some(({ key }) => !isConditional(key)))
@@ -34,7 +34,7 @@ export function policyRefusal(
     if (more.bytes > 0 && bytes + more.bytes > bytesMax)
       return { kind: "prefixFull", prefix, unit: "bytes", used: bytes, limit: bytesMax };
   }
-  return approvalRefusal(draft, changes);
+  return approvalError(draft, changes);
 }
 
 /** To be called with each change of a key, after it was made. */

@@ -3,7 +3,7 @@
  * window of revisions. It costs one step for each key under the prefix and each change that it finds.
  */
 import type { Scope } from "../caller.ts";
-import type { ChangesPlace, KeyEvent, Since } from "../query.ts";
+import type { ChangesCursor, KeyEvent, Since } from "../query.ts";
 import type { Candidate } from "../reads/page.ts";
 import type { Ending } from "../state/records.ts";
 import type { TableReader } from "../state/tables.ts";
@@ -21,7 +21,7 @@ const separator = "\u0001";
 /** In key order, each key's newest change first. */
 export function* prefixChanges(
   tables: TableReader,
-  { scopes, after, ...search }: Search & { readonly scopes: readonly Scope[]; readonly after: ChangesPlace | null },
+  { scopes, after, ...search }: Search & { readonly scopes: readonly Scope[]; readonly after: ChangesCursor | null },
 ): Generator<Candidate<KeyEvent>, void> {
   const { since } = search;
   // The place comes from a client's cursor.
@@ -40,7 +40,7 @@ export function* prefixChanges(
 /** The changes of a key before `place`. `written` is the version that was written there, if any. */
 function* olderChanges(
   tables: TableReader,
-  { key, revision: before }: ChangesPlace,
+  { key, revision: before }: ChangesCursor,
   written: ConfigRecord | undefined,
   { since, onGap }: Search,
 ): Generator<Candidate<KeyEvent>, void> {
@@ -81,7 +81,7 @@ function passed(key: string): Candidate<KeyEvent> {
 }
 
 /** The place of a candidate. */
-export function parseChangesPlace(place: string): ChangesPlace {
+export function parseChangesCursor(place: string): ChangesCursor {
   const [key = "", revision] = place.split(separator);
   return { key, revision: revision === undefined ? null : toRevision(Number(revision)) };
 }

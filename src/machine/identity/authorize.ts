@@ -2,17 +2,17 @@
 import { at } from "../../base/at.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import {
-  type AccessRefusal,
+  type AccessError,
   adminRole,
-  allRights,
+  allPermissions,
   type Caller,
   type Grant,
   isTrusted,
   nameOfScope,
   type Permission,
+  type Permissions,
   type PrincipalCaller,
   type ResourceKind,
-  type Rights,
   resourceKinds,
   type Scope,
   verbs,
@@ -27,25 +27,28 @@ export const adminGrants: readonly Grant[] = resourceKinds.map((kind) => ({ kind
 export type AccessRequest = { readonly caller: Caller; readonly wallTimeMs: number; readonly required: readonly Permission[] };
 
 /** Loads the caller's grants, and returns them if they cover every required permission. */
-export function authorize(tables: TableReader, { caller, wallTimeMs, required }: AccessRequest): Result<Rights, AccessRefusal> {
-  if (isTrusted(caller)) return ok(allRights);
-  const rights = caller.kind === "nobody" ? undefined : rightsOf(tables, caller, wallTimeMs);
+export function authorize(
+  tables: TableReader,
+  { caller, wallTimeMs, required }: AccessRequest,
+): Result<Permissions, AccessError> {
+  if (isTrusted(caller)) return ok(allPermissions);
+  const rights = caller.kind === "nobody" ? undefined : grantedPermissions(tables, caller, wallTimeMs);
   return rights === undefined ? err({ kind: "unauthenticated" }) : checkPermissions(rights, required);
 }
 
 /**
  * Checks that the caller has every required permission. Use this instead of `authorize` when the grants are already loaded.
  */
-export function checkPermissions(rights: Rights, required: readonly Permission[]): Result<Rights, AccessRefusal> {
+export function checkPermissions(rights: Permissions, required: readonly Permission[]): Result<Permissions, AccessError> {
   for (const permission of required) if (!covers(rights, permission)) return err(denied(permission));
   return ok(rights);
 }
 
-export function covers({ principal, grants }: Rights, permission: Permission): boolean {
+export function covers({ principal, grants }: Permissions, permission: Permission): boolean {
   return principal === null || grants.some((grant) => allows(grant, permission));
 }
 
-export function denied(permission: Permission): AccessRefusal {
+export function denied(permission: Permission): AccessError {
   const { kind, verb } = permission;
   return { kind: "permissionDenied", verb, resource: kind, name: nameOfScope(permission) };
 }
@@ -55,9 +58,9 @@ export function denied(permission: Permission): AccessRefusal {
  * nor reads a hidden name. Fails if there are none.
  */
 export function readable(
-  { principal, grants }: Rights,
+  { principal, grants }: Permissions,
   asked: { readonly kind: ResourceKind; readonly prefix: string },
-): Result<readonly Scope[], AccessRefusal> {
+): Result<readonly Scope[], AccessError> {
   const { kind, prefix } = asked;
   if (principal === null) return ok([{ prefix }]);
   const found: Scope[] = [];
@@ -76,10 +79,10 @@ export function readable(
  * are more than `targetsMax`.
  */
 export function visibleTargets(
-  rights: Rights,
+  rights: Permissions,
   targets: readonly WatchTarget[],
   { targetsMax = Number.POSITIVE_INFINITY }: { readonly targetsMax?: number } = {},
-): Result<readonly WatchTarget[], AccessRefusal> {
+): Result<readonly WatchTarget[], AccessError> {
   if (rights.principal === null) return ok(targets);
   const visible: WatchTarget[] = [];
   for (const target of targets) {
@@ -98,26 +101,26 @@ export function visibleTargets(
 }
 
 /** A name may be revealed to a caller that has any permission on it. */
-export function mayKnow({ principal, grants }: Rights, kind: ResourceKind, name: string): boolean {
+export function mayKnow({ principal, grants }: Permissions, kind: ResourceKind, name: string): boolean {
   return principal === null || grants.some((grant) => grant.kind === kind && includes(grant, { exact: name }));
 }
 
 /** A caller may use its own leases, or all of them with `manage:lease`. Other leases do not exist for it. */
-export function mayUseLease(rights: Rights, lease: Pick<LeaseRecord, "principal">): boolean {
+export function mayUseLease(rights: Permissions, lease: Pick<LeaseRecord, "principal">): boolean {
   return isOwn(rights, lease) || covers(rights, { kind: "lease", verb: "manage", prefix: "" });
 }
 
 /** A caller may see its own leases, or all of them with `read:lease`. */
-export function maySeeLease(rights: Rights, lease: Pick<LeaseRecord, "principal">): boolean {
+export function maySeeLease(rights: Permissions, lease: Pick<LeaseRecord, "principal">): boolean {
   return isOwn(rights, lease) || covers(rights, { kind: "lease", verb: "read", prefix: "" });
 }
 
-function isOwn({ principal }: Rights, lease: Pick<LeaseRecord, "principal">): boolean {
+function isOwn({ principal }: Permissions, lease: Pick<LeaseRecord, "principal">): boolean {
   return principal === null || lease.principal === principal;
 }
 
 /** The principal's grants, or undefined if it was deleted or its credential is no longer valid. */
-function rightsOf(tables: TableReader, caller: PrincipalCaller, wallTimeMs: number): Rights | undefined {
+function grantedPermissions(tables: TableReader, caller: PrincipalCaller, wallTimeMs: number): Permissions | undefined {
   const { name, credential } = caller;
   if (credential.kind === "token") {
     const token = tables.get("tokens", credential.id);

@@ -6,7 +6,7 @@ import { extended } from "../../base/extended.ts";
 import { err } from "../../base/result.ts";
 import { toClusterTimeMs } from "../../raft/types.ts";
 import type { LeaseEndReason } from "../change.ts";
-import type { Refusal } from "../command.ts";
+import type { CommandError } from "../command.ts";
 import { deleteKey } from "../config/entries.ts";
 import { admittedPerEndingMax, endedBytesMax, holdersMax, holdingsPerEndingMax } from "../limits.ts";
 import { dropDelay, dropHold, type HoldEndReason, readLock } from "../locks/locks.ts";
@@ -215,10 +215,10 @@ function endHolding(
 function endWaiter(draft: Draft, transaction: Transaction, end: Waiter & { readonly reason: WaitEndReason }): void {
   const { ticket, requestId, leaseId } = end.record;
   dropWaiter(draft, transaction, end);
-  amendRequest(draft, { requestId, ticket, outcome: err(refusalOf(end.reason, { ticket, leaseId })) });
+  amendRequest(draft, { requestId, ticket, outcome: err(waitError(end.reason, { ticket, leaseId })) });
 }
 
-function refusalOf(reason: WaitEndReason, waiter: Pick<Waiter["record"], "ticket" | "leaseId">): Refusal {
+function waitError(reason: WaitEndReason, waiter: Pick<Waiter["record"], "ticket" | "leaseId">): CommandError {
   switch (reason) {
     case "cancelled":
       return { kind: "waitCancelled", ticket: waiter.ticket };

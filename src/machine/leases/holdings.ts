@@ -1,6 +1,6 @@
 // Holdings are the holds, waits and keys that are attached to a lease.
 import { assert } from "../../base/assert.ts";
-import type { Refusal } from "../command.ts";
+import type { CommandError } from "../command.ts";
 import { holdingsPerLeaseMax } from "../limits.ts";
 import type { Draft } from "../state/draft.ts";
 import { leaseKey } from "../state/keys.ts";
@@ -8,7 +8,7 @@ import type { HoldingRecord, LeaseId, LeaseRecord } from "../types.ts";
 import { namedLease } from "./due.ts";
 
 /** Checks that the lease exists and can take another holding, after `others` that the same transaction adds first. */
-export function checkHoldable(draft: Draft, leaseId: LeaseId, others = 0): Refusal | undefined {
+export function checkHoldable(draft: Draft, leaseId: LeaseId, others = 0): CommandError | undefined {
   const lease = namedLease(draft, leaseId);
   if (lease === undefined) return { kind: "leaseNotFound", leaseId };
   if (lease.holdingCount + others < holdingsPerLeaseMax) return undefined;

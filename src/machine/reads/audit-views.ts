@@ -8,7 +8,7 @@ import type { TableReader } from "../state/tables.ts";
 import type { Candidate } from "./page.ts";
 
 /** Rows that are read at a time. */
-const portion = 64;
+const pageRows = 64;
 
 /** What the query selects, of both rings. The place of a record is its number. */
 export function* auditViews(
@@ -19,17 +19,17 @@ export function* auditViews(
   for (let below = before; ; ) {
     // The newest of all are among the newest of each ring; the others are read again for the next portion.
     const rows = rings
-      .flatMap((ring) => [...tables.range("audit", { ...auditRange(ring, after ?? 0, below), reverse: true, limit: portion })])
+      .flatMap((ring) => [...tables.range("audit", { ...auditRange(ring, after ?? 0, below), reverse: true, limit: pageRows })])
       .map(([key, record]) => ({ number: parseAuditKey(key).number, record }))
       .sort((a, b) => b.number - a.number)
-      .slice(0, portion);
+      .slice(0, pageRows);
     for (const { number, record } of rows) {
       const isAsked = (principal ?? record.principal) === record.principal && (action ?? record.action) === record.action;
       const view = record.action === "asked" || !isAsked ? null : { ...record, action: record.action, number };
       yield { place: String(number), rowsAhead: 0, read: () => view };
     }
     const last = rows.at(-1);
-    if (last === undefined || rows.length < portion) return;
+    if (last === undefined || rows.length < pageRows) return;
     below = last.number;
   }
 }

@@ -1,7 +1,7 @@
 /**
  * This file shows roles, principals and tokens, and a caller to itself. Digests of tokens are shown to nobody.
  */
-import { adminRole, type Caller, type Rights, type TokenRecord } from "../caller.ts";
+import { adminRole, type Caller, type Permissions, type TokenRecord } from "../caller.ts";
 import { adminGrants } from "../identity/authorize.ts";
 import type { PrincipalView, RoleView, SelfView, TokenView } from "../query.ts";
 import { keyAfter } from "../state/keys.ts";
@@ -36,7 +36,7 @@ export function tokenViews(tables: TableReader, after: string | null): Generator
 }
 
 /** What a caller is told of itself. */
-export function viewSelf(tables: TableReader, caller: Caller, { principal, grants }: Rights): SelfView {
+export function viewSelf(tables: TableReader, caller: Caller, { principal, grants }: Permissions): SelfView {
   if (caller.kind !== "principal") return { principal, grants, roles: [], token: null };
   const { name, credential } = caller;
   const token = credential.kind === "token" ? tables.get("tokens", credential.id) : undefined;

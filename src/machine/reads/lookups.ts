@@ -4,7 +4,7 @@
 
 import { unreachable } from "../../base/assert.ts";
 import type { ClusterTimeMs } from "../../raft/types.ts";
-import type { Rights } from "../caller.ts";
+import type { Permissions } from "../caller.ts";
 import type { Guard, HolderCommand } from "../command.ts";
 import { isCompactionPending } from "../config/compaction.ts";
 import { mayUseLease } from "../identity/authorize.ts";
@@ -59,7 +59,7 @@ export function leaseLeftMs(tables: TableReader, leaseId: LeaseId, holds: readon
 }
 
 /** Whether a command names a lease, a hold or a wait that is there, and that a caller with these rights may use. */
-export function namesUsable(tables: TableReader, command: HolderCommand, rights: Rights): boolean {
+export function namesUsable(tables: TableReader, command: HolderCommand, rights: Permissions): boolean {
   const { clusterTimeMs } = readMeta(tables);
   const isUsable = (leaseId: LeaseId): boolean => {
     const lease = liveLease(tables, leaseId, clusterTimeMs);

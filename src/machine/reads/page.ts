@@ -25,7 +25,7 @@ export type Candidate<Item> = {
 };
 
 /** Items that a page shows at most, and bytes of keys and values that it may look at. */
-export type PageBounds = { readonly limit: number; readonly bytesMax: number };
+export type PageLimits = { readonly limit: number; readonly bytesMax: number };
 
 /**
  * The first items of the walk within the bounds. At least one candidate is taken, so a reader that continues after `next` reaches the end
@@ -33,7 +33,7 @@ export type PageBounds = { readonly limit: number; readonly bytesMax: number };
  */
 export function pageOf<Item>(
   candidates: Iterable<Candidate<Item>>,
-  bounds: PageBounds & { readonly cost: ReadCost; readonly revision: Revision },
+  bounds: PageLimits & { readonly cost: ReadCost; readonly revision: Revision },
 ): Page<Item> {
   const { cost, revision, bytesMax } = bounds;
   const limit = Math.max(bounds.limit, 1);

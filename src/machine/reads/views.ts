@@ -3,7 +3,7 @@
  */
 import { assert } from "../../base/assert.ts";
 import type { ClusterTimeMs } from "../../raft/types.ts";
-import type { Rights } from "../caller.ts";
+import type { Permissions } from "../caller.ts";
 import { mayKnow } from "../identity/authorize.ts";
 import { isDue } from "../leases/due.ts";
 import { remainingMs } from "../leases/leases.ts";
@@ -27,14 +27,14 @@ export type Moment = { readonly appliedMs: ClusterTimeMs; readonly shownMs: Clus
 /** Rows of a queue that are read at a time. */
 const waitersPerRead = 64;
 /** Waiters of one lock that a view looks at. When more than that are due at once, those after them are shown once these have ended. */
-export const waitersLookedAtMax = 256;
+export const waitersScannedMax = 256;
 /** Waiters that are shown of a lock that is asked for by name: enough for a person, and for a waiter that looks for its own place near the front. */
 export const waitersShownMax = 100;
 
 /** A lease that is not due, with what is attached to it and whose names the caller may know; the hold or wait that owns it comes first. */
 export function viewLease(
   tables: TableReader,
-  lease: { readonly leaseId: LeaseId; readonly record: LeaseRecord; readonly rights: Rights },
+  lease: { readonly leaseId: LeaseId; readonly record: LeaseRecord; readonly rights: Permissions },
   moment: Moment,
 ): LeaseView {
   const { leaseId, record, rights } = lease;
@@ -74,7 +74,7 @@ export function viewLock(
   const { delay } = record;
   if (delay !== undefined && !isDue(delay, moment.appliedMs))
     return { ...view, delayMs: Math.max(0, delay.deadlineMs - moment.shownMs) };
-  if (holders.length === 0 && queue.length === 0 && record.queueLength <= waitersLookedAtMax) return null;
+  if (holders.length === 0 && queue.length === 0 && record.queueLength <= waitersScannedMax) return null;
   return view;
 }
 
@@ -110,7 +110,7 @@ function* liveWaiters(
   moment: Moment,
 ): Generator<Omit<LockView["queue"][number], "position">, void> {
   let range = waitersOf(name);
-  for (let lookedAt = 0; lookedAt < waitersLookedAtMax; lookedAt += waitersPerRead) {
+  for (let lookedAt = 0; lookedAt < waitersScannedMax; lookedAt += waitersPerRead) {
     const rows = [...tables.range("waiters", { ...range, limit: waitersPerRead })];
     for (const [, { ticket, owner, deadlineMs, leaseId }] of rows) {
       const lease = tables.get("leases", leaseKey(leaseId));

@@ -4,7 +4,7 @@
  */
 
 import { violated } from "../../base/assert.ts";
-import { allRights, type Rights } from "../caller.ts";
+import { allPermissions, type Permissions } from "../caller.ts";
 import type { Change, ChangeBatch, Expiry } from "../change.ts";
 import type { Command } from "../command.ts";
 import { numbersPerRow } from "../limits.ts";
@@ -27,7 +27,7 @@ export type Draft = {
   readonly meta: MetaDraft;
   wallTimeMs: number;
   /** Of whoever asks for the command that runs; everything is allowed to what ends by itself. */
-  rights: Rights;
+  rights: Permissions;
   /** Who asked for the last command, and from where. */
   asked: Pick<Command, "caller" | "origin">;
   /**
@@ -52,7 +52,7 @@ type PlainChange = Exclude<Change, { readonly kind: "configPut" | "configDeleted
 export function newDraft(tables: TableWriter): Draft {
   const meta = { ...readMeta(tables) };
   const counted = new CountedTables(tables, meta);
-  const nobodys = { rights: allRights, asked: { caller: null } };
+  const nobodys = { rights: allPermissions, asked: { caller: null } };
   return { tables: counted, meta, wallTimeMs: 0, ...nobodys, work: 0, batches: [], transaction: undefined };
 }
 

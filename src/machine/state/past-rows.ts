@@ -18,7 +18,7 @@ type Past = { readonly until: number; readonly record: unknown };
 type Saved = { readonly until: number; readonly table: ViewedName; readonly key: string };
 
 /** How many kept rows are looked at in one go. */
-const portion = 64;
+const pageRows = 64;
 
 /** Locks and leases as they were when it was opened. */
 export interface PastView extends TableReader {
@@ -93,13 +93,13 @@ export class PastRows {
   *pastRange(table: ViewedName, range: KeyRange, view: number): Generator<readonly [key: string, record: unknown], void> {
     let from = range.from;
     for (;;) {
-      const rows = this.#rows[table].range({ ...range, ...(from === undefined ? {} : { from }), limit: portion });
+      const rows = this.#rows[table].range({ ...range, ...(from === undefined ? {} : { from }), limit: pageRows });
       for (const [key, versions] of rows) {
         const past = pastFor(versions, view);
         if (past !== undefined) yield [key, past.record];
       }
       const last = rows.at(-1);
-      if (last === undefined || rows.length < portion) return;
+      if (last === undefined || rows.length < pageRows) return;
       from = `${last[0]}\u0000`;
     }
   }
@@ -172,7 +172,7 @@ class View implements PastView {
 
   /** Unchanged rows merged with the old versions of changed ones. */
   *#rowsOf<Name extends TableName>(table: Name, range: KeyRange): Generator<readonly [key: string, record: Tables[Name]], void> {
-    const past = this.#rows.pastRange(this.#viewed(table), { ...range, limit: portion }, this.number);
+    const past = this.#rows.pastRange(this.#viewed(table), { ...range, limit: pageRows }, this.number);
     let kept = past.next();
     for (const row of scan(this.#present, table, range.from ?? "")) {
       if (range.below !== undefined && compareKeys(row[0], range.below) >= 0) break;

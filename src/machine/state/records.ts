@@ -45,7 +45,7 @@ export type MetaRecord = {
   /** Absent while there never was one. */
   readonly policies?: readonly PolicyRecord[];
   /** How far the kept versions were reviewed; null when there are none, absent while there never were. */
-  readonly kept?: KeptPlace | null;
+  readonly kept?: KeptCursor | null;
   /** Of tokens that too few voters have approved: the last one of each member. Absent while there never was one. */
   readonly recoveryApprovals?: readonly RecoveryApproval[];
   /** Locks that are delayed; absent while there never was one. */
@@ -113,7 +113,7 @@ export type RunningRollout = {
 export type HistoryPin = { readonly member: NodeId; readonly revision: Revision; readonly deadlineMs: ClusterTimeMs };
 
 /** The row that was looked at last, null before the first one, and how many versions of its key were found, the newest first. */
-export type KeptPlace = { readonly row: string | null; readonly found: number };
+export type KeptCursor = { readonly row: string | null; readonly found: number };
 
 /** The size of the version that a change ended, so that it can be dropped without being read. */
 export type Superseded = {

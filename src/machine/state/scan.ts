@@ -6,10 +6,10 @@ import { keyAfter } from "./keys.ts";
 import { compareKeys, type TableName, type TableReader, type Tables } from "./tables.ts";
 
 /** A first portion is small because most pages are. */
-const portionMin = 32;
-const portionMax = 256;
+const pageRowsMin = 32;
+const pageRowsMax = 256;
 /** Rows of config hold values of up to a MiB, and a portion may be read as a whole. */
-const configPortion = 16;
+const configPageRows = 16;
 
 /** The rows from the key `from` on. The tables must not be written during the walk. */
 export function* scan<Name extends TableName>(
@@ -18,7 +18,7 @@ export function* scan<Name extends TableName>(
   from: string,
 ): Generator<readonly [key: string, record: Tables[Name]], void> {
   let next: string | undefined = from;
-  const [least, most] = table === "config" ? [configPortion, configPortion] : [portionMin, portionMax];
+  const [least, most] = table === "config" ? [configPageRows, configPageRows] : [pageRowsMin, pageRowsMax];
   for (let limit = least; next !== undefined; limit = Math.min(2 * limit, most)) {
     let count = 0;
     let last: string = next;

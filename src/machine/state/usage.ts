@@ -47,9 +47,9 @@ const holdingKeyBytes = 18;
 export const requestShareBytes = 512;
 
 /** Tables whose rows are counted. The others are bounded by what they belong to: deadlines, the order of requests, members. */
-type Weights = { readonly [Name in TableName]: ((key: string, record: Tables[Name]) => number) | null };
+type RowSizers = { readonly [Name in TableName]: ((key: string, record: Tables[Name]) => number) | null };
 
-const weights: Weights = {
+const rowSizers: RowSizers = {
   meta: null,
   config: (key, record) => versionBytes(key, record),
   history: (key, record) => versionBytes(key, record),
@@ -98,7 +98,7 @@ function sum(sizes: readonly number[]): number {
 
 /** Bytes that a row counts for; 0 for tables that are not counted. */
 export function rowBytes<Name extends TableName>(table: Name, key: string, record: Tables[Name]): number {
-  return weights[table]?.(key, record) ?? 0;
+  return rowSizers[table]?.(key, record) ?? 0;
 }
 
 /** Whether a table holds only old revisions, whose rows go when history is compacted. */
@@ -141,7 +141,7 @@ export class CountedTables implements TableWriter {
   }
 
   put<Name extends TableName>(table: Name, key: string, record: Tables[Name]): void {
-    if (weights[table] === null) {
+    if (rowSizers[table] === null) {
       this.#tables.put(table, key, record);
       return;
     }
@@ -156,7 +156,7 @@ export class CountedTables implements TableWriter {
   }
 
   delete<Name extends TableName>(table: Name, key: string): void {
-    const before = weights[table] === null ? undefined : this.#tables.get(table, key);
+    const before = rowSizers[table] === null ? undefined : this.#tables.get(table, key);
     this.replace(table, key, { record: undefined, growth: before === undefined ? 0 : -rowBytes(table, key, before) });
   }
 

@@ -7,7 +7,7 @@ import { Packr } from "msgpackr";
 import { type HardState, type Membership, type NodeId, type SnapshotMeta, toLogIndex } from "../../raft/types.ts";
 import { checkDataFile } from "../../storage/data-file.ts";
 import { CorruptRecord } from "../../storage/errors.ts";
-import { checkSeal, parseMembership, snapshotMeta } from "../../storage/records.ts";
+import { parseMembership, snapshotMeta, verifyChecksum } from "../../storage/records.ts";
 import { type Command, type LogEntry, type RowReader, type Rows, type Table, tables } from "./types.ts";
 
 export const birthName = "BIRTH";
@@ -116,7 +116,7 @@ export class Format2State implements RowReader {
 }
 
 function decode(bytes: Uint8Array, table: string, key: number | string): unknown {
-  return packr.unpack(checkSeal(bytes, table, key));
+  return packr.unpack(verifyChecksum(bytes, table, key));
 }
 
 function payloadOf([kind, detail, , command]: readonly unknown[]): LogEntry["payload"] {

@@ -18,15 +18,15 @@ export type JwtPorts = {
   readonly onRejected: (why: string) => void;
 };
 
-/** `vouched` is the principal that the token authenticates. `expiresAtMs` is in Unix milliseconds. */
-export type Vouched = { readonly vouched: string; readonly expiresAtMs: number };
+/** `jwtPrincipal` is the principal that the token authenticates. `expiresAtMs` is in Unix milliseconds. */
+export type JwtIdentity = { readonly jwtPrincipal: string; readonly expiresAtMs: number };
 
 /** `overloaded`: this node cannot verify the token now, but another one may. */
-export type JwtRefusal =
+export type JwtError =
   | { readonly kind: "unauthenticated" }
   | { readonly kind: "overloaded"; readonly limit: "jwtChecks" | "jwtKeys"; readonly max: number };
 
-type Verdict = Result<Vouched, JwtRefusal>;
+type Verdict = Result<JwtIdentity, JwtError>;
 
 /** Asymmetric algorithms only. With HS256, anyone who has the verification key could sign. */
 const algorithms = [...["RS", "PS", "ES"].flatMap((family) => [256, 384, 512].map((bits) => family + bits)), "EdDSA", "Ed25519"];
@@ -43,7 +43,7 @@ export class JwtVerifier {
   readonly #rules: JwtRules;
   readonly #ports: JwtPorts;
   /** Tokens that were verified with `#cacheKeys`, oldest first. */
-  readonly #cache = new Map<string, Vouched>();
+  readonly #cache = new Map<string, JwtIdentity>();
   #cacheKeys: KeySet | undefined;
   #cachedCharacters = 0;
   /** One verification at a time, because signatures are checked on the thread pool that also writes the log. */
@@ -101,7 +101,7 @@ export class JwtVerifier {
     try {
       const { payload } = await jwtVerify(token, keys, { issuer, audience, algorithms, requiredClaims: ["exp"], ...times });
       const verdict = this.#principalIn(payload);
-      if (verdict.ok) this.#addToCache(token, { keys, vouched: verdict.value });
+      if (verdict.ok) this.#addToCache(token, { keys, identity: verdict.value });
       return verdict;
     } catch (error) {
       // An error from outside jose means that a key cannot be imported. The provider may have fixed it since.
@@ -120,10 +120,10 @@ export class JwtVerifier {
     // Many providers let users enter any address.
     if (principalClaim === "email" && payload["email_verified"] !== true)
       return this.#reject('its claim "email_verified" is not true');
-    return ok({ vouched: name, expiresAtMs: (payload.exp ?? 0) * 1000 });
+    return ok({ jwtPrincipal: name, expiresAtMs: (payload.exp ?? 0) * 1000 });
   }
 
-  #addToCache(token: string, { keys, vouched }: { readonly keys: KeySet; readonly vouched: Vouched }): void {
+  #addToCache(token: string, { keys, identity }: { readonly keys: KeySet; readonly identity: JwtIdentity }): void {
     for (const oldest of this.#cache.keys()) {
       if (keys === this.#cacheKeys && this.#cachedCharacters < cachedCharactersMax) break;
       this.#cache.delete(oldest);
@@ -131,7 +131,7 @@ export class JwtVerifier {
     }
     this.#cacheKeys = keys;
     if (!this.#cache.has(token)) this.#cachedCharacters += token.length;
-    this.#cache.set(token, vouched);
+    this.#cache.set(token, identity);
   }
 
   #reject(why: string): Verdict {

@@ -1,5 +1,5 @@
 import { err, ok, type Result } from "../../base/result.ts";
-import type { AccessRefusal } from "../../machine/caller.ts";
+import type { AccessError } from "../../machine/caller.ts";
 import { commandSinceVersion } from "../../machine/commands/table.ts";
 import { readMeta } from "../../machine/state/meta.ts";
 import type { MembershipChange, NodeId } from "../../raft/types.ts";
@@ -21,7 +21,7 @@ export async function changeMembership(
   node: Node,
   change: MembershipChange,
   options: CallOptions,
-): Promise<MembershipResult | AccessRefusal> {
+): Promise<MembershipResult | AccessError> {
   const { authorizer, driver, clock } = node;
   const deadlineMs = clock.monotonicMs() + options.timeoutMs;
   const allowed = await authorizer.mayChangeCluster(options);
@@ -38,7 +38,7 @@ export async function transferLeadership(
   { authorizer, driver, clock }: Node,
   to: NodeId | null,
   options: CallOptions,
-): Promise<LeadershipTransferResult | AccessRefusal> {
+): Promise<LeadershipTransferResult | AccessError> {
   const deadlineMs = clock.monotonicMs() + options.timeoutMs;
   const allowed = await authorizer.mayChangeCluster(options);
   if (!allowed.ok) return allowed.error;
@@ -58,7 +58,7 @@ function validate({ driver: { raft, tables } }: Node, change: MembershipChange):
   const voter = change.kind === "promote" ? change.id : change.kind === "replace" ? change.by : undefined;
   // A follower's state may lag, so only the leader checks the instance.
   if (voter === undefined || raft.status.role !== "leader") return undefined;
-  if (tables.get("nodes", voter) !== undefined || raft.refusePromotion(voter) !== null) return undefined;
+  if (tables.get("nodes", voter) !== undefined || raft.promotionError(voter) !== null) return undefined;
   return { kind: "instanceUnknown" };
 }
 
@@ -70,7 +70,7 @@ async function recordCaller(
   { driver, service }: Node,
   change: MembershipChange,
   options: CallOptions,
-): Promise<Result<null, AccessRefusal | Extract<MembershipResult, { readonly kind: "refused" | "shuttingDown" }>>> {
+): Promise<Result<null, AccessError | Extract<MembershipResult, { readonly kind: "refused" | "shuttingDown" }>>> {
   const isIdentified = options.caller.kind === "principal" || options.origin !== undefined;
   const isSupported = readMeta(driver.tables).clusterVersion >= commandSinceVersion.membershipAsk;
   // A follower will reject the change anyway.

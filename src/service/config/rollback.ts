@@ -2,7 +2,7 @@ import { err, ok, type Result } from "../../base/result.ts";
 import type { Precondition, Write } from "../../machine/command.ts";
 import { isRolledBack } from "../../machine/config/rollbacks.ts";
 import { commentBytesMax, labelBytesMax, nameBytesMax, transactionWritesMax } from "../../machine/limits.ts";
-import type { ChangesPlace, ConfigEntry, QueryAnswers } from "../../machine/query.ts";
+import type { ChangesCursor, ConfigEntry, QueryResults } from "../../machine/query.ts";
 import { compareKeys } from "../../machine/state/tables.ts";
 import { type ConfigRecord, type Revision, toRevision } from "../../machine/types.ts";
 import type { ReadOptions, ServiceError } from "../types.ts";
@@ -31,12 +31,12 @@ export async function revisionAtTime(
 ): Promise<Result<Revision, ServiceError>> {
   const query = { kind: "configChanges", prefix, since: { revision: toRevision(0), wallTimeMs }, ...pageLimits } as const;
   let found = latest ?? Number.POSITIVE_INFINITY;
-  let after: ChangesPlace | null = null;
+  let after: ChangesCursor | null = null;
   do {
     const options: ReadOptions = after === null ? call.reads() : { ...call.reads(), consistency: "stale" };
     if (after !== null && options.timeoutMs <= 1)
       return err({ kind: "overloaded", limit: "requestTimeoutMs", max: call.timeoutMs });
-    const page: Result<QueryAnswers["configChanges"], ServiceError> = await call.service.read({ ...query, after }, options);
+    const page: Result<QueryResults["configChanges"], ServiceError> = await call.service.read({ ...query, after }, options);
     if (!page.ok) return page;
     const { items, revision, isComplete } = page.value;
     if (!isComplete) return err({ kind: "compacted", compactRevision: call.service.status().compactRevision });

@@ -4,9 +4,9 @@ import { isTrusted } from "../../machine/caller.ts";
 import type { ChangeBatch } from "../../machine/change.ts";
 import type { Guard } from "../../machine/command.ts";
 import { queryPermissions } from "../../machine/identity/permissions.ts";
-import type { ConfigEntry, Query, QueryAnswers, QueryRefusal } from "../../machine/query.ts";
-import { measuredAnswer } from "../../machine/reads/answer.ts";
+import type { ConfigEntry, Query, QueryError, QueryResults } from "../../machine/query.ts";
 import { leaseLeftMs } from "../../machine/reads/lookups.ts";
+import { runQuery } from "../../machine/reads/run-query.ts";
 import { readMeta } from "../../machine/state/meta.ts";
 import type { MetaRecord } from "../../machine/state/records.ts";
 import type { TableReader } from "../../machine/state/tables.ts";
@@ -52,7 +52,7 @@ export class StateReader {
   answer<Kind extends Query["kind"]>(
     query: Extract<Query, { readonly kind: Kind }>,
     { caller, onMade }: Pick<ReadOptions, "caller" | "onMade">,
-  ): Result<QueryAnswers[Kind], QueryRefusal> {
+  ): Result<QueryResults[Kind], QueryError> {
     onMade?.(this.meta.revision);
     const anyQuery: Query = query;
     const key = anyQuery.kind === "config" && anyQuery.revision === null ? anyQuery.key : null;
@@ -60,9 +60,9 @@ export class StateReader {
     const { clock, scheduler, authorizer } = this.#ports;
     // Another caller may have cached the entry, so check permissions. TypeScript cannot infer that `key` implies a config query.
     if (cached !== undefined && (isTrusted(caller) || authorizer.rights(caller, queryPermissions(anyQuery)).ok))
-      return ok(cached as QueryAnswers[Kind]);
+      return ok(cached as QueryResults[Kind]);
     const elapsedMs = Math.max(0, clock.monotonicMs() - this.#state.appliedAtMs);
-    const { result, cost } = measuredAnswer<Kind>(this.#state.tables, query, {
+    const { result, cost } = runQuery<Kind>(this.#state.tables, query, {
       caller,
       elapsedMs,
       wallTimeMs: clock.wallTimeMs(),

@@ -1,5 +1,5 @@
 import { ok, type Result } from "../../base/result.ts";
-import { type AccessRefusal, allRights, type Caller, isTrusted, type Rights, thisNode } from "../../machine/caller.ts";
+import { type AccessError, allPermissions, type Caller, isTrusted, type Permissions, thisNode } from "../../machine/caller.ts";
 import type { WatchTarget } from "../../machine/change.ts";
 import { visibleTargets } from "../../machine/identity/authorize.ts";
 import { watchPermissions } from "../../machine/identity/permissions.ts";
@@ -30,12 +30,12 @@ export class AuthorizedWatches {
   }
 
   /** Returns the caller's permissions if they cover every target in full. */
-  check({ caller, targets }: Pick<Guarded, "caller" | "targets">): Result<Rights, AccessRefusal> {
-    return isTrusted(caller) ? ok(allRights) : this.#authorizer.rights(caller, targets.flatMap(watchPermissions));
+  check({ caller, targets }: Pick<Guarded, "caller" | "targets">): Result<Permissions, AccessError> {
+    return isTrusted(caller) ? ok(allPermissions) : this.#authorizer.rights(caller, targets.flatMap(watchPermissions));
   }
 
   /** Narrows `targets` to what the caller may read. */
-  visible(targets: readonly WatchTarget[], options: NarrowingOptions): Result<readonly WatchTarget[], AccessRefusal> {
+  visible(targets: readonly WatchTarget[], options: NarrowingOptions): Result<readonly WatchTarget[], AccessError> {
     const rights = this.#authorizer.rights(options.caller, []);
     return rights.ok ? visibleTargets(rights.value, targets, options) : rights;
   }
@@ -120,7 +120,7 @@ class Guard {
   }
 
   /** The error if the caller may no longer read the targets. */
-  denial(): Result<never, AccessRefusal> | undefined {
+  denial(): Result<never, AccessError> | undefined {
     if (this.#authorizer.isValid(this.#validity)) return undefined;
     const validity = this.#authorizer.validityOf(this.#guarded.caller);
     const rights = this.#watches.check(this.#guarded);

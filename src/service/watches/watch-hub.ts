@@ -1,7 +1,7 @@
 import { assert } from "../../base/assert.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import type { Change, ChangeBatch, WatchTarget } from "../../machine/change.ts";
-import type { QueryRefusal } from "../../machine/query.ts";
+import type { QueryError } from "../../machine/query.ts";
 import type { StoredChange } from "../../machine/state/records.ts";
 import { type Revision, toRevision } from "../../machine/types.ts";
 import type { Watch, WatchSelection } from "../types.ts";
@@ -17,9 +17,9 @@ export type Wanted = { readonly wants: (change: Change | StoredChange) => boolea
 /** The stored changes. `read` returns the batches after a revision, oldest first. */
 export type ChangeLog = {
   readonly revision: () => Revision;
-  readonly read: (after: Revision, limits: ReadLimits & Wanted) => Result<readonly ChangeBatch[], QueryRefusal>;
+  readonly read: (after: Revision, limits: ReadLimits & Wanted) => Result<readonly ChangeBatch[], QueryError>;
   /** Adds the previous version to each change that `wants` selects. */
-  readonly withPrevious: (batch: ChangeBatch, wants: (change: Change) => boolean) => Result<ChangeBatch, QueryRefusal>;
+  readonly withPrevious: (batch: ChangeBatch, wants: (change: Change) => boolean) => Result<ChangeBatch, QueryError>;
 };
 
 export type WatchHubOptions = {
@@ -85,7 +85,7 @@ export class WatchHub {
   }
 
   /** Adds the previous versions that the selection requests. */
-  completed(batch: ChangeBatch, { wantsPrevious }: Selection): Result<ChangeBatch, QueryRefusal> {
+  completed(batch: ChangeBatch, { wantsPrevious }: Selection): Result<ChangeBatch, QueryError> {
     return wantsPrevious === null ? ok(batch) : this.#options.changeLog.withPrevious(batch, wantsPrevious);
   }
 
@@ -115,7 +115,7 @@ export class WatchHub {
   }
 
   /** Fails if the start revision is compacted, or more than one past the current revision. */
-  open(options: WatchSelection): Result<Watch, QueryRefusal> {
+  open(options: WatchSelection): Result<Watch, QueryError> {
     const present = this.#options.changeLog.revision();
     const after = toRevision(options.from === null ? present : Math.max(options.from - 1, 0));
     if (after > present) return err({ kind: "futureRevision", revision: present });
@@ -143,7 +143,7 @@ export class WatchHub {
     if (this.#unused.size === 1) this.#options.soon(() => this.#sweep());
   }
 
-  read(after: Revision, limits: ReadLimits & Wanted): Result<readonly ChangeBatch[], QueryRefusal> {
+  read(after: Revision, limits: ReadLimits & Wanted): Result<readonly ChangeBatch[], QueryError> {
     const recent = this.#recent.after(after, limits);
     return recent === undefined ? this.#options.changeLog.read(after, limits) : ok(recent);
   }
@@ -269,7 +269,7 @@ class HubWatch implements Watch {
     if (!this.#closed && !this.#live) this.#options.onReady();
   }
 
-  next(limits: ReadLimits): Result<readonly ChangeBatch[], QueryRefusal> {
+  next(limits: ReadLimits): Result<readonly ChangeBatch[], QueryError> {
     const after = this.revision;
     const { lastRead } = this.#selection;
     if (lastRead?.after === after && lastRead.batchesMax === limits.batchesMax && lastRead.bytesMax === limits.bytesMax) {
@@ -295,7 +295,7 @@ class HubWatch implements Watch {
   }
 
   /** Reads from the cursor, up to the limits. */
-  #collect(limits: ReadLimits): Result<readonly ChangeBatch[], QueryRefusal> {
+  #collect(limits: ReadLimits): Result<readonly ChangeBatch[], QueryError> {
     const found: ChangeBatch[] = [];
     let bytes = 0;
     let scanned = 0;

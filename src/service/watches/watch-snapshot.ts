@@ -1,10 +1,10 @@
 import { assert, unreachable } from "../../base/assert.ts";
 import { err, ok, type Result } from "../../base/result.ts";
-import type { Rights } from "../../machine/caller.ts";
+import type { Permissions } from "../../machine/caller.ts";
 import type { WatchTarget } from "../../machine/change.ts";
 import { configAt, configKeysAt } from "../../machine/config/reads.ts";
 import { isDue, liveLease } from "../../machine/leases/due.ts";
-import type { ConfigEntry, LeaseView, LockView, QueryRefusal } from "../../machine/query.ts";
+import type { ConfigEntry, LeaseView, LockView, QueryError } from "../../machine/query.ts";
 import { type Moment, viewLease, viewLock, waitersShownMax } from "../../machine/reads/views.ts";
 import { parseLeaseKey } from "../../machine/state/keys.ts";
 import { readMeta } from "../../machine/state/meta.ts";
@@ -28,7 +28,7 @@ export type SnapshotTables = TableReader & { openView(): PastView };
  */
 export function openSnapshot(
   tables: SnapshotTables,
-  { targets, rights }: { readonly targets: readonly WatchTarget[]; readonly rights: Rights },
+  { targets, rights }: { readonly targets: readonly WatchTarget[]; readonly rights: Permissions },
 ): WatchSnapshot {
   return new SnapshotReader(tables, { sections: sectionsOf(targets), rights });
 }
@@ -37,7 +37,7 @@ class SnapshotReader implements WatchSnapshot {
   readonly revision: Revision;
   readonly #tables: SnapshotTables;
   readonly #sections: readonly SnapshotSection[];
-  readonly #rights: Rights;
+  readonly #rights: Permissions;
   readonly #now: Moment;
   /** Open until the lock and lease sections, which come first, have been read. */
   #view: PastView | null;
@@ -47,7 +47,7 @@ class SnapshotReader implements WatchSnapshot {
 
   constructor(
     tables: SnapshotTables,
-    { sections, rights }: { readonly sections: readonly SnapshotSection[]; readonly rights: Rights },
+    { sections, rights }: { readonly sections: readonly SnapshotSection[]; readonly rights: Permissions },
   ) {
     const { revision, clusterTimeMs } = readMeta(tables);
     this.revision = revision;
@@ -70,7 +70,7 @@ class SnapshotReader implements WatchSnapshot {
     this.#after = after;
   }
 
-  next({ bytesMax }: { readonly bytesMax: number }): Result<SnapshotPage, QueryRefusal> {
+  next({ bytesMax }: { readonly bytesMax: number }): Result<SnapshotPage, QueryError> {
     const refusal = this.#refusal();
     if (refusal !== null) {
       this.close();
@@ -94,7 +94,7 @@ class SnapshotReader implements WatchSnapshot {
     this.#section = this.#sections.length;
   }
 
-  #refusal(): QueryRefusal | null {
+  #refusal(): QueryError | null {
     const { revision, compactRevision } = readMeta(this.#tables);
     // Old states of locks and leases exist only in the view.
     if (this.#view?.lost === true) return { kind: "compacted", compactRevision: revision };

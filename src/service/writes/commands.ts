@@ -6,7 +6,7 @@ import type { Command } from "../../machine/command.ts";
 import { MalformedCommand } from "../../machine/commands/fields.ts";
 import { definitionOf } from "../../machine/commands/table.ts";
 import type { Entry, Message, NodeId } from "../../raft/types.ts";
-import type { VersionGate } from "../version-check.ts";
+import type { VersionCheck } from "../version-check.ts";
 
 /** More than a node forwards in one message, which holds at most 1 MiB of the smallest commands. */
 export const proposalsPerMessageMax = 32_768;
@@ -20,10 +20,10 @@ type CheckedBytes = Uint8Array & { [checked]?: readonly Command[] | undefined };
  * each command once, because the result of validation stays with the bytes until they are applied.
  */
 export class Commands {
-  readonly #gate: VersionGate;
+  readonly #gate: VersionCheck;
   #skipped = 0;
 
-  constructor(gate: VersionGate) {
+  constructor(gate: VersionCheck) {
     this.#gate = gate;
   }
 

@@ -2,7 +2,7 @@ import { assert } from "../../base/assert.ts";
 import { at } from "../../base/at.ts";
 import { err, ok } from "../../base/result.ts";
 import type { PrincipalCaller } from "../../machine/caller.ts";
-import type { Answers, LeaseRenewal, OutcomeOf } from "../../machine/command.ts";
+import type { CommandResults, LeaseRenewal, OutcomeOf } from "../../machine/command.ts";
 import type { LeaseId } from "../../machine/types.ts";
 import type { CommandResult } from "../types.ts";
 
@@ -179,6 +179,6 @@ function shareOf(result: CommandResult, leaseIds: readonly LeaseId[], renewed: R
     assert(renewal !== undefined, `lease ${leaseId} is missing in the answer to its renewal`);
     return renewal;
   });
-  const answer: Answers["leaseRenew"] = { renewals };
+  const answer: CommandResults["leaseRenew"] = { renewals };
   return { kind: "applied", outcome: ok(answer) };
 }

@@ -26,9 +26,9 @@ import {
   writtenBytes,
 } from "../../base/byte-cursor.ts";
 import {
-  entriesRoom,
+  entriesSizeMax,
   itemsMax,
-  membershipRoom,
+  membershipSizeMax,
   putEntries,
   putMembership,
   takeEntries,
@@ -63,7 +63,7 @@ export type LogRecord = {
 };
 
 /** Where a record stands. `seed` is that of its segment, `previous` the checksum of the record before it. */
-export type RecordPlace = { readonly seed: number; readonly sector: number; readonly previous: number };
+export type RecordContext = { readonly seed: number; readonly sector: number; readonly previous: number };
 
 /** What the head of a record says. */
 export type RecordHead = Pick<LogRecord, "hardState" | "lastIndex"> & {
@@ -87,20 +87,20 @@ const blankSectorsAt = 16;
 const contentChecksumAt = 20;
 const numbersEnd = 24;
 /** At least the bytes of a head, and of a content without memberships and entries. */
-const headRoom = 160;
-const contentRoom = 72 + encryptionBytes;
-const listRoom = 32;
+const headSizeMax = 160;
+const contentOverheadMax = 72 + encryptionBytes;
+const listOverheadMax = 32;
 
 /** Sectors that a record takes at most. */
 export function sectorsFor({ base, entries }: Pick<LogRecord, "base" | "entries">): number {
-  const lists = Math.ceil(entries.length / itemsMax) * listRoom + entriesRoom(entries);
-  return Math.ceil((headRoom + contentRoom + lists + (base ? membershipRoom(base.membership) : 0)) / sectorBytes);
+  const lists = Math.ceil(entries.length / itemsMax) * listOverheadMax + entriesSizeMax(entries);
+  return Math.ceil((headSizeMax + contentOverheadMax + lists + (base ? membershipSizeMax(base.membership) : 0)) / sectorBytes);
 }
 
 /** The bytes of a record, and its checksum. The entries must be a piece of a log after an entry of `prevLogTerm`. */
 export function encodeRecord(
   record: LogRecord,
-  place: RecordPlace & { readonly prevLogTerm: Term },
+  place: RecordContext & { readonly prevLogTerm: Term },
   cipher?: Cipher,
 ): { readonly bytes: Buffer; readonly checksum: number } {
   const { hardState, lastIndex, base, entries } = record;
@@ -130,7 +130,7 @@ export function encodeRecord(
 }
 
 /** The head in the first sector of a record; undefined when `bytes` are none at this place. */
-export function readHead(bytes: Buffer, place: Omit<RecordPlace, "previous">): RecordHead | undefined {
+export function readHead(bytes: Buffer, place: Omit<RecordContext, "previous">): RecordHead | undefined {
   const number = (at: number) => bytes.readUInt32BE(at);
   if (number(sectorAt) !== place.sector || number(sectorsAt) === 0) return undefined;
   try {
@@ -163,7 +163,7 @@ export type RecordContent = Pick<LogRecord, "base" | "entries"> & { readonly pre
 export function readContent(
   bytes: Buffer,
   head: RecordHead,
-  encrypted?: Omit<RecordPlace, "previous"> & { readonly cipher: Cipher },
+  encrypted?: Omit<RecordContext, "previous"> & { readonly cipher: Cipher },
 ): RecordContent {
   let reader = createReader(bytes);
   reader.offset = head.bytes;
@@ -190,7 +190,7 @@ export function isBlank(bytes: Buffer, start: number): boolean {
 }
 
 /** The associated data of encrypted content. */
-function boundTo(head: Buffer, { seed, sector }: Omit<RecordPlace, "previous">): string {
+function boundTo(head: Buffer, { seed, sector }: Omit<RecordContext, "previous">): string {
   return `log/${seed}/${sector}/${head.toString("hex", numbersEnd)}`;
 }
 

@@ -7,8 +7,8 @@
 import { entryBytes, type HardState, toLogIndex } from "../../raft/types.ts";
 import type { Cipher } from "../../security/encryption/keyring.ts";
 import { CorruptRecord } from "../errors.ts";
-import { HeldLog } from "./held-log.ts";
-import type { Place } from "./record-places.ts";
+import { IndexedLog } from "./indexed-log.ts";
+import type { RecordPosition } from "./record-positions.ts";
 import { type Found, RecordReader } from "./record-reader.ts";
 import { firstSector, type Segment } from "./segment.ts";
 
@@ -17,23 +17,23 @@ const sectorsAhead = 256;
 
 /** What a log holds. */
 export type Replayed = {
-  readonly held: HeldLog;
+  readonly held: IndexedLog;
   readonly hardState: HardState;
   /** Where the next record goes, and the checksum that it names. */
-  readonly end: Place & { readonly previous: number };
+  readonly end: RecordPosition & { readonly previous: number };
   /** The last record. */
-  readonly last: Place;
+  readonly last: RecordPosition;
   /** Bytes of the entries, by `entryBytes`. */
   readonly bytes: number;
 };
 
 /** How a HeldLog is made. */
-export type HeldLogOptions = Omit<ConstructorParameters<typeof HeldLog>[0], "base" | "lastIndex">;
+export type IndexedLogOptions = Omit<ConstructorParameters<typeof IndexedLog>[0], "base" | "lastIndex">;
 
 /** Reads all records of `segments`, the last ones of a log without a gap. Throws CorruptRecord. */
 export function replay(
   segments: readonly Segment[],
-  { cipher, ...options }: HeldLogOptions & { readonly cipher: Cipher | undefined },
+  { cipher, ...options }: IndexedLogOptions & { readonly cipher: Cipher | undefined },
 ): Replayed {
   const chain = new Chain(options);
   let isOver = false;
@@ -58,14 +58,14 @@ export function replay(
 
 /** The log as far as it was followed. */
 class Chain {
-  readonly #options: HeldLogOptions;
+  readonly #options: IndexedLogOptions;
   #replayed: Omit<Replayed, "bytes"> | undefined;
   /** The lowest index of which an entry was seen: older segments may be gone. */
   #firstIndex = 0;
   /** Of each entry from there on. */
   #weights: number[] = [];
 
-  constructor(options: HeldLogOptions) {
+  constructor(options: IndexedLogOptions) {
     this.#options = options;
   }
 
@@ -107,7 +107,7 @@ class Chain {
     if (base === undefined) throw segment.damaged(sector, "it does not say where the log begins");
     const lastIndex = (entries[0]?.index ?? head.lastIndex + 1) - 1;
     this.#firstIndex = lastIndex + 1;
-    return new HeldLog({ ...this.#options, base, lastIndex });
+    return new IndexedLog({ ...this.#options, base, lastIndex });
   }
 
   #weigh(first: number, weights: readonly number[]): void {

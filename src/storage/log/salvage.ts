@@ -5,7 +5,7 @@
 import type { HardState } from "../../raft/types.ts";
 import { CorruptRecord } from "../errors.ts";
 import type { Identity } from "../records.ts";
-import type { Place } from "./record-places.ts";
+import type { RecordPosition } from "./record-positions.ts";
 import { RecordReader } from "./record-reader.ts";
 import { firstSector } from "./segment.ts";
 import { openSegments } from "./segment-files.ts";
@@ -13,7 +13,7 @@ import { openSegments } from "./segment-files.ts";
 const sectorsAhead = 256;
 
 /** What is certain of a log, whatever else is damaged. */
-export type Salvaged = { readonly hardState: HardState; readonly lastIndex: number; readonly end: Place };
+export type Salvaged = { readonly hardState: HardState; readonly lastIndex: number; readonly end: RecordPosition };
 
 /**
  * Reads all heads in `folder`. Throws CorruptRecord when the newest one cannot be read, or may be missing; and what `accept` throws when the

@@ -18,7 +18,7 @@ const firstSegmentBytesMax = 1024 * 1024;
 const awaitedPart = 1 / 8;
 
 /** Makes the folder of a log, with one segment that has room for `sectors`, durably. Rejects with NoRoom. */
-export async function createSegmentFolder(
+export async function createSegmentDirectory(
   folder: string,
   options: { readonly identity: Identity; readonly segmentBytes: number; readonly sectors: number },
 ): Promise<Segment> {

@@ -26,7 +26,7 @@ import { syncPath } from "../directory.ts";
 import { flush, flushSync, writeThroughFlag } from "../durable-writes.ts";
 import { CorruptRecord } from "../errors.ts";
 import type { Identity } from "../records.ts";
-import { isNoRoom, NoRoom } from "../reserve.ts";
+import { isOutOfSpace, NoRoom } from "../reserve.ts";
 import { countBlankSectors, sectorBytes } from "./record.ts";
 
 const magic = 0x6b68_6c67;
@@ -85,7 +85,9 @@ export class Segment {
       await flush(fd);
     } catch (error) {
       await rm(unfinished);
-      throw isNoRoom(error) ? new NoRoom(path, { now: made, needed: (firstSector + (room ?? 0)) * sectorBytes }, error) : error;
+      throw isOutOfSpace(error)
+        ? new NoRoom(path, { now: made, needed: (firstSector + (room ?? 0)) * sectorBytes }, error)
+        : error;
     } finally {
       await file.close();
     }

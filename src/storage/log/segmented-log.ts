@@ -17,14 +17,14 @@ import {
 } from "../../raft/types.ts";
 import type { Cipher } from "../../security/encryption/keyring.ts";
 import type { Identity } from "../records.ts";
-import type { LogChange } from "./held-log.ts";
+import type { LogChange } from "./indexed-log.ts";
 import type { LogWrite } from "./log-write.ts";
 import { encodeRecord, type LogRecord, sectorBytes, sectorsFor } from "./record.ts";
-import type { Place } from "./record-places.ts";
+import type { RecordPosition } from "./record-positions.ts";
 import { RecordReader } from "./record-reader.ts";
 import { type Replayed, replay } from "./replay.ts";
 import { firstSector, type Segment } from "./segment.ts";
-import { createSegmentFolder, openSegments, SegmentFiles } from "./segment-files.ts";
+import { createSegmentDirectory, openSegments, SegmentFiles } from "./segment-files.ts";
 
 /** How a log is kept. */
 export type LogOptions = {
@@ -58,7 +58,7 @@ export async function createLog(
   const { hardState, base, entries } = content;
   const lastIndex = entries.at(-1)?.index ?? base.lastIncludedIndex;
   const record: LogRecord = { hardState, lastIndex, base, entries };
-  const segment = await createSegmentFolder(folder, { ...content, sectors: sectorsFor(record) });
+  const segment = await createSegmentDirectory(folder, { ...content, sectors: sectorsFor(record) });
   const place = { seed: segment.seed, sector: firstSector, previous: 0, prevLogTerm: base.lastIncludedTerm };
   try {
     await segment.write(encodeRecord(record, place, content.cipher).bytes, firstSector);
@@ -104,7 +104,7 @@ export class SegmentedLog implements LogReader {
   }
 
   /** Where the next record goes, if it fits. */
-  get end(): Place {
+  get end(): RecordPosition {
     return this.#open.end;
   }
 
@@ -179,7 +179,7 @@ function openLog(folder: string, options: LogOptions, repair?: typeof repairEnd)
   const { segmentBytes, cacheBytesMax, cipher, accept, onFailedRead } = options;
   const segments = openSegments(folder);
   let files: SegmentFiles | undefined;
-  const readRecord = ({ segment, sector }: Place): readonly Entry[] => {
+  const readRecord = ({ segment, sector }: RecordPosition): readonly Entry[] => {
     assert(files !== undefined, "an old entry was read before the log was open");
     try {
       return readEntries(files.get(segment), sector, cipher);
@@ -201,7 +201,7 @@ function openLog(folder: string, options: LogOptions, repair?: typeof repairEnd)
 }
 
 /** Makes the last record durable and erases a torn write after it. It blocks, so it runs only at startup. */
-function repairEnd(segments: readonly Segment[], last: Place, end: Place): void {
+function repairEnd(segments: readonly Segment[], last: RecordPosition, end: RecordPosition): void {
   for (const segment of segments) {
     // A write that failed and ended the process may have left its record only in the page cache, and the node is about to rely on it.
     if (segment.number === last.segment) segment.writeAgain(last.sector, end.sector);

@@ -9,8 +9,8 @@ import type { Change, WatchTarget } from "../../../src/machine/change.ts";
 import type { CommandBody, Outcome } from "../../../src/machine/command.ts";
 import { authorize, visibleTargets } from "../../../src/machine/identity/authorize.ts";
 import { watchPermissions } from "../../../src/machine/identity/permissions.ts";
-import type { Query, QueryAnswers } from "../../../src/machine/query.ts";
-import { measuredAnswer } from "../../../src/machine/reads/answer.ts";
+import type { Query, QueryResults } from "../../../src/machine/query.ts";
+import { runQuery } from "../../../src/machine/reads/run-query.ts";
 import { leaseKey, metaKey } from "../../../src/machine/state/keys.ts";
 import { readMeta } from "../../../src/machine/state/meta.ts";
 import type { TableReader } from "../../../src/machine/state/tables.ts";
@@ -107,10 +107,7 @@ class Judge {
         return this.#command(attempt.body, outcome, changes);
       }
       case "query":
-        return this.#query(
-          attempt.query,
-          measuredAnswer(tables, attempt.query, { caller: me, wallTimeMs: 0, elapsedMs: 0 }).result,
-        );
+        return this.#query(attempt.query, runQuery(tables, attempt.query, { caller: me, wallTimeMs: 0, elapsedMs: 0 }).result);
       case "watch":
         return this.#watch(attempt.target, tables);
     }
@@ -186,7 +183,7 @@ class Judge {
     }
   }
 
-  #query(query: Query, result: ReturnType<typeof measuredAnswer>["result"]): boolean {
+  #query(query: Query, result: ReturnType<typeof runQuery>["result"]): boolean {
     const readable = (kind: "config" | "lock", prefix: string, after: string | null) =>
       names.filter(
         (name) => name.startsWith(prefix) && (after === null || codePointOrder(name, after) > 0) && this.#may("read", kind, name),
@@ -229,10 +226,10 @@ class Judge {
     }
     if (query.kind === "auditList") check(this.#may("read", "audit", ""), "showed the audit trail");
     if (isOfIdentity(query)) check(this.#may("read", "identity", ""), "showed identity");
-    if (query.kind === "policies") this.#checkPolicies(value as QueryAnswers["policies"]);
+    if (query.kind === "policies") this.#checkPolicies(value as QueryResults["policies"]);
     if (query.kind === "permission") {
       const { verb, kind } = query.touch;
-      const { allowed } = value as QueryAnswers["permission"];
+      const { allowed } = value as QueryResults["permission"];
       check(allowed === this.#may(verb, kind, nameOfScope(query.touch)), `told that it is allowed: ${allowed}`);
     }
     if (query.kind === "lease") {
@@ -244,7 +241,7 @@ class Judge {
   }
 
   /** A policy tells how much there is under its prefix, so it is shown to whoever may read all of that. */
-  #checkPolicies(policies: QueryAnswers["policies"]): void {
+  #checkPolicies(policies: QueryResults["policies"]): void {
     const shown = JSON.stringify(policies.map(({ prefix }) => prefix));
     const expected = prefixes.filter((name) => this.#identity.may(me, { verb: "read", kind: "config", name, toAll: true }));
     check(shown === JSON.stringify(expected), `showed the policies ${shown}, not ${JSON.stringify(expected)}`);

@@ -7,7 +7,7 @@ import { FetchedKeys } from "../../../src/security/jwt/fetched-keys.ts";
 import { parseKeySet } from "../../../src/security/jwt/key-set.ts";
 import { encoded, newProvider, newVerifier, provider } from "./provider.ts";
 
-const ann = { ok: true, value: { vouched: "jwt:ann", expiresAtMs: 4_102_444_800_000 } };
+const ann = { ok: true, value: { jwtPrincipal: "jwt:ann", expiresAtMs: 4_102_444_800_000 } };
 const nobody = { ok: false, error: { kind: "unauthenticated" } };
 const [forger, next] = [newProvider("one"), newProvider("two")];
 const [, claims] = provider.tokenOf().split(".");
@@ -47,8 +47,8 @@ test.each([
   ["repo:o/r", "jwt:repo:o+2Fr"],
   ["repo:o+2Fr", "jwt:repo:o+2B2Fr"],
   ["auth0|7", "jwt:auth0+7C7"],
-])("the subject %s is the principal %s", async (sub, vouched) => {
-  expect(await newVerifier().verify(provider.tokenOf({ sub }))).toMatchObject({ value: { vouched } });
+])("the subject %s is the principal %s", async (sub, jwtPrincipal) => {
+  expect(await newVerifier().verify(provider.tokenOf({ sub }))).toMatchObject({ value: { jwtPrincipal } });
 });
 
 test("an unusable key triggers a refresh", async () => {

@@ -1,7 +1,7 @@
 import { afterEach, expect, test } from "vitest";
 import { endAll, Running } from "../../cli/command.ts";
 import { freePorts } from "../../cluster/ports.ts";
-import { temporaryFolder } from "../../storage/temporary-folder.ts";
+import { temporaryDirectory } from "../../storage/temporary-directory.ts";
 
 afterEach(endAll);
 
@@ -11,7 +11,7 @@ test("SIGHUP does not kill a node that is waiting for its first peers", async ()
     KEYHOLD_PEER_SECRET: "a-secret-that-only-this-one-test-uses",
     KEYHOLD_INITIAL_CLUSTER: `n1=http://127.0.0.1:${peer}|http://127.0.0.1:${api},n2=http://127.0.0.1:${otherPeer}|http://127.0.0.1:${otherApi}`,
   };
-  const flags = ["--node-id", "n1", "--data-dir", temporaryFolder(), "--api-port", `${api}`, "--peer-port", `${peer}`];
+  const flags = ["--node-id", "n1", "--data-dir", temporaryDirectory(), "--api-port", `${api}`, "--peer-port", `${peer}`];
   const node = new Running(["server", ...flags], { env });
   await expect.poll(() => node.stdout + node.stderr, { timeout: 30_000 }).toContain("waiting for n2");
   node.child.kill("SIGHUP");

@@ -1,6 +1,6 @@
-import type { Command, CommandBody, Outcome, Refusal } from "../../../src/machine/command.ts";
+import type { Command, CommandBody, CommandError, Outcome } from "../../../src/machine/command.ts";
 import type { ConfigVersion } from "../../../src/machine/config/entries.ts";
-import { compactedPerEntryMax, compactedPerRefusalMax, quotaBytesDefault } from "../../../src/machine/limits.ts";
+import { compactedPerEntryMax, compactedPerRejectionMax, quotaBytesDefault } from "../../../src/machine/limits.ts";
 import { readMeta } from "../../../src/machine/state/meta.ts";
 import type { MetaRecord } from "../../../src/machine/state/records.ts";
 import { type TableReader, tableNames } from "../../../src/machine/state/tables.ts";
@@ -156,14 +156,14 @@ function compactionSteps(before: MetaRecord, after: MetaRecord, rowsWritten: num
 }
 
 function checkRejection(
-  { used, limit }: Extract<Refusal, { readonly kind: "quotaExceeded" }>,
+  { used, limit }: Extract<CommandError, { readonly kind: "quotaExceeded" }>,
   { body, steps, after, report }: { body: CommandBody; steps: number; after: MetaRecord; report: (what: string) => void },
 ): void {
   if (!growing.includes(body.kind)) report(`${body.kind} was refused for want of room`);
   if (limit !== after.quotaBytes) report(`a refusal names the limit ${limit}, where ${after.quotaBytes} is in force`);
   const valueBytes = valueBytesOf(body);
   if (used + valueBytes + besideValueBytes <= limit) report(`${body.kind} of ${valueBytes} was refused at ${used} of ${limit}`);
-  if (steps < compactedPerRefusalMax && after.compactRevision < after.revision)
+  if (steps < compactedPerRejectionMax && after.compactRevision < after.revision)
     report(`${body.kind} was refused, and the past from ${after.compactRevision} on was kept`);
 }
 

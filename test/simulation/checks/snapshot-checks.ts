@@ -1,4 +1,4 @@
-import { allRights } from "../../../src/machine/caller.ts";
+import { allPermissions } from "../../../src/machine/caller.ts";
 import type { WatchTarget } from "../../../src/machine/change.ts";
 import { viewLease, viewLock } from "../../../src/machine/reads/views.ts";
 import { parseLeaseKey } from "../../../src/machine/state/keys.ts";
@@ -88,7 +88,7 @@ function itemsOf(tables: TableReader, targets: readonly WatchTarget[]): Snapshot
   for (const [key, record] of tables.range("leases", {})) {
     const leaseId = parseLeaseKey(key);
     if (selects("lease", leaseId) && record.deadlineMs > appliedMs)
-      leases.push(viewLease(tables, { leaseId, record, rights: allRights }, now));
+      leases.push(viewLease(tables, { leaseId, record, rights: allPermissions }, now));
   }
   return { config, locks, leases };
 }

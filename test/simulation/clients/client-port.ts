@@ -1,6 +1,6 @@
 import { openAt } from "../../../api/watch/watch-stream.ts";
 import { anyone, type Caller } from "../../../src/machine/caller.ts";
-import type { Answers, CommandBody } from "../../../src/machine/command.ts";
+import type { CommandBody, CommandResults } from "../../../src/machine/command.ts";
 import type { LeaseId, Revision } from "../../../src/machine/types.ts";
 import { toLogIndex } from "../../../src/raft/types.ts";
 import type { KeyholdService, StorePosition, Watch, WatchSnapshot } from "../../../src/service/service.ts";
@@ -117,7 +117,7 @@ export class ClientPort {
   execute<Kind extends CommandBody["kind"]>(
     body: BodyOf<Kind>,
     options: CallOptions & { readonly skipsApi?: true; readonly caller?: Caller },
-    done: (answer: ClientResult<Answers[Kind]>) => void,
+    done: (answer: ClientResult<CommandResults[Kind]>) => void,
   ): void {
     const { requestId, timeoutMs } = options;
     const since = this.#begin(requestId);
@@ -163,11 +163,15 @@ export class ClientPort {
   }
 
   /** Waits in the lock's queue through one node. The client disconnects when the call times out. */
-  acquire(body: BodyOf<"lockAcquire">, options: CallOptions, done: (answer: ClientResult<Answers["lockAcquire"]>) => void): void {
+  acquire(
+    body: BodyOf<"lockAcquire">,
+    options: CallOptions,
+    done: (answer: ClientResult<CommandResults["lockAcquire"]>) => void,
+  ): void {
     const { requestId, timeoutMs } = options;
     const since = this.#begin(requestId);
     const hangUp = new AbortController();
-    const hungUp = (answer: ClientResult<Answers["lockAcquire"]>): void => {
+    const hungUp = (answer: ClientResult<CommandResults["lockAcquire"]>): void => {
       // Some clients die silently, and the node keeps waiting.
       if (!this.#random.chance(0.3)) hangUp.abort(hungUpReason);
       this.#scheduler.promised();

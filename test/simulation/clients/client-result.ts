@@ -1,13 +1,13 @@
 import { unreachable } from "../../../src/base/assert.ts";
 import type { Result } from "../../../src/base/result.ts";
-import type { Refusal } from "../../../src/machine/command.ts";
+import type { CommandError } from "../../../src/machine/command.ts";
 import type { ServiceError } from "../../../src/service/service.ts";
 
 /** A call's outcome as the client sees it. As with the real API, there are four kinds. */
 export type ClientResult<Value> =
   | { readonly kind: "ok"; readonly value: Value }
   /** `isRounded`: the wire form omits some of the error's precision. */
-  | { readonly kind: "refused"; readonly refusal: Refusal; readonly isRounded?: true }
+  | { readonly kind: "refused"; readonly refusal: CommandError; readonly isRounded?: true }
   /** This attempt certainly had no effect. */
   | { readonly kind: "notDone" }
   | { readonly kind: "unknown" };

@@ -5,7 +5,7 @@
  */
 
 import { anyone, type Caller } from "../../../src/machine/caller.ts";
-import type { Answers, CommandBody, Guard } from "../../../src/machine/command.ts";
+import type { CommandBody, CommandResults, Guard } from "../../../src/machine/command.ts";
 import { deletionType, policyRoot, stagedRoot } from "../../../src/machine/rule-keys.ts";
 import { type LeaseId, toFence, toRevision } from "../../../src/machine/types.ts";
 import { bytes, make } from "../../machine/machine-fixture.ts";
@@ -19,7 +19,7 @@ const keys = ["rolled0", "rolled1"];
 const healthKey = "healthy";
 
 type Held = Guard & { readonly leaseId: LeaseId };
-type Answer = Answers[keyof Answers] | undefined;
+type Answer = CommandResults[keyof CommandResults] | undefined;
 /** Yields commands and receives each result, or undefined if the command was rejected. */
 type Scenario = Generator<CommandBody | { readonly caller: Caller; readonly body: CommandBody }, void, Answer>;
 

@@ -1,4 +1,4 @@
-import type { Answers, CommandBody } from "../../../src/machine/command.ts";
+import type { CommandBody, CommandResults } from "../../../src/machine/command.ts";
 import type { Fence, LeaseId } from "../../../src/machine/types.ts";
 import { rateErrorMax } from "../world/clock-model.ts";
 import type { RandomStream } from "../world/random.ts";
@@ -50,7 +50,7 @@ export class LockClient {
     };
     const requestId = client.nextRequestId();
     const sentAtMs = port.nowMs;
-    client.send<Answers["lockAcquire"]>(
+    client.send<CommandResults["lockAcquire"]>(
       (call, reply) => port.acquire(body, call, reply),
       { random, requestId, timeoutMs: Math.min(waitMs, patienceMs) + random.magnitude(50, 2000) },
       (answer) => {
@@ -92,10 +92,10 @@ export class LockClient {
     const timeoutMs = random.magnitude(100, 2000);
     const step = <Kind extends CommandBody["kind"]>(
       body: Extract<CommandBody, { readonly kind: Kind }>,
-      then: (value: Answers[Kind]) => void,
+      then: (value: CommandResults[Kind]) => void,
     ): void => {
       const requestId = client.nextRequestId();
-      client.send<Answers[Kind]>(
+      client.send<CommandResults[Kind]>(
         (call, reply) => port.execute<Kind>(body, call, reply),
         { random, requestId, timeoutMs },
         (answer) => {
@@ -147,7 +147,7 @@ export class LockClient {
       const sleepMs = random.chance(0.05) ? hold.ttlMs * random.between(1, 3) : hold.ttlMs / 3;
       port.after(sleepMs, () => this.#keepAlive(hold, random));
     };
-    this.#client.send<Answers["leaseRenew"]>(
+    this.#client.send<CommandResults["leaseRenew"]>(
       (call, reply) => port.execute<"leaseRenew">({ kind: "leaseRenew", leaseIds: [hold.leaseId] }, call, reply),
       { random, requestId: null, timeoutMs: hold.ttlMs / 3 },
       (answer) => {
@@ -200,7 +200,7 @@ export class LockClient {
     const event = { kind: "release", client: client.number, name, fence, sentAtMs: port.nowMs } as const;
     records.locks.push({ ...event, released: false });
     const requestId = client.nextRequestId();
-    client.send<Answers["lockRelease"]>(
+    client.send<CommandResults["lockRelease"]>(
       (call, reply) => port.execute<"lockRelease">({ kind: "lockRelease", name, leaseId, fence }, call, reply),
       { random, requestId, timeoutMs: random.magnitude(100, 2000) },
       (answer) => {

@@ -5,7 +5,7 @@
 
 import { problems } from "../../../openapi/generated/problems.ts";
 import { assert } from "../../../src/base/assert.ts";
-import type { Answers, CommandBody, Precondition, Refusal } from "../../../src/machine/command.ts";
+import type { CommandBody, CommandError, CommandResults, Precondition } from "../../../src/machine/command.ts";
 import { type LeaseId, parseLeaseId, toFence, toRevision, toTicket } from "../../../src/machine/types.ts";
 import type { StorePosition } from "../../../src/service/service.ts";
 import type { ClientResult } from "./client-result.ts";
@@ -102,16 +102,16 @@ export function decodeCommandResponse<Kind extends CommandBody["kind"]>(
   body: Extract<CommandBody, { readonly kind: Kind }>,
   requestId: string | null,
   answer: RestResponse,
-): ClientResult<Answers[Kind]> {
-  if (answer.status >= 200 && answer.status < 300) return { kind: "ok", value: writtenIn(body, answer) as Answers[Kind] };
+): ClientResult<CommandResults[Kind]> {
+  if (answer.status >= 200 && answer.status < 300) return { kind: "ok", value: writtenIn(body, answer) as CommandResults[Kind] };
   if (body.kind === "leaseRenew" && codeOf(answer) === "lease_not_found") {
-    const value: Answers["leaseRenew"] = { renewals: [{ leaseId: leaseIdIn(answer.body["leaseId"]), ttlMs: null }] };
-    return { kind: "ok", value: value as Answers[Kind] };
+    const value: CommandResults["leaseRenew"] = { renewals: [{ leaseId: leaseIdIn(answer.body["leaseId"]), ttlMs: null }] };
+    return { kind: "ok", value: value as CommandResults[Kind] };
   }
   return decodeErrorResponse(requestId, answer);
 }
 
-function writtenIn(body: CommandBody, { headers, status, body: fields }: RestResponse): Answers[keyof Answers] {
+function writtenIn(body: CommandBody, { headers, status, body: fields }: RestResponse): CommandResults[keyof CommandResults] {
   const revision = () => toRevision(numberIn(fields["revision"]));
   switch (body.kind) {
     case "configPut":
@@ -167,7 +167,7 @@ const nothingDone: ReadonlySet<string> = new Set([
   ...["revision_not_reached", "compacted", "future_revision"],
 ]);
 
-function refusalOf(code: string, requestId: string | null, fields: RestResponse["body"]): Refusal {
+function refusalOf(code: string, requestId: string | null, fields: RestResponse["body"]): CommandError {
   switch (code) {
     case "revision_mismatch":
       return { kind: "revisionMismatch", actual: fields["actual"] === null ? null : toRevision(numberIn(fields["actual"])) };
@@ -199,7 +199,7 @@ function refusalOf(code: string, requestId: string | null, fields: RestResponse[
       return { kind: "requestMismatch", requestId: requestId ?? "" };
     case "limit_reached": {
       // The API contract types the limit's name as a string.
-      const limit = String(fields["limit"]) as Extract<Refusal, { readonly kind: "limitReached" }>["limit"];
+      const limit = String(fields["limit"]) as Extract<CommandError, { readonly kind: "limitReached" }>["limit"];
       return { kind: "limitReached", limit, max: numberIn(fields["max"]) };
     }
     case "quota_exceeded":

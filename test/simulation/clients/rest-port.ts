@@ -1,5 +1,5 @@
 import { assert } from "../../../src/base/assert.ts";
-import type { Answers, CommandBody } from "../../../src/machine/command.ts";
+import type { CommandBody, CommandResults } from "../../../src/machine/command.ts";
 import type { ConfigEntry } from "../../../src/machine/query.ts";
 import { type LeaseId, parseLeaseId, type Revision } from "../../../src/machine/types.ts";
 import type { Report } from "../checks/finding.ts";
@@ -56,12 +56,12 @@ export class RestPort {
     node: SimNode,
     body: Extract<CommandBody, { readonly kind: Kind }>,
     options: RequestIdentity & { readonly holdMs: number; readonly signal: AbortSignal | null },
-    reply: Reply<Answers[Kind]>,
+    reply: Reply<CommandResults[Kind]>,
   ): void {
     const renewal: CommandBody = body;
     if (renewal.kind === "leaseRenew" && this.#world.random.chance(socketShare)) {
       // `Kind` is "leaseRenew" here.
-      this.#renew(node, renewal.leaseIds, reply as unknown as Reply<Answers["leaseRenew"]>);
+      this.#renew(node, renewal.leaseIds, reply as unknown as Reply<CommandResults["leaseRenew"]>);
       return;
     }
     const { requestId, signal } = options;
@@ -155,7 +155,7 @@ export class RestPort {
     });
   }
 
-  #renew(node: SimNode, leaseIds: readonly LeaseId[], reply: Reply<Answers["leaseRenew"]>): void {
+  #renew(node: SimNode, leaseIds: readonly LeaseId[], reply: Reply<CommandResults["leaseRenew"]>): void {
     const { process, id } = node;
     const { scheduler, random } = this.#world;
     if (process === null) return;
@@ -174,7 +174,7 @@ export class RestPort {
       this.#decode(`${id} to lease:keepalive`, () => {
         const ack = payload as {
           readonly ok: boolean;
-          readonly renewals?: Answers["leaseRenew"]["renewals"];
+          readonly renewals?: CommandResults["leaseRenew"]["renewals"];
           readonly error?: object;
         };
         if (!ack.ok) {

@@ -1,4 +1,4 @@
-import type { ConfigEntry, LeaseView, LockView, QueryRefusal } from "../../../src/machine/query.ts";
+import type { ConfigEntry, LeaseView, LockView, QueryError } from "../../../src/machine/query.ts";
 import type { WatchSnapshot } from "../../../src/service/service.ts";
 import type { RandomStream } from "../world/random.ts";
 
@@ -13,7 +13,7 @@ export type SnapshotItems = {
 export type PageEnd =
   | { readonly kind: "more" }
   | { readonly kind: "done"; readonly items: SnapshotItems }
-  | { readonly kind: "refused"; readonly refusal: QueryRefusal };
+  | { readonly kind: "refused"; readonly refusal: QueryError };
 
 /**
  * Reads a watch snapshot in pages, as the API does, at the client's pace. Sometimes a second reader of the same snapshot skips

@@ -4,7 +4,7 @@ import type { RetryOptions } from "../../../openapi/client/options.ts";
 import { newRetryState, planRetry } from "../../../openapi/client/retries.ts";
 import { unreachable } from "../../../src/base/assert.ts";
 import { err, ok } from "../../../src/base/result.ts";
-import type { Answers, CommandBody, Refusal } from "../../../src/machine/command.ts";
+import type { CommandBody, CommandError, CommandResults } from "../../../src/machine/command.ts";
 import { type Revision, toRevision } from "../../../src/machine/types.ts";
 import { outcomeText, valueText } from "../checks/committed-log.ts";
 import type { Report } from "../checks/finding.ts";
@@ -158,7 +158,7 @@ export class Client {
   recordResult(requestId: string | null, answer: ClientResult<unknown>): void {
     if (requestId === null || (answer.kind !== "ok" && answer.kind !== "refused")) return;
     if (answer.kind === "refused" && answer.isRounded === true) return;
-    const outcome = answer.kind === "ok" ? ok(answer.value as Answers[keyof Answers]) : err(answer.refusal);
+    const outcome = answer.kind === "ok" ? ok(answer.value as CommandResults[keyof CommandResults]) : err(answer.refusal);
     this.#workload.records.answers.push({ client: this.number, requestId, outcome: outcomeText(outcome) });
   }
 
@@ -235,7 +235,7 @@ export class Client {
     const sum = { by: random.pick([1, 1, 2, -3]), min: -4, max: 40 };
     const rest = { precondition: { kind: "none" }, leaseId: null, comment: null } as const;
     this.#during(random, (done) => {
-      this.send<Answers["configAdd"]>(
+      this.send<CommandResults["configAdd"]>(
         (options, reply) => port.execute<"configAdd">({ kind: "configAdd", key: "count", ...sum, ...rest }, options, reply),
         { random, requestId, timeoutMs: random.magnitude(50, 2000) },
         (answer) => {
@@ -273,7 +273,7 @@ export class Client {
     const calledAt = port.nowMs;
     const requestId = random.chance(0.8) ? this.nextRequestId() : null;
     this.#during(random, (done) => {
-      this.send<Answers["configPut"] | Answers["configDelete"]>(
+      this.send<CommandResults["configPut"] | CommandResults["configDelete"]>(
         (options, reply) => {
           if (body.kind === "configPut") port.execute<"configPut">(body, options, reply);
           else port.execute<"configDelete">(body, options, reply);
@@ -329,7 +329,7 @@ function preconditionOf(expectation: Expectation): Precondition {
 }
 
 function outputOf(
-  answer: Exclude<ClientResult<Answers["configPut"] | Answers["configDelete"]>, { readonly kind: "notDone" }>,
+  answer: Exclude<ClientResult<CommandResults["configPut"] | CommandResults["configDelete"]>, { readonly kind: "notDone" }>,
 ): KeyOutput | null {
   switch (answer.kind) {
     case "ok":
@@ -343,7 +343,7 @@ function outputOf(
   }
 }
 
-function refusalOutput(refusal: Refusal): KeyOutput | null {
+function refusalOutput(refusal: CommandError): KeyOutput | null {
   if (refusal.kind === "revisionMismatch") return { kind: "mismatch", actual: refusal.actual };
   return refusal.kind === "keyNotFound" ? { kind: "notFound" } : null;
 }

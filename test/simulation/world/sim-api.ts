@@ -187,7 +187,7 @@ export class SimApi {
     this.#opened = {
       app,
       clients: createWatchClients(context),
-      backlog: { budget: new ByteBudget(context.limits.watch.backlogBytesMax), soon: ports.turns.soon },
+      backlog: { budget: new ByteBudget(context.limits.watch.backlogBytesMax), soon: ports.eventLoop.soon },
     };
     return this.#opened;
   }

@@ -9,7 +9,7 @@ import { type Membership, type Message, toLogIndex, toNodeId } from "../../../sr
 import type { Disk } from "../../../src/replica/ports.ts";
 import { KeyholdNode, type NodeEvents } from "../../../src/service/node.ts";
 import { CorruptRecord } from "../../../src/storage/errors.ts";
-import { faultOf } from "../../../src/storage/tables-and-log.ts";
+import { findMismatch } from "../../../src/storage/tables-and-log.ts";
 import type { GenesisResponse } from "../../../src/transport/genesis.ts";
 import { memorySchemaChecks } from "../../contracts/memory-schema-checks.ts";
 import { addressOf } from "../faults/operators.ts";
@@ -42,7 +42,7 @@ export type ProcessHost = {
 export function findsDamage(node: SimNode, world: NodeWorld<SimNode>): boolean {
   const { disk } = node;
   if (disk.open()) node.counts.takenBack++;
-  const fault = faultOf({ tables: disk.tables, log: disk.bare });
+  const fault = findMismatch({ tables: disk.tables, log: disk.bare });
   if (fault !== undefined) world.report("the log goes on from the tables", `${node.id}: ${fault.kind}, ${fault.why}`);
   return disk.isCorrupted;
 }
@@ -79,7 +79,7 @@ export function openProcess(node: SimNode, world: NodeWorld<SimNode>, host: Proc
       snapshots: transfer.snapshots,
       network: { send: (message) => host.send(message, process), setPeers: () => undefined },
       clock: node.clock,
-      turns: { soon: (task) => void node.later(0, task) },
+      eventLoop: { soon: (task) => void node.later(0, task) },
       timers,
       scheduler: workScheduler,
       schemas: memorySchemaChecks(),
@@ -137,7 +137,7 @@ function openApi(node: SimNode, world: NodeWorld<SimNode>, host: ApiHost): SimAp
     service: observedService(service, touched),
     ports: {
       clock: { monotonicMs: () => node.clock.monotonicMs(), wallTimeMs: () => node.clock.wallTimeMs() },
-      turns: { soon: (run) => later(touching(run)) },
+      eventLoop: { soon: (run) => later(touching(run)) },
       scheduler: workScheduler,
       timers: processTimers({
         scheduler,

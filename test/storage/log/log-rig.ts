@@ -6,7 +6,7 @@ import { type Entry, type HardState, type SnapshotMeta, toLogIndex, toNodeId, to
 import type { LogWrite } from "../../../src/storage/log/log-write.ts";
 import { createLog, SegmentedLog } from "../../../src/storage/log/segmented-log.ts";
 import { baseAt } from "../../contracts/entries.ts";
-import { memoryFolder } from "../temporary-folder.ts";
+import { memoryFolder } from "../temporary-directory.ts";
 
 /** Whose log it is. */
 export const identity = { formatVersion: 5, clusterId: "cluster-1", nodeId: "a" };

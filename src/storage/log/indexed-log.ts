@@ -14,7 +14,7 @@ import {
   toLogIndex,
 } from "../../raft/types.ts";
 import { LogTail } from "./log-tail.ts";
-import { type Place, RecordPlaces } from "./record-places.ts";
+import { type RecordPosition, RecordPositions } from "./record-positions.ts";
 
 /** From `from` on, up to the next range, entries have this term. */
 type TermRun = { readonly from: number; readonly term: Term };
@@ -23,15 +23,15 @@ type TermRun = { readonly from: number; readonly term: Term };
 export type LogChange = {
   readonly entries: readonly Entry[];
   readonly base: SnapshotMeta | undefined;
-  readonly place: Place;
+  readonly place: RecordPosition;
 };
 
 /** The log of one state. Reads are synchronous and see completed writes only. */
-export class HeldLog implements LogReader {
+export class IndexedLog implements LogReader {
   readonly #tail: LogTail;
-  readonly #places = new RecordPlaces();
+  readonly #places = new RecordPositions();
   /** The entries of a record. Throws CorruptRecord. */
-  readonly #readRecord: (place: Place) => readonly Entry[];
+  readonly #readRecord: (place: RecordPosition) => readonly Entry[];
   /** The record that was read last: whoever reads old entries reads on. */
   #lastRead: readonly Entry[] = [];
   #base: SnapshotMeta;
@@ -43,7 +43,7 @@ export class HeldLog implements LogReader {
     readonly base: SnapshotMeta;
     readonly lastIndex: number;
     readonly cacheBytesMax: number;
-    readonly readRecord: (place: Place) => readonly Entry[];
+    readonly readRecord: (place: RecordPosition) => readonly Entry[];
   }) {
     this.#tail = new LogTail({ bytesMax: options.cacheBytesMax });
     this.#readRecord = options.readRecord;

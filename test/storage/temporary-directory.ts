@@ -7,11 +7,11 @@ import { join } from "node:path";
 import { onTestFinished } from "vitest";
 
 /** A new folder, removed when the test that asked for it has finished. */
-export function temporaryFolder(): string {
+export function temporaryDirectory(): string {
   return folderIn(tmpdir());
 }
 
-/** As `temporaryFolder`, in memory where there is such a file system: for thousands of writes whose syncs are not what is tested. */
+/** As `temporaryDirectory`, in memory where there is such a file system: for thousands of writes whose syncs are not what is tested. */
 export function memoryFolder(): string {
   return folderIn(existsSync("/dev/shm") ? "/dev/shm" : tmpdir());
 }

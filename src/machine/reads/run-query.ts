@@ -6,18 +6,18 @@ import { unreachable } from "../../base/assert.ts";
 import { extended } from "../../base/extended.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import { toClusterTimeMs } from "../../raft/types.ts";
-import type { Caller, Rights } from "../caller.ts";
+import type { Caller, Permissions } from "../caller.ts";
 import { planRangeDelete } from "../commands/range-delete.ts";
 import { readOldestChanges } from "../config/change-log.ts";
 import { endedVersions, type PastVersion } from "../config/history.ts";
 import { historyHorizon } from "../config/horizon.ts";
-import { parseChangesPlace, prefixChanges } from "../config/prefix-changes.ts";
+import { parseChangesCursor, prefixChanges } from "../config/prefix-changes.ts";
 import { configAt, configKeysAt, retainedAt } from "../config/reads.ts";
 import { findAdminToken } from "../identity/admin-token.ts";
 import { authorize, covers, maySeeLease, readable } from "../identity/authorize.ts";
 import { queryPermissions } from "../identity/permissions.ts";
 import { isDue, liveLease } from "../leases/due.ts";
-import type { ConfigEntry, LeaseView, LockView, Query, QueryAnswers, QueryRefusal } from "../query.ts";
+import type { ConfigEntry, LeaseView, LockView, Query, QueryError, QueryResults } from "../query.ts";
 import { keyAfter, leaseKey, parseLeaseKey } from "../state/keys.ts";
 import { readMeta } from "../state/meta.ts";
 import { type ReadCost, ReadMeter } from "../state/read-meter.ts";
@@ -34,33 +34,33 @@ import { type Moment, viewFence, viewLease, viewLock } from "./views.ts";
 type QueryOf<Kind extends Query["kind"]> = Extract<Query, { readonly kind: Kind }>;
 
 /** Who asks, and when: Unix time, and the real time since the last entry of the state. */
-export type Asked = { readonly caller: Caller; readonly wallTimeMs: number; readonly elapsedMs: number };
+export type QueryContext = { readonly caller: Caller; readonly wallTimeMs: number; readonly elapsedMs: number };
 
 /**
  * The answer of this state to the caller, and what it cost. Refused is what the caller may not read, and revisions that are compacted, or
  * not reached yet. Leases have run on since the last entry, so what remains of them is less.
  */
-export function measuredAnswer<Kind extends Query["kind"]>(
+export function runQuery<Kind extends Query["kind"]>(
   tables: TableReader,
   query: QueryOf<Kind>,
-  asked: Asked,
-): { readonly result: Result<QueryAnswers[Kind], QueryRefusal>; readonly cost: ReadCost } {
+  asked: QueryContext,
+): { readonly result: Result<QueryResults[Kind], QueryError>; readonly cost: ReadCost } {
   const cost = new ReadMeter(tables);
   const rights = authorize(tables, extended(asked, { required: queryPermissions(query) }));
   if (!rights.ok) return { result: rights, cost };
   // Each case below answers its own kind; tsc cannot carry that through the switch.
-  const result = answerAny(cost, query as Query, extended(asked, { rights: rights.value })) as Result<
-    QueryAnswers[Kind],
-    QueryRefusal
+  const result = dispatchQuery(cost, query as Query, extended(asked, { rights: rights.value })) as Result<
+    QueryResults[Kind],
+    QueryError
   >;
   return { result, cost };
 }
 
-function answerAny(
+function dispatchQuery(
   tables: ReadMeter,
   query: Query,
-  { rights, caller, wallTimeMs, elapsedMs }: Asked & { readonly rights: Rights },
-): Result<QueryAnswers[Query["kind"]], QueryRefusal> {
+  { rights, caller, wallTimeMs, elapsedMs }: QueryContext & { readonly rights: Permissions },
+): Result<QueryResults[Query["kind"]], QueryError> {
   const applied = readMeta(tables);
   // What has ended is decided by the log's time alone; what is left of the rest has run on since.
   const moment = {
@@ -69,15 +69,15 @@ function answerAny(
   };
   switch (query.kind) {
     case "config":
-      return answerConfig(tables, query, applied);
+      return queryConfig(tables, query, applied);
     case "configVersion":
-      return answerVersion(tables, query, applied);
+      return queryVersion(tables, query, applied);
     case "configList":
-      return answerConfigList(tables, query, { rights, meta: applied });
+      return queryConfigList(tables, query, { rights, meta: applied });
     case "configHistory":
       return ok(pageOf(pastVersions(tables, query, applied), { ...query, cost: tables, revision: applied.revision }));
     case "configChanges":
-      return answerChanges(tables, query, { rights, meta: applied });
+      return queryChanges(tables, query, { rights, meta: applied });
     case "rangeDeletePlan": {
       const plan = planRangeDelete({ tables, meta: applied, rights }, query.command);
       return ok(plan.ok ? ok({ keys: plan.value.deletions.map(({ key }) => key), revision: applied.revision }) : plan);
@@ -140,7 +140,7 @@ function smallPage(cost: ReadMeter, { limit }: { readonly limit: number }, { rev
   return { limit, bytesMax: pageBytesMax, cost, revision };
 }
 
-function answerConfig(tables: TableReader, query: QueryOf<"config">, meta: MetaRecord): Result<ConfigEntry | null, QueryRefusal> {
+function queryConfig(tables: TableReader, query: QueryOf<"config">, meta: MetaRecord): Result<ConfigEntry | null, QueryError> {
   const revision = query.revision ?? meta.revision;
   const refusal = checkRevision(revision, meta);
   if (refusal !== undefined) return err(refusal);
@@ -150,27 +150,27 @@ function answerConfig(tables: TableReader, query: QueryOf<"config">, meta: MetaR
   return ok({ key: detached(query.key), record });
 }
 
-function answerVersion(
+function queryVersion(
   tables: TableReader,
   query: QueryOf<"configVersion">,
   meta: MetaRecord,
-): Result<ConfigEntry | null, QueryRefusal> {
+): Result<ConfigEntry | null, QueryError> {
   const { key, revision } = query;
-  if (revision >= meta.compactRevision) return answerConfig(tables, { kind: "config", key, revision }, meta);
+  if (revision >= meta.compactRevision) return queryConfig(tables, { kind: "config", key, revision }, meta);
   const record = retainedAt(tables, key, revision);
   if (typeof record === "object") return ok({ key, record });
   return record === "lost" || revision < historyHorizon(tables, meta, { exact: key }).revision ? compacted(meta) : ok(null);
 }
 
-function compacted({ compactRevision }: MetaRecord): Result<never, QueryRefusal> {
+function compacted({ compactRevision }: MetaRecord): Result<never, QueryError> {
   return err({ kind: "compacted", compactRevision });
 }
 
-function answerChanges(
+function queryChanges(
   tables: ReadMeter,
   query: QueryOf<"configChanges">,
-  { rights, meta }: { readonly rights: Rights; readonly meta: MetaRecord },
-): Result<QueryAnswers["configChanges"], QueryRefusal> {
+  { rights, meta }: { readonly rights: Permissions; readonly meta: MetaRecord },
+): Result<QueryResults["configChanges"], QueryError> {
   const { prefix, since } = query;
   const scopes = readable(rights, { kind: "config", prefix });
   if (!scopes.ok) return scopes;
@@ -182,14 +182,14 @@ function answerChanges(
   };
   const changes = prefixChanges(tables, { scopes: scopes.value, after: query.after, since, onGap });
   const { next, ...page } = pageOf(changes, { ...query, cost: tables, revision: meta.revision });
-  return ok({ ...page, next: next === null ? null : parseChangesPlace(next), isComplete });
+  return ok({ ...page, next: next === null ? null : parseChangesCursor(next), isComplete });
 }
 
-function answerConfigList(
+function queryConfigList(
   tables: ReadMeter,
   query: QueryOf<"configList">,
-  { rights, meta }: { readonly rights: Rights; readonly meta: MetaRecord },
-): Result<QueryAnswers["configList"], QueryRefusal> {
+  { rights, meta }: { readonly rights: Permissions; readonly meta: MetaRecord },
+): Result<QueryResults["configList"], QueryError> {
   const scopes = readable(rights, { kind: "config", prefix: query.prefix });
   if (!scopes.ok) return scopes;
   const revision = query.revision ?? meta.revision;
@@ -233,7 +233,7 @@ function hangsOnDue(tables: TableReader, record: ConfigRecord, meta: MetaRecord)
   return record.leaseId !== null && liveLease(tables, record.leaseId, meta.clusterTimeMs) === undefined;
 }
 
-function checkRevision(revision: Revision, meta: MetaRecord): QueryRefusal | undefined {
+function checkRevision(revision: Revision, meta: MetaRecord): QueryError | undefined {
   if (revision > meta.revision) return { kind: "futureRevision", revision: meta.revision };
   if (revision < meta.compactRevision) return { kind: "compacted", compactRevision: meta.compactRevision };
   return undefined;
@@ -243,7 +243,7 @@ function checkRevision(revision: Revision, meta: MetaRecord): QueryRefusal | und
 function* leaseViews(
   tables: TableReader,
   query: QueryOf<"leaseList">,
-  { rights, ...moment }: Moment & { readonly rights: Rights },
+  { rights, ...moment }: Moment & { readonly rights: Permissions },
 ): Generator<Candidate<LeaseView>, void> {
   const from = query.after === null ? "" : keyAfter(leaseKey(query.after));
   for (const [key, record] of scan(tables, "leases", from)) {

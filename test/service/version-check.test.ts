@@ -10,7 +10,7 @@ import { commandSinceVersion } from "../../src/machine/commands/table.ts";
 import { readMeta } from "../../src/machine/state/meta.ts";
 import { toFence } from "../../src/machine/types.ts";
 import { toNodeId } from "../../src/raft/types.ts";
-import { type SoftwareVersion, softwareVersion, VersionGate } from "../../src/service/version-check.ts";
+import { type SoftwareVersion, softwareVersion, VersionCheck } from "../../src/service/version-check.ts";
 import { MachineFixture, make } from "../machine/machine-fixture.ts";
 import { DriverCluster, type Machine } from "../replica/driver-cluster.ts";
 
@@ -127,7 +127,7 @@ test("a command that apply could not read is not proposed: it would stop every n
 });
 
 test("a command carries its origin only once all nodes can read it", () => {
-  const gate = new VersionGate(toNodeId("n1"), softwareVersion);
+  const gate = new VersionCheck(toNodeId("n1"), softwareVersion);
   const origin = { address: "10.0.0.7", requestId: "q-1" };
   const fixture = new MachineFixture();
   const origins = [1, 5].map((version) => {

@@ -10,7 +10,7 @@ export type WriteKind = "log" | "tables";
 export type Write<Made> = { readonly commit: () => Promise<Made>; readonly completed: (made: Made) => void };
 
 /** The writes under way of one storage. */
-export class WritesUnderWay {
+export class InFlightWrites {
   readonly #underWay = new Map<WriteKind, Promise<void>>();
   readonly #world: { readonly hasFailed: () => boolean; readonly onFailed: (error: unknown) => void };
 

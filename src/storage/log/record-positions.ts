@@ -10,16 +10,16 @@ const droppedSlotsMax = 1024;
 const sectorsMax = 2 ** 32;
 
 /** Where a record begins. */
-export type Place = { readonly segment: number; readonly sector: number };
+export type RecordPosition = { readonly segment: number; readonly sector: number };
 
 /** The records that hold the log, in order. Each holds the entries from its first one up to the first one of the next record. */
-export class RecordPlaces {
+export class RecordPositions {
   #firstIndexes: number[] = [];
   #places: number[] = [];
   #dropped = 0;
 
   /** A record whose entries replace everything from `firstIndex` on. */
-  add(firstIndex: number, { segment, sector }: Place): void {
+  add(firstIndex: number, { segment, sector }: RecordPosition): void {
     while (this.#firstIndexes.length > this.#dropped && at(this.#firstIndexes, this.#firstIndexes.length - 1) >= firstIndex) {
       this.#firstIndexes.pop();
       this.#places.pop();
@@ -38,23 +38,23 @@ export class RecordPlaces {
   }
 
   /** The record with the entry at `index`, which must be held. From `end` on, its entries were replaced. */
-  find(index: number): { readonly place: Place; readonly end: number } {
+  find(index: number): { readonly place: RecordPosition; readonly end: number } {
     let [low, high] = [this.#dropped, this.#firstIndexes.length - 1];
     while (low < high) {
       const middle = Math.ceil((low + high) / 2);
       if (at(this.#firstIndexes, middle) <= index) low = middle;
       else high = middle - 1;
     }
-    return { place: toPlace(at(this.#places, low)), end: this.#firstIndexes[low + 1] ?? Number.POSITIVE_INFINITY };
+    return { place: toPosition(at(this.#places, low)), end: this.#firstIndexes[low + 1] ?? Number.POSITIVE_INFINITY };
   }
 
   /** The first record that is needed; undefined when none is. */
-  get oldest(): Place | undefined {
+  get oldest(): RecordPosition | undefined {
     const place = this.#places[this.#dropped];
-    return place === undefined ? undefined : toPlace(place);
+    return place === undefined ? undefined : toPosition(place);
   }
 }
 
-function toPlace(place: number): Place {
+function toPosition(place: number): RecordPosition {
   return { segment: Math.floor(place / sectorsMax), sector: place % sectorsMax };
 }
