@@ -12,10 +12,10 @@ export type WatchStart = {
  * Waits and retries once if this node has not reached `from`, because the client may just have seen that revision on another
  * node.
  */
-export async function openWhenReached<Opened, Refusal extends { readonly kind: string }>(
+export async function openWhenReached<Opened, Failure extends { readonly kind: string }>(
   { service, from, timeoutMs }: WatchStart,
-  open: () => Result<Opened, Refusal>,
-): Promise<Result<Opened, Refusal>> {
+  open: () => Result<Opened, Failure>,
+): Promise<Result<Opened, Failure>> {
   const opened = open();
   if (opened.ok || opened.error.kind !== "futureRevision" || from === null) return opened;
   await service.whenReached(toRevision(from - 1), { timeoutMs });

@@ -1,6 +1,6 @@
 /**
- * This file makes the data folders of a new cluster that goes on from a saved store. They look as if their members had formed a
- * cluster and received the store: so nothing about a start on them is special.
+ * Creates the data directories of a new cluster from a snapshot. They look as if the members had formed a cluster and received
+ * the store, so starting a node on them needs no special case.
  */
 
 import { randomUUID } from "node:crypto";
@@ -18,27 +18,25 @@ import { clusterIdOf, storeIdOf } from "./formation.ts";
 
 export type { SavedEntry } from "../storage/restored-store.ts";
 
-/** The store to go on from. */
+/** The store to restore. */
 export type SavedStore = SavedCounters & {
-  /** All keys that are to exist, some at a time; what it throws ends the restore. */
+  /** Yields all keys to restore, in batches. An exception aborts the restore. */
   readonly entries: () => AsyncIterable<readonly SavedEntry[]>;
 };
 
-/** The cluster that is made. */
 export type RestorePlan = {
-  /** Where the folders are made, each under the id of its member. */
+  /** The parent of the data directories, which are named by member id. */
   readonly directory: string;
   readonly clusterName: string;
   readonly members: readonly Member[];
-  /** Now: revisions go on from here. */
+  /** The current time, from which the new revisions are derived. */
   readonly wallTimeMs: number;
   readonly mapSizeBytes: number;
   readonly logSegmentBytes: number;
-  /** With them the folders are encrypted. */
+  /** If set, the data directories are encrypted. */
   readonly masterKeys?: Keyring | undefined;
 };
 
-/** What was made. */
 export type RestoredCluster = {
   readonly clusterId: string;
   readonly storeId: string;
@@ -46,22 +44,22 @@ export type RestoredCluster = {
   readonly folders: readonly string[];
 };
 
-/** A folder that would be made exists; nothing was done. */
+/** One of the data directories already exists. Nothing was written. */
 export class FolderExists extends Error {
   override readonly name = "FolderExists";
 }
 
-/** By the clock of this machine the store is not written yet, so new revisions could not be told from old ones; nothing was done. */
+/** The system clock is behind the snapshot, so new revisions could collide with old ones. Nothing was written. */
 export class ClockBehind extends Error {
   override readonly name = "ClockBehind";
 }
 
 /**
- * Resolves when all folders are durable. They are to be moved to their machines, not copied, and then started like any others. Rejects with
- * FolderExists, ClockBehind, NoRoom, or what `saved` threw; nothing of them is left then.
+ * Resolves when all data directories are durable. The operator moves (never copies) each to its machine and starts it as usual.
+ * Rejects with FolderExists, ClockBehind, NoRoom, or an error from `saved`, and then removes the directories.
  */
 export async function restoreCluster(saved: SavedStore, plan: RestorePlan): Promise<RestoredCluster> {
-  // In the order in which a cluster that forms has them.
+  // The same order as in a newly formed cluster.
   const ids = plan.members.map(({ id }) => id).sort();
   const owners = ids.map((id) => ({ nodeId: toNodeId(id), directory: join(plan.directory, id) }));
   const taken = owners.find(({ directory }) => existsSync(directory));
@@ -70,7 +68,7 @@ export async function restoreCluster(saved: SavedStore, plan: RestorePlan): Prom
   const made: string[] = [];
   try {
     for (const { directory } of owners) {
-      // Fails when somebody else has just made it.
+      // Fails if another process has just created it.
       mkdirSync(directory, { mode: 0o700 });
       made.push(directory);
     }
@@ -111,7 +109,7 @@ async function fill(
     for (const { nodeId, directory } of owners) {
       const standing = { kind: "established", clusterId, genesis: membership, first: instances } as const;
       const instanceId = instances[nodeId] ?? "";
-      // Last: a folder without it is refused.
+      // Written last: a node rejects a data directory without it.
       writeIdentity(directory, { nodeId, instanceId, line: emptyHistory, leasePromiseMs: 0, standing });
     }
     return { clusterId, storeId, revision: store.revision, folders: owners.map(({ directory }) => directory) };

@@ -1,19 +1,17 @@
-/**
- * This file lists what a watcher can receive: the changes of one revision, in order.
- */
+/** The changes that a watcher can receive. */
 import type { MemberAddress, NodeId } from "../raft/types.ts";
 import type { ConfigRecord, Fence, LeaseEnding, LeaseId, Revision, Ticket } from "./types.ts";
 
-/** Why a lease ended; `expired` when nobody ended it and its time was up. */
+/** Why a lease ended. `expired` means that its TTL ran out. */
 export type LeaseEndReason = "expired" | LeaseEnding;
 
-/** Of what ends with a lease: present when nobody ended that, and its time was up. */
+/** Marks a change that was caused by the expiry of a lease. */
 export type Expiry = { readonly expired?: true };
 
-/** Only for watches that ask: the version that the change ended; null when there was none, `omitted` when the batch has no room for it. */
+/** The replaced version, for watches that request it: null if there was none, `omitted` if it does not fit into the batch. */
 type WithPrevious = { readonly previous?: ConfigRecord | null | "omitted" };
 
-/** One change as watchers receive it. Renewals are no changes, and neither are refused commands. */
+/** One change as watchers receive it. Renewals and rejected commands produce none. */
 export type Change =
   | ({ readonly kind: "configPut"; readonly key: string; readonly record: ConfigRecord } & WithPrevious)
   | ({ readonly kind: "configDeleted"; readonly key: string; readonly reason: "deleted" | "leaseEnded" } & Expiry & WithPrevious)
@@ -37,7 +35,7 @@ export type Change =
       /** Why it was broken. */
       readonly comment?: string;
     }
-  /** A hold goes on with another owner, or was entered or left once more. */
+  /** A hold changed its owner or its reentrancy count. */
   | {
       readonly kind: "lockUpdated";
       readonly name: string;
@@ -46,7 +44,7 @@ export type Change =
       readonly owner: string | null;
       readonly count: number;
     }
-  /** Somebody asked the holder to let go; the hold goes on. */
+  /** A client requested that the holder release the lock. The hold continues. */
   | {
       readonly kind: "lockReleaseAsked";
       readonly name: string;
@@ -83,8 +81,8 @@ export type WatchTarget = (
   | { readonly kind: "config" | "lock" | "lease"; readonly prefix: string }
   | { readonly kind: "member" }
 ) & {
-  /** Only changes of these kinds; absent: all. */
+  /** Only changes of these kinds. Default: all. */
   readonly events?: readonly Change["kind"][];
-  /** Changes of config come with the version that they ended. */
+  /** Includes the replaced version in config changes. */
   readonly previous?: boolean;
 };

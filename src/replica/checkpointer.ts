@@ -1,7 +1,7 @@
 /**
- * This file writes the state that applied entries changed, after a while and in one transaction: nobody waits for it, because
- * after a crash the log is applied on from the state on disk. Therefore that state is never ahead of the log on disk, and the
- * log is kept from the last but one state on.
+ * Writes applied changes to disk periodically, in one transaction. No request waits for it, because after a crash the log is
+ * replayed from the state on disk. This requires that the state on disk is never ahead of the durable log, and that the log is
+ * kept from the second-newest state on.
  */
 import { readMeta } from "../machine/state/meta.ts";
 import type { StagedTables } from "../machine/state/staged-tables.ts";
@@ -9,18 +9,18 @@ import type { TableWrite } from "../machine/state/tables.ts";
 import type { LogIndex, Term } from "../raft/types.ts";
 import type { Disk } from "./ports.ts";
 
-/** How long changes of the state wait for others, so that one transaction takes them all. */
+/** How long changes accumulate before they are written. */
 export type StateWriteLimits = {
-  /** A change waits so long at most, and a tick. */
+  /** A change waits at most this long, plus one tick. */
   readonly changeAgeMsMax: number;
-  /** Changes are written at once when they are so many rows, or bytes of values. */
+  /** Changes are written immediately once they reach this many rows or value bytes. */
   readonly rowsMax: number;
   readonly valueBytesMax: number;
 };
-/** And when so many entries led to them: the log can be cut only up to a state on disk. */
+/** Changes are also written after this many entries, because the log can be compacted only up to a state on disk. */
 export type StateEntriesMax = { readonly entriesMax: number };
 
-/** Of production. */
+/** The production limits. */
 export const stateWriteLimits: StateWriteLimits = { changeAgeMsMax: 3_000, rowsMax: 12_000, valueBytesMax: 8 * 1024 * 1024 };
 
 /** The state up to an entry, as it goes to disk. */
@@ -31,15 +31,15 @@ export class StateWriter {
   readonly #disk: Disk;
   readonly #tables: StagedTables;
   readonly #limits: StateWriteLimits & StateEntriesMax;
-  /** Waits for the log. */
+  /** Waits until the log is durable up to its index. */
   #sealed: FrozenState | undefined;
   #writing = false;
-  /** When a tick first saw changes that are not sealed. */
+  /** When a tick first saw changes that are not frozen yet. */
   #changedAtMs: number | undefined;
   #isDue = false;
   #durableAppliedIndex: LogIndex;
   #cuttableIndex: LogIndex;
-  /** Since the start. */
+  /** Totals since startup. */
   readonly written = { stateWrites: 0, stateRows: 0 };
 
   constructor(
@@ -50,7 +50,7 @@ export class StateWriter {
     this.#tables = tables;
     this.#limits = limits;
     this.#durableAppliedIndex = readMeta(disk.tables).appliedIndex;
-    // Which state was on disk before is not known; the log was enough for it.
+    // The previous state on disk is unknown, but the log was long enough for it.
     this.#cuttableIndex = disk.log.base.lastIncludedIndex;
   }
 
@@ -59,7 +59,10 @@ export class StateWriter {
     return this.#durableAppliedIndex;
   }
 
-  /** The applied index of the last but one state on disk: the disk may lose the newest transaction, and the log after it is still needed. */
+  /**
+   * The applied index of the second-newest state on disk. LMDB may lose its newest transaction, so the log after this index is
+   * needed.
+   */
   get cuttableIndex(): LogIndex {
     return this.#cuttableIndex;
   }
@@ -68,14 +71,14 @@ export class StateWriter {
     return this.#writing;
   }
 
-  /** To be called once a tick. */
+  /** Call it once per tick. */
   tick(nowMs: number): void {
     if (!this.#tables.dirty) return;
     this.#changedAtMs ??= nowMs;
     if (nowMs - this.#changedAtMs >= this.#limits.changeAgeMsMax) this.#isDue = true;
   }
 
-  /** Begins a write when one is due and the disk is ready for it. Calls `done` once it has ended. */
+  /** Starts a write if one is due and the log is durable up to it. Calls `done` when it has completed. */
   write(done: () => void): void {
     if (this.#writing) return;
     const { accumulatedRows, accumulatedBytes } = this.#tables;
@@ -84,7 +87,7 @@ export class StateWriter {
     const isMuch = accumulatedRows >= rowsMax || accumulatedBytes >= valueBytesMax || entries >= entriesMax;
     if (this.#isDue || isMuch) this.#sealed ??= this.#seal();
     const sealed = this.#sealed;
-    // An entry can be committed, and applied, before it is on the disk of this node.
+    // An entry can be committed and applied before it is on this node's disk.
     if (sealed === undefined || this.#disk.log.term(sealed.appliedIndex) !== sealed.appliedTerm) return;
     this.#sealed = undefined;
     this.#writing = true;
@@ -99,7 +102,7 @@ export class StateWriter {
     });
   }
 
-  /** A snapshot is the whole state on disk now: what was staged over the old one does not belong to it. */
+  /** Call it when a snapshot has replaced the state on disk. Changes staged over the old state are discarded. */
   replaced(lastIncludedIndex: LogIndex): void {
     this.#tables.reset();
     this.#sealed = undefined;

@@ -1,10 +1,10 @@
 import type { Effect, Entry, LogIndex, Membership, MembershipChange, MembershipChangeError, Term } from "../raft/types.ts";
 
-export type ChangeResult<Refusal = MembershipChangeError> =
+export type ChangeResult<Failure = MembershipChangeError> =
   | { readonly kind: "made"; readonly membership: Membership }
   /** The membership was already as requested, and a quorum has confirmed that. */
   | { readonly kind: "unchanged" }
-  | { readonly kind: "refused"; readonly refusal: Refusal }
+  | { readonly kind: "refused"; readonly refusal: Failure }
   /** Another leader overwrote the entry. Nothing changed. */
   | { readonly kind: "lost" }
   | { readonly kind: "outcomeUnknown" }

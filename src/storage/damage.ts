@@ -1,7 +1,4 @@
-/**
- * This file remembers damage beyond the end of the process: a marker in the data directory names the state with a record
- * that is not what was written. A marked state is never used again.
- */
+/** The DAMAGED marker records corruption across restarts. It names the state with a corrupt record, which is never used again. */
 import { readFileSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { syncDirectory, writePrivate } from "./directory.ts";
@@ -9,15 +6,14 @@ import type { CorruptRecord } from "./errors.ts";
 
 const markerName = "DAMAGED";
 
-/** A record that is not what was written, in state number `state`. */
+/** A corrupt record in state number `state`. */
 export type Damage = { readonly state: number; readonly table: string; readonly key: number | string; readonly why: string };
 
-/** What a marker says of `error`, found in state number `state`. */
 export function damageOf(error: CorruptRecord, state: number): Damage {
   return { state, table: error.table, key: error.key, why: error.why };
 }
 
-/** Durable when it returns; synchronous, because the process is about to end. */
+/** Durable when it returns. It is synchronous because the process is about to exit. */
 export function writeMarker(directory: string, damage: Damage): void {
   const path = join(directory, markerName);
   writePrivate(`${path}.new`, `${JSON.stringify(damage)}\n`);
@@ -25,7 +21,7 @@ export function writeMarker(directory: string, damage: Damage): void {
   syncDirectory(directory);
 }
 
-/** As `writeMarker`, for a node that ends in any case: returns why the marker could not be written, null when it was. */
+/** `writeMarker` for a node that exits either way. Returns why the marker could not be written, or null on success. */
 export function markDamage(directory: string, damage: Damage): string | null {
   try {
     writeMarker(directory, damage);
@@ -35,7 +31,7 @@ export function markDamage(directory: string, damage: Damage): string | null {
   }
 }
 
-/** What the marker says; undefined without one. A marker that cannot be read counts as damage of state `present`. */
+/** Returns undefined if there is no marker. An unparsable marker counts as damage of state `present`. */
 export function readMarker(directory: string, present: number): Damage | undefined {
   let text: string;
   try {
@@ -47,7 +43,7 @@ export function readMarker(directory: string, present: number): Damage | undefin
   return parse(text) ?? { state: present, table: "unknown", key: "unknown", why: `the marker says ${JSON.stringify(text)}` };
 }
 
-/** Removes the marker, durably when it returns; does nothing without one. */
+/** Removes the marker, if any. Durable when it returns. */
 export function removeMarker(directory: string): void {
   rmSync(join(directory, `${markerName}.new`), { force: true });
   rmSync(join(directory, markerName), { force: true });

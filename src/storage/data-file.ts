@@ -1,7 +1,7 @@
 /**
- * This file checks an LMDB data file before LMDB maps it. LMDB trusts its file: a reference beyond its end, or beyond a page, kills the
- * process at some later read. Here the two meta pages and every page in use are looked at with plain reads, some 6 us each; what the rows
- * hold is for their checksums to say (`LmdbTables.checkAll`).
+ * Validates an LMDB data file before LMDB maps it. LMDB trusts its file: a reference beyond the end of the file or of a page
+ * kills the process at some later read. This checks the two meta pages and every page in use with plain reads, about 6 µs each.
+ * Row contents are verified by their checksums (`LmdbTables.checkAll`).
  */
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
 import { endianness } from "node:os";
@@ -28,7 +28,7 @@ export function checkDataFile(file: string): void {
     const first = readMeta(fd, 0);
     const second = readMeta(fd, first.pageBytes);
     const newest = second.transaction > first.transaction ? second : first;
-    // A file may rightly end before its last page: pages that were given out and given back within one transaction are never written.
+    // A valid file may end before its last page: pages that are allocated and freed within one transaction are never written.
     if (!holdsAllPages(fd, size, newest)) {
       const bytesWanted = (newest.lastPage + 1) * newest.pageBytes;
       throw damaged(size < bytesWanted ? `it has ${size} bytes of ${bytesWanted}` : "a page refers to a missing page");
@@ -50,7 +50,7 @@ type Meta = {
   readonly pageBytes: number;
   readonly lastPage: number;
   readonly transaction: bigint;
-  /** Of the free list, and of the tree of named databases. */
+  /** The roots of the free list and of the tree of named databases. */
   readonly roots: readonly bigint[];
 };
 
@@ -77,7 +77,7 @@ function readMeta(fd: number, position: number): Meta {
   };
 }
 
-/** Walks every tree from its root: whether all pages that it refers to are within the file. */
+/** Whether every page that is reachable from a root lies within the file. */
 function holdsAllPages(fd: number, size: number, meta: Meta): boolean {
   const { pageBytes } = meta;
   const pages = Math.floor(size / pageBytes);
@@ -97,11 +97,11 @@ function holdsAllPages(fd: number, size: number, meta: Meta): boolean {
 
 type NamedPages = {
   readonly trees: readonly bigint[];
-  /** Large values, each on pages of its own. */
+  /** Overflow pages of large values. */
   readonly runs: readonly { readonly first: bigint; readonly count: bigint }[];
 };
 
-/** The pages that a page of a tree refers to; undefined when it is no such page. */
+/** The pages that a tree page refers to, or undefined if it is not a valid tree page. */
 function pagesNamedBy(page: DataView): NamedPages | undefined {
   const flags = page.getUint16(18, littleEndian);
   const trees: bigint[] = [];

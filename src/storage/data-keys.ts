@@ -1,5 +1,5 @@
 /**
- * This file keeps the data keys of an encrypted folder in its file KEYS, encrypted with a master key that is kept elsewhere.
+ * Envelope encryption. The KEYS file holds the data keys of a data directory, encrypted with a master key that is kept elsewhere.
  */
 import { join } from "node:path";
 import { type Cipher, type Keyring, keyBytes, keyIdIn, keyringOf, newKey } from "../security/encryption/keyring.ts";
@@ -11,21 +11,22 @@ const fileName = "KEYS";
 const place = "data keys";
 const replaceAdvice = "replace this node with one that has a new id and an empty data directory";
 
-/** The cipher of one folder. */
+/** The cipher of one data directory. */
 export type DataKeys = Cipher & {
   /**
-   * Unless the first of `masterKeys` is in use: makes it the only key that opens the folder, and begins a new data key. Durable when it
-   * resolves; when it rejects (NoRoom, or `wrongKey` because the key in use is not among them), records are encrypted as before.
+   * Makes the first of `masterKeys` the only key that opens the directory, and starts a new data key. Does nothing if that key is
+   * already in use. Durable when it resolves. Rejects with NoRoom, or with `wrongKey` if the key in use is not among
+   * `masterKeys`; records are then encrypted as before.
    */
   rotate(masterKeys: Keyring): Promise<void>;
 };
 
-/** The data keys, newest first and end to end, and the master key that they are stored under. */
+/** The data keys, concatenated newest first, and the id of the master key that encrypts them. */
 type Stored = { readonly keys: Buffer; readonly masterKeyId: string | null };
 
 /**
- * The cipher of `directory`, whose owner the caller must be; undefined without `masterKeys`. A folder without a state gets its first data key.
- * Throws StorageError `wrongKey` when folder and keys do not belong together.
+ * Returns the cipher of `directory`, which the caller must own, or undefined without `masterKeys`. A directory without a state
+ * gets its first data key. Throws StorageError `wrongKey` if the keys do not match the directory.
  */
 export function openDataKeys(directory: string, masterKeys: Keyring | undefined): DataKeys | undefined {
   const path = join(directory, fileName);
@@ -48,12 +49,13 @@ export function openDataKeys(directory: string, masterKeys: Keyring | undefined)
     decrypt(encrypted, at) {
       const plain = keyring.decrypt(encrypted, at);
       if (plain.ok || plain.error.kind !== "unknownKey") return plain;
-      // Not damage, for which the state would be set aside: the record's checksum was right, and the right file opens it.
+      // This is not corruption, which would quarantine the state: the checksum was right, and the correct KEYS file can decrypt
+      // the record.
       const why = `${path} lacks data key ${plain.error.keyId}: it is an older copy, or belongs to another data directory`;
       throw wrongKey(`${why}. Restore the correct file, or ${replaceAdvice}`);
     },
     async rotate(next) {
-      // A file that was overwritten by mistake would make the key that the operator has kept useless.
+      // Otherwise a key file that was overwritten by mistake would make the operator's saved key useless.
       if (!next.keyIds.some((id) => id === stored.masterKeyId))
         throw wrongKey(
           `key ${stored.masterKeyId} is in use. Keep it in the key file, below the new key, until the rotation has completed`,

@@ -1,17 +1,18 @@
 /**
- * This file lays out a data directory:
+ * The layout of a data directory:
  *
- *     IDENTITY        whose directory it is and what it promised; PEERS: the last start that was seen of each other node
- *     KEYS            the data keys, if the directory is encrypted
- *     HIGH-WATER      how far the log has come at least
- *     LOCK            held by the owner while it lives
- *     DAMAGED         names a state with a corrupt record, until that state is set aside
- *     state-00000001/ the whole state of the node: its log and vote in `log/`, its tables in one LMDB environment
- *     damaged-*       the newest state that was set aside, kept for inspection; nothing reads it
- *     state-*.new/    a state under construction; removed when the directory is opened
+ * - `IDENTITY`: the node that owns the directory, and what it has promised
+ * - `PEERS`: the last known incarnation of every other node
+ * - `KEYS`: the data keys, if the directory is encrypted
+ * - `HIGH-WATER`: a lower bound on the end of the log
+ * - `LOCK`: held by the owning process
+ * - `DAMAGED`: names a state with a corrupt record, until that state is set aside
+ * - `state-00000001/`: the node's state, with log and vote in `log/` and the tables in one LMDB environment
+ * - `damaged-*`: the newest state that was set aside, kept only for inspection
+ * - `state-*.new/`: a state under construction, removed when the directory is opened
  *
- * The highest number counts. A state becomes the present one by losing its `.new`, in one rename, after all of it was
- * synced: so a first start or an installed snapshot exists completely or not at all, whenever a crash happens.
+ * The state with the highest number is current. A state becomes current by one rename that drops its `.new`, after all of it was
+ * synced. So a first start or a snapshot installation is atomic across crashes.
  */
 
 import {
@@ -35,18 +36,15 @@ const statePattern = /^state-(\d{8})$/;
 const damagedPattern = /^damaged-\d{8}$/;
 const newPattern = /^state-(\d{8})\.new$/;
 
-/** One numbered state; `path` is its folder. */
+/** The directory of one numbered state. */
 export type StateDirectory = { readonly number: number; readonly path: string };
 
-/**
- * Makes the directory, readable by its owner only, if it does not exist, and checks that it can be written. Throws StorageError
- * `cannotUse` with the reason.
- */
+/** Creates the directory with mode 0700 if needed, and checks that it is writable. Throws StorageError `cannotUse`. */
 export function ensureDirectory(directory: string): void {
   try {
     const path = resolve(directory);
     if (makeDirectories(path)) syncDirectory(dirname(path));
-    // On some file systems a folder can be made, but no file in it: better noticed here than during a start.
+    // Some file systems allow creating a directory but no file in it. Detect that here rather than halfway through startup.
     const probe = join(path, "PROBE");
     const fd = openSync(probe, "w", 0o600);
     try {
@@ -63,7 +61,7 @@ export function ensureDirectory(directory: string): void {
   }
 }
 
-/** One folder at a time: with `recursive`, Node.js tries for ever where none can be made, as below /proc. */
+/** One level at a time: with `recursive`, Node.js retries forever where no directory can be created, as below /proc. */
 function makeDirectories(path: string): boolean {
   if (statSync(path, { throwIfNoEntry: false })?.isDirectory() === true) return false;
   const parent = dirname(path);
@@ -72,12 +70,12 @@ function makeDirectories(path: string): boolean {
   return true;
 }
 
-/** The present state, which has the highest number; undefined when there has never been one. */
+/** The current state, which has the highest number, or undefined if there has never been one. */
 export function presentState(directory: string): StateDirectory | undefined {
   return states(directory).at(-1);
 }
 
-/** The names of all states here: complete, under construction, or set aside; and of the damage marker. */
+/** The names of all states (complete, under construction or set aside) and of the damage marker. */
 export function tracesOfState(directory: string): string[] {
   const patterns = [statePattern, newPattern, damagedPattern, /^DAMAGED$/];
   return readdirSync(directory).filter((name) => patterns.some((pattern) => pattern.test(name)));
@@ -101,7 +99,7 @@ export function damagedPath(directory: string, number: number): string {
   return join(directory, `damaged-${digits(number)}`);
 }
 
-/** Sets aside the state `number`, if it exists and is not the present one, and removes the one that was set aside before. */
+/** Sets aside the state `number` if it exists and is not current, and removes the state that was set aside before. */
 export function setAside(directory: string, number: number): void {
   const state = states(directory)
     .slice(0, -1)
@@ -114,7 +112,7 @@ export function setAside(directory: string, number: number): void {
   syncDirectory(directory);
 }
 
-/** An empty folder, under a number of its own, for a state that is to follow the present one. */
+/** Creates an empty directory with an unused number, for the successor of the current state. */
 export async function beginState(directory: string): Promise<StateDirectory> {
   // A state under construction that is being discarded may still exist.
   const taken = (await readdir(directory)).map((name) => statePattern.exec(name)?.[1] ?? newPattern.exec(name)?.[1] ?? 0);
@@ -130,12 +128,11 @@ export function discardState(state: StateDirectory): Promise<void> {
   return rm(state.path, { recursive: true });
 }
 
-/** The folder of a state's log. */
 export function logDirectory(state: StateDirectory): string {
   return join(state.path, "log");
 }
 
-/** Makes a finished, closed state the present one. It is, durably, when this resolves; what is in its log must be so before. */
+/** Makes a finished, closed state current. Durable when it resolves. Its log must already be durable. */
 export async function publishState(directory: string, state: StateDirectory): Promise<StateDirectory> {
   for (const entry of await readdir(state.path, { withFileTypes: true }))
     if (entry.isFile()) await syncPath(join(state.path, entry.name), "r+");
@@ -159,7 +156,7 @@ function states(directory: string): readonly StateDirectory[] {
   return found.sort((a, b) => a.number - b.number);
 }
 
-/** A new name in a folder is durable only when the folder is synced. */
+/** A new directory entry is durable only after the directory is synced. */
 export function syncDirectory(path: string): void {
   const fd = openSync(path, "r");
   try {
@@ -188,11 +185,11 @@ export async function writePrivateAsync(path: string, text: string): Promise<voi
 }
 
 /**
- * Writes a new file that only its owner can read, in place of what a crash may have left there. Its content is durable when this returns, its
- * name once the folder is synced.
+ * Writes a new file with mode 0600, replacing any leftover from a crash. The content is durable when this returns, and the name
+ * once the directory is synced.
  */
 export function writePrivate(path: string, text: string): void {
-  // What is there may have any mode, which opening it would keep.
+  // An existing file would keep its mode.
   rmSync(path, { force: true });
   const fd = openSync(path, "wx", 0o600);
   try {

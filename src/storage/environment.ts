@@ -1,7 +1,7 @@
 /**
- * This file holds one open LMDB environment: its databases, and the read transaction that pins the last completed
- * write. LMDB itself shows a write to readers a moment before it reports it; reads through the pin do not see it until
- * `advance`, so that what is read never runs ahead of what was reported durable.
+ * One open LMDB environment: its databases, and the read transaction that pins the last completed write. LMDB shows a write to
+ * readers slightly before it reports completion. Reads through the pin do not see it until `advance`, so reads never run ahead of
+ * what was reported durable.
  */
 
 import { join } from "node:path";
@@ -14,10 +14,7 @@ import { growthBytes, type TreeShape } from "./growth.ts";
 import { PlannedWrite } from "./planned-write.ts";
 import { makeSpaceToOpen, Reserve } from "./reserve.ts";
 
-/**
- * Bytes of address space beyond the planned map, in case the plan is too small: LMDB would move its map under its
- * readers when the map is used up.
- */
+/** Address space beyond the planned map, in case the plan is too small. LMDB would remap a full map under its readers. */
 export const mapSlackBytes = 256 * 1024 * 1024;
 
 /** UTF-8, whose byte order is the order of code points. */
@@ -30,17 +27,17 @@ const textKeys = {
   },
 };
 
-// lmdb's types know a key encoder for the root alone.
+// lmdb's types declare a key encoder only for the root database.
 const tableOptions: DatabaseOptions & { readonly keyEncoder: typeof textKeys } = { encoding: "binary", keyEncoder: textKeys };
 
-/** Counts its users, and ends when the last one is done and newer data has been read; lmdb's types lack `use`. */
+/** A reference-counted transaction. It ends when its last user is done and newer data has been read. lmdb's types lack `use`. */
 type ReadTransaction = ReturnType<Database["useReadTransaction"]> & { use(): void };
 type MachineTables = { readonly [Name in TableName]: Database<Uint8Array, string> };
 
-/** Milliseconds after which a reading is ended: reads are bounded, so an older one was left without `end`. */
+/** A reading is closed after this long. Reads are short, so an older one has been leaked. */
 const readingMsMax = 5_000;
 
-/** The state that reads saw at one moment. `ended`: it is not held any more, after `end` or because its time is over. */
+/** A pinned view of the state. `ended` is set after `end` or after a timeout. */
 export type Reading = {
   readonly pin: Environment["pin"];
   readonly untilMs: number;
@@ -58,7 +55,7 @@ type Statistics = TreeShape &
 export class Environment {
   readonly root: RootDatabase<Uint8Array, string>;
   readonly tables: MachineTables;
-  /** Of its rows; undefined when they are not encrypted. */
+  /** Undefined if the rows are not encrypted. */
   readonly cipher: Cipher | undefined;
   /** Pass it to every read: `db.get(key, environment.pin)`. */
   pin: { transaction: ReadTransaction };
@@ -75,11 +72,11 @@ export class Environment {
   ): Promise<Environment> {
     const { isNew } = await makeSpaceToOpen(path);
     const root = open<Uint8Array, string>(path, {
-      // Measured over 80 power cuts: with overlapping sync acknowledged writes were lost, without it none.
+      // In 80 power cuts, acknowledged writes were lost with overlapping sync, and none without it.
       overlappingSync: false,
       encoding: "binary",
       keyEncoder: textKeys,
-      // Each write is one explicit batch; waiting for the end of the turn would only add to its latency.
+      // Each write is one explicit batch. Waiting for the end of the event-loop iteration would only add latency.
       eventTurnBatching: false,
       maxDbs: tableNames.length + 8,
       mapSize: mapSizeBytes + mapSlackBytes,
@@ -110,7 +107,7 @@ export class Environment {
     this.pin = pinned(root);
   }
 
-  /** From here on reads see every write that is complete now. Iterations under way keep the state they began with. */
+  /** Makes all completed writes visible to reads. Iterations in progress keep their state. */
   advance(): void {
     const before = this.pin.transaction;
     this.root.resetReadTxn();
@@ -120,10 +117,7 @@ export class Environment {
     for (const reading of this.#readings) if (reading.untilMs < nowMs) reading.end();
   }
 
-  /**
-   * Holds the state that reads see now until `end`, or for `readingMsMax`, so that a reading that is never ended pins no pages for
-   * good.
-   */
+  /** Pins the current state until `end`, or for `readingMsMax`, so that a leaked reading cannot pin pages forever. */
   beginReading(): Reading {
     const { pin } = this;
     pin.transaction.use();
@@ -144,7 +138,7 @@ export class Environment {
     return reading;
   }
 
-  /** Ends every reading at once, so that its pages can be used again. */
+  /** Ends every reading immediately, so that its pages can be reused. */
   endReadings(): void {
     for (const reading of this.#readings) reading.end();
   }
@@ -156,8 +150,8 @@ export class Environment {
   }
 
   /**
-   * As `size`, and how many of the bytes are in use: the pages of every tree, of the list of free pages, and the
-   * two meta pages. The others are free, or will be once old readers end.
+   * `size`, plus the bytes in use: the pages of every tree, the free list and the two meta pages. The rest is free, or will be
+   * once old readers end.
    */
   usage(): { readonly bytes: number; readonly usedBytes: number; readonly mapBytes: number } {
     const { root, free, pageSize } = statistics(this.root);
@@ -166,20 +160,20 @@ export class Environment {
     return { ...this.size(), usedBytes: pages * pageSize };
   }
 
-  /** An empty write, to be filled and committed; one at a time. */
+  /** Returns an empty write to fill and commit. Only one may exist at a time. */
   plan(): PlannedWrite<TableName> {
     return new PlannedWrite(this.tables);
   }
 
-  /** Bytes up to which the file may reach when `write` is committed. */
+  /** An upper bound on the file size after `write` is committed. */
   reachOf(write: PlannedWrite<TableName>): number {
     const { lastPageNumber, pageSize, free } = statistics(this.root);
     return (lastPageNumber + 1) * pageSize + growthBytes(write.changes(), free);
   }
 
   /**
-   * Carries out all of `write`, or nothing; resolves after fsync. Rejects with NoRoom, and LMDB untouched, when the file
-   * cannot grow by what the write may take; else with CommitFailure and the reason that LMDB gives.
+   * Commits `write` atomically and resolves after fsync. Rejects with NoRoom, before calling LMDB, if the file cannot grow
+   * enough. Any other failure is a CommitFailure with LMDB's reason.
    */
   async commit(write: PlannedWrite<TableName>): Promise<void> {
     await this.#reserve.upTo(this.reachOf(write));
@@ -203,8 +197,8 @@ export class Environment {
   }
 
   /**
-   * Closes, once, when all that retained it have released it: LMDB does not survive a cursor on a closed environment. Readings end by
-   * themselves in their time when `readings` is "wait", at once by default.
+   * Closes once all users have called `release`, because a cursor on a closed environment crashes LMDB. Idempotent. Open readings
+   * are ended immediately by default, or after their timeout if `readings` is "wait".
    */
   close(options: { readonly readings: "wait" | "end" } = { readings: "end" }): Promise<void> {
     this.#closed ??= this.#close(options);
@@ -225,7 +219,7 @@ export class Environment {
   }
 }
 
-/** lmdb's types do not say what its statistics hold. */
+/** lmdb's types do not describe its statistics. */
 function statistics(database: { getStats(): unknown }): Statistics {
   const numbers = database.getStats() as Statistics;
   assert(Number.isSafeInteger(numbers.lastPageNumber), "LMDB's statistics have no lastPageNumber");
@@ -243,7 +237,7 @@ function pinned(root: RootDatabase<Uint8Array, string>): Environment["pin"] {
 /** Milliseconds to wait for the reason of a failed commit; some failures never give one. */
 const reasonTimeoutMs = 1000;
 
-/** LMDB rejects a commit with a general error that holds a promise; that one rejects, later, with the reason. */
+/** lmdb rejects a commit with a generic error that holds a promise, which later rejects with the actual reason. */
 function commitReason(error: unknown): Promise<Error> {
   const general = error instanceof Error ? error : new Error(String(error));
   const reason: unknown = "commitError" in general ? general.commitError : undefined;

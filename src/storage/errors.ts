@@ -1,9 +1,9 @@
 /**
- * This file declares the two kinds of storage errors, with messages that an operator can act on: a directory that this process must
- * not use, and a record that is not what was written. Neither is ever repaired silently.
+ * Storage errors, with messages that an operator can act on. Neither an unusable directory nor a corrupt record is repaired
+ * silently.
  */
 
-/** Why a data directory was refused; `beyondRepair` means that its node must be replaced. */
+/** Why a data directory was rejected. `beyondRepair` means that its node must be replaced. */
 export type StorageErrorCode =
   | "cannotUse"
   | "notPrivate"
@@ -30,14 +30,14 @@ export class StorageError extends Error {
 }
 
 /**
- * Bytes on disk are not what was written. It is never a torn tail (a write is there completely, or not at all), so nothing may be
- * cut off, and no vote may be given with what is left: the state has to come from another member.
+ * Bytes on disk differ from what was written. This is never a torn tail, so the log must not be truncated and the node must not
+ * vote with what is left. The state has to come from another member.
  */
 export class CorruptRecord extends Error {
   override readonly name = "CorruptRecord";
-  /** Where: `log`, `tables`, or the name of one. */
+  /** `log`, `tables`, or a table name. */
   readonly table: string;
-  /** Which: the segment and sector of the log, or a table key. */
+  /** A log segment and sector, or a table key. */
   readonly key: number | string;
   readonly why: string;
   constructor(table: string, key: number | string, why: string, options?: ErrorOptions) {
@@ -48,15 +48,15 @@ export class CorruptRecord extends Error {
   }
 }
 
-/** LMDB failed at a write for which there was room: the device failed, or there is an error of ours. */
+/** An LMDB write failed although there was enough space: a device failure, or a bug. */
 export class CommitFailure extends Error {
   override readonly name = "CommitFailure";
 }
 
 /**
- * The storage has stopped for good: a write failed, or a record is damaged. The process must end at once. After a write
- * that LMDB itself failed at (`atOnce`) it must not even exit in order: LMDB writes the reason into a buffer that may be too
- * small for it, so that what the C library does at an exit may crash or hang.
+ * The storage has stopped permanently after a failed write or a corrupt record, and the process must exit. After a failure inside
+ * LMDB (`atOnce`) it must skip even the exit handlers: LMDB writes the reason into a buffer that may be too small, so the C
+ * library's cleanup may crash or hang.
  */
 export class StorageFailure extends Error {
   override readonly name = "StorageFailure";
@@ -67,21 +67,21 @@ export class StorageFailure extends Error {
   }
 }
 
-/** Whether an error of the system carries this code. */
+/** Whether `error` is a system error with this code. */
 export function hasCode(error: unknown, code: string): boolean {
   return error instanceof Error && "code" in error && error.code === code;
 }
 
-/** LMDB's codes for pages that are missing or wrong. */
+/** LMDB's codes for missing or corrupt pages. */
 const lmdbDamageCodes: readonly unknown[] = [-30797, -30796, -30793];
 
-/** Whether an error says that bytes on disk are not what was written. */
+/** Whether an error indicates corruption on disk. */
 export function isDamage(error: unknown): error is Error {
   if (error instanceof CorruptRecord) return true;
   return error instanceof Error && "code" in error && lmdbDamageCodes.includes(error.code);
 }
 
-/** Returns `error`, or, if LMDB found damage, a CorruptRecord with its place. */
+/** Converts an LMDB corruption error into a CorruptRecord with its location. Returns other errors unchanged. */
 export function asCorruptRecord(error: unknown, table: string, key: number | string): unknown {
   if (!isDamage(error) || error instanceof CorruptRecord) return error;
   return new CorruptRecord(table, key, `LMDB cannot read it (${error.message})`, { cause: error });

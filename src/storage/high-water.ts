@@ -1,6 +1,6 @@
 /**
- * This file keeps, beside the states, how far the log has come at least (`HIGH-WATER`). A log that has lost its newest segment, or
- * is an older copy of itself, is a sound log, and nothing in it says that there was more.
+ * The HIGH-WATER file, outside the states, is a lower bound on the end of the log. Without it, a log that has lost its newest
+ * segment, or was replaced by an older copy, would look valid.
  */
 import { constants, existsSync, readFileSync } from "node:fs";
 import { open } from "node:fs/promises";
@@ -13,35 +13,34 @@ import type { RecordPosition } from "./log/record-positions.ts";
 import { beyondRepair, type Owner } from "./node-records.ts";
 import { isOutOfSpace, NoRoom } from "./reserve.ts";
 
-/** Where the next record of a log goes, and the number of its state. It only grows, in the order of state, segment and sector. */
+/** The position of the next log record. It only increases, ordered by state, segment and sector. */
 type LogEnd = RecordPosition & { readonly state: number };
 
 const fileName = "HIGH-WATER";
-/** Every mark has this many bytes, less than a sector: it is overwritten in place, which needs no room and is not torn. */
+/** The mark has a fixed size below one sector, so overwriting it in place needs no free space and cannot be torn. */
 const markBytes = 64;
 const nowhere: LogEnd = { state: 0, segment: 0, sector: 0 };
 
-/** The end of the log of `state`. */
 export function endIn(state: StateDirectory, { segment, sector }: RecordPosition): LogEnd {
   return { state: state.number, segment, sector };
 }
 
-/** The mark of one directory, which must be owned. */
+/** The mark of one data directory, which the caller must own. */
 export class HighWater {
   readonly #owner: Owner;
   readonly #path: string;
   readonly #found: LogEnd | undefined;
-  /** Where the last write of this run ended. */
+  /** Where this process's last write ended. */
   #written: LogEnd | undefined;
 
-  /** Reads the mark. One that is missing, as in a folder of an earlier version, or damaged, says nothing. */
+  /** Reads the mark. A missing mark, as in a directory of an earlier version, or a damaged one imposes no bound. */
   constructor(owner: Owner) {
     this.#owner = owner;
     this.#path = join(owner.directory, fileName);
     this.#found = existsSync(this.#path) ? markIn(readFileSync(this.#path, "latin1")) : undefined;
   }
 
-  /** Moves the mark to the end of the log that a run begins with, and makes the file where there is no sound one. Rejects with NoRoom. */
+  /** Moves the mark to the end of the log at startup, creating the file if there is no valid one. Rejects with NoRoom. */
   async begin(end: LogEnd): Promise<void> {
     if (this.#found !== undefined) return this.#write(end);
     try {
@@ -60,19 +59,22 @@ export class HighWater {
     throw beyondRepair(this.#owner, new CorruptRecord("log", "end", why));
   }
 
-  /** To be awaited between the sync of a write and its acknowledgement. Only the first write of a run, and of each segment, moves the mark. */
+  /**
+   * Await it between syncing a write and acknowledging it. Only the first write after startup and the first of each segment move
+   * the mark.
+   */
   async passed(end: LogEnd): Promise<void> {
     if (end.state !== this.#written?.state || end.segment !== this.#written.segment) await this.#write(end);
     this.#written = end;
   }
 
-  /** Moves the mark to the very end of a log that this run wrote to. */
+  /** Moves the mark to the exact end of the log, if this process has written to it. */
   async close(end: LogEnd): Promise<void> {
     if (this.#written !== undefined) await this.#write(end);
   }
 
   async #write(end: LogEnd): Promise<void> {
-    // Not truncated. It is made where somebody has removed it meanwhile.
+    // The file is not truncated. It is recreated if it has been removed.
     const file = await open(this.#path, constants.O_WRONLY | constants.O_CREAT | writeThroughFlag(), 0o600);
     try {
       await file.writeFile(textOf(end));

@@ -1,6 +1,6 @@
 /**
- * This file keeps what a data directory knows of itself, besides its states and longer than each of them (`IDENTITY`): whose it is, its random instance, which runs it had, how far it has come into a cluster, and what its last run may have
- * promised.
+ * The IDENTITY file outlives every state. It holds the node id, the directory's random instance id, its incarnation history, its
+ * progress in joining a cluster, and what its last incarnation may have promised.
  */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
@@ -12,21 +12,21 @@ import { StorageError } from "./errors.ts";
 import { historyLengthMax, type IncarnationHistory } from "./incarnation-history.ts";
 import { peersFileName } from "./peers-file.ts";
 
-/** How far a directory has come. A directory goes through these in order and never back. */
+/** A directory's progress in joining a cluster. It passes through these in order and never returns. */
 export type IdentityStanding =
   /** It has promised nothing to other nodes. */
   | { readonly kind: "new" }
-  /** It has chosen with which folders its cluster is to begin (`bootstrap/formation.ts`). */
+  /** It has chosen the instances that form its cluster (`bootstrap/formation.ts`). */
   | { readonly kind: "locked"; readonly set: Readonly<Record<string, string>> }
   /** It is part of a cluster. */
   | {
       readonly kind: "established";
       readonly clusterId: string;
-      /** The membership before the first entry, and the folders of its members. */
+      /** The membership before the first entry, and its members' instance ids. */
       readonly genesis: Membership;
       readonly first: Readonly<Record<string, string>>;
     }
-  /** It was refused for good: later starts do not ask again, so that they are not let in by a node that knows less. */
+  /** It was rejected permanently. Later starts do not retry, because a less informed node might accept them. */
   | { readonly kind: "refused"; readonly why: string };
 
 /** The content of `IDENTITY`. */
@@ -34,9 +34,11 @@ export type IdentityRecord = {
   readonly nodeId: NodeId;
   /** Random; no other directory has it, except copies of this one. */
   readonly instanceId: string;
-  /** The present run is the last one, written before it contacts another node. Empty while the folder is not part of a cluster. */
+  /**
+   * The current incarnation is last, and is written before it contacts another node. Empty until the node is part of a cluster.
+   */
   readonly line: IncarnationHistory;
-  /** For how long after its end that run may have promised a leader to elect nobody else. */
+  /** For how long after its exit that incarnation may have promised a leader not to vote for another node. */
   readonly leasePromiseMs: number;
   readonly standing: IdentityStanding;
 };
@@ -45,8 +47,8 @@ const fileName = "IDENTITY";
 const replaceAdvice = "remove this node from the cluster, and add one with a new id and an empty data directory";
 
 /**
- * Reads `IDENTITY`; undefined when the directory is new. Throws StorageError when the directory must not be used: it is of another
- * version, the file is damaged, or one of file and state is missing, so that it is unknown what was promised.
+ * Reads IDENTITY, or returns undefined for a new directory. Throws StorageError if the node's promises are unknown: the file has
+ * another format or is damaged, or either the file or the state is missing.
  */
 export function readIdentity(directory: string): IdentityRecord | undefined {
   const path = join(directory, fileName);
@@ -74,7 +76,7 @@ export function readIdentity(directory: string): IdentityRecord | undefined {
   }
 }
 
-/** The file is the first one that is written to a directory: if there are others, it was lost. */
+/** IDENTITY is the first file written to a directory, so if others exist it was lost. */
 function requireNewDirectory(directory: string): void {
   const traces = tracesOfState(directory);
   if (existsSync(join(directory, peersFileName))) traces.push(peersFileName);
@@ -85,7 +87,7 @@ function requireNewDirectory(directory: string): void {
   throw new StorageError("beyondRepair", message);
 }
 
-/** Writes `IDENTITY`, by default durably when it returns. The directory must be owned. */
+/** Writes IDENTITY, by default durably when it returns. The caller must own the directory. */
 export function writeIdentity(directory: string, record: IdentityRecord, write = writeChecksummed): void {
   write(join(directory, fileName), record);
 }

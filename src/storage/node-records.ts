@@ -1,6 +1,4 @@
-/**
- * This file makes states that hold nothing yet but the vote, and says whether a state that is there may be used by this node.
- */
+/** Creates empty states, and checks that this node may use an existing one. */
 
 import { existsSync } from "node:fs";
 import {
@@ -22,7 +20,7 @@ import { createLog, type LogSettings } from "./log/segmented-log.ts";
 import { encryptedFormatVersion, formatVersion, type Identity } from "./records.ts";
 import { findMismatch } from "./tables-and-log.ts";
 
-/** Whose state it is, and where. */
+/** The owner and location of a state. */
 export type Owner = {
   readonly directory: string;
   readonly clusterId: string;
@@ -37,13 +35,12 @@ export type Owner = {
 /** The vote of a node that has never voted. */
 export const firstHardState: HardState = { currentTerm: toTerm(0), votedFor: null, lostLog: null };
 
-/** How a new log of `owner` is made. */
 export function logSettingsOf({ clusterId, nodeId, logSegmentBytes, cipher }: Owner): LogSettings {
   const identity = { formatVersion: cipher === undefined ? formatVersion : encryptedFormatVersion, clusterId, nodeId };
   return { identity, segmentBytes: logSegmentBytes, cipher };
 }
 
-/** Makes a state with an empty log the present one. After a crash before it is published, the next start removes it. */
+/** Creates a state with an empty log and makes it current. After a crash before that, the next start removes it. */
 export async function createState(
   owner: Owner,
   begin: { readonly hardState: HardState; readonly membership: Membership },
@@ -60,7 +57,7 @@ export async function createState(
   return publishState(owner.directory, state);
 }
 
-/** The error for a directory whose vote is lost: nothing in it may be used any more; it says what to do. */
+/** The error for a data directory whose vote is lost, and which must never be used again. */
 export function beyondRepair({ directory, nodeId }: Owner, cause: Error): StorageError {
   const advice = `${nodeId} could vote twice. Remove it from the cluster, and add a node with a new id and an empty data directory.`;
   return new StorageError("beyondRepair", `the vote in ${directory} is lost (${cause.message}): ${advice}`, { cause });
@@ -70,7 +67,7 @@ export function beyondRepair({ directory, nodeId }: Owner, cause: Error): Storag
 const startAfresh =
   "and migrates format 2. Start the version of Keyhold that wrote it, or remove this node from its cluster, and add a node with a new id and an empty data directory.";
 
-/** Throws StorageError when a state has no log: format 4 kept it in the tables' file, and only versions that were never released wrote that. */
+/** Throws StorageError if a state has no log directory. Only the unreleased format 4 kept the log in the tables' file. */
 export function checkLayout(state: StateDirectory): void {
   if (existsSync(logDirectory(state))) return;
   throw new StorageError(
@@ -105,7 +102,9 @@ export function checkIdentity(found: Identity, { directory, clusterId, nodeId, c
   }
 }
 
-/** Throws CorruptRecord when the tables are damaged, or lack what was cut; StorageError when the log has lost a write that was synced. */
+/**
+ * Throws CorruptRecord if the tables are damaged or lack compacted entries, and StorageError if the log has lost a synced write.
+ */
 export function checkTables(owner: Owner, state: { readonly tables: LmdbTables; readonly log: LogReader }): void {
   state.tables.checkAll();
   const fault = findMismatch(state);

@@ -1,7 +1,7 @@
 /**
- * This file makes one process the owner of a data directory; LMDB would let two write. The lock is a listening Unix
- * socket under the name LOCK: a process that can connect to it knows that the owner is alive, and the kernel closes it for a process
- * that was killed. A process id would not do: in containers every owner has the same one.
+ * Locks a data directory for one process, because LMDB would allow two writers. The lock is a listening Unix socket named LOCK: a
+ * successful connect proves that the owner is alive, and the kernel closes the socket when the owner is killed. A PID file would
+ * not work, because in containers every owner has the same PID.
  */
 import { randomBytes } from "node:crypto";
 import { closeSync, existsSync, linkSync, openSync, readdirSync, renameSync, rmSync } from "node:fs";
@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { hasCode, StorageError } from "./errors.ts";
 
 const lockName = "LOCK";
-/** Bytes that the kernel allows in a socket's address, without the closing zero, on every supported system. */
+/** The longest socket path, without the terminating zero, that every supported system allows. */
 const socketPathBytesMax = 103;
 /** Milliseconds to wait for a living owner to send its process id. */
 const greetingTimeoutMs = 250;
@@ -19,7 +19,7 @@ const attemptsMax = 5;
 /** A directory that this process owns until `release`. */
 export type Ownership = { release(): Promise<void> };
 
-/** Takes `directory`; throws StorageError `inUse` when a living process has it. */
+/** Locks `directory`. Throws StorageError `inUse` if a live process owns it. */
 export async function takeOwnership(directory: string): Promise<Ownership> {
   const short = shortPath(directory);
   const ours = `${lockName}.${randomBytes(6).toString("hex")}`;
@@ -57,7 +57,7 @@ function owned(directory: string, ours: string, server: Server, closeShort: () =
   };
 }
 
-/** A path to the directory that fits into a socket address; long ones go through the process's own descriptor of it. */
+/** A path to the directory that fits into a socket address. Long paths go through a descriptor in /proc/self/fd. */
 function shortPath(directory: string): { readonly path: string; readonly close: () => void } {
   const nameBytes = lockName.length + 1 + 12 + 1;
   if (Buffer.byteLength(directory) + nameBytes <= socketPathBytesMax) return { path: directory, close: () => undefined };
@@ -85,7 +85,7 @@ function listen(path: string): Promise<Server> {
   });
 }
 
-/** Gives a file a second name; false when the name is taken. */
+/** Creates a hard link. Returns false if the name is taken. */
 function link(from: string, to: string): boolean {
   try {
     linkSync(from, to);
@@ -98,7 +98,7 @@ function link(from: string, to: string): boolean {
 
 async function removeIfStale(directory: string, short: string): Promise<void> {
   await rejectIfAlive(directory, join(short, lockName));
-  // Another process may have replaced the dead lock meanwhile: what is moved aside is checked again before it is removed.
+  // Another process may have replaced the stale lock meanwhile, so the renamed file is checked again before it is removed.
   const aside = `${lockName}.${randomBytes(6).toString("hex")}`;
   try {
     renameSync(join(directory, lockName), join(directory, aside));

@@ -1,6 +1,4 @@
-/**
- * This file refuses a data folder that other users of the machine may look into.
- */
+/** Rejects a data directory that other users of the machine can access. */
 import { chmodSync, lstatSync, readdirSync, type Stats, statSync } from "node:fs";
 import { join } from "node:path";
 import { StorageError } from "./errors.ts";
@@ -8,11 +6,11 @@ import { StorageError } from "./errors.ts";
 const groupAndOthers = 0o077;
 
 /**
- * Throws StorageError `notPrivate` when the group or others have any permission on `directory`, or on a file or folder in it. An empty one, as
- * a new volume is, gets mode 0700 instead.
+ * Throws StorageError `notPrivate` if the group or others have any permission on `directory` or its content. An empty directory,
+ * such as a new volume, is changed to mode 0700 instead.
  */
 export function ensurePrivate(directory: string): void {
-  // Windows has access lists, which modes say nothing about.
+  // Windows uses access control lists, which modes do not reflect.
   if (process.platform === "win32") return;
   if (namesIn(directory).length === 0 && statSync(directory).uid === process.geteuid?.()) chmodSync(directory, 0o700);
   for (const { path, mode } of sharedPaths(directory)) {
@@ -40,7 +38,7 @@ function* sharedPaths(
   }
 }
 
-/** Without the folder that a file system keeps at its top. */
+/** Ignores the directory that a file system keeps at its root. */
 function namesIn(folder: string): readonly string[] {
   return readdirSync(folder).filter((name) => name !== "lost+found");
 }

@@ -1,6 +1,6 @@
 /**
- * This file gathers what one write puts and removes, sealed, before LMDB is called: only so is it known beforehand how far
- * the file may have to grow. There is no other way to write into an environment.
+ * Collects the encoded puts and removals of one write before LMDB is called, so that the file's maximum growth is known in
+ * advance. It is the only way to write to an environment.
  */
 import { assert } from "../base/assert.ts";
 import { rowSpace, type TreeChange, type TreeShape } from "./growth.ts";
@@ -24,7 +24,7 @@ export class TreeWrite {
     this.#tree = tree;
   }
 
-  /** Puts a row anywhere, and replaces one with the same key. */
+  /** Inserts or replaces a row. */
   put(key: string, sealed: Uint8Array): void {
     this.#scattered += 1;
     const { bytesInPages, ownPages } = rowSpace(keyBytes(key), sealed.byteLength);
@@ -47,7 +47,7 @@ export class TreeWrite {
     };
   }
 
-  /** Within a transaction of LMDB. */
+  /** Call it within an LMDB transaction. */
   carryOut(): void {
     for (const { key, sealed } of this.#rows) {
       if (sealed === undefined) void this.#tree.remove(key);
@@ -56,7 +56,7 @@ export class TreeWrite {
   }
 }
 
-/** One write of LMDB, of rows in many trees. */
+/** One LMDB transaction across several trees. */
 export class PlannedWrite<TableName extends string> {
   readonly #trees: { readonly [Name in TableName]: Tree };
   readonly #tables = new Map<TableName, TreeWrite>();
@@ -77,19 +77,19 @@ export class PlannedWrite<TableName extends string> {
     return [...this.#tables.values()].map((table) => table.change());
   }
 
-  /** Within a transaction of LMDB. */
+  /** Call it within an LMDB transaction. */
   carryOut(): void {
     for (const table of this.#tables.values()) table.carryOut();
   }
 }
 
-/** At most three for each UTF-16 unit. */
+/** An upper bound: UTF-8 takes at most three bytes per UTF-16 unit. */
 function keyBytes(key: string): number {
   return 3 * key.length;
 }
 
 function shapeOf(tree: Tree): TreeShape {
-  // lmdb's types do not say what its statistics hold.
+  // lmdb's types do not describe its statistics.
   const shape = tree.getStats() as TreeShape;
   assert(Number.isSafeInteger(shape.treeDepth), "LMDB's statistics have no treeDepth");
   return shape;

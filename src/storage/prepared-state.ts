@@ -1,6 +1,4 @@
-/**
- * This file makes the state of a node that has never run and is to begin with content: rows first, then a log that begins after them.
- */
+/** Builds the initial state of a node that starts with content: first the rows, then a log that begins after them. */
 import type { TableReader, TableWrite } from "../machine/state/tables.ts";
 import type { HardState, SnapshotMeta } from "../raft/types.ts";
 import { beginState, logDirectory, publishState, type StateDirectory } from "./directory.ts";
@@ -10,7 +8,7 @@ import { createLog } from "./log/segmented-log.ts";
 import { firstHardState, logSettingsOf, type Owner } from "./node-records.ts";
 import { planTableWrites } from "./table-plan.ts";
 
-/** A state under construction, which no node sees before `finish`. End it with that or with `close`. */
+/** A state under construction, invisible until `finish`. Call either `finish` or `close`. */
 export class PreparedState {
   /** The rows written so far. */
   readonly tables: TableReader;
@@ -18,7 +16,7 @@ export class PreparedState {
   readonly #folder: StateDirectory;
   readonly #environment: Environment;
 
-  /** Begins it in the folder of `owner`, which must exist and hold no state. Rejects with NoRoom when the disk is full. */
+  /** The owner's data directory must exist and hold no state. Rejects with NoRoom if the disk is full. */
   static async begin(owner: Owner): Promise<PreparedState> {
     const folder = await beginState(owner.directory);
     return new PreparedState(owner, folder, await Environment.open(folder.path, owner));
@@ -37,7 +35,7 @@ export class PreparedState {
     this.#environment.advance();
   }
 
-  /** Makes it the state of the folder, with a log that goes on after `base`, which describes the rows. Resolves when that is durable. */
+  /** Makes the state current, with a log that continues after `base`, which describes the rows. Resolves when that is durable. */
   async finish(
     base: SnapshotMeta,
     hardState: HardState = { ...firstHardState, currentTerm: base.lastIncludedTerm },
@@ -47,7 +45,7 @@ export class PreparedState {
     await publishState(this.#owner.directory, this.#folder);
   }
 
-  /** Closes its file. What was not finished is of no use to anybody. */
+  /** Closes the file. An unfinished state is never used. */
   async close(): Promise<void> {
     await this.#environment.close();
   }

@@ -1,7 +1,7 @@
 /**
- * This file replaces a damaged state by an empty one that remembers only the vote, how far the lost log reached, and in which
- * term. The algorithm keeps such a node out of elections until the leader has brought all of it back. Nothing of
- * the log or the tables is taken over, because records beside a bad one cannot be trusted to be complete.
+ * Replaces a damaged state by an empty one that keeps only the vote, the lost log's last index, and the term. Raft excludes such
+ * a node from elections until the leader has restored that much. Nothing else is kept, because the records around a corrupt one
+ * may be incomplete.
  */
 import { type LostLog, type Membership, toLogIndex } from "../raft/types.ts";
 import { type Damage, writeMarker } from "./damage.ts";
@@ -15,8 +15,8 @@ import { beyondRepair, checkIdentity, createState, type Owner } from "./node-rec
 export type Quarantine = { readonly state: StateDirectory; readonly lostLog: LostLog };
 
 /**
- * Makes an empty state the present one, in place of `damaged`, which stays where it is. Throws StorageError
- * `beyondRepair` when the vote is not certain; then nothing was changed.
+ * Makes an empty state current, and leaves `damaged` on disk. Throws StorageError `beyondRepair`, without changing anything, if
+ * the vote is uncertain.
  */
 export async function quarantine(
   owner: Owner & { readonly initialMembership: Membership },
@@ -27,8 +27,8 @@ export async function quarantine(
   highWater.check(endIn(damaged, end));
   writeMarker(owner.directory, damage);
   const lostLog = { lastIndex: toLogIndex(Math.max(lastIndex, before.lostLog?.lastIndex ?? 0)), term: before.currentTerm };
-  // As a new node begins: if the leader still holds the whole log, this node applies it anew from the first entry, and
-  // must start from the same state as all others did. From a later membership the revisions would come out different.
+  // Start like a new node. If the leader still has the whole log, this node replays it from the first entry and must begin with
+  // the same state as the others did. A later membership would produce different revisions.
   const begin = { hardState: { ...before, lostLog }, membership: owner.initialMembership };
   return { state: await createState(owner, begin), lostLog };
 }

@@ -1,17 +1,15 @@
-/**
- * This file keeps what `keyhold recover` writes into a data folder (`RECOVERY`), until its node has told the cluster.
- */
+/** The RECOVERY file holds the request of `keyhold recover` until the node has submitted it to the cluster. */
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { readChecksummed, writeChecksummed } from "./checksummed-file.ts";
 import { syncPath } from "./directory.ts";
 
-/** The token that is to be one of an admin; of its secret there is only the digest. */
+/** The admin token to create. Only the digest of its secret is stored. */
 export type WantedToken = { readonly principal: string; readonly id: string; readonly digest: string };
 
 const fileName = "RECOVERY";
 
-/** What is wanted in `directory`; undefined when nothing is, `damaged` when that cannot be read. Throws StorageError `unreadable`. */
+/** Returns the pending request, undefined if there is none, or `damaged` if it is invalid. Throws StorageError `unreadable`. */
 export function readRecovery(directory: string): WantedToken | "damaged" | undefined {
   const content = readChecksummed(join(directory, fileName));
   if (content.kind === "absent") return undefined;
@@ -21,12 +19,12 @@ export function readRecovery(directory: string): WantedToken | "damaged" | undef
   return { principal, id, digest };
 }
 
-/** Durable when it returns. The directory must be owned. */
+/** Durable when it returns. The caller must own the directory. */
 export function writeRecovery(directory: string, wanted: WantedToken): void {
   writeChecksummed(join(directory, fileName), wanted);
 }
 
-/** Durable when it resolves; does nothing where nothing is wanted. */
+/** Removes the file, if any. Durable when it resolves. */
 export async function removeRecovery(directory: string): Promise<void> {
   await rm(join(directory, fileName), { force: true });
   await syncPath(directory);

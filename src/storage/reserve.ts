@@ -1,7 +1,6 @@
 /**
- * This file makes room on the disk before LMDB needs it. A full disk shows here, where it is an error like others,
- * and not within LMDB's commit, which may end the process while it reports it; nor in memory that
- * maps a file, where the kernel ends the process at once.
+ * Preallocates disk space for LMDB, so that a full disk is an ordinary error. Inside a commit, LMDB may crash while reporting it,
+ * and on a write to a memory-mapped file the kernel kills the process.
  */
 import { closeSync, fstatSync, openSync, statSync, write } from "node:fs";
 import { open, rm } from "node:fs/promises";
@@ -10,14 +9,14 @@ import { promisify } from "node:util";
 import { flush } from "./durable-writes.ts";
 import { hasCode } from "./errors.ts";
 
-/** Bytes that are made ahead of what is needed, so that few writes wait for it: an eighth of the file, within these bounds. */
+/** Space is preallocated ahead so that few writes wait for it: an eighth of the file, within these limits. */
 const aheadBytesMin = 256 * 1024;
 const aheadBytesMax = 8 * 1024 * 1024;
 const zeros = Buffer.alloc(256 * 1024);
 
-/** Bytes of LMDB's table of readers, which it writes through memory: 126 slots of 64 bytes, and a head. */
+/** The size of LMDB's memory-mapped reader table: 126 slots of 64 bytes, and a header. */
 const lockFileBytes = 8272;
-/** Bytes of a new data file: two meta pages, and those of some twenty empty trees, each made by a write of its own. */
+/** The size of a new data file: two meta pages, and about twenty empty trees, each created by its own write. */
 const newFileBytes = 256 * 1024;
 
 /** The disk, or this process's quota on it, is full. Only zeros after the end of the data were written. */
@@ -47,8 +46,7 @@ export class Reserve {
   }
 
   /**
-   * To be called while LMDB writes nothing. Resolves when the file has at least `bytes`; LMDB then writes over what is there. Rejects
-   * with NoRoom.
+   * Extends the file to at least `bytes`, which LMDB then overwrites. LMDB must not be writing meanwhile. Rejects with NoRoom.
    */
   async upTo(bytes: number): Promise<void> {
     if (bytes <= this.#bytes) return;
@@ -62,13 +60,13 @@ export class Reserve {
         this.#bytes += bytesWritten;
       }
     } catch (cause) {
-      // Room ahead is only a convenience: this write needs no more than `bytes`.
+      // The extra space is optional: this write needs only `bytes`.
       if (bytes <= this.#bytes) return;
       throw new NoRoom(this.#file, { now: this.#bytes, needed: bytes }, cause);
     }
   }
 
-  /** As `upTo`, without room ahead, for a file that was just made. */
+  /** `upTo` for a newly created file, without extra space. */
   async forNewFile(): Promise<void> {
     this.#bytes = await fillWithZeros(this.#fd, this.#file, newFileBytes);
   }
@@ -84,12 +82,12 @@ export class Reserve {
 }
 
 /**
- * To be called before LMDB opens an environment in `folder`, which no process has open. Makes its table of readers, if it is not
- * there with all its bytes; rejects with NoRoom when it cannot be, or when a new data file would not fit.
+ * Call it before LMDB opens an environment in `folder`, which no process may have open. Allocates the reader table if it is
+ * missing or sparse. Rejects with NoRoom if that fails, or if a new data file would not fit.
  */
 export async function makeSpaceToOpen(folder: string): Promise<{ readonly isNew: boolean }> {
   const lock = join(folder, "lock.mdb");
-  // A file that was only extended by its length gets blocks when its memory is written, where an error cannot be reported.
+  // A sparse file gets its blocks on a write to mapped memory, where an error cannot be reported.
   const found = statSync(lock, { throwIfNoEntry: false });
   if (found === undefined || found.size < lockFileBytes || found.blocks * 512 < found.size) await writeZeros(lock, lockFileBytes);
   const isNew = (statSync(join(folder, "data.mdb"), { throwIfNoEntry: false })?.size ?? 0) === 0;

@@ -1,6 +1,4 @@
-/**
- * This file writes a saved store into the folders of a new cluster, the same rows into each. Nothing can be used before `finish`.
- */
+/** Writes the same restored rows into every data directory of a new cluster. None is usable before `finish`. */
 import { newPolicy, type PolicyRecord } from "../machine/policies.ts";
 import { policyScope, schemaScope } from "../machine/rule-keys.ts";
 import {
@@ -18,7 +16,7 @@ import { PreparedState } from "./prepared-state.ts";
 
 export type { SavedEntry } from "../machine/state/restored.ts";
 
-/** A saved store but for its keys. */
+/** A saved store without its keys. */
 export type SavedCounters = {
   readonly storeId: string;
   readonly revision: number;
@@ -27,19 +25,19 @@ export type SavedCounters = {
   readonly migratedRevision?: number;
 };
 
-/** What is new about the store that goes on. */
+/** The identity of the restored store. */
 export type NewStore = {
   readonly storeId: string;
   readonly membership: Membership;
-  /** By node id: the data folders of the members. */
+  /** The members' instance ids by node id. */
   readonly instances: Readonly<Record<string, string>>;
-  /** When it goes on: its revisions are higher than all that were given out before. */
+  /** The time of the restore, which makes the new revisions higher than all earlier ones. */
   readonly wallTimeMs: number;
 };
 
 /** The states of all members of the new cluster. End it with `finish` or `close`. */
 export class RestoredStore {
-  /** With which it begins. With one that is not higher than the saved one, the clock is wrong. */
+  /** The first revision. If it is not higher than the saved one, the clock is wrong. */
   readonly revision: ReturnType<typeof revisionAtRestore>;
   /** What is added to each saved revision. */
   readonly #moved: number;
@@ -57,7 +55,7 @@ export class RestoredStore {
     this.#store = store;
   }
 
-  /** Begins a state in the folder of `owner`. To be called for all members before the first key. Rejects with NoRoom when the disk is full. */
+  /** Starts a state in the owner's data directory. Call it for all members before the first key. Rejects with NoRoom. */
   async begin(owner: Owner): Promise<void> {
     this.#states.push(await PreparedState.begin(owner));
   }
@@ -76,7 +74,7 @@ export class RestoredStore {
     await this.#writeAll(rows.map(({ write }) => write));
   }
 
-  /** Makes the states those of their folders, and resolves when that is durable. */
+  /** Makes the states current, and resolves when that is durable. */
   async finish(): Promise<void> {
     const { membership } = this.#store;
     const { clusterVersion, storeId: saved, migratedRevision } = this.#saved;
@@ -89,7 +87,7 @@ export class RestoredStore {
     for (const state of this.#states) await state.finish(base);
   }
 
-  /** Closes all files, so that the folders can be removed. */
+  /** Closes all files, so that the directories can be removed. */
   async close(): Promise<void> {
     for (const state of this.#states) await state.close();
   }

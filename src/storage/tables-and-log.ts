@@ -1,18 +1,18 @@
 /**
- * This file says whether the log goes on from the tables. They are written apart: the tables later, and LMDB may lose its newest transaction.
- * That does no harm while the log still has what follows.
+ * Checks that the log continues from the tables. The tables are written later than the log, and LMDB may lose its newest
+ * transaction. That is harmless as long as the log still has the following entries.
  */
 import { readMeta } from "../machine/state/meta.ts";
 import type { TableReader } from "../machine/state/tables.ts";
 import type { LogReader } from "../raft/types.ts";
 
 /**
- * What is wrong with a state. `tablesBehind`: they lack entries that were cut. `logBehind`: it ends before what was applied, so it has lost
- * a write that was synced, and with it perhaps a vote.
+ * `tablesBehind`: the tables lack entries that were compacted. `logBehind`: the log ends before the applied index, so it has lost
+ * a synced write and perhaps a vote.
  */
 export type StateMismatch = { readonly kind: "tablesBehind" | "logBehind"; readonly why: string };
 
-/** Undefined when the tables can be brought up to the end of the log. */
+/** Returns undefined if replaying the log can bring the tables up to date. */
 export function findMismatch({
   tables,
   log,

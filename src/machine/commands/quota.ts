@@ -1,7 +1,7 @@
 /**
- * This file keeps the state within what every member's disk can hold. A write that would exceed the quota is
- * refused by all nodes alike. What frees room or keeps promises (deletes, releases, renewals, ends, puts that make a key no larger)
- * always passes. When room is short, history is compacted earlier, so that what is deleted really becomes free.
+ * Keeps the state within what every member's disk can hold. All nodes reject a write that would exceed the quota. Commands that
+ * free space or keep existing guarantees (deletes, releases, renewals, expiries, puts that do not enlarge a key) always pass.
+ * When space is short, history is compacted early, so that deletes really free space.
  */
 import type { CommandError } from "../command.ts";
 import { dropOldest } from "../config/compaction.ts";
@@ -9,7 +9,7 @@ import { compactedPerRejectionMax, quotaBytesDefault } from "../limits.ts";
 import type { Draft } from "../state/draft.ts";
 import type { TableReader } from "../state/tables.ts";
 
-/** Why the state cannot grow by `bytes` (`putGrowth`, `holdGrowth`), or undefined. Compacts history before it refuses. */
+/** Returns an error if the state cannot grow by `bytes` (`putGrowth`, `holdGrowth`). Compacts history first. */
 export function checkQuota(draft: Draft, bytes: number): CommandError | undefined {
   const { meta } = draft;
   if (meta.usedBytes + bytes <= meta.quotaBytes) return undefined;
@@ -23,7 +23,7 @@ export function checkQuota(draft: Draft, bytes: number): CommandError | undefine
   return { kind: "quotaExceeded", used: meta.usedBytes, limit: meta.quotaBytes };
 }
 
-/** Bytes: the least that any member has published; `quotaBytesDefault` before the first one did. */
+/** The smallest capacity in bytes that any member has published, or `quotaBytesDefault` if none has. */
 export function agreedQuota(tables: TableReader): number {
   let smallest: number | undefined;
   for (const [, { version, stateBytesMax }] of tables.range("nodes", {})) {

@@ -1,6 +1,6 @@
 /**
- * This file holds changes to the rule of two principals. Where a policy asks for it, a key changes only in a transaction that also deletes the
- * very same change under `_staged/`, written there by somebody else.
+ * Two-person approval. Where a policy requires it, a key changes only in a transaction that also deletes the identical change
+ * under `_staged/`, written by a different principal.
  */
 import type { Permissions } from "../caller.ts";
 import type { CommandError } from "../command.ts";
@@ -8,10 +8,10 @@ import { deletionType, isReserved, stagedRoot } from "../rule-keys.ts";
 import type { MetaRecord } from "../state/records.ts";
 import { isSameBytes, type KeyChange } from "./key-change.ts";
 
-/** What a policy check needs to know: the policies, and who writes. */
+/** The input of a policy check: the policies, and the writer's permissions. */
 export type Writer = { readonly meta: MetaRecord; readonly rights: Permissions };
 
-/** Why changes that are made together lack an approval, or undefined. */
+/** Returns an error if one of the changes of a command lacks a required approval. */
 export function approvalError(draft: Writer, changes: readonly KeyChange[]): CommandError | undefined {
   const { policies } = draft.meta;
   if (policies === undefined) return undefined;
@@ -28,6 +28,6 @@ function isApproved({ rights }: Writer, { key, version }: KeyChange, together: r
   if (staged === undefined || staged.author === null || rights.principal === null) return false;
   if (staged.author === rights.principal) return false;
   if (staged.contentType === deletionType) return version === undefined;
-  // On a lease, the key could be deleted by one principal alone.
+  // With a lease, one principal alone could delete the key.
   return version?.leaseId === null && version.contentType === staged.contentType && isSameBytes(version.value, staged.value);
 }

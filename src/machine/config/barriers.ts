@@ -1,6 +1,4 @@
-/**
- * This file says what a barrier is: a counter of arrivals, which opens at each multiple of its parties.
- */
+/** A barrier is a counter of arrivals that opens at each multiple of its number of parties. */
 import type { CommandBody } from "../command.ts";
 import type { ConfigRecord } from "../types.ts";
 import { sumOf } from "./counters.ts";
@@ -21,7 +19,10 @@ export function arrivalAt(key: string): Extract<CommandBody, { readonly kind: "c
   };
 }
 
-/** Of the arrival that made the counter `count`: its round and its position there, both from 1, and the count at which it passes. */
+/**
+ * For the arrival that raised the counter to `count`: its round, its position in the round (both from 1), and the count at which
+ * it passes.
+ */
 export function roundOf({ count, parties }: { readonly count: number; readonly parties: number }) {
   const round = Math.ceil(count / parties);
   return { round, position: count - (round - 1) * parties, goal: round * parties };

@@ -1,6 +1,4 @@
-/**
- * This file adds to the value of a key, which is then a counter: a whole number in JSON.
- */
+/** Atomic counters: keys whose value is a JSON integer. */
 import { exactJson } from "../../base/exact-json.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import type { CommandBody, CommandError } from "../command.ts";
@@ -8,14 +6,14 @@ import { clusterVersionSupported, spellingsSinceVersion } from "../versions.ts";
 
 type Addition = Pick<Extract<CommandBody, { readonly kind: "configAdd" }>, "by" | "min" | "max">;
 
-/** Bytes of a value that is a number: all digits of a safe integer, a sign, and some white space around them. */
+/** Enough for all digits of a safe integer, a sign, and some surrounding white space. */
 const numberBytesMax = 32;
 const wholeNumber = /^[ \t\r\n]*-?(?:0|[1-9][0-9]*)[ \t\r\n]*$/;
 const anyNumber = /^[ \t\r\n]*-?(?:0|[1-9][0-9]*)(?:\.[0-9]+)?(?:[eE][+-]?[0-9]+)?[ \t\r\n]*$/;
 
 /**
- * The sum, or why there is none. A key without a value counts as 0. Apply must pass `clusterVersion`. A check before apply must
- * not, because the version may rise in between.
+ * Adds to a counter. A missing key counts as 0. Apply must pass `clusterVersion`. A check before apply must not, because the
+ * version may rise in between.
  */
 export function sumOf(
   value: Uint8Array | undefined,
@@ -29,7 +27,6 @@ export function sumOf(
   return sum >= min && sum <= max ? ok(sum) : err({ kind: "outOfRange", value: present, min, max });
 }
 
-/** A number as a value. */
 export function numberValue(number: number): Uint8Array {
   return Uint8Array.from(String(number), (digit) => digit.charCodeAt(0));
 }

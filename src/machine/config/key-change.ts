@@ -1,9 +1,6 @@
-/**
- * This file names a change of a key as rules look at it: what the key has, and what it is to have.
- */
 import type { ConfigRecord } from "../types.ts";
 
-/** A key that is about to change: to a version, or to nothing. */
+/** A pending change of a key, as policies and rollouts see it. A delete has no `version`. */
 export type KeyChange = {
   readonly key: string;
   readonly previous: ConfigRecord | undefined;

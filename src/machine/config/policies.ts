@@ -1,6 +1,6 @@
 /**
- * This file holds writes to the policies of their prefixes, and counts keys and bytes for those that limit them. What was there before a policy is
- * counted a portion with each entry, in the order of keys; until that is over, the policy limits what it has counted.
+ * Enforces prefix policies, and counts keys and bytes for their limits. Keys that predate a policy are counted in key order, a
+ * few with each log entry. Until that is complete, the limits apply to what has been counted so far.
  */
 
 import type { CommandError } from "../command.ts";
@@ -15,7 +15,7 @@ import { schemasSinceVersion } from "../versions.ts";
 import { approvalError, type Writer } from "./approvals.ts";
 import type { KeyChange } from "./key-change.ts";
 
-/** Why a policy refuses changes that are made together. `isConditional` says whether their author named what must hold for a key. */
+/** Returns an error if a policy rejects the changes of a command. `isConditional` says whether a key has a precondition. */
 export function policyError(
   draft: Writer,
   changes: readonly KeyChange[],
@@ -37,17 +37,17 @@ export function policyError(
   return approvalError(draft, changes);
 }
 
-/** To be called with each change of a key, after it was made. */
+/** Call it after each change of a key. */
 export function notePolicies({ meta }: Draft, change: KeyChange): void {
   const scope = policyScope(change.key);
   if (scope !== undefined && meta.clusterVersion >= schemasSinceVersion) {
     const { policies = [] } = meta;
     const others = policies.filter(({ prefix }) => prefix !== scope);
-    // One that changes goes on with what it has counted.
+    // A modified policy keeps its counts.
     const { policy: _, ...counted } = policies.find(({ prefix }) => prefix === scope) ?? {};
     const { version } = change;
     meta.policies = version === undefined ? others : [...others, { ...newPolicy(scope, version.value), ...counted }];
-    // No policy limits what is in a chunk.
+    // Retention policies do not apply to versions that are packed into a chunk.
     const isLimited = meta.policies.some((one) => one.prefix === scope && setsRetention(one));
     if (isLimited && meta.packedRevision !== undefined) meta.cleanTo = meta.packedRevision;
   } else if (meta.policies !== undefined && meta.policies.length > 0) {
@@ -57,7 +57,7 @@ export function notePolicies({ meta }: Draft, change: KeyChange): void {
   }
 }
 
-/** Counts on for policies that have not counted all of their keys; a bounded share for each entry. */
+/** Continues counting for a policy that has not counted all its keys. The work per log entry is limited. */
 export function countForPolicies(draft: Draft): void {
   const { tables, meta } = draft;
   const { policies = [] } = meta;

@@ -1,6 +1,6 @@
 /**
- * This file keeps the list of rollouts that are under way: when each has its next step, and whether its health key has failed it. A
- * rollout itself is part of the present version of its key.
+ * Maintains the list of running rollouts: when each takes its next step, and whether its health key has failed it. The rollout
+ * itself is part of its key's current version.
  */
 import { at } from "../../base/at.ts";
 import { toClusterTimeMs } from "../../raft/types.ts";
@@ -11,18 +11,18 @@ import type { KeyChange } from "./key-change.ts";
 /** Bytes of `true` with some white space around it. */
 const healthyBytesMax = 16;
 
-/** Whether a health key with this version lets a rollout go on. One that is gone does not: whoever kept it may have died. */
+/** Whether this version of a health key lets a rollout continue. A missing key does not, because its writer may have died. */
 export function isHealthy(version: Pick<ConfigRecord, "value"> | undefined): boolean {
   if (version === undefined || version.value.byteLength > healthyBytesMax) return false;
   return /^[ \t\r\n]*true[ \t\r\n]*$/.test(String.fromCharCode(...version.value));
 }
 
-/** Whether a step comes after one without an end. */
+/** Whether a step follows one of unlimited duration. */
 export function hasUnreachableStep(steps: Rollout["steps"]): boolean {
   return steps.slice(0, -1).some(({ forMs }) => forMs === null);
 }
 
-/** To be called with each change of a key. */
+/** Call it for each change of a key. */
 export function noteRollouts({ meta }: Draft, { key, previous, version }: KeyChange): void {
   const { clusterTimeMs } = meta;
   if (previous?.rollout !== undefined) meta.rollouts = (meta.rollouts ?? []).filter((running) => running.key !== key);

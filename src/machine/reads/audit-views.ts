@@ -1,6 +1,3 @@
-/**
- * This file lists the audit trail, the newest record first.
- */
 import { auditRings, ringOf } from "../audit.ts";
 import type { AuditView, Query } from "../query.ts";
 import { auditRange, parseAuditKey } from "../state/keys.ts";
@@ -10,14 +7,14 @@ import type { Candidate } from "./page.ts";
 /** Rows that are read at a time. */
 const pageRows = 64;
 
-/** What the query selects, of both rings. The place of a record is its number. */
+/** Yields the selected audit records of both rings, newest first. A record's cursor is its number. */
 export function* auditViews(
   tables: TableReader,
   { before, after, principal, action }: Extract<Query, { readonly kind: "auditList" }>,
 ): Generator<Candidate<AuditView>, void> {
   const rings = action === null ? auditRings : [ringOf(action)];
   for (let below = before; ; ) {
-    // The newest of all are among the newest of each ring; the others are read again for the next portion.
+    // The newest records overall are among the newest of each ring. The others are read again for the next page.
     const rows = rings
       .flatMap((ring) => [...tables.range("audit", { ...auditRange(ring, after ?? 0, below), reverse: true, limit: pageRows })])
       .map(([key, record]) => ({ number: parseAuditKey(key).number, record }))

@@ -1,6 +1,4 @@
-/**
- * This file shows roles, principals and tokens, and a caller to itself. Digests of tokens are shown to nobody.
- */
+/** Views of roles, principals and tokens. Token digests are never shown. */
 import { adminRole, type Caller, type Permissions, type TokenRecord } from "../caller.ts";
 import { adminGrants } from "../identity/authorize.ts";
 import type { PrincipalView, RoleView, SelfView, TokenView } from "../query.ts";
@@ -9,7 +7,7 @@ import { isPassed, scan } from "../state/scan.ts";
 import { compareKeys, type TableName, type TableReader, type Tables } from "../state/tables.ts";
 import type { Candidate } from "./page.ts";
 
-/** The roles after the one named `after`; the one that is built in is among them, in the order of names. */
+/** Yields the roles after `after` in name order, including the built-in role. */
 export function* roleViews(tables: TableReader, after: string | null): Generator<Candidate<RoleView>, void> {
   const builtIn = { place: adminRole, rowsAhead: 0, read: () => ({ name: adminRole, grants: adminGrants }) };
   let isShown = isPassed(adminRole, after);
@@ -35,7 +33,7 @@ export function tokenViews(tables: TableReader, after: string | null): Generator
   return views(tables, { table: "tokens", after }, viewToken);
 }
 
-/** What a caller is told of itself. */
+/** The caller's own principal, permissions, roles and token. */
 export function viewSelf(tables: TableReader, caller: Caller, { principal, grants }: Permissions): SelfView {
   if (caller.kind !== "principal") return { principal, grants, roles: [], token: null };
   const { name, credential } = caller;

@@ -1,35 +1,34 @@
 /**
- * This file cuts a page out of a walk, so that no page costs more than a few milliseconds: it is bounded by what it
- * holds, and by what was looked at for it, found or not.
+ * Pagination. A page is limited both by its content and by the rows scanned for it, so that it costs at most a few milliseconds.
  */
 import type { Page } from "../query.ts";
 import type { ReadCost } from "../state/read-meter.ts";
 import type { Revision } from "../types.ts";
 
 /**
- * Rows that a page may look at: a thousand small items, and some five milliseconds. What one item adds to that is bounded
- * where it is read: a lease by what can be attached to it, a lock by `waitersLookedAtMax`.
+ * Rows that a page may scan: a thousand small items, or about 5 ms. What one item adds is limited where it is read: a lease by
+ * its maximum number of attachments, a lock by `waitersScannedMax`.
  */
 export const rowsPerPageMax = 1_024;
-/** Bytes of keys and values that a page of locks or leases may look at. */
+/** Bytes of keys and values that a page of locks or leases may scan. */
 export const pageBytesMax = 1024 * 1024;
 
-/** One thing on the walk. */
+/** A possible item of a page. */
 export type Candidate<Item> = {
-  /** Another walk can go on after it. */
+  /** The cursor from which the next page can continue. */
   readonly place: string;
-  /** Rows that `read` will look at, as far as that is known before. */
+  /** Rows that `read` will scan, as far as is known in advance. */
   readonly rowsAhead: number;
-  /** What the page shows of it; null when that is nothing. */
+  /** Returns null if the item is not shown. */
   readonly read: () => Item | null;
 };
 
-/** Items that a page shows at most, and bytes of keys and values that it may look at. */
+/** The maximum number of items in a page, and of key and value bytes scanned for it. */
 export type PageLimits = { readonly limit: number; readonly bytesMax: number };
 
 /**
- * The first items of the walk within the bounds. At least one candidate is taken, so a reader that continues after `next` reaches the end
- * at last; there may be none to show among those that a page has room to look at. `cost` counts what the walk reads.
+ * Returns the first items that fit the limits. It consumes at least one candidate, so a reader that continues after `next` always
+ * reaches the end. A page may be empty although more follow. `cost` counts what the scan reads.
  */
 export function pageOf<Item>(
   candidates: Iterable<Candidate<Item>>,
@@ -38,7 +37,7 @@ export function pageOf<Item>(
   const { cost, revision, bytesMax } = bounds;
   const limit = Math.max(bounds.limit, 1);
   const items: Item[] = [];
-  // What was read before the walk is not the page's.
+  // Earlier reads are not charged to the page.
   const bytesEnd = cost.bytes + bytesMax;
   const rowsEnd = cost.rows + rowsPerPageMax;
   let last: string | null = null;
@@ -46,7 +45,7 @@ export function pageOf<Item>(
     const isFull = cost.rows + rowsAhead > rowsEnd || cost.bytes > bytesEnd;
     if (last !== null && isFull) return { items, next: last, revision };
     const item = read();
-    // What would take the page past its bounds waits for the next one.
+    // An item that would exceed the limits goes into the next page.
     if (item !== null && last !== null && (items.length >= limit || cost.bytes > bytesEnd))
       return { items, next: last, revision };
     if (item !== null) items.push(item);

@@ -1,6 +1,4 @@
-/**
- * This file shows leases and locks to clients: with the time they have left, and without what is due.
- */
+/** Views of leases and locks. They show the remaining time, and omit whatever is due to expire. */
 import { assert } from "../../base/assert.ts";
 import type { ClusterTimeMs } from "../../raft/types.ts";
 import type { Permissions } from "../caller.ts";
@@ -21,17 +19,19 @@ import {
   toTicket,
 } from "../types.ts";
 
-/** The moment of a read: `appliedMs`, the last entry's cluster time, decides what has ended; `shownMs` adds the real time since. */
+/**
+ * The time of a read. `appliedMs`, the last entry's cluster time, decides what has expired. `shownMs` adds the real time since.
+ */
 export type Moment = { readonly appliedMs: ClusterTimeMs; readonly shownMs: ClusterTimeMs };
 
 /** Rows of a queue that are read at a time. */
 const waitersPerRead = 64;
-/** Waiters of one lock that a view looks at. When more than that are due at once, those after them are shown once these have ended. */
+/** Waiters of one lock that a view scans. If more are due at once, later waiters appear only after these have been removed. */
 export const waitersScannedMax = 256;
-/** Waiters that are shown of a lock that is asked for by name: enough for a person, and for a waiter that looks for its own place near the front. */
+/** Waiters shown when a lock is read by name: enough for an operator, and for a waiter near the front to find its position. */
 export const waitersShownMax = 100;
 
-/** A lease that is not due, with what is attached to it and whose names the caller may know; the hold or wait that owns it comes first. */
+/** A live lease with the attachments whose names the caller may know. The hold or wait that owns the lease comes first. */
 export function viewLease(
   tables: TableReader,
   lease: { readonly leaseId: LeaseId; readonly record: LeaseRecord; readonly rights: Permissions },
@@ -51,8 +51,8 @@ export function viewLease(
 }
 
 /**
- * A lock with its holders and the first `queueLimit` waiters; null when all of them are due. At most `waitersLookedAtMax`
- * waiters are looked at: when these are due and there are more, the lock is shown, because one of the rest may be waiting.
+ * A lock with its holders and the first `queueLimit` waiters, or null if all of them are due. If all `waitersScannedMax` scanned
+ * waiters are due and more follow, the lock is shown, because one of the rest may still be waiting.
  */
 export function viewLock(
   tables: TableReader,
@@ -62,7 +62,7 @@ export function viewLock(
   const { name, record, queueLimit } = lock;
   const holders = record.holders.flatMap((hold) => viewHold(tables, { name, hold }, moment));
   const queue: LockView["queue"][number][] = [];
-  // Without a holder it is to be known whether anybody waits.
+  // Without a holder, the view must find out whether any waiter is live.
   const wanted = Math.max(queueLimit, holders.length === 0 ? 1 : 0);
   if (record.queueLength > 0 && wanted > 0) {
     for (const waiter of liveWaiters(tables, name, moment)) {
@@ -78,7 +78,7 @@ export function viewLock(
   return view;
 }
 
-/** Whether a fence has its lock: a hold whose lease is due has it no more, also when no entry has ended it yet. */
+/** Whether a fencing token holds its lock. A hold whose lease is due does not, even before a log entry has expired it. */
 export function viewFence(
   tables: TableReader,
   { name, fence }: { readonly name: string; readonly fence: Fence },
@@ -125,7 +125,7 @@ function* liveWaiters(
 }
 
 function viewOwn(tables: TableReader, name: string, { grantRevision }: LeaseRecord): LeaseHolding {
-  // A lease that began with a wait is named by the ticket.
+  // A lease that was created by a wait has the ticket as its grant revision.
   const ticket = toTicket(grantRevision);
   return tables.get("waiters", waiterKey(name, ticket)) === undefined ? { kind: "lock", name } : { kind: "waiter", name, ticket };
 }

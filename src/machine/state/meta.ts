@@ -1,6 +1,3 @@
-/**
- * This file reads the machine's counters and makes the first state of a store.
- */
 import { type Membership, toClusterTimeMs, toLogIndex, toTerm } from "../../raft/types.ts";
 import { quotaBytesDefault } from "../limits.ts";
 import { toRevision } from "../types.ts";
@@ -32,32 +29,32 @@ export function initialMeta(options: { readonly storeId: string }): MetaRecord {
   };
 }
 
-/** The counters; those of an empty store with an empty id when nothing was ever written. */
+/** Returns the state machine's counters, or those of an empty store with an empty id if nothing was ever written. */
 export function readMeta(tables: TableReader): MetaRecord {
   return tables.get("meta", metaKey) ?? initialMeta({ storeId: "" });
 }
 
-/** Writes the state before the first entry; every node of a cluster must write the same. It makes no revision. */
+/** Writes the state before the first entry, without creating a revision. It must be identical on every node of a cluster. */
 export function writeInitialState(
   tables: TableWriter,
   state: {
     readonly storeId: string;
     readonly membership: Membership;
     /**
-     * By node id: the data folders of the first members, so that a folder that replaces one of them is recognized from the start.
-     * Default: none is known.
+     * The instance ids of the initial members by node id, so that a replaced data directory is detected from the start. Default:
+     * none is known.
      */
     readonly instances?: Readonly<Record<string, string>>;
   },
 ): void {
   tables.put("meta", metaKey, initialMeta(state));
   tables.put("members", membersKey, state.membership);
-  // A node that joins later begins with it, so that it comes to the same state.
+  // A node that joins later starts from this membership, so that it reaches the same state.
   tables.put("members", genesisKey, state.membership);
   for (const [id, instanceId] of Object.entries(state.instances ?? {})) tables.put("nodes", id, beforeHello(instanceId));
 }
 
-/** The record of a node of which only the data folder is known: it has not published its version and disk size. */
+/** The record of a node whose instance id is known but which has not yet published its version and capacity. */
 export function beforeHello(instanceId: string): NodeRecord {
   return { instanceId, version: 0, stateBytesMax: 0 };
 }

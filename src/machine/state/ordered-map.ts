@@ -1,23 +1,22 @@
 /**
- * This file is a map from string keys to values that can also be walked in key order (by code point). Point access costs
- * what a Map costs; new keys are sorted only when an order is needed, so that a run of writes stays cheap. The
- * order is kept in chunks, so that a change in a large map moves few keys.
+ * A string-keyed map that can be scanned in code point order. Point access costs the same as in a Map. New keys are sorted
+ * lazily, so a series of writes stays cheap. The order is stored in chunks, so a change in a large map moves few keys.
  */
 import { at } from "../../base/at.ts";
 import { compareKeys, comparesByUnit, type KeyRange } from "./tables.ts";
 
-/** A chunk that grows beyond it is halved. */
+/** A longer chunk is split in half. */
 const chunkLengthMax = 256;
 
 /** Where a key is or would be. */
 type Position = { chunk: number; index: number };
 
-/** A map in key order. A range is a copy: later writes do not change it. */
+/** A range is a copy: later writes do not change it. */
 export class OrderedMap<Value> {
   readonly #values = new Map<string, Value>();
-  /** Not empty each, in key order; only keys of `#values`, and all of them that are not in `#fresh`. */
+  /** Non-empty chunks in key order. They hold exactly the keys of `#values`, except that those in `#fresh` may be missing. */
   readonly #chunks: string[][] = [];
-  /** New keys, not yet in order. Some may have been deleted since, and be there twice. */
+  /** New keys that are not sorted yet. May contain deleted keys and duplicates. */
   #fresh: string[] = [];
 
   get size(): number {
@@ -96,13 +95,13 @@ export class OrderedMap<Value> {
       this.#chunks.push([key]);
       return;
     }
-    // Beyond all keys there is no chunk: the last one takes it.
+    // A key beyond all others goes into the last chunk.
     const position = Math.min(chunk, this.#chunks.length - 1);
     keys.splice(position === chunk ? index : keys.length, 0, key);
     if (keys.length > chunkLengthMax) this.#chunks.splice(position + 1, 0, keys.splice(keys.length >>> 1));
   }
 
-  /** The first key that is not below `key`; after the last chunk when there is none. */
+  /** The position of the first key that is not below `key`, or one past the last chunk. */
   #lowerBound(key: string): Position {
     const isBelow = comparesByUnit(key) ? (other: string) => other < key : (other: string) => compareKeys(other, key) < 0;
     const chunk = countBelow(this.#chunks.length, (c) => isBelow(last(at(this.#chunks, c))));
@@ -116,7 +115,7 @@ function last(keys: readonly string[]): string {
   return at(keys, keys.length - 1);
 }
 
-/** How many of `length` items, which are in order, are below something: by halving. */
+/** Binary search: the number of leading items for which `isBelow` holds. */
 function countBelow(length: number, isBelow: (position: number) => boolean): number {
   let low = 0;
   let high = length;

@@ -1,7 +1,7 @@
 /**
- * This file lets a snapshot of a watch read locks and leases as they were at one moment while apply goes on: a view.
- * Config has its history; locks and leases have none, so while a view is open, the first write to a row keeps the old row.
- * The cost grows with what changes, not with the size of the state. Beyond a bound the oldest view is given up; apply never waits for one.
+ * Copy-on-write views, which let a watch snapshot read locks and leases as of one moment while apply continues. Config has a
+ * history, but locks and leases do not, so while a view is open the first write to a row saves the old row. The cost grows with
+ * the changes, not with the size of the state. Past a limit the oldest view is abandoned: apply never waits for one.
  */
 import { assert } from "../../base/assert.ts";
 import { at } from "../../base/at.ts";
@@ -13,22 +13,22 @@ import { compareKeys, type KeyRange, type TableName, type TableReader, type Tabl
 type ViewedName = "leases" | "holdings" | "locks" | "waiters";
 const viewedNames: readonly TableName[] = ["leases", "holdings", "locks", "waiters"] satisfies readonly ViewedName[];
 
-/** What a row was for all views up to the number `until`; `record` undefined says that it was not there. */
+/** A row as seen by all views numbered up to `until`. `record` is undefined if the row did not exist. */
 type Past = { readonly until: number; readonly record: unknown };
 type Saved = { readonly until: number; readonly table: ViewedName; readonly key: string };
 
-/** How many kept rows are looked at in one go. */
+/** Saved rows that are read at a time. */
 const pageRows = 64;
 
-/** Locks and leases as they were when it was opened. */
+/** Locks and leases as they were when the view was opened. */
 export interface PastView extends TableReader {
-  /** The view was given up and must not be read. */
+  /** The view was abandoned and must not be read. */
   readonly lost: boolean;
-  /** Called once by the opener, also when the view is lost. */
+  /** The opener must call it once, even if the view is lost. */
   close(): void;
 }
 
-/** What rows were before they were written, for the views that are open. */
+/** The old versions of rows that open views need. */
 export class PastRows {
   readonly #present: TableReader;
   readonly #rowsMax: number;
@@ -38,11 +38,11 @@ export class PastRows {
   #newest = 0;
   #writtenSince = false;
   #rows = emptyRows();
-  /** What is kept, in the order of `until`; what lies before `#savedFrom` is dropped already. */
+  /** Saved rows in the order of `until`. Those before `#savedFrom` are already dropped. */
   #saved: Saved[] = [];
   #savedFrom = 0;
 
-  /** `present` is what the writes go to; at most about `rowsMax` rows are kept. */
+  /** `present` receives the writes. About `rowsMax` rows are saved at most. */
   constructor(present: TableReader, rowsMax: number) {
     this.#present = present;
     this.#rowsMax = rowsMax;
@@ -60,7 +60,7 @@ export class PastRows {
     return view;
   }
 
-  /** To be called before a row is written. */
+  /** Call it before a row is written. */
   beforeWrite(table: TableName, key: string): void {
     if (this.#views.size === 0 || !isViewed(table)) return;
     this.#writtenSince = true;
@@ -73,7 +73,7 @@ export class PastRows {
     while (this.count > this.#rowsMax) this.#giveUpOldest();
   }
 
-  /** The state is replaced by another one: all views are lost. */
+  /** Abandons all views, because the state has been replaced. */
   reset(): void {
     for (const view of this.#views) view.lost = true;
     this.#views.clear();
@@ -84,12 +84,12 @@ export class PastRows {
     if (this.#views.delete(view)) this.#dropUnneeded();
   }
 
-  /** The row as the view shows it; undefined when it has not changed since. */
+  /** The row as the view sees it, or undefined if it has not changed since. */
   pastOf(table: ViewedName, key: string, view: number): Past | undefined {
     return pastFor(this.#rows[table].get(key), view);
   }
 
-  /** Rows of a range that have changed since, as the view shows them, in order. */
+  /** The rows of a range that have changed since the view was opened, in order and as the view sees them. */
   *pastRange(table: ViewedName, range: KeyRange, view: number): Generator<readonly [key: string, record: unknown], void> {
     let from = range.from;
     for (;;) {
@@ -128,7 +128,7 @@ export class PastRows {
       if (saved.until >= oldest.number) break;
       this.#savedFrom++;
       const versions = this.#rows[saved.table].get(saved.key);
-      // Versions of a row are dropped in the order in which they were kept.
+      // Versions of a row are dropped in the order in which they were saved.
       versions?.shift();
       if (versions?.length === 0) this.#rows[saved.table].delete(saved.key);
     }
@@ -152,7 +152,7 @@ class View implements PastView {
 
   get<Name extends TableName>(table: Name, key: string): Tables[Name] | undefined {
     const past = this.#rows.pastOf(this.#viewed(table), key, this.number);
-    // What was kept under the name of a table was read from it.
+    // The saved record was read from this same table.
     return past === undefined ? this.#present.get(table, key) : (past.record as Tables[Name] | undefined);
   }
 

@@ -1,14 +1,11 @@
-/**
- * This file counts what a query reads: every row that is read for it, and the bytes of keys and values in them. Pages end
- * by these counts, and a node divides its time by them.
- */
+/** Measures the cost of a query. Pagination and the node's time slicing are based on these counts. */
 import { type ConfigRecord, valueBytesOf } from "../types.ts";
 import type { KeyRange, TableName, TableReader, Tables } from "./tables.ts";
 
-/** What a read took: rows looked at (an empty look is one, too), and bytes of their keys and values. */
+/** Rows scanned (a miss counts as one), and bytes of their keys and values. */
 export type ReadCost = { readonly rows: number; readonly bytes: number };
 
-/** A state that counts what is read through it. Each query has a meter of its own. */
+/** A reader that counts what is read through it. Each query has its own. */
 export class ReadMeter implements TableReader {
   rows = 0;
   bytes = 0;

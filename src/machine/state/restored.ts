@@ -1,6 +1,6 @@
 /**
- * This file makes the rows of a store that goes on from a saved one in a new cluster: config as it was, without history, leases
- * and locks, and with every revision moved up by as much.
+ * The rows of a store that is restored from a snapshot into a new cluster. Config keeps its values and has all revisions shifted
+ * by the same amount. History, leases and locks are dropped.
  */
 
 import { type Membership, toLogIndex, toTerm } from "../../raft/types.ts";
@@ -14,8 +14,8 @@ import type { TableWrite } from "./tables.ts";
 import { rowBytes } from "./usage.ts";
 
 /**
- * The revision from which a store goes on that is restored at `wallTimeMs`: the microseconds since 1970. No store makes a million revisions a
- * second, so it is higher than all that its line of stores has given out, however often one of them was restored.
+ * The first revision of a store restored at `wallTimeMs`: microseconds since 1970. No store creates a million revisions per
+ * second, so this exceeds every revision that its predecessors issued, however often they were restored.
  */
 export function revisionAtRestore(wallTimeMs: number): Revision {
   return toRevision(Math.floor(wallTimeMs) * 1_000);
@@ -28,7 +28,7 @@ export type SavedEntry = Omit<ConfigRecord, "createRevision" | "modRevision" | "
   readonly modRevision: number;
 };
 
-/** The row of a key, its revisions `moved` up, and the bytes that it counts for. */
+/** The row of a key with its revisions shifted by `moved`, and the bytes that it counts toward the quota. */
 export function restoredEntry(saved: SavedEntry, moved: number): { readonly write: TableWrite; readonly bytes: number } {
   const { key, createRevision, modRevision, ...version } = saved;
   const record: ConfigRecord = {
@@ -40,13 +40,13 @@ export function restoredEntry(saved: SavedEntry, moved: number): { readonly writ
   return { write: { table: "config", key, record }, bytes: rowBytes("config", key, record) };
 }
 
-/** The position in the log that the state of a restored store stands for. It is not 0: a node that joins later must be sent this state. */
+/** The log position of a restored state. It is not 0, so that a node that joins later must be sent a snapshot. */
 export const restoredPosition = { index: toLogIndex(1), term: toTerm(1) } as const;
 
-/** Everything but the keys: the same on every node. `usedBytes` is what they count for together. */
+/** All rows except the keys, identical on every node. `usedBytes` is the keys' total size. */
 export function restoredCounters(store: {
   readonly storeId: string;
-  /** The id of the saved one, and when the new one goes on: for the audit trail. */
+  /** The id of the saved store. It and `wallTimeMs` go into the audit log. */
   readonly saved: string;
   readonly wallTimeMs: number;
   readonly revision: Revision;
@@ -54,12 +54,12 @@ export function restoredCounters(store: {
   readonly clusterVersion: number;
   /** Whether there are schemas among the keys. */
   readonly hasSchemas?: boolean;
-  /** Those among the keys; they begin to count anew. */
+  /** The policies among the keys. Their counts start from zero. */
   readonly policies?: readonly PolicyRecord[];
-  /** The saved one, moved up like the revisions of the keys. */
+  /** The saved value, shifted like the revisions of the keys. */
   readonly migratedRevision?: Revision;
   readonly membership: Membership;
-  /** By node id: the data folders of the members. */
+  /** The members' instance ids by node id. */
   readonly instances: Readonly<Record<string, string>>;
 }): readonly TableWrite[] {
   const { storeId, revision, clusterVersion, hasSchemas = false, policies = [], migratedRevision, membership, instances } = store;
@@ -68,7 +68,7 @@ export function restoredCounters(store: {
   const isTold = clusterVersion >= auditSinceVersion;
   const usedBytes = store.usedBytes + (isTold ? rowBytes("audit", recordKey, record) : 0);
   const { index: appliedIndex, term: appliedTerm } = restoredPosition;
-  // Older revisions count as compacted: whoever asks for one is told to begin with the present.
+  // Older revisions count as compacted, so a client that requests one must restart from the current state.
   const counters = {
     ...{ appliedIndex, appliedTerm, revision, compactRevision: revision, usedBytes, clusterVersion },
     ...(hasSchemas && clusterVersion >= schemasSinceVersion ? { schemasRevision: revision } : {}),

@@ -1,17 +1,15 @@
-/**
- * This file walks a table in portions, so that a long walk neither copies the whole table nor reads rows that are not needed.
- */
+/** Scans a table in pages, so that a long scan neither copies the whole table nor reads rows that are not needed. */
 import type { Scope } from "../caller.ts";
 import { keyAfter } from "./keys.ts";
 import { compareKeys, type TableName, type TableReader, type Tables } from "./tables.ts";
 
-/** A first portion is small because most pages are. */
+/** The first read is small, because most results are. */
 const pageRowsMin = 32;
 const pageRowsMax = 256;
-/** Rows of config hold values of up to a MiB, and a portion may be read as a whole. */
+/** Config rows hold values of up to 1 MiB, and a page may be read as a whole. */
 const configPageRows = 16;
 
-/** The rows from the key `from` on. The tables must not be written during the walk. */
+/** Yields the rows from the key `from` on. The tables must not be written during the scan. */
 export function* scan<Name extends TableName>(
   tables: TableReader,
   table: Name,
@@ -31,10 +29,10 @@ export function* scan<Name extends TableName>(
   }
 }
 
-/** What a page of a list shows: keys in `scopes`, which are disjoint and in the order of keys, after the key `after` when there is one. */
+/** The keys in `scopes` that follow `after`. The scopes are disjoint and in key order. */
 export type Selection = { readonly scopes: readonly Scope[]; readonly after: string | null };
 
-/** The selected rows in key order. The tables must not be written during the walk. */
+/** Yields the selected rows in key order. The tables must not be written during the scan. */
 export function* scanSelected<Name extends TableName>(
   tables: TableReader,
   table: Name,
@@ -49,7 +47,7 @@ export function* scanSelected<Name extends TableName>(
   }
 }
 
-/** Whether a walk that goes on after `after` leaves out a key. */
+/** Whether a scan that continues after `after` skips `key`. */
 export function isPassed(key: string, after: string | null): boolean {
   return after !== null && compareKeys(key, after) <= 0;
 }

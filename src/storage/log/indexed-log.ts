@@ -1,6 +1,6 @@
 /**
- * This file is the durable log as the algorithm reads it. In memory are the newest entries, the terms of the whole log, as ranges, and where
- * each record is, so that files are read only for a follower that lags far.
+ * The durable log as Raft reads it. The newest entries, the terms of the whole log (as ranges) and the position of each record
+ * are in memory, so files are read only for a follower that lags far behind.
  */
 import { assert } from "../../base/assert.ts";
 import { at } from "../../base/at.ts";
@@ -32,7 +32,7 @@ export class IndexedLog implements LogReader {
   readonly #places = new RecordPositions();
   /** The entries of a record. Throws CorruptRecord. */
   readonly #readRecord: (place: RecordPosition) => readonly Entry[];
-  /** The record that was read last: whoever reads old entries reads on. */
+  /** The last record read, cached because old entries are read sequentially. */
   #lastRead: readonly Entry[] = [];
   #base: SnapshotMeta;
   #lastIndex: number;
@@ -67,7 +67,7 @@ export class IndexedLog implements LogReader {
   term(index: LogIndex): Term | undefined {
     if (index === this.#base.lastIncludedIndex) return this.#base.lastIncludedTerm;
     if (index < this.#base.lastIncludedIndex || index > this.#lastIndex) return undefined;
-    // Almost always the newest range is the one.
+    // The newest range almost always matches.
     for (let i = this.#runs.length - 1; i >= 0; i--) {
       const run = at(this.#runs, i);
       if (run.from <= index) return run.term;
@@ -91,7 +91,7 @@ export class IndexedLog implements LogReader {
     return found;
   }
 
-  /** Takes over what a completed write appended and cut. */
+  /** Records what a completed write appended and compacted. */
   written({ entries, base, place }: LogChange): void {
     const first = entries[0];
     if (first !== undefined) {

@@ -1,11 +1,11 @@
 /**
- * This file keeps the newest entries of the log in memory, bounded by bytes, so that replication and apply read no disk. A command is a view
- * of the message, the pool or the piece of a file that it came in, and keeps all of that in memory: so that is what counts.
+ * Caches the newest log entries, so that replication and apply do not read the disk. A command is a view into the message, pool
+ * or file buffer that it came in and keeps that whole buffer alive, so the byte limit counts the buffer.
  */
 import { assert } from "../../base/assert.ts";
 import { type Entry, entryBytes } from "../../raft/types.ts";
 
-/** Dropped slots are given back once they are this many and more than half. */
+/** Dropped slots are freed once they exceed this number and half of all slots. */
 const droppedSlotsMax = 1024;
 
 /** The last entries of the log, without a gap. */
@@ -31,7 +31,7 @@ export class LogTail {
     return first === undefined || index < first ? undefined : this.#entries[this.#dropped + index - first];
   }
 
-  /** Appends contiguous entries in place of everything from the first one's index on, then drops old ones to fit. */
+  /** Appends contiguous entries, replacing everything from the first one's index on, then evicts old entries to fit the limit. */
   append(entries: readonly Entry[]): void {
     const next = entries[0]?.index;
     if (next === undefined) return;
@@ -82,7 +82,7 @@ export class LogTail {
   }
 }
 
-/** Bytes that an entry at one end of the tail adds to it. Memory that it shares with its neighbour is counted already. */
+/** The bytes that an entry at either end adds to the tail. A buffer that it shares with its neighbour is already counted. */
 function bytesBeside(entry: Entry, neighbour: Entry | undefined): number {
   if (entry.payload.kind !== "command") return entryBytes(entry);
   const { buffer, byteLength } = entry.payload.command;

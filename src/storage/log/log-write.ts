@@ -1,21 +1,18 @@
-/**
- * This file declares what one write of the log holds. It repeats the type of the node (`src/replica/ports.ts`), because this room may not
- * import that one; a test compares the two.
- */
+/** Duplicates the type in `src/replica/ports.ts`, which this module may not import. A test compares the two. */
 import { assert } from "../../base/assert.ts";
 import { at } from "../../base/at.ts";
 import type { Entry, HardState, LogReader, SnapshotMeta } from "../../raft/types.ts";
 
-/** One durable, atomic write of the log; its parts are carried out in this order. */
+/** One durable, atomic write of the log. Its parts take effect in this order. */
 export type LogWrite = {
   readonly hardState: HardState | undefined;
   /** Contiguous; they replace everything stored from the first one's index on. */
   readonly entries: readonly Entry[];
-  /** Cuts the log up to and including `lastIncludedIndex`. */
+  /** Compacts the log up to and including `lastIncludedIndex`. */
   readonly compactTo: SnapshotMeta | undefined;
 };
 
-/** Throws InvariantViolation unless all of `write` can follow `log`: nothing is written of one that cannot. */
+/** Throws InvariantViolation, before anything is written, unless all of `write` can follow `log`. */
 export function checkLogWrite(write: LogWrite, log: LogReader): void {
   const { entries, compactTo } = write;
   const first = entries[0]?.index ?? log.lastIndex + 1;

@@ -1,10 +1,7 @@
-/**
- * This file remembers where the records of the log are, by the entries in them: two numbers for a record, so that a million of them fit
- * into memory.
- */
+/** Maps log indexes to record positions. It stores two numbers per record, so that a million records fit into memory. */
 import { at } from "../../base/at.ts";
 
-/** Dropped slots are given back once they are this many and more than half. */
+/** Dropped slots are freed once they exceed this number and half of all slots. */
 const droppedSlotsMax = 1024;
 /** More sectors than a segment may have. */
 const sectorsMax = 2 ** 32;
@@ -28,7 +25,7 @@ export class RecordPositions {
     this.#places.push(segment * sectorsMax + sector);
   }
 
-  /** Forgets the records whose entries are all up to `index`. */
+  /** Drops the records that hold no entry after `index`. */
   dropTo(index: number): void {
     while ((this.#firstIndexes[this.#dropped + 1] ?? Number.POSITIVE_INFINITY) <= index + 1) this.#dropped += 1;
     if (this.#dropped <= droppedSlotsMax || this.#dropped * 2 <= this.#places.length) return;
@@ -37,7 +34,7 @@ export class RecordPositions {
     this.#dropped = 0;
   }
 
-  /** The record with the entry at `index`, which must be held. From `end` on, its entries were replaced. */
+  /** Finds the record with the entry at `index`, which must be in the log. Its entries from `end` on have been replaced. */
   find(index: number): { readonly place: RecordPosition; readonly end: number } {
     let [low, high] = [this.#dropped, this.#firstIndexes.length - 1];
     while (low < high) {

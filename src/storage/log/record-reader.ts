@@ -1,6 +1,4 @@
-/**
- * This file reads the records of a segment and tells apart what may be there: a record, nothing, a write that was torn, or damage.
- */
+/** Reads the records of a segment, and distinguishes a record, empty space, a torn write and corruption. */
 
 import { MalformedBytes } from "../../base/byte-cursor.ts";
 import type { Cipher } from "../../security/encryption/keyring.ts";
@@ -19,11 +17,11 @@ import type { Segment } from "./segment.ts";
 /** What begins at a sector. */
 export type Found =
   | { readonly kind: "nothing" }
-  /** Some of its sectors were never written, so the write did not end, and nobody was told of it. */
+  /** Some of its sectors were never written, so the write did not complete and was not acknowledged. */
   | { readonly kind: "torn" }
   | { readonly kind: "record"; readonly head: RecordHead; readonly content: RecordContent };
 
-/** Reads one segment, so many sectors at a time. */
+/** Reads one segment with a read-ahead of `sectorsAhead`. */
 export class RecordReader {
   readonly #segment: Segment;
   readonly #sectorsAhead: number;
@@ -37,7 +35,7 @@ export class RecordReader {
     this.#sectorsAhead = options.sectorsAhead;
   }
 
-  /** What is at `sector`; throws CorruptRecord when it is not what was written. */
+  /** Throws CorruptRecord if the bytes at `sector` are not what was written. */
   read(sector: number): Found {
     const { seed, sectors } = this.#segment;
     if (sector >= sectors) return { kind: "nothing" };
@@ -53,7 +51,7 @@ export class RecordReader {
     throw this.#segment.damaged(sector, "its checksum is wrong");
   }
 
-  /** The heads of all records from `sector` on, wherever they begin, and whatever their content is. */
+  /** Yields every record header from `sector` on, wherever it begins and whether or not its content is valid. */
   *headsFrom(sector: number): Iterable<RecordHead & { readonly sector: number }> {
     const { seed, sectors } = this.#segment;
     for (let next = sector; next < sectors; ) {

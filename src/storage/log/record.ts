@@ -1,8 +1,7 @@
 /**
- * This file is the layout of one record of the log: all that one write made durable. A record begins at a sector of its segment and
- * fills whole sectors, so that no write touches what an earlier one has stored. Its head has the vote and the end of the log, with a
- * checksum of its own: they are known also where the content is damaged. In an encrypted folder the content is encrypted, and bound
- * to its place and to what the head says.
+ * The layout of a log record, which holds everything that one write made durable. A record starts at a sector boundary and fills
+ * whole sectors, so no write touches an earlier one's data. Its header holds the vote and the last index under a separate
+ * checksum, so both survive damage to the content. With encryption, the content is bound to its position and its header.
  */
 
 import { crc32 } from "node:zlib";
@@ -46,7 +45,7 @@ import {
 } from "../../raft/types.ts";
 import { type Cipher, encryptionBytes } from "../../security/encryption/keyring.ts";
 
-/** The smallest unit that a disk writes completely or not at all. */
+/** The smallest unit that a disk writes atomically. */
 export const sectorBytes = 512;
 
 const blankSector = Buffer.alloc(sectorBytes);
@@ -56,29 +55,29 @@ export type LogRecord = {
   readonly hardState: HardState;
   /** The end of the log after this write. */
   readonly lastIndex: number;
-  /** What stands before the log from now on; in the first record of each segment, and where the log is cut. */
+  /** The snapshot that precedes the log. Set in the first record of each segment, and when the log is compacted. */
   readonly base: SnapshotMeta | undefined;
   /** Contiguous; they replace everything from the first one's index on. */
   readonly entries: readonly Entry[];
 };
 
-/** Where a record stands. `seed` is that of its segment, `previous` the checksum of the record before it. */
+/** `seed` is the segment's checksum seed, and `previous` the checksum of the preceding record. */
 export type RecordContext = { readonly seed: number; readonly sector: number; readonly previous: number };
 
-/** What the head of a record says. */
+/** A record header. */
 export type RecordHead = Pick<LogRecord, "hardState" | "lastIndex"> & {
-  /** Identifies the record, with all of its content, in the next one. */
+  /** Covers the content too. The next record stores it, which chains the records. */
   readonly checksum: number;
   readonly previous: number;
   readonly sectors: number;
-  /** Sectors that rightly hold nothing but zeros. When more do, some were never written: then the write was torn. */
+  /** Sectors that are meant to be all zeros. If more are, some were never written and the write was torn. */
   readonly blankSectors: number;
   readonly contentChecksum: number;
   /** Where the content begins. */
   readonly bytes: number;
 };
 
-// A head begins with numbers of four bytes, because some are known only when all else is written.
+// A header starts with fixed-width numbers, because some are known only after the rest is encoded.
 const checksumAt = 0;
 const sectorAt = 4;
 const sectorsAt = 8;
@@ -86,7 +85,7 @@ const previousAt = 12;
 const blankSectorsAt = 16;
 const contentChecksumAt = 20;
 const numbersEnd = 24;
-/** At least the bytes of a head, and of a content without memberships and entries. */
+/** Upper bounds on the size of a header, and of content without memberships and entries. */
 const headSizeMax = 160;
 const contentOverheadMax = 72 + encryptionBytes;
 const listOverheadMax = 32;
@@ -97,7 +96,7 @@ export function sectorsFor({ base, entries }: Pick<LogRecord, "base" | "entries"
   return Math.ceil((headSizeMax + contentOverheadMax + lists + (base ? membershipSizeMax(base.membership) : 0)) / sectorBytes);
 }
 
-/** The bytes of a record, and its checksum. The entries must be a piece of a log after an entry of `prevLogTerm`. */
+/** Returns the bytes of a record and its checksum. The entries must be contiguous and follow an entry of `prevLogTerm`. */
 export function encodeRecord(
   record: LogRecord,
   place: RecordContext & { readonly prevLogTerm: Term },
@@ -129,7 +128,7 @@ export function encodeRecord(
   return { bytes, checksum };
 }
 
-/** The head in the first sector of a record; undefined when `bytes` are none at this place. */
+/** Parses the header in a record's first sector. Returns undefined if `bytes` are not a valid header for this position. */
 export function readHead(bytes: Buffer, place: Omit<RecordContext, "previous">): RecordHead | undefined {
   const number = (at: number) => bytes.readUInt32BE(at);
   if (number(sectorAt) !== place.sector || number(sectorsAt) === 0) return undefined;
@@ -151,12 +150,12 @@ export function readHead(bytes: Buffer, place: Omit<RecordContext, "previous">):
   }
 }
 
-/** Whether `bytes`, which are those of all sectors, hold what `head` says. */
+/** Whether the content in `bytes`, which cover all sectors of the record, matches the header's checksum. */
 export function isWhole(bytes: Buffer, head: RecordHead, seed: number): boolean {
   return crc32(bytes.subarray(head.bytes), seed) === head.contentChecksum;
 }
 
-/** What a record holds beside its head. `prevLogTerm` is that of the entry before the first one. */
+/** A record's content. `prevLogTerm` is the term of the entry before the first one. */
 export type RecordContent = Pick<LogRecord, "base" | "entries"> & { readonly prevLogTerm: Term };
 
 /** The content of a whole record. Entries are views of `bytes`. Throws MalformedBytes. */
@@ -185,7 +184,7 @@ export function countBlankSectors(bytes: Buffer): number {
 
 /** Whether the sector that begins at `start` is all zeros. */
 export function isBlank(bytes: Buffer, start: number): boolean {
-  // The first byte decides for almost all that are not.
+  // The first byte rules out almost all other sectors.
   return bytes[start] === 0 && bytes.compare(blankSector, 0, sectorBytes, start, start + sectorBytes) === 0;
 }
 
@@ -227,7 +226,7 @@ function takeBase(reader: ByteReader): SnapshotMeta {
   };
 }
 
-/** Entries in lists as they travel between nodes, each after its place in the log. */
+/** Encodes entries in lists as on the wire, each preceded by its log position. */
 function putLists(writer: ByteWriter, entries: readonly Entry[], prevLogTerm: Term): void {
   const lists = Math.ceil(entries.length / itemsMax);
   putByte(writer, lists);

@@ -1,7 +1,6 @@
 /**
- * This file follows the chain of records when a log is opened. Each record names the checksum of the one before it. Only the last write
- * can be torn, because each waits for the one before it; it was not acknowledged, and is left out. Everything else that is not as it was
- * written is damage.
+ * Follows the checksum chain of records when a log is opened. Each write waits for the previous one, so only the last can be
+ * torn. It was not acknowledged and is discarded. Any other mismatch is corruption.
  */
 
 import { entryBytes, type HardState, toLogIndex } from "../../raft/types.ts";
@@ -19,7 +18,7 @@ const sectorsAhead = 256;
 export type Replayed = {
   readonly held: IndexedLog;
   readonly hardState: HardState;
-  /** Where the next record goes, and the checksum that it names. */
+  /** The position of the next record, and the checksum that it must store. */
   readonly end: RecordPosition & { readonly previous: number };
   /** The last record. */
   readonly last: RecordPosition;
@@ -27,10 +26,9 @@ export type Replayed = {
   readonly bytes: number;
 };
 
-/** How a HeldLog is made. */
 export type IndexedLogOptions = Omit<ConstructorParameters<typeof IndexedLog>[0], "base" | "lastIndex">;
 
-/** Reads all records of `segments`, the last ones of a log without a gap. Throws CorruptRecord. */
+/** Reads all records of `segments`, which are the consecutive last segments of a log. Throws CorruptRecord. */
 export function replay(
   segments: readonly Segment[],
   { cipher, ...options }: IndexedLogOptions & { readonly cipher: Cipher | undefined },
@@ -50,19 +48,19 @@ export function replay(
     isOver ||= found.kind === "torn" || sector === firstSector;
   }
   const replayed = chain.end();
-  // Another segment is made only when the one before it has a record that was acknowledged.
+  // A segment is created only after the previous one has an acknowledged record.
   const tooLate = segments.find(({ number }) => number > replayed.end.segment + 1);
   if (tooLate !== undefined) throw tooLate.damaged(0, "the segment before it has lost its records");
   return replayed;
 }
 
-/** The log as far as it was followed. */
+/** The log as far as it has been replayed. */
 class Chain {
   readonly #options: IndexedLogOptions;
   #replayed: Omit<Replayed, "bytes"> | undefined;
-  /** The lowest index of which an entry was seen: older segments may be gone. */
+  /** The lowest index seen. Older segments may have been removed. */
   #firstIndex = 0;
-  /** Of each entry from there on. */
+  /** The size of each entry from `#firstIndex` on. */
   #weights: number[] = [];
 
   constructor(options: IndexedLogOptions) {
@@ -97,7 +95,7 @@ class Chain {
     return { ...this.#replayed, bytes };
   }
 
-  /** Each segment begins with all that an older one would tell, but for the entries. */
+  /** The first record of a segment holds everything from older segments except their entries. */
   #begin(
     segment: Segment,
     sector: number,

@@ -1,6 +1,6 @@
 /**
- * This file finds out what a damaged log still says for certain: the vote of its node, and how far it reached. Both are in the head of each
- * record, so the newest head is enough, if it is the newest for certain.
+ * Recovers the vote and the last index from a damaged log. Every record header has both, so the newest header is enough, provided
+ * that it is certainly the newest.
  */
 import type { HardState } from "../../raft/types.ts";
 import { CorruptRecord } from "../errors.ts";
@@ -16,8 +16,8 @@ const sectorsAhead = 256;
 export type Salvaged = { readonly hardState: HardState; readonly lastIndex: number; readonly end: RecordPosition };
 
 /**
- * Reads all heads in `folder`. Throws CorruptRecord when the newest one cannot be read, or may be missing; and what `accept` throws when the
- * log is not one that may be used here.
+ * Reads all headers in `folder`. Throws CorruptRecord if the newest one is unreadable or may be missing, and whatever `accept`
+ * throws.
  */
 export function salvageLog(folder: string, accept: (identity: Identity) => void): Salvaged {
   const segments = openSegments(folder);
@@ -33,10 +33,10 @@ export function salvageLog(folder: string, accept: (identity: Identity) => void)
         newest = { hardState, lastIndex, end: { segment: segment.number, sector: next } };
         foundIn = segment.number;
       }
-      // In a segment before the last, a later head tells more than the one that is unreadable here.
+      // An unreadable header matters only if no later segment has a valid one.
       if (!reader.isEmpty(next)) newest = undefined;
     }
-    // Another segment is made only when the one before it has a record.
+    // A segment is created only after the previous one has a record.
     const isMissing = segments.some(({ number }) => number > foundIn + 1);
     if (newest === undefined || isMissing) throw new CorruptRecord("log", "end", "its newest record cannot be read");
     return newest;

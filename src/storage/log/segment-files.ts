@@ -1,6 +1,6 @@
 /**
- * This file is the folder of a log: its segments, numbered without a gap. The next one is made while the present one still has room, and
- * those that are not needed any more are removed, oldest first.
+ * The directory of a log: consecutively numbered segments. The next segment is preallocated while the current one still has
+ * space. Segments that are no longer needed are removed oldest first.
  */
 import { readdirSync, rmSync } from "node:fs";
 import { mkdir, unlink } from "node:fs/promises";
@@ -12,12 +12,15 @@ import type { Identity } from "../records.ts";
 import { sectorBytes } from "./record.ts";
 import { firstSector, Segment, segmentNumber } from "./segment.ts";
 
-/** The first segment of a log is small, because most folders of a first start are never filled. */
+/** The first segment is small, because most logs never fill it. */
 const firstSegmentBytesMax = 1024 * 1024;
-/** One that a write waits for is finished at this part of its size, if the write fits: the disk may take longer for all of it than an election. */
+/**
+ * If a write is waiting for a segment and fits, preallocation stops at this fraction. The full size may take longer than an
+ * election timeout.
+ */
 const awaitedPart = 1 / 8;
 
-/** Makes the folder of a log, with one segment that has room for `sectors`, durably. Rejects with NoRoom. */
+/** Durably creates a log directory with one segment that can hold `sectors`. Rejects with NoRoom. */
 export async function createSegmentDirectory(
   folder: string,
   options: { readonly identity: Identity; readonly segmentBytes: number; readonly sectors: number },
@@ -30,8 +33,8 @@ export async function createSegmentDirectory(
 }
 
 /**
- * Opens the newest segments, down to a gap or one that cannot be read: those before it are not needed, or else the log will be found to
- * lack entries. None when there is no such folder. Throws CorruptRecord when the newest one cannot be read.
+ * Opens the newest segments, back to a gap or an unreadable one. If older ones are needed, replay detects the missing entries.
+ * Returns none if the directory does not exist. Throws CorruptRecord if the newest segment is unreadable.
  */
 export function openSegments(folder: string): readonly Segment[] {
   const opened: Segment[] = [];
@@ -65,14 +68,14 @@ export class SegmentFiles {
   readonly #folder: string;
   readonly #segmentBytes: number;
   readonly #segments: Segment[];
-  /** The one after the last, ready or in the making; undefined when it could not be made. */
+  /** The next segment, ready or being created. Resolves with undefined if creation failed. */
   #next: Promise<Segment | undefined> | undefined;
-  /** Sectors that a write waits for; undefined when none does. */
+  /** The sectors that a waiting write needs, if there is one. */
   #awaited: number | undefined;
   #removing: Promise<void> | undefined;
   #closed = false;
 
-  /** `segments` were opened from `folder`; what else is there is removed. Records will be added to segment `current`. */
+  /** `segments` were opened from `folder`, and all other files there are removed. Records are appended to segment `current`. */
   constructor(
     folder: string,
     options: { readonly segments: readonly Segment[]; readonly current: number; readonly segmentBytes: number },
@@ -91,13 +94,15 @@ export class SegmentFiles {
     return at(this.#segments, number - at(this.#segments, 0).number);
   }
 
-  /** Begins to make the next segment, if that has not begun. */
+  /** Starts preallocating the next segment, unless that has already started. */
   prepareNext(): void {
-    // When there is no room for it now, there may be some when it is needed; else it is reported then.
+    // If the disk is full now, `next` tries again and reports the error.
     this.#next ??= this.#create().catch(() => undefined);
   }
 
-  /** The next segment, with room for `sectors`; smaller than others when it is not ready yet. Rejects with NoRoom. */
+  /**
+   * Returns the next segment, which can hold `sectors`. It may be smaller than usual if it was not ready. Rejects with NoRoom.
+   */
   async next(sectors: number): Promise<Segment> {
     this.#awaited = sectors;
     try {
@@ -120,14 +125,14 @@ export class SegmentFiles {
     return Segment.create(this.#folder, { number, identity, room: () => this.#room() });
   }
 
-  /** Sectors that the segment in the making is to have; undefined when it is not needed. */
+  /** The target size in sectors of the segment being created, or undefined if it is no longer needed. */
   #room(): number | undefined {
     if (this.#closed) return undefined;
     const sectors = this.#segmentBytes / sectorBytes;
     return this.#awaited === undefined ? sectors - firstSector : Math.max(this.#awaited, sectors * awaitedPart - firstSector);
   }
 
-  /** Removes the segments before `number`, unless that is being done already. */
+  /** Removes the segments before `number`, unless a removal is in progress. */
   removeBefore(number: number): void {
     if (at(this.#segments, 0).number >= number) return;
     this.#removing ??= this.#remove(number).finally(() => {
@@ -140,7 +145,7 @@ export class SegmentFiles {
       try {
         await unlink(oldest.path);
       } catch {
-        // It stays until the next cut: a gap would hide those before it, which may only be if they are not needed.
+        // Stop until the next compaction, so that the remaining segments have no gap.
         return;
       }
       this.#segments.shift();
@@ -148,7 +153,7 @@ export class SegmentFiles {
     }
   }
 
-  /** Waits for what is under way. */
+  /** Waits for preallocation and removal in progress. */
   async close(): Promise<void> {
     this.#closed = true;
     const next = await this.#next;

@@ -1,7 +1,7 @@
 /**
- * This file is one segment of the log: a file that has all its bytes, as zeros, before the first record is written into it. So a write changes
- * no metadata of the file system and needs no more room. The first sector says whose log it is and how long the file, and has a random id, which goes into the
- * checksum of each record: bytes that a client stores can never look like one, nor can a record of another file.
+ * One log segment. The file is filled with zeros before its first record, so a write changes no file system metadata and needs no
+ * free space. The first sector holds the owner's identity, the file length, and a random id that seeds each record's checksum. So
+ * neither a client's value nor a record from another file can be mistaken for a record.
  */
 import { randomBytes } from "node:crypto";
 import { closeSync, constants, fstatSync, openSync, readSync, write, writeSync } from "node:fs";
@@ -30,9 +30,9 @@ import { isOutOfSpace, NoRoom } from "../reserve.ts";
 import { countBlankSectors, sectorBytes } from "./record.ts";
 
 const magic = 0x6b68_6c67;
-/** The first sector is the segment's own. */
+/** Sector 0 holds the segment header. */
 export const firstSector = 1;
-/** Zeros that are written at a time: others write to the same disk meanwhile, and wait for no more than this. */
+/** Zeros are written in pieces of this size, which limits how long other writes to the same disk wait. */
 const zeros = Buffer.alloc(512 * 1024);
 const namePattern = /^(\d{8})\.log$/;
 
@@ -53,14 +53,14 @@ export class Segment {
   /** The start value of the checksums of its records. */
   readonly seed: number;
   readonly sectors: number;
-  /** Whose log it is a part of. */
+  /** The node and cluster that own the log. */
   readonly identity: Identity;
   readonly #fd: number;
 
   /**
-   * Makes a segment, durably, name included, in place of one with the same number. `room` says how many sectors it is to have for records, and is asked
-   * again before each piece: the answer may fall. Rejects with NoRoom, and nothing is left, when the disk is full; resolves with undefined when `room` says
-   * that nobody needs the segment any more.
+   * Durably creates a segment, replacing any with the same number. `room` returns the sectors wanted for records. It is called
+   * before each piece and may decrease; if it returns undefined, so does this method. Rejects with NoRoom, leaving no file, if
+   * the disk is full.
    */
   static async create(
     folder: string,
@@ -79,7 +79,7 @@ export class Segment {
         made += piece.byteLength;
         room = options.room();
       }
-      // Last, because only now its length is known.
+      // The header is written last, because only now is the length known.
       const head = { ...options, sectors: made / sectorBytes, id: randomBytes(16) };
       if (room !== undefined) await writeAll(fd, encodeSegmentHead(head), 0);
       await flush(fd);
@@ -97,7 +97,7 @@ export class Segment {
     return new Segment(folder, options.number);
   }
 
-  /** Opens a segment. Throws CorruptRecord when its first sector is not what was written, or when the file has lost its end. */
+  /** Opens a segment. Throws CorruptRecord if its header is invalid or the file is truncated. */
   constructor(folder: string, number: number) {
     this.path = pathOf(folder, number);
     this.number = number;
@@ -108,7 +108,7 @@ export class Segment {
       this.seed = head.seed;
       this.identity = head.identity;
       this.sectors = head.sectors;
-      // What was cut off may be the newest records, and nothing before them would tell.
+      // The missing part may have held the newest records, and no earlier record would reveal that.
       const found = Math.floor(fstatSync(this.#fd).size / sectorBytes);
       if (found < head.sectors) throw this.damaged(found, `the file is truncated; it was created with ${head.sectors} sectors`);
     } catch (error) {
@@ -117,12 +117,11 @@ export class Segment {
     }
   }
 
-  /** The error for what is found at `sector`. */
   damaged(sector: number, why: string): CorruptRecord {
     return new CorruptRecord("log", `${this.number}/${sector}`, why);
   }
 
-  /** The bytes of `count` sectors, fewer at the end of the file, in memory of their own. */
+  /** Reads `count` sectors, or fewer at the end of the file, into a new buffer. */
   read(sector: number, count: number): Buffer {
     return this.#read(sector, Math.min(count, this.sectors - sector));
   }
@@ -142,7 +141,7 @@ export class Segment {
     await flush(this.#fd);
   }
 
-  /** Writes what is read from sector `from` up to `below`; that is on the disk when it returns. */
+  /** Reads and rewrites the sectors from `from` to before `below`. Durable when it returns. */
   writeAgain(from: number, below: number): void {
     const bytes = this.read(from, below - from);
     const written = writeSync(this.#fd, bytes, 0, bytes.byteLength, from * sectorBytes);
@@ -150,7 +149,7 @@ export class Segment {
     flushSync(this.#fd);
   }
 
-  /** Overwrites what is not zero from `sector` on; that is on the disk when it returns. */
+  /** Zeroes the segment from `sector` on. Durable when it returns. */
   clearFrom(sector: number): void {
     const step = zeros.byteLength / sectorBytes;
     for (let from = sector; from < this.sectors; from += step) {
@@ -208,7 +207,7 @@ function readHead(bytes: Buffer, number: number): SegmentHead | undefined {
   }
 }
 
-/** A disk that is nearly full, or a signal, may end a write early. */
+/** A nearly full disk or a signal can cause a short write. */
 function writeAll(fd: number, bytes: Buffer, position: number): Promise<void> {
   return new Promise((resolve, reject) => {
     write(fd, bytes, 0, bytes.byteLength, position, (error, written) => {

@@ -1,7 +1,4 @@
-/**
- * This file is the Raft log of one state on disk, with the vote of its node: records in segment files, one for each write. The algorithm reads
- * it as a LogReader.
- */
+/** The Raft log and the node's vote on disk: segment files with one record per write. */
 
 import { assert } from "../../base/assert.ts";
 import { extended } from "../../base/extended.ts";
@@ -26,27 +23,25 @@ import { type Replayed, replay } from "./replay.ts";
 import { firstSector, type Segment } from "./segment.ts";
 import { createSegmentDirectory, openSegments, SegmentFiles } from "./segment-files.ts";
 
-/** How a log is kept. */
 export type LogOptions = {
   /** Bytes of a segment; a larger write gets a larger one. */
   readonly segmentBytes: number;
-  /** Bytes of the newest entries that are kept in memory, with all that their commands are views of. */
+  /** Bytes of the newest entries cached in memory, including the buffers that their commands are views of. */
   readonly cacheBytesMax: number;
   /** Default: nothing is encrypted. */
   readonly cipher?: Cipher | undefined;
-  /** Throws when the log is not one that may be opened here. */
+  /** Throws if this node must not open the log. */
   readonly accept: (identity: Identity) => void;
   /** Called with every error of a read, before it is thrown. */
   readonly onFailedRead: (error: unknown) => void;
 };
 
-/** How a new log is made. */
 export type LogSettings = Pick<LogOptions, "segmentBytes" | "cipher"> & { readonly identity: Identity };
 
 /** Sectors that are read at once for an old entry: most records are no longer. */
 const sectorsAhead = 16;
 
-/** Makes a log that holds this and nothing else; durable, but for the name of its folder, when it resolves. Rejects with NoRoom. */
+/** Creates a log with this content. When it resolves, all but the name of its directory is durable. Rejects with NoRoom. */
 export async function createLog(
   folder: string,
   content: LogSettings & {
@@ -79,10 +74,7 @@ export class SegmentedLog implements LogReader {
   #open: OpenLog;
   #diskMs = 0;
 
-  /**
-   * Opens the log in `folder` and reads all of it. Throws CorruptRecord when it is not what was written; only a last write that did not
-   * end is left out, and removed from the disk.
-   */
+  /** Opens and replays the log in `folder`. A torn last write is erased. Any other damage throws CorruptRecord. */
   constructor(folder: string, options: LogOptions) {
     this.#options = options;
     this.#open = openLog(folder, options, repairEnd);
@@ -134,7 +126,7 @@ export class SegmentedLog implements LogReader {
     return this.#open.held.entries(range);
   }
 
-  /** Resolves when all of the write is on disk; reads see it after `completed`. One write is under way at a time. Rejects with NoRoom. */
+  /** Resolves when the write is durable. Reads see it after `completed`. Only one write may be in flight. Rejects with NoRoom. */
   async write({ hardState = this.hardState, entries, compactTo }: LogWrite): Promise<Written> {
     const { held, files, end } = this.#open;
     const first = entries[0];
@@ -144,7 +136,7 @@ export class SegmentedLog implements LogReader {
     let segment = files.get(end.segment);
     let encoded = encodeRecord(record, extended(place, { seed: segment.seed }), this.#options.cipher);
     if (encoded.bytes.byteLength > (segment.sectors - end.sector) * sectorBytes) {
-      // A segment begins with all that is needed to read on without those before it.
+      // A segment's first record holds everything needed to replay without older segments.
       const complete = { ...record, base: compactTo ?? held.base };
       segment = await files.next(sectorsFor(complete));
       place.sector = firstSector;
@@ -169,7 +161,7 @@ export class SegmentedLog implements LogReader {
     if (written.base !== undefined) files.removeBefore(held.oldestSegment ?? written.end.segment);
   }
 
-  /** Waits for what is under way beside the writes. */
+  /** Waits for background work on the segment files. */
   close(): Promise<void> {
     return this.#open.files.close();
   }
