@@ -9,8 +9,11 @@ const root = join(import.meta.dirname, "..");
 const imports = "lint/style/noRestrictedImports";
 const globals = "lint/style/noRestrictedGlobals";
 const properties = "lint/nursery/noJsRestrictedProperties";
+const cycles = "lint/suspicious/noImportCycles";
 
 const cases = [
+  ["src/service", 'import type { B } from "./case-1.ts"; export type A = B[]', cycles],
+  ["src/service", 'import type { A } from "./case-0.ts"; export type B = { a: A }', cycles],
   ["src/base", 'import "../raft/types.ts"', imports],
   ["src/raft", 'import "node:fs"', imports],
   ["src/raft", 'export type { Command } from "../machine/command.ts"', imports],

@@ -6,7 +6,7 @@ import { ChunkReader } from "./chunks.ts";
 import { requestsKey } from "./keys.ts";
 import { takeRequest, takeRequestHead } from "./layouts.ts";
 import type { RequestRecord } from "./records.ts";
-import type { TableReader } from "./tables.ts";
+import type { RequestIndex, TableReader } from "./tables.ts";
 
 /** A power of two, as every capacity. */
 const capacityMin = 64;
@@ -16,7 +16,7 @@ const none = -1;
  * Each bucket is a chain from its newest request to older ones, in a ring that is indexed by position. Nothing is ever deleted: a chain
  * ends at the first position that was forgotten.
  */
-export class RequestIds {
+export class RequestIds implements RequestIndex {
   readonly #multiplier: number;
   #isLoaded = false;
   /** The positions from `#first` to before `#next` are in the ring. */
@@ -43,7 +43,6 @@ export class RequestIds {
     return undefined;
   }
 
-  /** Call it for each request that is appended to the table. All positions before `first` are forgotten. */
   add(id: string, order: number, first: number): void {
     if (order < this.#next) this.forget();
     if (!this.#isLoaded) return;
@@ -51,7 +50,6 @@ export class RequestIds {
     this.#insert(this.#hash(id), order);
   }
 
-  /** Call it when the table has changed in any other way than by `add` and removals. */
   forget(): void {
     this.#isLoaded = false;
   }

@@ -7,8 +7,7 @@ import type { AuditRecord } from "../audit.ts";
 import type { PrincipalRecord, RoleRecord, TokenRecord } from "../caller.ts";
 import type { ConfigRecord, HoldingRecord, LeaseRecord, LockRecord, WaiterRecord } from "../types.ts";
 import type { Chunk } from "./chunks.ts";
-import type { HistoryRecord, MetaRecord, NodeRecord } from "./records.ts";
-import type { RequestIds } from "./request-ids.ts";
+import type { HistoryRecord, MetaRecord, NodeRecord, RequestRecord } from "./records.ts";
 
 /** Every table with the shape of its records. How keys are made up is in `keys.ts`. */
 export type Tables = {
@@ -84,10 +83,18 @@ export type TableWrite = {
   [Name in TableName]: { readonly table: Name; readonly key: string; readonly record: Tables[Name] | undefined };
 }[TableName];
 
+/** Finds remembered requests by id. `request-ids.ts` implements it. */
+export interface RequestIndex {
+  find(tables: TableReader, id: string): RequestRecord | undefined;
+  /** Call it for each request that is appended to the table. All positions before `first` are forgotten. */
+  add(id: string, order: number, first: number): void;
+  /** Call it when the table has changed in any other way than by `add` and removals. */
+  forget(): void;
+}
+
 /** A state under change: its reads see its writes. */
 export interface TableWriter extends TableReader {
-  /** What is known of the requests in these tables without reading them. */
-  readonly requestIds: RequestIds;
+  readonly requestIds: RequestIndex;
   put<Name extends TableName>(table: Name, key: string, record: Tables[Name]): void;
   /** As `put`, of a key that has no row. If the row is deleted again soon, the disk never hears of it. */
   insert<Name extends TableName>(table: Name, key: string, record: Tables[Name]): void;

@@ -9,8 +9,7 @@ import type { ConfigRecord, LockHold, ReleaseAsked, Rollout } from "../types.ts"
 import { mapChunk } from "./chunks.ts";
 import type { Unpacker } from "./packing.ts";
 import type { ChangeRecord, StoredChange } from "./records.ts";
-import type { RequestIds } from "./request-ids.ts";
-import type { KeyRange, TableName, Tables, TableWriter } from "./tables.ts";
+import type { KeyRange, RequestIndex, TableName, Tables, TableWriter } from "./tables.ts";
 
 /** A row above this has pages of its own, and takes the last of them whole. */
 const rowBytesInPage = 1900;
@@ -120,7 +119,7 @@ export class CountedTables implements TableWriter {
     this.#meta = meta;
   }
 
-  get requestIds(): RequestIds {
+  get requestIds(): RequestIndex {
     return this.#tables.requestIds;
   }
 
