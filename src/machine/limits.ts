@@ -3,42 +3,44 @@
  * Changing one requires a new cluster version.
  */
 
-/** Milliseconds. With less, an election or a slow disk would end leases that are renewed in time. */
+/** With a shorter TTL, an election or a slow disk would expire leases that are renewed on time. */
 export const leaseTtlMsMin = 500;
-/** Milliseconds: a day. A holder that is gone for longer needs an operator (`lockBreak`), not a lease. */
+/** One day. A longer absence of a holder calls for an operator (`lockBreak`), not a lease. */
 export const leaseTtlMsMax = 24 * 60 * 60 * 1000;
-/** Milliseconds that a waiter may stay in a queue: as long as a lease may last. */
+/** A waiter may stay in a queue for as long as a lease may last. */
 export const waitMsMax = leaseTtlMsMax;
 
-/** Leases that exist, those of waiters among them: some 50 MB of rows, and 30,000 renewals a second at a third of a TTL of 10 s. */
+/** Includes the leases of waiters. It means about 50 MB of rows, and 30,000 renewals per second at a third of a 10 s TTL. */
 export const leasesMax = 100_000;
 /** Holds, waits and keys on one lease. All of them end with it, `holdingsPerEndingMax` in a revision. */
 export const holdingsPerLeaseMax = 1_000;
 /** Things that end with a lease in one revision, which is one batch for a watcher. Each may hand a lock over. */
 export const holdingsPerEndingMax = 64;
-/** Waiters that the locks of one such revision may let in: it ends with the lock that reaches this. One lock lets in up to `holdersMax`. */
+/**
+ * Waiters that one such revision may grant locks to. It ends with the lock that reaches this; one lock grants up to `holdersMax`.
+ */
 export const admittedPerEndingMax = 128;
 /**
- * Leases, holds, waits and keys whose time is up, that one entry ends. It takes a few milliseconds; the leader goes on with
- * entries that carry only the time. What is due and not ended yet counts as ended.
+ * Expired leases, holds, waits and keys that one entry ends, which takes a few milliseconds. The leader continues with entries
+ * that carry only the time. Whatever is due already counts as ended.
  */
 export const endedPerEntryMax = 128;
 /**
- * Bytes of values that end with leases, in one revision and in one entry: each ends with the value that reaches it. A MiB takes
- * every node more than a millisecond, so an entry takes some five.
+ * Bytes of values that end with leases in one revision and in one entry, including the value that reaches the limit. One MiB
+ * takes every node more than 1 ms, so an entry takes about 5 ms.
  */
 export const endedBytesMax = 2 * 1024 * 1024;
 /** Waiters of one lock. At 1,000 handoffs a second the last one waits ten seconds. */
 export const queueLengthMax = 10_000;
-/** Holders of one lock: each acquire looks at all of them. */
+/** Holders of one lock. Each acquire scans all of them. */
 export const holdersMax = 100;
 /** Locks that one command acquires. Fewer than `holdingsPerEndingMax`, so that they end in one revision unless their queues are long. */
 export const locksTogetherMax = 32;
 /** Changes after which such a command ends no more expired holds. Each of its locks may have one, with a lease of its own. */
 export const settledPerAcquireMax = 256;
-/** How often a holder may have acquired its lock without releasing it: more is a recursion without an end. */
+/** The reentry count of a hold. More than this indicates endless recursion. */
 export const holdCountMax = 1_000;
-/** Milliseconds that a lock may stay closed after its holder was lost. Nobody can shorten that, so it is short. */
+/** How long a lock may stay closed after its holder was lost. The delay cannot be cancelled, so it is short. */
 export const lockDelayMsMax = 60_000;
 /** Commands in one log entry. Apply cannot yield inside an entry, and each command has the work limits of a whole entry. */
 export const batchCommandsMax = 32;
@@ -47,12 +49,12 @@ export const batchCommandsMax = 32;
  * batch of ordinary commands stays below it, and one share of a mass expiry exceeds it.
  */
 export const batchWorkMax = 1_024;
-/** Renewals in one command: some milliseconds of apply. */
+/** Renewals in one command: a few milliseconds of apply. */
 export const renewalsMax = 1_000;
 
 /** UTF-8 bytes of a config key or lock name. With the parts that `keys.ts` adds it stays below 600 bytes. */
 export const nameBytesMax = 480;
-/** Bytes of one config value. A larger one belongs into a store for objects; every node keeps each value and its history. */
+/** Bytes of one config value. Every node keeps each value and its history, so larger ones belong in an object store. */
 export const valueBytesMax = 1024 * 1024;
 /** Conditions of a transaction. */
 export const conditionsMax = 64;
@@ -64,15 +66,15 @@ export const rangeDeleteKeysMax = 1_000;
 export const rangeDeleteBytesMax = 8 * 1024 * 1024;
 /** UTF-8 bytes of the keys of one range delete. `numbersPerRow` revisions share a row of changes, which must fit a snapshot chunk. */
 export const rangeDeleteKeyBytesMax = 128 * 1024;
-/** Schemas: each put looks through them. The node that takes a write checks this limit, not apply. */
+/** Each put scans all schemas. The node that receives a write checks this limit; apply does not. */
 export const schemasMax = 256;
-/** Bytes of a schema: one takes some hundred ms to compile. */
+/** A schema of this size takes a few hundred milliseconds to compile. */
 export const schemaBytesMax = 64 * 1024;
-/** Policies: each write looks at all of them. Each node checks this limit for itself, so writes at several nodes at once can exceed it. */
+/** Each write scans all policies. Each node checks this limit by itself, so concurrent writes at several nodes can exceed it. */
 export const policiesMax = 64;
-/** Rollouts that are under way: each write looks at all of them. */
+/** Running rollouts. Each write scans all of them. */
 export const rolloutsMax = 64;
-/** Bytes of the value of a rollout, which every reader of its key is sent beside the present one. */
+/** Bytes of a rollout's value, which every reader of the key receives along with the current value. */
 export const rolloutBytesMax = 64 * 1024;
 /** Steps of a rollout. Each makes a version of its key. */
 export const rolloutStepsMax = 16;
@@ -80,9 +82,9 @@ export const rolloutStepsMax = 16;
 export const rolloutStepMsMax = 30 * 24 * 60 * 60 * 1000;
 /** Labels by which a rollout selects clients. */
 export const rolloutLabelsMax = 8;
-/** Rollouts that one entry moves on: each may copy a value of a MiB. */
+/** Rollouts that one entry advances. Each may copy a value of 1 MiB. */
 export const rolloutsPerEntryMax = 2;
-/** Keys that one entry counts for policies, and bytes of values that are read for it: some ms of apply. */
+/** Keys that one entry counts for policies, and bytes of values that it reads for that: a few milliseconds of apply. */
 export const countedPerEntryMax = 256;
 /** See `countedPerEntryMax`. */
 export const countedBytesPerEntryMax = 1024 * 1024;
@@ -90,17 +92,15 @@ export const countedBytesPerEntryMax = 1024 * 1024;
 export const labelBytesMax = 256;
 /** UTF-8 bytes of the name of a role or a principal, and of the id of a token. */
 export const identityNameBytesMax = 128;
-/** Roles. */
 export const rolesMax = 1_000;
-/** What one role grants: each grant is compared with the name for each request. */
+/** Every request compares its name with each grant. */
 export const grantsPerRoleMax = 64;
-/** Principals. */
 export const principalsMax = 10_000;
 /** Roles of one principal. */
 export const rolesPerPrincipalMax = 16;
-/** Tokens, expired ones that were not dropped yet among them. A change of identity looks at all of them: some 10 ms. */
+/** Includes expired tokens that have not been dropped yet. An identity change scans all of them, in about 10 ms. */
 export const tokensMax = 10_000;
-/** Records in each of the two rings of the audit trail: some 3 MB, and weeks of what people do. */
+/** Records in each of the audit log's two rings: about 3 MB, or weeks of manual administration. */
 export const auditRecordsMax = 10_000;
 /** UTF-8 bytes of the address from which a command was sent. */
 export const addressBytesMax = 256;
@@ -109,11 +109,11 @@ export const commentBytesMax = 1024;
 /** UTF-8 bytes of a request id, of a fingerprint, and of a store's id. */
 export const requestIdBytesMax = 128;
 
-/** Old revisions that can be read and watched. At 1,000 writes a second: 100 s for a watcher to come back without a snapshot. */
+/** Old revisions that can be read and watched. At 1,000 writes per second, a watcher has 100 s to resume without a snapshot. */
 export const revisionsKeptMax = 100_000;
 /** Old revisions that are kept at most while a watcher still needs them. */
 export const revisionsPinnedMax = 200_000;
-/** Milliseconds of cluster time for which a member's pin keeps them: one that died holds up nothing for longer. */
+/** How long a member's pin lasts, in cluster time. A dead member delays compaction no longer than this. */
 export const pinMs = 30_000;
 /** Bytes of superseded values that are kept; beyond it the oldest revisions are compacted. */
 export const historyBytesMax = 256 * 1024 * 1024;
@@ -146,14 +146,14 @@ export const copiedPerEntryMax = 1_000;
 /** Bytes of values that one entry compacts, with the change that reaches it. More than an entry usually supersedes, for the same reason. */
 export const compactedBytesPerEntryMax = 8 * 1024 * 1024;
 
-/** Bytes of kept versions that one review may read: some hundred microseconds, with the one that reaches it. */
+/** Bytes of kept versions that one review may read, including the version that reaches it: a few hundred microseconds. */
 export const keptScannedBytesMin = 64 * 1024;
-/** Changes that a write compacts at most when it lacks room: 1,024 of them take some 10 ms of apply. */
+/** Changes that a write compacts at most when the quota is full: about 10 ms of apply. */
 export const compactedPerRejectionMax = 1_024;
-/** Bytes of state before any member published what it can hold: no more than the smallest allowed map gives (a test compares). */
+/** The quota before any member has published its capacity. The smallest allowed map holds this much (a test checks it). */
 export const quotaBytesDefault = 128 * 1024 * 1024;
 
-/** Remembered requests: 20 s of them at 5,000 a second, longer than a client repeats one. */
+/** Remembered requests: 20 s at 5,000 per second, which is longer than a client retries. */
 export const requestsMax = 100_000;
 /** Milliseconds of cluster time after which a request is forgotten. */
 export const requestAgeMsMax = 24 * 60 * 60 * 1000;
@@ -165,7 +165,7 @@ export const forgottenPerEntryMax = 16;
  */
 export const numbersPerRow = 32;
 /**
- * Versions that ended within so many revisions stand together in `history`, and are dropped together: a write of the state changes few
- * pages of the disk, however many keys there are. An old version is looked for in eight places, fourteen while history is pinned.
+ * Versions that ended within this many revisions are adjacent in `history` and are dropped together, so a checkpoint changes few
+ * disk pages however many keys there are. Finding an old version takes up to 8 lookups, or 14 while history is pinned.
  */
 export const revisionsPerSpan = 16_384;

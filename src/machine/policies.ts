@@ -4,14 +4,14 @@
  */
 import { isUnder } from "./rule-keys.ts";
 
-/** A policy as it is written; what it does not name it does not ask for. */
+/** A policy as it is written. An absent field requires nothing. */
 export type Policy = {
   /** A write must say which version it expects, or which lock its author holds. */
   readonly preconditionRequired?: boolean;
   readonly commentRequired?: boolean;
   /** A change must have been staged by another principal than the one that makes it. */
   readonly approvalRequired?: boolean;
-  /** Keys that there may be, and bytes of their values. Deletions, and values that become no larger, always pass. */
+  /** The maximum number of keys, and of bytes in their values. Deletes and puts that do not enlarge a value always pass. */
   readonly keysMax?: number;
   readonly bytesMax?: number;
   /**
@@ -22,7 +22,7 @@ export type Policy = {
   readonly keptMsMax?: number;
 };
 
-/** A policy at work. */
+/** A policy with its usage counts. */
 export type PolicyRecord = {
   readonly prefix: string;
   readonly policy: Policy;
@@ -52,7 +52,7 @@ export const policySchema = JSON.stringify({
   },
 });
 
-/** A policy that has counted nothing yet. What is no policy asks for nothing, on every node alike. */
+/** A policy with zero counts. An invalid value requires nothing, identically on every node. */
 export function newPolicy(prefix: string, value: Uint8Array): PolicyRecord {
   return { prefix, policy: parsed(value), keys: 0, bytes: 0, countedTo: "" };
 }
@@ -81,7 +81,7 @@ export function keepsVersion(
 function parsed(value: Uint8Array): Policy {
   if (value.byteLength > policyBytesMax) return {};
   try {
-    // All that a policy can say is ASCII.
+    // A valid policy is ASCII.
     const found: unknown = JSON.parse(String.fromCharCode(...value));
     return typeof found === "object" && found !== null ? found : {};
   } catch {

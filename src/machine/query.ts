@@ -12,9 +12,9 @@ import type { PolicyRecord } from "./policies.ts";
 import type { Ending } from "./state/records.ts";
 import type { ConfigRecord, Fence, LeaseId, LeaseRecord, LockHold, ReleaseAsked, Revision, Ticket } from "./types.ts";
 
-/** A question about the state. Lists name the page they want: how many items, bytes to look at, and after which place. */
+/** A read of the state. A list specifies its page: the number of items, the bytes to scan, and the cursor. */
 export type Query =
-  /** `revision` null asks for the newest. */
+  /** A null `revision` means the newest. */
   | { readonly kind: "config"; readonly key: string; readonly revision: Revision | null }
   | {
       readonly kind: "configList";
@@ -24,7 +24,7 @@ export type Query =
       /** All pages of a list are read at the revision of its first; null takes the newest. */
       readonly revision: Revision | null;
       readonly limit: number;
-      /** A page ends before the entry that would take what was looked at for it past this; at least one is looked at. */
+      /** A page ends before the entry that would take the scanned bytes past this. At least one entry is scanned. */
       readonly bytesMax: number;
       /** Also read below the window of revisions, if the history of each key reaches that far. Keys on a lease may be missing there. */
       readonly fromHistory?: boolean;
@@ -38,7 +38,7 @@ export type Query =
       readonly limit: number;
       readonly bytesMax: number;
     }
-  /** The versions that a key had, the newest first; `before` goes on after the one that had this modRevision. */
+  /** A key's versions, newest first. `before` continues after the version with that modRevision. */
   | {
       readonly kind: "configHistory";
       readonly key: string;
@@ -61,9 +61,9 @@ export type Query =
   | { readonly kind: "fence"; readonly name: string; readonly fence: Fence }
   | { readonly kind: "lockList"; readonly prefix: string; readonly after: string | null; readonly limit: number }
   | { readonly kind: "roleList" | "principalList" | "tokenList"; readonly after: string | null; readonly limit: number }
-  /** A token by which an admin can come in: its id and its label, never itself. */
+  /** The id and label of a valid admin token, never its secret. */
   | { readonly kind: "wayIn" }
-  /** The audit trail, the newest record first: those with numbers below `before`, and above `after`; null takes all. */
+  /** The audit records with numbers below `before` and above `after`, newest first. Null means no limit. */
   | {
       readonly kind: "auditList";
       readonly before: number | null;
@@ -77,7 +77,7 @@ export type Query =
   /** Whether the caller may do something. */
   | { readonly kind: "permission"; readonly touch: Permission };
 
-/** A key and its version at the revision asked for. */
+/** A key and its version at the requested revision. */
 export type ConfigEntry = { readonly key: string; readonly record: ConfigRecord };
 /** Selects the changes that are later than both the revision and the Unix time. */
 export type Since = { readonly revision: Revision; readonly wallTimeMs: number };
@@ -104,13 +104,13 @@ export type LeaseHolding =
   | { readonly kind: "lock"; readonly name: string }
   | { readonly kind: "waiter"; readonly name: string; readonly ticket: Ticket }
   | { readonly kind: "config"; readonly key: string };
-/** A hold whose lease lives, with what is left of it, and whether somebody asked its holder to let go. */
+/** A hold with a live lease, its remaining time, and any request to release it. */
 export type HoldView = LockHold & { readonly ttlMs: number; readonly remainingMs: number; readonly releaseAsked?: ReleaseAsked };
-/** `notHeld` names the fence that holds the lock instead, null when none does: what a release by that fence is refused with. */
+/** `notHeld` has the fencing token that holds the lock instead, or null, as in the error of a release with the wrong token. */
 export type FenceView =
   | { readonly kind: "held"; readonly hold: HoldView }
   | { readonly kind: "notHeld"; readonly fence: Fence | null };
-/** A lock and its queue; one that is neither held nor waited for is free. Milliseconds; what is due is left out. */
+/** A lock and its queue, without whatever is due. A lock with no holder and no waiter is free. */
 export type LockView = {
   readonly name: string;
   readonly holders: readonly HoldView[];
@@ -123,7 +123,7 @@ export type LockView = {
     readonly ticket: Ticket;
     readonly position: number;
     readonly owner: string | null;
-    /** Of its wait. */
+    /** The remaining time of its wait. */
     readonly remainingMs: number;
     /** Without a renewal the wait ends with this lease. */
     readonly leaseId: LeaseId;
@@ -137,14 +137,14 @@ export type RoleView = RoleRecord & { readonly name: string };
 export type PrincipalView = {
   readonly name: string;
   readonly roles: readonly string[];
-  /** How many leases it may have, and has; absent while nobody limits them. */
+  /** Its lease limit and count. Absent if it has no limit. */
   readonly leases?: { readonly max: number; readonly count: number };
 };
 /** A token as it is listed: without its digest. */
 export type TokenView = Omit<TokenRecord, "digest"> & { readonly id: string };
-/** A record of the audit trail as it is listed. Numbers rise by one, so that whoever collects them sees what is missing. */
+/** An audit record as it is listed. Numbers are consecutive, so a collector can detect gaps. */
 export type AuditView = Omit<AuditRecord, "action"> & { readonly number: number; readonly action: AuditAction };
-/** What a caller is told of itself. `principal` is null when identity is off: then everything is allowed, and `grants` is empty. */
+/** The caller's view of itself. With authentication off, `principal` is null, `grants` is empty, and everything is allowed. */
 export type SelfView = {
   readonly principal: string | null;
   readonly roles: readonly string[];
@@ -152,10 +152,10 @@ export type SelfView = {
   readonly token: TokenView | null;
 };
 
-/** The next page goes on after `next`; null after the last one. A page that is not the last may hold few items, or none. */
+/** The next page continues after `next`, which is null on the last page. Any other page may hold few items, or none. */
 export type Page<Item> = { readonly items: readonly Item[]; readonly next: string | null; readonly revision: Revision };
 
-/** The answer to each kind of query; null where the thing does not exist. A lock always does: any name that is not held is free. */
+/** The result of each kind of query, null if the item does not exist. A lock always exists: any name that is not held is free. */
 export type QueryResults = {
   readonly config: ConfigEntry | null;
   readonly configVersion: ConfigEntry | null;
@@ -180,7 +180,7 @@ export type QueryResults = {
   readonly permission: { readonly allowed: boolean };
 };
 
-/** Why a question has no answer. */
+/** Why a query failed. */
 export type QueryError =
   | AccessError
   | { readonly kind: "compacted"; readonly compactRevision: Revision }

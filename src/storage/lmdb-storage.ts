@@ -38,7 +38,7 @@ import type { LmdbStorageOptions } from "./storage-options.ts";
 import { planTableWrites } from "./table-plan.ts";
 import { checkTableWrites } from "./writes.ts";
 
-/** What belongs to the directory, and outlasts each of its states. */
+/** What belongs to the data directory and outlives each of its states. */
 type Held = { readonly ownership: Ownership; readonly highWater: HighWater };
 type Present = { readonly environment: Environment; readonly state: StateDirectory };
 type Opened = Present & { readonly log: SegmentedLog; readonly tables: LmdbTables };
@@ -58,13 +58,13 @@ export class LmdbStorage {
   readonly #sources = new Set<SnapshotSource>();
   #failed = false;
   #closed = false;
-  /** The longest that the file was at a write. */
+  /** The largest file size seen at a write. */
   #fileBytes = 0;
 
   /**
-   * Opens the state in `directory`, or makes one: an empty log after index 0, term 0, empty tables. A state with a bad
-   * record in its log or among its counters is replaced by an empty one in quarantine (`quarantine.ts`). Rejects with
-   * StorageError when the directory must not be used, among others because its vote is not certain.
+   * Opens the state in `directory`, or creates one with an empty log, term 0 and empty tables. A state with a corrupt record in
+   * its log or its counters is replaced by an empty one in quarantine (`quarantine.ts`). Rejects with StorageError if the
+   * directory must not be used, for example because its vote is uncertain.
    */
   static async open(options: LmdbStorageOptions): Promise<LmdbStorage> {
     ensureDirectory(options.directory);
@@ -102,7 +102,7 @@ export class LmdbStorage {
   static async #tryState(options: LmdbStorageOptions, held: Held, state: StateDirectory): Promise<LmdbStorage | Damage> {
     checkLayout(state);
     let storage: LmdbStorage | undefined;
-    // What is found before the storage is open is handled here.
+    // Damage that is found before the storage is open is handled here.
     const onFailedRead = (error: unknown) => {
       if (storage !== undefined) storage.#onFailedRead(error);
     };
@@ -182,8 +182,8 @@ export class LmdbStorage {
   }
 
   /**
-   * Calls `done`, once, after the write is on disk (fsync included) and reads see it. One write of the log is under way at a time.
-   * When it fails, `onFatal` is called instead.
+   * Calls `done` once, after the write is durable and visible to reads. Only one log write may be in flight. On failure,
+   * `onFatal` is called instead.
    */
   writeLog(write: LogWrite, done: () => void): void {
     assert(!this.#closed, "write after close");
@@ -203,7 +203,7 @@ export class LmdbStorage {
     });
   }
 
-  /** As `writeLog`, for the tables: one transaction at a time, beside a write of the log. */
+  /** `writeLog` for the tables: one transaction at a time, concurrently with a log write. */
   writeTables(writes: readonly TableWrite[], done: () => void): void {
     assert(!this.#closed, "write after close");
     checkTableWrites(writes);
@@ -217,8 +217,8 @@ export class LmdbStorage {
   }
 
   /**
-   * Opens the present state to be sent; the caller must close it. `meta` describes the tables: the last applied entry and the
-   * membership in force there. Writes go on meanwhile.
+   * Opens a snapshot of the current state, which the caller must close. `meta` describes the tables: the last applied entry and
+   * the membership in force there. Writes continue meanwhile.
    */
   openSnapshot(options: { readonly meta: SnapshotMeta; readonly chunkBytesMax: number }): SnapshotSource {
     assert(!this.#closed, "snapshot after close");
@@ -231,7 +231,7 @@ export class LmdbStorage {
     return source;
   }
 
-  /** Begins to receive a snapshot, beside the present state. There is one sink at a time. */
+  /** Starts receiving a snapshot beside the current state. There is one sink at a time. */
   beginSnapshot(): SnapshotSink {
     assert(!this.#closed, "snapshot after close");
     assert(this.#sink === undefined, "a snapshot is being received");
@@ -239,7 +239,7 @@ export class LmdbStorage {
     return this.#sink;
   }
 
-  /** Gives up the snapshot that is being received. Resolves when nothing of it is left. */
+  /** Aborts the snapshot that is being received. Resolves when its files are removed. */
   async discardSnapshot(): Promise<void> {
     const sink = this.#sink;
     if (sink === undefined) return;
@@ -249,9 +249,8 @@ export class LmdbStorage {
   }
 
   /**
-   * One write, with no other under way: makes the complete snapshot the present state, with `hardState`, and with `entries` as the whole log
-   * after it. Calls `done` once that is on disk and reads see it. A crash leaves the old state or the new one. Sources
-   * that are still open are closed.
+   * Atomically makes the received snapshot the current state, with `hardState`, and with `entries` as the whole log after it. No
+   * other write may be in flight. Calls `done` once that is durable and visible to reads. Open snapshot sources are closed.
    */
   installSnapshot(batch: Pick<LogWrite, "hardState" | "entries">, done: () => void): void {
     const sink = this.#sink;
@@ -299,14 +298,14 @@ export class LmdbStorage {
     this.#sink = undefined;
     for (const source of this.#sources) source.close();
     this.#sources.clear();
-    // Iterations that began on the old state may still run; its folder goes when they have ended.
+    // Iterations over the old state may still be running. Its directory is removed when they have ended.
     this.#retired = this.#retired
       .then(() => Promise.all([logClosed, before.close({ readings: "wait" })]))
       .then(() => removeOldStates(this.#options.directory, present.state))
       .catch((error: unknown) => this.#fail(error));
   }
 
-  /** Waits for the writes under way, closes LMDB and releases the directory. */
+  /** Waits for the writes in flight, closes LMDB and releases the directory. */
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;
@@ -341,7 +340,7 @@ export class LmdbStorage {
     const grown = bytes > this.#fileBytes;
     this.#fileBytes = bytes;
     if (!grown || bytes <= this.#options.pinnedFileBytesMax) return;
-    // An iteration that is interrupted between two portions ends, too.
+    // This also ends an iteration that is paused between two pages.
     this.#environment.endReadings();
     const open = [...this.#sources].filter((source) => !source.closed);
     if (open.length === 0) return;
@@ -349,7 +348,7 @@ export class LmdbStorage {
     this.#options.onEvent({ kind: "snapshotsGivenUp", snapshots: open.length, fileBytes: bytes });
   }
 
-  /** `before` is what was lost as of the write before. */
+  /** `before` is the lost log as of the previous write. */
   #tellEndOf(before: HardState["lostLog"]): void {
     if (before !== null && this.hardState.lostLog === null) this.#options.onEvent({ kind: "quarantineEnded", lostLog: before });
   }

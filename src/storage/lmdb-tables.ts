@@ -38,9 +38,9 @@ export class LmdbTables implements TableReader {
   }
 
   /**
-   * Reads every row. Throws CorruptRecord at the first whose checksum is wrong, which covers its key, or when some are missing. To be called
-   * before others read: a row whose key has changed is never found by a read of its own key, so this node would say that there is no such
-   * thing, and apply entries to another state than the others.
+   * Reads every row. Throws CorruptRecord if rows are missing or a checksum, which covers the key, is wrong. Call it before any
+   * other read: a row whose key is corrupt is never found under its real key, so this node would report it as absent and diverge
+   * from the others.
    */
   checkAll(): void {
     const { tables, pin } = this.#environment;
@@ -52,7 +52,7 @@ export class LmdbTables implements TableReader {
           verifyChecksum(value, table, key);
           rows += 1;
         }
-        // lmdb's types do not say what its statistics hold.
+        // lmdb's types do not describe its statistics.
         const { entryCount } = tables[table].getStats() as { readonly entryCount: number };
         if (rows !== entryCount) throw new CorruptRecord(table, "end", `found ${rows} rows, expected ${entryCount}`);
       } catch (error) {
@@ -90,8 +90,8 @@ export class LmdbTables implements TableReader {
       while (true) {
         if (reading.ended) throw new Error(`an iteration over ${table} exceeded its time limit`);
         const { rows, complete } = this.#portion({ environment, reading, table, bounds, rowsLeft });
-        // No cursor is open while the caller handles the rows, and after the last portion nothing is held, so a caller may leave at any
-        // time.
+        // No cursor is open while the caller handles the rows, and nothing is pinned after the last page, so a caller may stop at
+        // any time.
         if (complete) reading.end();
         for (const [key, sealed] of rows) yield [key, this.#readRow(table, key, sealed)];
         const last = rows.at(-1);

@@ -19,7 +19,7 @@ import {
 import type { Cipher } from "../security/encryption/keyring.ts";
 import { CorruptRecord } from "./errors.ts";
 
-/** Who a state belongs to. */
+/** The owner and format of a state. */
 export type Identity = { readonly formatVersion: number; readonly clusterId: string; readonly nodeId: string };
 
 /**
@@ -40,14 +40,14 @@ const slabBytesMin = 64 * 1024;
 const decoder = new TextDecoder();
 
 /**
- * Seals the records of one write side by side in a few large buffers: LMDB asks for the address of every buffer once,
- * and reads them in place until the write is done, so a sealer is used for one write only.
+ * Encodes and checksums the records of one write into a few large buffers. LMDB takes each buffer's address once and reads it in
+ * place until the write completes, so use an encoder for one write only.
  */
 export class RecordEncoder {
   readonly #cipher: Cipher | undefined;
   #slab: Buffer = Buffer.alloc(0);
   #used = 0;
-  /** Bytes sealed so far. */
+  /** Bytes encoded so far. */
   bytes = 0;
 
   /** Without `cipher` nothing is encrypted. */
@@ -55,7 +55,7 @@ export class RecordEncoder {
     this.#cipher = cipher;
   }
 
-  /** `table` and `key` are the record's place, which goes into the checksum. */
+  /** The checksum covers `table` and `key`. */
   seal(record: unknown, table: string, key: number | string): Uint8Array {
     return this.sealEncoded(encodeRecord(record), table, key);
   }
@@ -114,11 +114,11 @@ export function encodedIn(bytes: Uint8Array, table: string, key: number | string
   if (cipher === undefined) return body;
   const plain = cipher.decrypt(body, `${table}/${key}`);
   if (!plain.ok) throw new CorruptRecord(table, key, "it does not decrypt");
-  // Not as a Buffer, or the bytes in the record would be decoded as Buffers, unlike those of a plain folder.
+  // Not a Buffer, or the record's bytes would be decoded as Buffers, unlike those of an unencrypted directory.
   return new Uint8Array(plain.value.buffer, plain.value.byteOffset, plain.value.byteLength);
 }
 
-/** The sealed record in `bytes`, not decoded and in the same memory; throws CorruptRecord when the checksum is wrong. */
+/** Returns the encoded record as a view of `bytes`. Throws CorruptRecord if the checksum is wrong. */
 export function verifyChecksum(bytes: Uint8Array, table: string, key: number | string): Uint8Array {
   // Not `byteLength`, which for LMDB's reused buffer is the capacity; `length` is the size of what was read last.
   const size = bytes.length;
@@ -131,8 +131,8 @@ export function verifyChecksum(bytes: Uint8Array, table: string, key: number | s
 }
 
 /**
- * The start value of a record's checksum. A row of a table does not contain its key, so the checksum covers it. The number of a chunk is
- * checked by whoever receives it.
+ * The seed of a record's checksum. A table row does not contain its key, so the checksum covers it. The receiver of a chunk
+ * checks its number.
  */
 function keyChecksum(table: string, key: number | string): number {
   return typeof key === "number" ? 0 : crc32(`${table}/${key}`);
@@ -203,7 +203,7 @@ function nodeId(value: unknown): NodeId {
 /** One chunk of a snapshot: the head describes it, then come rows, and the last chunk has their number. */
 export type SnapshotChunk =
   | { readonly kind: "head"; readonly formatVersion: number; readonly clusterId: string; readonly meta: SnapshotMeta }
-  /** Each row's record is sealed and not encrypted: every folder has keys of its own. */
+  /** Each record has a checksum but is not encrypted, because every data directory has its own keys. */
   | { readonly kind: "rows"; readonly table: string; readonly rows: readonly (readonly [key: string, sealed: Uint8Array])[] }
   | { readonly kind: "end"; readonly rows: number };
 

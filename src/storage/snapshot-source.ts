@@ -11,13 +11,12 @@ import { asCorruptRecord } from "./errors.ts";
 import { encodedIn, RecordEncoder, type SnapshotChunk } from "./records.ts";
 import type { TablesFormat } from "./rows.ts";
 
-/** Where a chunk starts: at the row after `after` of a table; before the head, and after the last table, no row is. */
+/** Where a chunk starts: at the head, at the row after `after` in a table, or after the last table. */
 type ReadPosition =
   | { readonly kind: "head" }
   | { readonly kind: "rows"; readonly table: number; readonly after: string; readonly rows: number }
   | { readonly kind: "end"; readonly rows: number };
 
-/** What is read, and how it is cut into chunks. */
 export type SnapshotSourceOptions = {
   readonly clusterId: string;
   /** The newest format that a row may have. */
@@ -40,7 +39,7 @@ export class SnapshotSource {
   #closed = false;
   #givenUpBecause: string | undefined;
 
-  /** Pins the present state of `environment` until `close`; meanwhile pages that it uses are not given to new data. */
+  /** Pins the current state of `environment` until `close`. Its pages cannot be reused meanwhile. */
   constructor(environment: Environment, options: SnapshotSourceOptions) {
     this.meta = options.meta;
     this.#options = options;
@@ -51,8 +50,8 @@ export class SnapshotSource {
   }
 
   /**
-   * Chunk `sequence`, from 0, as bytes to be handed to a SnapshotSink; null after the last. Read in order, or again.
-   * Throws an Error when the snapshot was given up, and CorruptRecord rather than pass on a row that is not what was written.
+   * Returns chunk `sequence` (from 0) for a SnapshotSink, or null after the last. Read chunks in order, or reread them. Throws an
+   * Error if the snapshot was aborted, and CorruptRecord rather than send a corrupt row.
    */
   read(sequence: number): Uint8Array | null {
     if (this.#givenUpBecause !== undefined) throw new Error(`the snapshot transfer was aborted: ${this.#givenUpBecause}`);
@@ -116,7 +115,7 @@ export class SnapshotSource {
     };
   }
 
-  /** The first place at or after the given one where there is something to read. */
+  /** The first position at or after `start` where there is something to read. */
   #placeFrom(start: { readonly table: number; readonly after: string; readonly rows: number }): ReadPosition {
     let { table, after } = start;
     for (; table < tableNames.length; table++) {

@@ -12,8 +12,8 @@ const bytesPerIteration = 1024 * 1024;
 const rowsPerList = 16;
 
 /**
- * Encodes the rows of a transaction, a portion in each event-loop iteration. The counters among them decide the storage format. Without
- * counters it is format 9, which every cluster version reads.
+ * Encodes the rows of a transaction, a slice in each event-loop iteration. The counters among them decide the storage format.
+ * Without counters it is format 9, which every cluster version reads.
  */
 export async function planTableWrites(environment: Environment, writes: readonly TableWrite[]): Promise<PlannedWrite<TableName>> {
   const plan = environment.plan();

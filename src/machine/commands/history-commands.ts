@@ -26,7 +26,7 @@ export const historyCommands: Definitions<"historyCompact" | "historyPin"> = {
   },
 };
 
-/** Notes up to where compaction is to go; this entry and the next ones do the work. */
+/** Records the compaction target. This entry and the following ones do the work. */
 function historyCompact(draft: Draft, { revision }: BodyOf<"historyCompact">): OutcomeOf<"historyCompact"> {
   const { meta } = draft;
   if (revision > meta.revision) return err({ kind: "futureRevision", revision: meta.revision });
@@ -35,7 +35,7 @@ function historyCompact(draft: Draft, { revision }: BodyOf<"historyCompact">): O
   return ok({ revision });
 }
 
-/** Replaces the pin of a member, and drops those whose time is up. */
+/** Replaces a member's pin, and drops the expired ones. */
 function historyPin({ meta }: Draft, { member, revision }: BodyOf<"historyPin">): OutcomeOf<"historyPin"> {
   const others = (meta.pins ?? []).filter((pin) => pin.member !== member && pin.deadlineMs > meta.clusterTimeMs);
   meta.pins = [...others, { member, revision, deadlineMs: toClusterTimeMs(meta.clusterTimeMs + pinMs) }];

@@ -16,12 +16,12 @@ import type { TableReader } from "../state/tables.ts";
 import { type ConfigRecord, type Revision, toRevision, valueBytesOf } from "../types.ts";
 import { configAt } from "./reads.ts";
 
-/** How far to read at most; the batch that takes the bytes of values to `bytesMax` or past it is the last. */
+/** Limits on a read. The batch that reaches `bytesMax` bytes of values is the last. */
 export type ChangeLimits = {
   readonly after: Revision;
   readonly batchesMax: number;
   readonly bytesMax: number;
-  /** Other changes are left out, and their values not read; default: none is. */
+  /** Other changes are omitted and their values are not read. Default: all changes. */
   readonly wants?: (change: StoredChange) => boolean;
 };
 
@@ -49,10 +49,10 @@ export function readOldestChanges(tables: TableReader, wants: (change: StoredCha
   return { ...record, changes: record.changes.filter(wants).map((change) => restore(tables, change, record.revision)) };
 }
 
-/** Revisions that `keysChangedSince` looks at; beyond it, it costs less to look at all keys again. */
+/** Revisions that `keysChangedSince` scans at most. Beyond that, rechecking all keys is cheaper. */
 const lookedAtMax = 1_024;
 
-/** The keys that were put or deleted from the revision after `after` up to `newest`; undefined when that is too far back to tell. */
+/** The keys that were put or deleted after `after`, up to `newest`. Undefined if that reaches too far back. */
 export function keysChangedSince(
   tables: TableReader,
   after: Revision,
@@ -65,7 +65,7 @@ export function keysChangedSince(
   return keys;
 }
 
-/** What is kept of each revision from the one after `after` up to `newest`; each row is read once. */
+/** Yields the stored record of each revision after `after`, up to `newest`. Each row is read once. */
 function* recordsAfter(tables: TableReader, after: Revision, newest: Revision): Generator<ChangeRecord, void> {
   let last = after;
   while (last < newest) {

@@ -149,7 +149,7 @@ function dropRows(draft: Draft, { revision: endRevision, wallTimeMs, changes }: 
   return copied;
 }
 
-/** Tells whether the put that ended a version moved its key onto a lease. Any later move would have left a row before it. */
+/** Whether the put that ended a version moved its key onto a lease. Any later move would have left a row before it. */
 function leasedAt({ tables, meta }: Draft, { key, record, endRevision }: Ended): "leased" | undefined {
   if (record.leaseId !== null) return undefined;
   const later = firstRowAfter(tables, key, endRevision, meta) ?? tables.get("config", key);

@@ -15,7 +15,7 @@ type EndedVersion = { readonly record: ConfigRecord; readonly endRevision: Revis
 
 type Window = Pick<MetaRecord, "revision" | "compactRevision">;
 
-/** Values may be a MiB each, and a portion may be read as a whole. */
+/** Values may be 1 MiB each, and a page may be read as a whole. */
 const pageRows = 16;
 
 /** The retained versions of a key that ended at `before` or earlier, or all of them, the newest first. */

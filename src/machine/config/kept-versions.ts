@@ -96,7 +96,7 @@ function isKept(draft: Draft, { key, record, endRevision }: Ended, { newer, ageM
 export function evictKept(draft: Draft): number | undefined {
   const { tables, meta } = draft;
   if (!meta.kept) return undefined;
-  // Keys take turns to lose their oldest version.
+  // Eviction is round-robin: each key in order loses its oldest version.
   const ranges = meta.evictedKey === undefined ? [keptRows] : [historyFrom(keptArea, meta.evictedKey, true), keptRows];
   for (const range of ranges) {
     for (const [row, record] of tables.range("history", { ...range, limit: 1 })) {

@@ -24,7 +24,7 @@ export function* prefixChanges(
   { scopes, after, ...search }: Search & { readonly scopes: readonly Scope[]; readonly after: ChangesCursor | null },
 ): Generator<Candidate<KeyEvent>, void> {
   const { since } = search;
-  // The place comes from a client's cursor.
+  // The position comes from a client's cursor.
   const isSelected = (key: string) => scopes.some((one) => ("exact" in one ? one.exact === key : key.startsWith(one.prefix)));
   if (after !== null && after.revision !== null && isSelected(after.key))
     yield* olderChanges(tables, after, configAt(tables, after.key, after.revision), search);
@@ -80,7 +80,7 @@ function passed(key: string): Candidate<KeyEvent> {
   return { place: key, rowsAhead: 1, read: () => null };
 }
 
-/** The place of a candidate. */
+/** Parses a candidate's cursor. */
 export function parseChangesCursor(place: string): ChangesCursor {
   const [key = "", revision] = place.split(separator);
   return { key, revision: revision === undefined ? null : toRevision(Number(revision)) };

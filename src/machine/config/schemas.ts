@@ -3,7 +3,7 @@ import type { Draft } from "../state/draft.ts";
 import type { Revision } from "../types.ts";
 import { schemasSinceVersion } from "../versions.ts";
 
-/** To be called with each key whose value changes. Before the cluster version that brought schemas, such keys are like any others. */
+/** Call it for each key whose value changes. Before `schemasSinceVersion`, schema keys are ordinary keys. */
 export function noteSchema({ meta }: Draft, key: string, revision: Revision): void {
   if (key.startsWith(schemaRoot) && meta.clusterVersion >= schemasSinceVersion) meta.schemasRevision = revision;
 }

@@ -24,7 +24,7 @@ export function packReplaced({ tables, meta }: Draft, key: string, record: Confi
   // A policy sets an upper limit too, and a chunk may stay for any time.
   if (retentionPolicyOf(meta.policies, key) !== undefined) return false;
   const row = versionsKey(endRevision);
-  // The disk is not asked for a chunk that cannot exist yet.
+  // Avoids a disk read for a chunk that cannot exist yet.
   const isBegun = (meta.packedRevision ?? -1) >= endRevision - (endRevision % numbersPerRow);
   const chunk = isBegun ? tables.get("versions", row) : undefined;
   if (chunk !== undefined && chunk.length >= chunkBytesMax) return false;

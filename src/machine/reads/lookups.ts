@@ -18,8 +18,8 @@ import type { TableReader } from "../state/tables.ts";
 import type { LeaseId } from "../types.ts";
 
 /**
- * The earliest time at which an entry has something to do by itself, such as to end a lease or a wait. With `until`, only if it is
- * not after it; then deadlines that renewals have moved, but whose old rows are still on disk, need not be walked over.
+ * The earliest time at which an entry has timed work, such as expiring a lease or a wait. With `until`, later times are ignored,
+ * which avoids scanning the stale rows of deadlines that renewals have moved.
  */
 export function nextDeadline(tables: TableReader, until?: ClusterTimeMs): ClusterTimeMs | undefined {
   const meta = readMeta(tables);
@@ -27,7 +27,7 @@ export function nextDeadline(tables: TableReader, until?: ClusterTimeMs): Cluste
   return other === undefined || other > (ending ?? until ?? other) ? ending : other;
 }
 
-/** When a rollout goes on, or a compaction that was asked for. */
+/** When a rollout or a requested compaction next needs an entry. */
 function nextConfigWork(meta: MetaRecord): ClusterTimeMs | undefined {
   const { clusterTimeMs, rollouts = [] } = meta;
   let next = isCompactionPending(meta) ? clusterTimeMs : undefined;
@@ -36,7 +36,7 @@ function nextConfigWork(meta: MetaRecord): ClusterTimeMs | undefined {
 }
 
 function nextEnding(tables: TableReader, meta: MetaRecord, until: ClusterTimeMs | undefined): ClusterTimeMs | undefined {
-  // A node without work asks in each tick.
+  // An idle node calls this on every tick.
   if (!hasDeadlines(meta)) return undefined;
   const { dueFrom } = meta;
   const below = until === undefined ? {} : { below: deadlinesAfter(until) };
@@ -45,7 +45,7 @@ function nextEnding(tables: TableReader, meta: MetaRecord, until: ClusterTimeMs 
   return undefined;
 }
 
-/** Whether something is due at the last applied time and was not ended: another entry should go on with it. */
+/** Whether something was due at the last applied time and has not ended yet, so that another entry is needed. */
 export function hasBacklog(tables: TableReader): boolean {
   return nextDeadline(tables, readMeta(tables).clusterTimeMs) !== undefined;
 }
@@ -58,7 +58,7 @@ export function leaseLeftMs(tables: TableReader, leaseId: LeaseId, holds: readon
   return lease !== undefined && areHeld ? remainingMs(lease, clusterTimeMs) : 0;
 }
 
-/** Whether a command names a lease, a hold or a wait that is there, and that a caller with these rights may use. */
+/** Whether a command names an existing lease, hold or wait that a caller with these permissions may use. */
 export function namesUsable(tables: TableReader, command: HolderCommand, rights: Permissions): boolean {
   const { clusterTimeMs } = readMeta(tables);
   const isUsable = (leaseId: LeaseId): boolean => {

@@ -33,12 +33,12 @@ import { type Moment, viewFence, viewLease, viewLock } from "./views.ts";
 
 type QueryOf<Kind extends Query["kind"]> = Extract<Query, { readonly kind: Kind }>;
 
-/** Who asks, and when: Unix time, and the real time since the last entry of the state. */
+/** The caller, the Unix time, and the real time since the state's last entry. */
 export type QueryContext = { readonly caller: Caller; readonly wallTimeMs: number; readonly elapsedMs: number };
 
 /**
- * The answer of this state to the caller, and what it cost. Refused is what the caller may not read, and revisions that are compacted, or
- * not reached yet. Leases have run on since the last entry, so what remains of them is less.
+ * Runs a query and returns its result and cost. It fails if the caller lacks permission, or if the revision is compacted or in
+ * the future. The remaining time of leases is reduced by the time since the last entry.
  */
 export function runQuery<Kind extends Query["kind"]>(
   tables: TableReader,
@@ -48,7 +48,7 @@ export function runQuery<Kind extends Query["kind"]>(
   const cost = new ReadMeter(tables);
   const rights = authorize(tables, extended(asked, { required: queryPermissions(query) }));
   if (!rights.ok) return { result: rights, cost };
-  // Each case below answers its own kind; tsc cannot carry that through the switch.
+  // Each case returns the result of its own kind, but tsc cannot track that through the switch.
   const result = dispatchQuery(cost, query as Query, extended(asked, { rights: rights.value })) as Result<
     QueryResults[Kind],
     QueryError
@@ -62,7 +62,7 @@ function dispatchQuery(
   { rights, caller, wallTimeMs, elapsedMs }: QueryContext & { readonly rights: Permissions },
 ): Result<QueryResults[Query["kind"]], QueryError> {
   const applied = readMeta(tables);
-  // What has ended is decided by the log's time alone; what is left of the rest has run on since.
+  // Only the log's time decides what has expired. The remaining time shown also counts the real time since.
   const moment = {
     appliedMs: applied.clusterTimeMs,
     shownMs: toClusterTimeMs(applied.clusterTimeMs + Math.floor(elapsedMs)),
@@ -135,7 +135,7 @@ function dispatchQuery(
   }
 }
 
-/** The bounds of a page whose items are small. */
+/** The limits of a page whose items are small. */
 function smallPage(cost: ReadMeter, { limit }: { readonly limit: number }, { revision }: MetaRecord) {
   return { limit, bytesMax: pageBytesMax, cost, revision };
 }
@@ -211,7 +211,7 @@ function queryConfigList(
   return isComplete ? ok(page) : compacted(meta);
 }
 
-/** The place of a version is its modRevision. One whose lease is due is not shown before the revision that ends it. */
+/** A version's cursor is its modRevision. A version whose lease is due is hidden until the revision that ends it. */
 function* pastVersions(
   tables: TableReader,
   { key, before }: QueryOf<"configHistory">,
@@ -226,8 +226,8 @@ function* pastVersions(
 }
 
 /**
- * Whether the key counts as deleted because its lease is due. That holds only for the present: at a revision the key exists
- * until the revision that deletes it.
+ * Whether the key counts as deleted because its lease is due. This applies only to current reads: at a given revision the key
+ * exists until the revision that deletes it.
  */
 function hangsOnDue(tables: TableReader, record: ConfigRecord, meta: MetaRecord): boolean {
   return record.leaseId !== null && liveLease(tables, record.leaseId, meta.clusterTimeMs) === undefined;
@@ -239,7 +239,7 @@ function checkRevision(revision: Revision, meta: MetaRecord): QueryError | undef
   return undefined;
 }
 
-/** The place of a lease that is not shown may end a page: an id is the number of a revision, and says no more. */
+/** A hidden lease may be a page's cursor. That reveals nothing, because a lease id is only a revision number. */
 function* leaseViews(
   tables: TableReader,
   query: QueryOf<"leaseList">,
@@ -251,7 +251,7 @@ function* leaseViews(
     const isShown =
       !isDue(record, moment.appliedMs) && maySeeLease(rights, record) && (query.owner ?? record.owner) === record.owner;
     const read = () => (isShown ? viewLease(tables, { leaseId, record, rights }, moment) : null);
-    // Besides what is attached to it: its own hold or wait, and the beginning of the rest.
+    // Besides its attachments: one row for its own hold or wait, and one to start the range read.
     yield { place: leaseId, rowsAhead: 2 + record.holdingCount, read };
   }
 }

@@ -6,7 +6,7 @@ import { detached } from "../texts.ts";
 import { valueBytesOf } from "../types.ts";
 import type { KeyRange, TableName, TableReader, Tables } from "./tables.ts";
 
-/** Bytes, roughly, of the records that are remembered in each of two generations. */
+/** The approximate bytes of records in each of the two generations. */
 const generationBytesMax = 16 * 1024 * 1024;
 /** What a record takes beside its key, its value and its comment; and so does each holder of a lock. */
 const recordBytes = 256;
@@ -29,7 +29,7 @@ type KeptName = (typeof keptNames)[number];
 /** `null` says that there is no such row. */
 type Generation = { readonly [Name in KeptName]: Map<string, Tables[Name] | null> };
 
-/** A reader of `base` that remembers. `base` must change only by what `written` is told of. */
+/** A caching reader. Every change of `base` must be reported to `written`. */
 export class CachedTables implements TableReader {
   readonly #base: TableReader;
   #young = emptyGeneration();
@@ -54,7 +54,7 @@ export class CachedTables implements TableReader {
     return this.#base.range(table, range);
   }
 
-  /** These rows are on disk now; `record` undefined says that one is deleted. */
+  /** Reports rows that are now on disk. An undefined `record` is a deletion. */
   written(table: TableName, rows: Iterable<{ readonly key: string; readonly record: unknown }>): void {
     // Few chunks are ever read, and they would displace the current keys.
     if (table === "versions")
@@ -62,7 +62,7 @@ export class CachedTables implements TableReader {
     else if (isKept(table)) for (const { key, record } of rows) this.#keep(table, key, (record ?? null) as Kept);
   }
 
-  /** Another state took the place of the present one. */
+  /** Call it when another state has replaced the current one. */
   forget(): void {
     this.#young = emptyGeneration();
     this.#youngBytes = 0;

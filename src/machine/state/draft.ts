@@ -26,16 +26,16 @@ export type Draft = {
   readonly tables: CountedTables;
   readonly meta: MetaDraft;
   wallTimeMs: number;
-  /** Of whoever asks for the command that runs; everything is allowed to what ends by itself. */
+  /** The permissions of the current command's caller. Expiry has all permissions. */
   rights: Permissions;
-  /** Who asked for the last command, and from where. */
+  /** The caller and origin of the last command. */
   asked: Pick<Command, "caller" | "origin">;
   /**
    * The work done so far, roughly in rows written. It limits a step, and it decides where a batch stops, so changing how it is
    * counted requires a new cluster version. It must stay a multiple of 1/4096, so that sums are exact.
    */
   work: number;
-  /** Of the entry that is being applied. */
+  /** The changes of the entry that is being applied. */
   batches: ChangeBatch[];
   transaction: Transaction | undefined;
 };
@@ -74,7 +74,7 @@ export function addChange(transaction: Transaction, change: PlainChange): void {
   transaction.stored.push(change);
 }
 
-/** Adds a put to the transaction; the change log stores only the place of its value. */
+/** Adds a put to the transaction. The change log stores only a reference to its value. */
 export function addPut(
   transaction: Transaction,
   put: { readonly key: string; readonly record: ConfigRecord; readonly superseded: Superseded | null },
@@ -109,7 +109,7 @@ const appender = new ChunkAppender();
 
 function appendChanges({ tables }: Draft, record: ChangeRecord): void {
   const key = changesKey(record.revision);
-  // No row is there before the first revision of it, and the disk need not be asked.
+  // The row does not exist before its first revision, so no disk read is needed.
   const before = record.revision % numbersPerRow === 0 ? undefined : tables.get("changes", key);
   const growth = changeRecordBytes(record);
   tables.replace("changes", key, { record: appender.append(before, packChange(record, growth)), growth });

@@ -11,7 +11,7 @@ import type { KeyRange } from "./tables.ts";
 
 /** The only row of `meta`. */
 export const metaKey = "state";
-/** `members`: the present membership. */
+/** `members`: the current membership. */
 export const membersKey = "current";
 /** `members`: the membership before the first entry. It sorts after `membersKey`, which readers of a damaged store then find first. */
 export const genesisKey = "genesis";
@@ -182,7 +182,7 @@ export function deadlinesAfter(now: ClusterTimeMs): string {
   return fixed(now + 1);
 }
 
-/** Where a record of the trail stands: `number` counts all records from 1, and `place` those of its ring. */
+/** The position of an audit record: `number` counts all records from 1, and `place` those of its ring. */
 export type AuditPosition = { readonly number: number; readonly place: number };
 
 /** `audit`: by ring, then by number. */
@@ -199,15 +199,15 @@ export function auditRange(ring: AuditRing, after = 0, before: number | null = n
   const own = ring + separator;
   return { from: own + fixed(after + 1), below: before === null ? ring + afterSeparator : own + fixed(before) };
 }
-/** `audit`: who asked for a change of members last. It is in no ring. */
+/** `audit`: the caller that last requested a membership change. It is in no ring. */
 export const askedKey = "asked";
 
-/** `requests` and `requestOrder`: the row that has the request with this place in the order of use, with its neighbours. */
+/** `requests` and `requestOrder`: the row that holds the request at this position in the order of use, with its neighbours. */
 export function requestsKey(order: number): string {
   return requestsName(order - (order % numbersPerRow));
 }
 
-/** The smallest key above `key`, to go on after it. */
+/** The smallest key above `key`, for continuing a scan. */
 export function keyAfter(key: string): string {
   return `${key}\u0000`;
 }

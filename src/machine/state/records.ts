@@ -11,7 +11,7 @@ import type { ConfigRecord, Revision } from "../types.ts";
 export type MetaRecord = {
   readonly appliedIndex: LogIndex;
   readonly appliedTerm: Term;
-  /** Of the last applied entry. */
+  /** The time of the last applied entry. */
   readonly clusterTimeMs: ClusterTimeMs;
   readonly revision: Revision;
   /** The oldest state that can be read, and the last change that cannot; 0 when nothing was compacted. */
@@ -38,7 +38,7 @@ export type MetaRecord = {
   readonly storeId: string;
   /** Commands up to this version may be proposed. */
   readonly clusterVersion: number;
-  /** The last entry that changed who may do what: whatever goes on for long, as a watch, is looked at again after it. */
+  /** The last entry that changed permissions. Long-running operations, such as watches, are authorized again after it. */
   readonly identityIndex: LogIndex;
   /** When a schema changed last; absent while there never was one. */
   readonly schemasRevision?: Revision;
@@ -46,15 +46,15 @@ export type MetaRecord = {
   readonly policies?: readonly PolicyRecord[];
   /** How far the kept versions were reviewed; null when there are none, absent while there never were. */
   readonly kept?: KeptCursor | null;
-  /** Of tokens that too few voters have approved: the last one of each member. Absent while there never was one. */
+  /** Each member's last approval of a token that still lacks a majority. Absent while there never was one. */
   readonly recoveryApprovals?: readonly RecoveryApproval[];
   /** Locks that are delayed; absent while there never was one. */
   readonly delayCount?: number;
-  /** One for each key whose present version has a rollout; absent while there never was one. */
+  /** One for each key whose current version has a rollout. Absent while there never was one. */
   readonly rollouts?: readonly RunningRollout[];
   /** The last one of each member; absent while there never was one. */
   readonly pins?: readonly HistoryPin[];
-  /** Up to where somebody asked for compaction; absent while nobody has. */
+  /** The target of the last requested compaction, if any. */
   readonly compactTo?: Revision;
   /**
    * The changes of the last revision that a requested compaction stopped at, without the versions that they replaced. etcd's clients can
@@ -101,7 +101,7 @@ export type Ending = Expiry & {
 /** A row of `history`. */
 export type HistoryRecord = ConfigRecord & { readonly ending?: Ending };
 
-/** When a rollout has to be looked at: null while it waits for a decision. One that `failed` is due, and is aborted. */
+/** When a rollout is next due, or null while it waits for an operator. One that `failed` is due, and is aborted. */
 export type RunningRollout = {
   readonly key: string;
   readonly healthKey: string | null;
@@ -112,14 +112,14 @@ export type RunningRollout = {
 /** Until `deadlineMs`, the changes after `revision` are needed by a watcher of `member`. */
 export type HistoryPin = { readonly member: NodeId; readonly revision: Revision; readonly deadlineMs: ClusterTimeMs };
 
-/** The row that was looked at last, null before the first one, and how many versions of its key were found, the newest first. */
+/** The last row reviewed (null before the first), and how many versions of its key were found, newest first. */
 export type KeptCursor = { readonly row: string | null; readonly found: number };
 
 /** The size of the version that a change ended, so that it can be dropped without being read. */
 export type Superseded = {
-  /** Of the value in it. */
+  /** The bytes of its value. */
   readonly valueBytes: number;
-  /** Of its row in `history`, by `usage.ts`; 0 if it is in a chunk. */
+  /** The bytes of its row in `history`, as `usage.ts` counts them, or 0 if it is in a chunk. */
   readonly rowBytes: number;
 };
 
@@ -144,7 +144,7 @@ export type ChangeRecord = {
 
 /** What is known of a node; the row's key is its id, which is never used again. */
 export type NodeRecord = {
-  /** Names its data folder: the first one published under an id keeps it. */
+  /** Identifies its data directory. The first one published under a node id keeps that id. */
   readonly instanceId: string;
   /** The newest cluster version that it supports; 0 while it has not said so, or is no member any more. */
   readonly version: number;
@@ -152,18 +152,18 @@ export type NodeRecord = {
   readonly stateBytesMax: number;
 };
 
-/** What a named request was answered. */
+/** The outcome of a request with an idempotency key. */
 export type RequestRecord = {
   readonly id: string;
   readonly fingerprint: string;
-  /** Who asked; absent when identity was off, and before cluster version 5. */
+  /** The caller. Absent if authentication was off, and before cluster version 5. */
   readonly principal?: string;
-  /** Of a queued acquire: replaced once, when the wait ends. */
+  /** For a queued acquire it is replaced once, when the wait ends. */
   readonly outcome: Outcome;
-  /** Of the first use, or of the end of its wait. */
+  /** The time of the first use, or of the end of its wait. */
   readonly clusterTimeMs: ClusterTimeMs;
   /** The entry of the first use, or of the end of its wait. */
   readonly index: LogIndex;
-  /** Its place among all requests: the order of use, where the end of a wait counts as another use. */
+  /** Its position in the order of use, where the end of a wait counts as another use. */
   readonly order: number;
 };

@@ -21,8 +21,8 @@ type Request = NonNullable<Command["request"]>;
 const principalEnd = "\u0002";
 
 /**
- * The request of the present command as it is remembered: under its id, unless another principal has used that first. Then the name of its
- * own principal comes before the id.
+ * The current command's request as it is remembered: under its id, prefixed by its principal's name if another principal has used
+ * that id first.
  */
 export function ownRequest(draft: Draft, request: Request): Request {
   const principal = draft.asked.caller?.name;
@@ -35,8 +35,8 @@ export function ownRequest(draft: Draft, request: Request): Request {
 }
 
 /**
- * What the request was answered before, requestMismatch under another body, requestForgotten when it may have been answered
- * before and forgotten since its sender began, or undefined when it is to be carried out.
+ * Returns the request's earlier outcome, or undefined if it must be executed. Fails with `requestMismatch` if the body differs,
+ * and with `requestForgotten` if it may have been executed and forgotten since the client's first attempt.
  */
 export function recallRequest(draft: Draft, request: Request, kind: CommandBody["kind"]): Outcome | undefined {
   const record = rememberedRequest(draft.tables, request.id);
@@ -76,12 +76,12 @@ function mayBeForgotten({ meta }: Draft, { since }: Request): boolean {
   return since.storeId !== meta.storeId || since.index < meta.requestForgottenIndex;
 }
 
-/** Remembers the outcome, also a refusal: the same request must not succeed later. */
+/** Remembers the outcome, even an error: the same request must not succeed later. */
 export function rememberRequest(draft: Draft, request: Request, outcome: Outcome): void {
   append(draft, { id: request.id, fingerprint: request.fingerprint, outcome }, draft.asked.caller?.name);
 }
 
-/** Replaces "queued" by how the wait ended. Its time in memory starts again, for the client may ask only now. */
+/** Replaces "queued" by the outcome of the wait. Its retention restarts, because the client may retry only now. */
 export function amendRequest(
   draft: Draft,
   amendment: { readonly requestId: string | null; readonly ticket: Ticket; readonly outcome: Outcome },
@@ -95,7 +95,7 @@ export function amendRequest(
   append(draft, { ...record, outcome }, record.principal);
 }
 
-/** Forgets the oldest requests that are past the bounds, a few at a time. */
+/** Forgets the oldest requests that exceed the limits, a few at a time. */
 export function forgetRequests(draft: Draft): void {
   const { tables, meta } = draft;
   for (let work = 0; work < forgottenPerEntryMax && meta.requestFirst < meta.requestNext; work++) {
@@ -130,13 +130,13 @@ function append(
   meta.requestNext += 1;
   const { id, fingerprint, outcome } = request;
   const { clusterTimeMs, appliedIndex: index } = meta;
-  // Field by field: each named request comes by here, on every node.
+  // Built field by field, because this runs on every node for every request with an id.
   const record: RequestRecord =
     principal === undefined
       ? { id, fingerprint, outcome, clusterTimeMs, index, order }
       : { id, fingerprint, principal, outcome, clusterTimeMs, index, order };
   const key = requestsKey(order);
-  // No row is there before the first request of it, and the disk need not be asked.
+  // The row does not exist before its first request, so no disk read is needed.
   const before = order % numbersPerRow === 0 ? undefined : tables.get("requests", key);
   tables.replace("requests", key, { record: appender.append(before, packRequest(record)), growth: requestShareBytes });
   tables.requestIds.add(id, order, meta.requestFirst);

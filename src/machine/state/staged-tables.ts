@@ -29,7 +29,7 @@ type StagedRow<Name extends TableName> = {
 };
 /** Rows that are kept for open views: some 20 MB, and with 5,000 changes of locks and leases a second enough for seconds. */
 export const pastRowsMaxDefault = 50_000;
-/** Deletions that a first portion of staged rows makes room for. */
+/** Deletions that the first page of staged rows allows for. */
 const stagedSlack = 2;
 type Layer = { readonly [Name in TableName]: OrderedMap<StagedRow<Name>> };
 
@@ -60,7 +60,7 @@ export class StagedTables implements TableWriter {
       const { rows } = this.#stagedRows(table, range);
       return rows.length === 0 ? this.#base.range(table, range) : laidOver(rows, this.#base.range(table, range), range);
     }
-    // The head of a long queue is asked for far more often than all of it, so staged rows are taken in growing portions.
+    // The head of a long queue is read far more often than all of it, so staged rows are read in growing pages.
     for (let portion = limit + stagedSlack; ; portion *= 4) {
       const { rows, horizon } = this.#stagedRows(table, { ...range, limit: portion });
       if (rows.length === 0) return this.#base.range(table, range);
@@ -95,7 +95,7 @@ export class StagedTables implements TableWriter {
     this.#stage(table, { key, record: undefined, isNew: false });
   }
 
-  /** Whether there is something to seal. */
+  /** Whether `seal` would return any writes. */
   get dirty(): boolean {
     return this.#accumulatedRows > 0;
   }
@@ -110,12 +110,12 @@ export class StagedTables implements TableWriter {
     return this.#accumulatedBytes;
   }
 
-  /** Whether a sealed layer waits for the disk. */
+  /** Whether a frozen layer is being written. */
   get writing(): boolean {
     return this.#inFlight !== undefined;
   }
 
-  /** Makes what accumulated the layer that is being written, and returns it: the last write of each key. One such layer at a time. */
+  /** Freezes the accumulating layer and returns the last write of each key. Only one layer may be frozen at a time. */
   seal(): readonly TableWrite[] {
     assert(this.#inFlight === undefined, "sealed while a layer is in flight");
     const layer = this.#accumulating;

@@ -96,7 +96,7 @@ export interface RequestIndex {
 export interface TableWriter extends TableReader {
   readonly requestIds: RequestIndex;
   put<Name extends TableName>(table: Name, key: string, record: Tables[Name]): void;
-  /** As `put`, of a key that has no row. If the row is deleted again soon, the disk never hears of it. */
+  /** `put` for a key that has no row. If the row is deleted again soon, it never reaches the disk. */
   insert<Name extends TableName>(table: Name, key: string, record: Tables[Name]): void;
   delete(table: TableName, key: string): void;
 }

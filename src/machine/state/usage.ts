@@ -32,9 +32,9 @@ const share = {
   grant: 64,
   token: 192,
   audit: 192,
-  /** That a holder was asked to let go. */
+  /** A request to release a lock. */
   asked: 96,
-  /** With room for the comment of the version that ends it. */
+  /** Includes space for the comment of the version that ends it. */
   rollout: 192,
   step: 32,
 } as const;
@@ -42,7 +42,7 @@ const share = {
 /** Bytes of the lease id in the key of a `holdings` row. */
 const holdingKeyBytes = 18;
 
-/** A remembered request with its place in the order. Most take half of it; few outcomes name an owner. */
+/** A remembered request with its position in the order. Most take half of this, because few outcomes name an owner. */
 export const requestShareBytes = 512;
 
 /** Tables whose rows are counted. The others are bounded by what they belong to: deadlines, the order of requests, members. */
@@ -109,7 +109,7 @@ type Usage = { usedBytes: number; pastBytes: number };
 
 /** The tables under apply: passes everything on, and keeps `usedBytes` and `pastBytes` of the counters. */
 export class CountedTables implements TableWriter {
-  /** Rows that were read in ranges without a limit, such as all tokens: they are work of the turn. */
+  /** Rows read in unlimited ranges, such as all tokens. They count toward the step's work. */
   walkedRows = 0;
   readonly #tables: TableWriter;
   readonly #meta: Usage;
@@ -160,8 +160,8 @@ export class CountedTables implements TableWriter {
   }
 
   /**
-   * Puts or deletes a row whose caller knows by how many bytes its weight changes: the row before it is not read, and not weighed. That is
-   * for rows that are known to be new, or that hold many things of which one comes or goes.
+   * Puts or deletes a row whose change in size the caller knows, without reading or measuring the previous row. Use it for rows
+   * that are known to be new, and for rows of many records of which one is added or removed.
    */
   replace<Name extends TableName>(
     table: Name,
@@ -193,7 +193,7 @@ export function putGrowth(key: string, version: Version): number {
   return versionBytes(key, version) + pageBytes + share.changes + share.change + name + share.holding + name + holdingKeyBytes;
 }
 
-/** Bytes that a lease, a hold or a place in a queue adds at most, also while it changes from one to the other. */
+/** The most bytes that a lease, a hold or a queue position adds, including while it changes from one to another. */
 export function holdGrowth(held: {
   readonly name: string;
   readonly owner: string | null;
@@ -207,7 +207,7 @@ export function holdGrowth(held: {
 
 type Asked = Pick<ReleaseAsked, "name" | "by" | "reason">;
 
-/** Bytes that it adds at most when so many holders are asked to let go. */
+/** The most bytes that a release request to this many holders adds. */
 export function askGrowth(holders: number, asked: Asked): number {
   return share.changes + pageBytes + holders * (share.change + 2 * askedBytes(asked));
 }
