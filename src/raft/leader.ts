@@ -42,9 +42,11 @@ export function followMembership(raft: Raft, leader: LeaderState): void {
 
 /** Drops the Progress of nodes that are no longer members. */
 export function forgetRemoved(raft: Raft, leader: LeaderState): void {
-  const members = new Set(membersOf(membershipOf(raft)));
+  const members = membersOf(membershipOf(raft));
+  // Every member has a Progress, so equal counts mean that there is none to drop.
+  if (leader.progress.size === members.length) return;
   for (const id of leader.progress.keys()) {
-    if (!members.has(id)) leader.progress.delete(id);
+    if (!members.includes(id)) leader.progress.delete(id);
   }
 }
 

@@ -5,6 +5,7 @@
 
 import { Buffer } from "node:buffer";
 import type { Agent, ClientRequest, IncomingMessage } from "node:http";
+import type { Socket } from "node:net";
 import { messageOf } from "../base/error-message.ts";
 import { type ResponseGuard, UnexpectedResponse } from "../flow/net/response-guard.ts";
 import type { NodeId } from "../raft/types.ts";
@@ -314,8 +315,8 @@ export class OutgoingStream {
     const frames = this.#outbox;
     const bytes = this.#outboxBytes;
     this.#clearOutbox();
-    const request = attempt?.request;
-    if (!attempt || !request || frames.length === 0) return;
+    const socket = attempt?.request?.socket;
+    if (!attempt || !socket || frames.length === 0) return;
     this.#sentFrames += frames.length;
     this.#sentBytes += bytes;
     attempt.inFlightFrames += frames.length;
@@ -324,15 +325,7 @@ export class OutgoingStream {
       attempt.inFlightFrames -= frames.length;
       attempt.inFlightBytes -= bytes;
     };
-    if (bytes <= concatBytesMax) {
-      request.write(Buffer.concat(frames, bytes), onWritten);
-      return;
-    }
-    request.cork();
-    frames.forEach((frame, position) => {
-      request.write(frame, position === frames.length - 1 ? onWritten : undefined);
-    });
-    request.uncork();
+    writeChunk(socket, frames, bytes, onWritten);
   }
 
   #clearOutbox(): void {
@@ -366,6 +359,21 @@ export class OutgoingStream {
     this.#backoffMs = Math.min(2 * this.#backoffMs, this.#backoffMsMax);
     this.#state = { kind: "waiting", timer: setTimeout(() => this.#connect(), delayMs) };
   }
+}
+
+const endOfChunk = Buffer.from("\r\n");
+
+/** Writes one chunk of the request body (RFC 9112 section 7.1). `request.write` would make four stream writes of it. */
+function writeChunk(socket: Socket, frames: readonly Buffer[], bytes: number, onWritten: () => void): void {
+  const size = Buffer.from(`${bytes.toString(16)}\r\n`, "latin1");
+  if (bytes <= concatBytesMax) {
+    socket.write(Buffer.concat([size, ...frames, endOfChunk]), onWritten);
+    return;
+  }
+  socket.cork();
+  for (const part of [size, ...frames]) socket.write(part);
+  socket.write(endOfChunk, onWritten);
+  socket.uncork();
 }
 
 const idleAttempt = {

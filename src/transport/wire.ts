@@ -222,7 +222,7 @@ function takeBody(reader: ByteReader, { kind, header }: { readonly kind: Kind; r
       return { kind, from, to, term, prevLogIndex, prevLogTerm, leaderCommit, entries: takeEntries(reader, place) };
     }
     case "appendEntriesAccepted":
-      return { kind, ...header, matchIndex: takeIndex(reader) };
+      return { kind, from: header.from, to: header.to, term: header.term, matchIndex: takeIndex(reader) };
     case "appendEntriesRejected": {
       const where = { prevLogIndex: takeIndex(reader), hintIndex: takeIndex(reader), hintTerm: takeTerm(reader) };
       return { kind, ...header, ...where, quarantined: takeFlag(reader) };

@@ -1,7 +1,6 @@
 /** The Raft log and the node's vote on disk: segment files with one record per write. */
 
 import { assert } from "../../base/assert.ts";
-import { extended } from "../../base/extended.ts";
 import {
   type Entry,
   type HardState,
@@ -63,7 +62,11 @@ export async function createLog(
 }
 
 /** What a log holds, and its files. */
-type OpenLog = Omit<Replayed, "last"> & { readonly files: SegmentFiles };
+type OpenLog = Pick<Replayed, "held" | "bytes"> & {
+  readonly files: SegmentFiles;
+  hardState: HardState;
+  end: Replayed["end"];
+};
 
 /** What a write made durable, and where the next one goes. */
 export type Written = LogChange & Pick<Replayed, "hardState" | "end">;
@@ -132,32 +135,31 @@ export class SegmentedLog implements LogReader {
     const first = entries[0];
     const prevLogTerm = first === undefined ? undefined : held.term(toLogIndex(first.index - 1));
     const record = { hardState, lastIndex: entries.at(-1)?.index ?? held.lastIndex, base: compactTo, entries };
-    const place = { sector: end.sector, previous: end.previous, prevLogTerm: prevLogTerm ?? toTerm(0) };
     let segment = files.get(end.segment);
-    let encoded = encodeRecord(record, extended(place, { seed: segment.seed }), this.#options.cipher);
+    let place = { seed: segment.seed, sector: end.sector, previous: end.previous, prevLogTerm: prevLogTerm ?? toTerm(0) };
+    let encoded = encodeRecord(record, place, this.#options.cipher);
     if (encoded.bytes.byteLength > (segment.sectors - end.sector) * sectorBytes) {
       // A segment's first record holds everything needed to replay without older segments.
       const complete = { ...record, base: compactTo ?? held.base };
       segment = await files.next(sectorsFor(complete));
-      place.sector = firstSector;
-      encoded = encodeRecord(complete, { ...place, seed: segment.seed }, this.#options.cipher);
+      place = { ...place, seed: segment.seed, sector: firstSector };
+      encoded = encodeRecord(complete, place, this.#options.cipher);
     }
     const beganMs = performance.now();
     await segment.write(encoded.bytes, place.sector);
     this.#diskMs += performance.now() - beganMs;
-    const next = { segment: segment.number, sector: place.sector + encoded.bytes.byteLength / sectorBytes };
-    if (next.sector > segment.sectors / 2) files.prepareNext();
-    return extended(
-      { hardState, entries, base: compactTo, place: { segment: segment.number, sector: place.sector } },
-      { end: extended(next, { previous: encoded.checksum }) },
-    );
+    const sector = place.sector + encoded.bytes.byteLength / sectorBytes;
+    if (sector > segment.sectors / 2) files.prepareNext();
+    const next = { segment: segment.number, sector, previous: encoded.checksum };
+    return { hardState, entries, base: compactTo, place: { segment: segment.number, sector: place.sector }, end: next };
   }
 
   /** Reads see `written` from now on. */
   completed(written: Written): void {
     const { held, files } = this.#open;
     held.written(written);
-    this.#open = { ...this.#open, hardState: written.hardState, end: written.end };
+    this.#open.hardState = written.hardState;
+    this.#open.end = written.end;
     if (written.base !== undefined) files.removeBefore(held.oldestSegment ?? written.end.segment);
   }
 
