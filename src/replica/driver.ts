@@ -272,12 +272,15 @@ export class Driver<Applied extends EntryResult = EntryResult> {
     const effects = this.#raft.step(inputs, disk.log);
     this.#sends.forget(inputs);
     for (const effect of effects) this.#execute(effect);
-    if (!hasApplied) this.#applyChunk();
-    if (mayApplyRemoval) this.#updatePeers();
+    // Send and write before applying, so that the peers and the disk work while this node applies.
+    this.#ports.network.flush?.();
     if (compactTo !== undefined) this.#writer.compact(compactTo);
     // Discard a received snapshot that the core did not accept.
     if (!this.#isInstalling && inputs.some(({ kind }) => kind === "snapshotReceived")) this.#ports.snapshots.settle(false);
     this.#writer.write();
+    // Apply can make a checkpoint due.
+    if (!hasApplied && this.#applyChunk()) this.#writer.write();
+    if (mayApplyRemoval) this.#updatePeers();
     const canApplyMore = this.#raft.status.commitIndex > this.#appliedIndex && !this.#isApplyPaused;
     if (canApplyMore || this.#machine.buffer.ready || this.#proposals.isReady(this.#raft.status)) this.scheduleStep();
   }

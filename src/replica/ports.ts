@@ -51,6 +51,8 @@ export interface Snapshots {
 export interface Network {
   /** Never blocks. A message that cannot be sent is dropped and reported as `peerUnreachable`. */
   send(message: Message): void;
+  /** Writes now what `send` would otherwise collect until the current call has returned. */
+  flush?(): void;
   /** Sets the nodes to stay connected to. Called at startup and after each membership change. */
   setPeers(peers: ReadonlyMap<NodeId, MemberAddress>): void;
 }

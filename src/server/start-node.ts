@@ -180,6 +180,7 @@ async function openNode(config: Config, host: KeyedHost): Promise<OpenNode> {
   // The transport is opened last, so that incoming messages find everything else in place. Nothing sends before `service.start`.
   const network: Network & SnapshotChannel = {
     send: (message) => transport.send(message),
+    flush: () => transport.flush(),
     setPeers: (peers) => transport.setPeers(peers),
     sendChunk: (...chunk) => transport.sendChunk(...chunk),
   };

@@ -136,14 +136,19 @@ export class OutgoingStream {
   send(frame: Buffer, delay: SendDelay = "none"): boolean {
     const attempt = this.#openAttempt();
     if (attempt === null || !this.#fits(frame, attempt)) return this.drop();
-    if (delay === "short") this.#delayTimer ??= setTimeout(() => this.#flush(), shortDelayMs);
+    if (delay === "short") this.#delayTimer ??= setTimeout(() => this.#write(), shortDelayMs);
     if (delay === "none" && !this.#flushComing) {
       this.#flushComing = true;
-      process.nextTick(() => this.#flush());
+      process.nextTick(() => this.flush());
     }
     this.#outbox.push(frame);
     this.#outboxBytes += frame.byteLength;
     return true;
+  }
+
+  /** Writes the queued frames now, unless all of them are delayed. */
+  flush(): void {
+    if (this.#flushComing) this.#write();
   }
 
   /** Call once per keepalive interval. */
@@ -159,7 +164,7 @@ export class OutgoingStream {
     } else if (attempt.open) {
       if (attempt.ticks >= intervalsPerTimeout) this.#backoffMs = backoffMsMin;
       attempt.guard?.allow(intervalBytesMax);
-      this.#flush();
+      this.#write();
       if (this.#sentFrames === this.#sentFramesAtTick) attempt.request?.write(pingFrame);
       this.#sentFramesAtTick = this.#sentFrames;
     }
@@ -195,7 +200,7 @@ export class OutgoingStream {
     const attempt = this.#openAttempt();
     const request = attempt?.request;
     if (!attempt || !request) return this.destroy();
-    this.#flush();
+    this.#write();
     this.#state = { kind: "closed" };
     await new Promise<void>((resolve) => {
       const timer = setTimeout(() => endAttempt(attempt), lingerMs);
@@ -309,7 +314,7 @@ export class OutgoingStream {
     if (problem !== undefined) onRefusedForGood(problem.code, problem.detail);
   }
 
-  #flush(): void {
+  #write(): void {
     this.#flushComing = false;
     const attempt = this.#openAttempt();
     const frames = this.#outbox;

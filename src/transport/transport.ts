@@ -197,6 +197,10 @@ export class HttpTransport implements AsyncDisposable {
     if (stream === undefined || !this.#sendTo(stream, message)) this.#reportUnreachable(message.to);
   }
 
+  flush(): void {
+    for (const stream of this.#outgoing.values()) stream.flush();
+  }
+
   /** Sends one snapshot chunk. Rejects if the peer has not responded within `timeoutMs`, although the chunk may have arrived. */
   async sendChunk(to: NodeId, header: ChunkHeader, chunk: Uint8Array, timeoutMs: number): Promise<ChunkResponse> {
     const peerUrl = this.#outgoing.get(to)?.peerUrl;

@@ -42,6 +42,7 @@ export class Machine {
   diskStands = false;
   /** While set, the node is partitioned and gets no ticks. */
   away = false;
+  onFlush = () => {};
   turns = 0;
   nowMs = 0;
   #writes: (() => void)[] = [];
@@ -67,6 +68,7 @@ export class Machine {
     });
     const network: Network = {
       send: (message) => this.away || line.send(message),
+      flush: () => this.onFlush(),
       setPeers: (peers) => line.setPeers(peers),
     };
     const clock = { monotonicMs: () => this.nowMs, wallTimeMs: () => 0 };
@@ -135,7 +137,11 @@ export class Machine {
       turn();
       return true;
     }
-    if (this.diskStands) return false;
+    return !this.diskStands && this.completeWrite();
+  }
+
+  /** Returns false if no write is in flight. */
+  completeWrite(): boolean {
     const write = this.#writes.shift();
     write?.();
     return write !== undefined;

@@ -56,6 +56,17 @@ describe("under load", () => {
     expect(a.unreachable).toEqual([]);
   });
 
+  test("flush writes the queued messages before it returns", async () => {
+    const [a, b] = [await open("n1"), await open("n2")];
+    await connect(a, "n2", b.address.peerUrl);
+    for (const round of [0, 1]) a.transport.send(numbered("n1", "n2", round));
+    expect(a.transport.stats().get(n2)?.sentFrames).toBe(0);
+    a.transport.flush();
+    expect(a.transport.stats().get(n2)?.sentFrames).toBe(2);
+    await until(() => b.received.length === 2);
+    expect(rounds(b.received)).toEqual([0, 1]);
+  });
+
   test("small messages stay in order around large ones", async () => {
     const [a, b] = [await open("n1"), await open("n2")];
     await connect(a, "n2", b.address.peerUrl);
