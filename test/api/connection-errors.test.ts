@@ -166,6 +166,12 @@ test("unused HTTP methods are rejected by the router", async () => {
   expect([tunnel.status, tunnel.body]).toMatchObject([405, { code: "method_not_allowed" }]);
 });
 
+test("a put with neither Content-Length nor Transfer-Encoding stores an empty value", async () => {
+  const head = `/v1/config/bodyless?raw=true HTTP/1.1\r\nHost: ${host()}\r\n`;
+  const answers = await exchange(`PUT ${head.replace("?raw=true", "")}\r\nGET ${head}Connection: close\r\n\r\n`);
+  expect(answers).toMatchObject([{ status: 201 }, { status: 200, text: "" }]);
+});
+
 test.each(["h2c", "TLS/1.2", "websocket"])(
   "an offer to upgrade to %s is ignored, and the connection stays usable",
   async (to) => {
