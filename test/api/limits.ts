@@ -1,10 +1,7 @@
-/**
- * This file holds the bounds that an API has in tests: those of a node whose options are all as they come.
- */
 import { type ApiLimits, defaultApiLimits } from "../../api/limits/defaults.ts";
 import { options } from "../../src/config/options.ts";
 
-/** To be spread over where a test needs another bound. */
+/** The API limits of a node with default options. Spread it to override a limit. */
 export const testLimits: ApiLimits = {
   ...defaultApiLimits,
   addressConnectionsPercent: options.addressConnectionsPercent.default,

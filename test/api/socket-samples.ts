@@ -1,15 +1,13 @@
-/**
- * This file has a sample of every message that a client may send over Socket.IO, and ways to send one that the client of Socket.IO does not offer.
- */
+/** A sample of every Socket.IO message that a client may send, and ways to send one that Socket.IO's client does not offer. */
 import { Manager } from "socket.io-client";
 import { document } from "../../openapi/generated/document.ts";
 import type { TestApi } from "./harness.ts";
 
-/** A message of the document, with a payload that satisfies it. */
+/** A message from the OpenAPI spec, with a valid payload. */
 export type SocketSample = {
   readonly event: string;
   readonly payload: object;
-  /** As `x-permission`: that of the message, or where its targets are checked one by one, what those of the sample take. */
+  /** The message's `x-permission`, or, if its targets are authorized one by one, what the sample's targets require. */
   readonly permission: string;
   readonly isAcknowledged: boolean;
 };
@@ -28,7 +26,7 @@ const samples: Readonly<Record<string, { readonly payload: object; readonly targ
 type Described = { readonly "x-permission"?: string; readonly ack?: object };
 const { clientToServer } = document["x-socket-io"] as unknown as { readonly clientToServer: Record<string, Described> };
 
-/** All messages of the document. One without a permission, or without a sample, fails whatever imports this. */
+/** All messages in the spec. Importing this throws if one lacks a permission or a sample. */
 export const socketSamples: readonly SocketSample[] = Object.entries(clientToServer).map(([event, described]) => {
   const [permission, sample] = [described["x-permission"], samples[event]];
   if (permission === undefined) throw new Error(`the message ${event} has no x-permission`);
@@ -38,7 +36,10 @@ export const socketSamples: readonly SocketSample[] = Object.entries(clientToSer
   return { event, payload, permission: permission === "authenticated" ? targetsTake : permission, isAcknowledged };
 });
 
-/** Shows `token`, sends the message whatever the answer is, and settles with all packets that came until the node closed the connection or a second one came. */
+/**
+ * Presents `token` and sends the message regardless of the response. Resolves with all packets received until the node closed the
+ * connection or a second packet arrived.
+ */
 export function sendAfterHandshake(
   api: TestApi,
   token: string | null,

@@ -1,6 +1,4 @@
-/**
- * This file tests that answers which no client reads cost a node a bounded amount of memory, and other clients nothing but some waiting.
- */
+/** Unread responses must cost a node a bounded amount of memory, and other clients only some waiting. */
 import { connect, type Socket } from "node:net";
 import { afterEach, expect, test } from "vitest";
 import { bytesKept } from "../kept-memory.ts";
@@ -39,7 +37,7 @@ async function gauge(name: string): Promise<number> {
   return Number(new RegExp(`^${name} (\\S+)$`, "m").exec(text)?.[1]);
 }
 
-/** Asks for the page until it gets it; settles with its length. */
+/** Requests the page until it succeeds, and resolves with its length. */
 async function listOnce(): Promise<number> {
   for (;;) {
     const { status, body, text } = await send(api, "GET", "/v1/config?prefix=big/");
@@ -54,7 +52,7 @@ test("thirty clients that pipeline lists and read nothing take a bounded amount 
   const before = bytesKept();
   const term = api.service.status().term;
   for (let i = 0; i < 30; i += 1) deaf(list().repeat(64));
-  // Until there is no room for one more.
+  // Wait until no further response fits.
   while ((await gauge("keyhold_answers_unsent_bytes")) < responses.sendingBytesMax - pageBytes) await delay(20);
   let most = 0;
   const seen = new Set<number>();
@@ -72,15 +70,15 @@ test("thirty clients that pipeline lists and read nothing take a bounded amount 
   expect(await page).toBeGreaterThan(pageBytes);
   expect([...seen].sort()).toEqual([200, 404]);
   expect(most).toBeGreaterThan(0);
-  // One answer may take it past the bound.
+  // One response may exceed the limit.
   expect(most).toBeLessThanOrEqual(responses.sendingBytesMax + pageBytes + 2_000);
   expect(await gauge("keyhold_answers_cut")).toBeGreaterThan(0);
   expect(api.service.status().term).toBe(term);
-  // The kernel's buffers are not in it.
+  // This excludes the kernel's buffers.
   expect(bytesKept() - before).toBeLessThan(100 * MIB);
 }, 60_000);
 
-test("a pipelined request is not even begun before the answer to the first one was read", async () => {
+test("a pipelined request does not start before the first response has been read", async () => {
   await startWithPage();
   let reads = 0;
   const read = api.service.read.bind(api.service);
@@ -91,7 +89,7 @@ test("a pipelined request is not even begun before the answer to the first one w
   const socket = deaf(list().repeat(64));
   await soon(() => reads > 0);
   await delay(500);
-  // What the kernel takes of answers is none of this process's memory: it may be some MB of them.
+  // The kernel may buffer several MB of responses, which are not this process's memory.
   const unread = reads;
   expect(unread).toBeLessThanOrEqual(16);
   expect(await gauge("keyhold_answers_unsent_bytes")).toBeLessThanOrEqual(pageBytes + 2_000);
@@ -102,11 +100,11 @@ test("a pipelined request is not even begun before the answer to the first one w
   socket.resume();
   while (bytes < 64 * pageBytes) await delay(10);
   expect(reads).toBe(64);
-  // An answer has more than `pageBytes`, so the end of the last one may still be on its way.
+  // A response is larger than `pageBytes`, so the end of the last one may still be in flight.
   await expect.poll(() => gauge("keyhold_answers_unsent_bytes")).toBe(0);
 }, 60_000);
 
-test("a client that reads nothing of an answer for too long is cut off, and named in the log; one that reads slowly is not", async () => {
+test("a client that reads nothing of a response for too long is disconnected and logged; a slow reader is not", async () => {
   await startWithPage({ slowReaderMs: 1_500 });
   const silent = deaf(list().repeat(64));
   const slow = deaf(list());

@@ -1,7 +1,4 @@
-/**
- * This file is a client of the watch gateway for tests: Socket.IO's own client, which remembers all it hears. Every
- * message is held against the document when it comes.
- */
+/** A watch gateway client for tests. It records every message, and validates each against the OpenAPI spec. */
 import { io, type Socket } from "socket.io-client";
 import { document } from "../../openapi/generated/document.ts";
 import { checkSchema } from "./contract-recorder.ts";
@@ -43,7 +40,7 @@ export class WatchClient {
     return client;
   }
 
-  /** Sends with a callback and settles with what it is called with, which is as documented. */
+  /** Sends a message, and resolves with its acknowledgement after validating that against the spec. */
   async ask(event: string, message: unknown): Promise<Record<string, unknown>> {
     const answer = (await this.socket.timeout(10_000).emitWithAck(event, message)) as Record<string, unknown>;
     checkSchema(schemaOf(protocol.clientToServer[event]?.ack), answer);
@@ -66,7 +63,7 @@ export class WatchClient {
     return this.of("watch:events", watchId).flatMap((message) => message["batches"] as never);
   }
 
-  /** Settles once `condition` holds; looks again at every message. */
+  /** Resolves once `condition` holds. It is checked after every message. */
   async until(condition: () => boolean): Promise<void> {
     while (!condition()) await new Promise<void>((resolve) => this.#wake.push(resolve));
   }

@@ -1,6 +1,4 @@
-/**
- * This file is the set-up of the tests of the watch gateway: one API for a whole test file, and clients that are closed after each test.
- */
+/** One API for a whole test file of the watch gateway, with clients that are closed after each test. */
 import { afterAll, afterEach, beforeAll, expect } from "vitest";
 import { sendRaw, startApi, type TestApi } from "./harness.ts";
 import { WatchClient } from "./watch-client.ts";
@@ -9,7 +7,7 @@ import { WatchClient } from "./watch-client.ts";
 export type WatchFixture = {
   /** Running while tests run. */
   readonly api: TestApi;
-  /** A client that is connected and was greeted; of the file's own API unless another one is given. */
+  /** A connected client that has received the greeting. By default it uses the file's own API. */
   client(of?: TestApi): Promise<WatchClient>;
   /** Closes `client` after the test, which fails if a message to it was not as documented. */
   keep(client: WatchClient): WatchClient;
@@ -55,7 +53,7 @@ export function useWatchApi(): WatchFixture {
 /** The targets of a watch on all keys under `prefix`. */
 export const configUnder = (prefix: string) => [{ kind: "config", prefix }];
 
-/** Repeats `attempt` until its answer is `ok`. */
+/** Retries `attempt` until its response is `ok`. */
 export async function untilOk(attempt: () => Promise<Record<string, unknown>>): Promise<void> {
   while ((await attempt())["ok"] !== true);
 }

@@ -1,7 +1,4 @@
-/**
- * This file is a data folder for the tests of starts: a line of runs that goes on with each start and can be copied, as `IDENTITY`
- * holds it.
- */
+/** A simulated data directory: an incarnation history, as in IDENTITY, that grows with each start and can be copied. */
 
 import type { NodeId } from "../../src/raft/types.ts";
 import {
@@ -15,7 +12,7 @@ import type { PeerIncarnation } from "../../src/transport/incarnation.ts";
 
 let runs = 0;
 
-/** One folder of `nodeId` and its line of runs. */
+/** One data directory of `nodeId`. */
 export class LineOfRuns {
   line: IncarnationHistory;
   readonly #nodeId: NodeId;
@@ -25,19 +22,19 @@ export class LineOfRuns {
     this.line = line;
   }
 
-  /** What the next run says of itself; it is in the line before it says so. */
+  /** Starts the next incarnation and returns its claim, which is first recorded in the history. */
   start(): PeerIncarnation {
     runs += 1;
     this.line = withIncarnation(this.line, `run${runs}`);
     return { nodeId: this.#nodeId, instanceId: "folder", ...currentIncarnation(this.line) };
   }
 
-  /** The present run hears that it was let in. */
+  /** The current incarnation learns that a peer accepted it. */
   met(): void {
     this.line = withPeerContact(this.line);
   }
 
-  /** As many runs as that, all of which were let in. The claim of the last one. */
+  /** Starts this many incarnations, all accepted, and returns the claim of the last. */
   startAndMeet(times: number): PeerIncarnation {
     let claim = this.start();
     this.met();

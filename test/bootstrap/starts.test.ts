@@ -1,6 +1,6 @@
 /**
- * This file tests by which runs a data folder is told from copies of itself, and that no schedule lets two of them speak at once, nor an
- * older one after a later one.
+ * Incarnations distinguish a data directory from its copies. No schedule may let two of them send Raft messages at once, or an
+ * older one after a newer one.
  */
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
@@ -24,26 +24,26 @@ function told(register: IncarnationRegister, claim: PeerIncarnation, situation =
   return `${verdict.code} ${verdict.forGood ? "for good" : "for now"}`;
 }
 
-describe("a run", () => {
-  test("of the folder that goes on from the known one is admitted, and remembered", () => {
+describe("an incarnation", () => {
+  test("that descends from the known one is accepted and recorded", () => {
     const folder = new LineOfRuns(n2);
     const register = registerOf(folder.startAndMeet(3));
     const next = folder.start();
     expect(told(register, next)).toBe(`remembered ${next.runId}`);
   });
 
-  test("that is known is admitted", () => {
+  test("that is known is accepted", () => {
     const known = new LineOfRuns(n2).startAndMeet(2);
     expect(told(registerOf(known), known)).toBe("admitted");
   });
 
-  test("of another folder is refused for good", () => {
+  test("of another data directory is rejected permanently", () => {
     const folder = new LineOfRuns(n2);
     const register = registerOf(folder.startAndMeet(1));
     expect(told(register, { ...folder.start(), instanceId: "another" })).toBe("instance_mismatch for good");
   });
 
-  test("before the known one is refused for good", () => {
+  test("older than the known one is rejected permanently", () => {
     const folder = new LineOfRuns(n2);
     const earlier = folder.startAndMeet(2);
     expect(told(registerOf(folder.startAndMeet(1)), earlier)).toBe("start_outdated for good");
@@ -57,7 +57,7 @@ describe("a run", () => {
     for (let start = 0; start < 60; start += 1) expect(told(register, copy.start())).toBe("start_outdated for good");
   });
 
-  test("of another branch is refused for good, also where its number is higher", () => {
+  test("of another branch is rejected permanently, even with a higher number", () => {
     const folder = new LineOfRuns(n2);
     folder.startAndMeet(2);
     const copy = folder.copy();
@@ -66,10 +66,10 @@ describe("a run", () => {
     expect(told(register, copy.startAndMeet(historyLengthMax - 5))).toBe("start_duplicate for good");
   });
 
-  test("is admitted after runs that were let in and never heard of it, and after many that nobody let in", () => {
+  test("is accepted after incarnations that never learned of their acceptance, and after many that no peer accepted", () => {
     const folder = new LineOfRuns(n2);
     folder.startAndMeet(2);
-    // It was let in, and ended before it had written that down.
+    // It was accepted, but exited before recording that.
     const unheard = folder.start();
     for (let start = 1; start < historyLengthMax - 3; start += 1) folder.start();
     expect(told(registerOf(unheard), folder.start())).toMatch("remembered");
@@ -78,7 +78,7 @@ describe("a run", () => {
     for (let start = 0; start < 500; start += 1) expect(told(register, met.start())).toMatch("remembered");
   });
 
-  test("is admitted whichever earlier run a peer remembers, however many of them crashed before they learned that they were accepted", () => {
+  test("is accepted whichever earlier incarnation a peer remembers, however many crashed before they learned that they were accepted", () => {
     const property = fc.property(fc.array(fc.nat(9), { minLength: 40, maxLength: 120 }), fc.nat(10), (draws, tenthsMet) => {
       const folder = new LineOfRuns(n2);
       const earlier: IncarnationRegister[] = [];
@@ -92,20 +92,20 @@ describe("a run", () => {
     fc.assert(property, { numRuns: 30 });
   });
 
-  test("is admitted, by its number, by a peer that was away for more runs than the line holds", () => {
+  test("is accepted by its number by a peer that missed more incarnations than the history holds", () => {
     const folder = new LineOfRuns(n2);
     const register = registerOf(folder.startAndMeet(1));
     expect(told(register, folder.startAndMeet(historyLengthMax * 3))).toMatch("remembered");
   });
 
-  test("of an unknown node is admitted and remembered, unless the state knows another folder", () => {
+  test("of an unknown node is accepted and recorded, unless the state knows another data directory", () => {
     const register = new IncarnationRegister(new Map(), { patienceMs: 1000 });
     const claim = new LineOfRuns(n2).start();
     expect(told(register, claim, { ...calm, instanceId: undefined })).toBe(`remembered ${claim.runId}`);
     expect(told(register, claim, { ...calm, instanceId: "another" })).toBe("instance_mismatch for good");
   });
 
-  test("beside a living earlier one waits, and is refused for good when that one lives on", () => {
+  test("waits while an earlier one is alive, and is rejected permanently if that one stays alive", () => {
     const folder = new LineOfRuns(n2);
     const register = registerOf(folder.startAndMeet(1));
     const [r, s] = [folder.start(), folder.start()];
@@ -113,12 +113,12 @@ describe("a run", () => {
     expect(judged(100, r)).toBe("start_contested for now");
     expect(judged(1099, r)).toBe("start_contested for now");
     expect(judged(1100, r)).toBe("start_duplicate for good");
-    // Another process has to wait for itself; and the one before it that died makes room at once.
+    // Another process has its own wait. If the earlier incarnation dies, the wait ends immediately.
     expect(judged(1100, s)).toBe("start_contested for now");
     expect(judged(1200, s, false)).toMatch("remembered");
   });
 
-  test("is judged by the present stream of the earlier one, when that has called anew", () => {
+  test("is checked against the earlier one's current stream after that has reconnected", () => {
     const folder = new LineOfRuns(n2);
     const register = registerOf(folder.startAndMeet(1));
     const copy = folder.start();
@@ -126,7 +126,7 @@ describe("a run", () => {
     expect(verdicts).toEqual([...Array(3).fill("start_contested for now"), "start_duplicate for good"]);
   });
 
-  test("is refused for good however many starts of its folder have ended before they were", () => {
+  test("is rejected permanently, however many starts of its directory exited before their rejection", () => {
     const folder = new LineOfRuns(n2);
     const known = folder.startAndMeet(1);
     const register = registerOf(known);
@@ -137,7 +137,7 @@ describe("a run", () => {
     expect(judged(100, 1100)).toBe("start_duplicate for good");
   });
 
-  test("is refused for good also when several others call in between", () => {
+  test("is rejected permanently even if several others connect in between", () => {
     const folder = new LineOfRuns(n2);
     const register = registerOf(folder.startAndMeet(1));
     const claims = [folder.start(), folder.start(), folder.start()];
@@ -155,7 +155,7 @@ test("the history stays short, and the number rises by one for each 32 restarts 
   expect(withIncarnation(folder.line, "next").runs).toHaveLength(historyLengthMax);
 });
 
-/** Copies of one folder that start, end, and are copied again; peers that judge them and are restarted. */
+/** Copies of one data directory start, stop and are copied again. Peers check them and restart. */
 type Step = {
   readonly kind: "start" | "stop" | "call" | "callUnheard" | "copy" | "restartPeer";
   readonly copy: number;
@@ -166,7 +166,7 @@ const copies = 3;
 const step = (kind: fc.Arbitrary<Step["kind"]>) =>
   fc.record({ kind, copy: fc.integer({ min: 0, max: copies - 1 }), peer: fc.integer({ min: 0, max: 1 }) });
 
-test("no peer hears two runs of one folder at a time, nor one that does not descend from all it heard, whatever is copied", () => {
+test("no peer accepts two incarnations of one directory at once, or one that does not descend from all it has accepted", () => {
   const kinds = fc.constantFrom<Step["kind"]>(
     "start",
     "start",
@@ -187,7 +187,7 @@ test("no peer hears two runs of one folder at a time, nor one that does not desc
   );
 });
 
-test("a folder that runs alone is never refused for good, at whatever moment it ends", () => {
+test("a directory that runs alone is never rejected permanently, whenever it stops", () => {
   const kinds = fc.constantFrom<Step["kind"]>("start", "stop", "call", "callUnheard", "restartPeer");
   fc.assert(
     fc.property(fc.array(step(kinds), { maxLength: 10 * historyLengthMax, size: "max" }), (schedule) => {
@@ -206,7 +206,7 @@ class CopyWorld {
   readonly #copies = Array.from({ length: copies }, () => ({
     folder: new LineOfRuns(n2),
     run: null as PeerIncarnation | null,
-    /** The truth: all runs that this folder had, those of what it was copied from included. */
+    /** The ground truth: all incarnations of this directory, including those from before it was copied. */
     past: [] as readonly string[],
   }));
   readonly #peers: Peer[] = [0, 1].map(() => ({ register: freshRegister(new Map()), heard: null, last: null }));
@@ -223,7 +223,7 @@ class CopyWorld {
       copy.folder = from.folder.copy();
       copy.past = from.past;
     } else if (kind === "restartPeer") {
-      // What it remembers it has on disk; its streams end.
+      // Its records are on disk, and its streams close.
       peer.register = freshRegister(peer.register.known);
       peer.heard = null;
     } else if (copy.run !== null && this.#lets(copy.run, { peer, past: copy.past, heardMs }) && kind === "call")

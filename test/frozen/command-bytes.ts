@@ -1,8 +1,4 @@
-/**
- * This file is the bytes of commands, frozen: by the name of the test, as hex or as text.
- */
-
-/** Bytes of commands in hex, by test. */
+/** The frozen bytes of commands in hex, by test case. */
 export const frozenCommands: Readonly<Record<string, string>> = {
   "configPut 1": "0200066170702fc3bc0a746578742f706c61696e00000000030001ff00",
   "configPut 2": "0200066170702fc3bc0a746578742f706c61696e0107036d6504776879030001ff00",

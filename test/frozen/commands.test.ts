@@ -1,6 +1,6 @@
 /**
- * This file holds the bytes of every kind of command as they stand in logs. Whoever changes them raises the number of
- * their layout, or other versions misread logs without noticing.
+ * Pins the bytes of every kind of command in the log. A change to them must raise the layout number, or other versions would
+ * silently misread logs.
  */
 import { describe, expect, test } from "vitest";
 import { decodeCommand, encodeCommand } from "../../src/codec/command-codec.ts";
@@ -161,7 +161,7 @@ describe("a command has its frozen bytes", () => {
     });
   }
 
-  test("and every fixture is one of these", () => {
+  test("every fixture belongs to one of these commands", () => {
     expect(Object.keys(frozenCommands).sort()).toEqual(cases.map(({ name }) => name).sort());
   });
 });

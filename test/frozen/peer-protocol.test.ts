@@ -1,6 +1,4 @@
-/**
- * This file holds what nodes say to each other, byte for byte: frames of every kind, and the headers before them.
- */
+/** Pins the peer protocol byte for byte: frames of every kind, and the headers before them. */
 import { describe, expect, test } from "vitest";
 import { type Message, type Payload, toClusterTimeMs, toLogIndex, toNodeId, toTerm } from "../../src/raft/types.ts";
 import { accessOf, signResponse } from "../../src/transport/authentication.ts";

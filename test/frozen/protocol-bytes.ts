@@ -1,8 +1,4 @@
-/**
- * This file is the bytes of what nodes say to each other, frozen: by the name of the test, as hex or as text.
- */
-
-/** Bytes of messages and handshakes, by test. */
+/** The frozen bytes of peer messages and handshakes, as hex or text, by test case. */
 export const frozenProtocol: Readonly<Record<string, string>> = {
   preVoteRequest: "0000000aee78f86000026e31026e32090703",
   preVoteResponse: "0000000987eb8d5101026e31026e320901",

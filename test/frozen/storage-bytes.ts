@@ -1,8 +1,4 @@
-/**
- * This file is the bytes of what is on disk, frozen: by the name of the test, as hex or as text.
- */
-
-/** Bytes of records and files, by test. */
+/** The frozen bytes of records and files, as hex or text, by test case. */
 export const frozenStorage: Readonly<Record<string, string>> = {
   "log record of a vote": "1a032f6600000003000000010000000900000000a67b7807f0a204ac02026e32010904",
   "log record of a cut":

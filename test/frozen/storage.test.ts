@@ -1,7 +1,4 @@
-/**
- * This file holds the bytes of what is on disk: records and segments of the log, the rows of the machine, the chunks of
- * a snapshot, and the files beside LMDB.
- */
+/** Pins the bytes on disk: log records and segments, table rows, snapshot chunks, and the files beside LMDB. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
@@ -212,7 +209,7 @@ describe("a packed row of format 10 has its frozen bytes", () => {
     expect(decodeRow(table, Uint8Array.from(bytesOf(frozen)))).toEqual(row);
   });
 
-  test("and so has every word of the dictionary", () => {
+  test("every word of the dictionary has its frozen bytes", () => {
     const packer = new Packer();
     const words = frozenStorage["packed words"].split(" ");
     for (const word of words) packer.value(word);
@@ -259,7 +256,7 @@ describe("a file beside LMDB has its frozen bytes", () => {
       writeIdentity(directory, record);
       const frozen = frozenStorage[`IDENTITY ${kind}`];
       expectFrozen(readFileSync(join(directory, "IDENTITY"), "utf8"), frozen, raiseSealed);
-      // Where it takes part there is a state as well, which this folder lacks.
+      // An established node also has a state, which this directory lacks.
       if (kind === "established") return;
       writeFileSync(join(directory, "IDENTITY"), frozen ?? "");
       expect(readIdentity(directory)).toEqual(record);

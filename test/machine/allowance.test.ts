@@ -27,7 +27,7 @@ function countOf(machine: MachineFixture): object | undefined {
   return max === undefined ? undefined : { max, count };
 }
 
-test("holds, waits and leases of a principal count, and others have as many as before", () => {
+test("a principal's holds, waits and leases count toward its limit, and other principals are unaffected", () => {
   const machine = withTwo();
   machine.do(limit(3));
   expect(by(machine, "bob", make.acquire("n"))).toMatchObject({ ok: true });
@@ -38,7 +38,7 @@ test("holds, waits and leases of a principal count, and others have as many as b
   for (const body of [make.lease(10_000), make.acquire("o"), make.acquire("n", { waitMs: 5_000 })])
     expect(by(machine, "ann", body)).toEqual(full(3));
   expect(by(machine, "bob", make.lease(10_000))).toMatchObject({ ok: true });
-  // What it has it keeps, uses and gives back.
+  // It can still keep, use and release what it has.
   const { leaseId } = own.ok ? own.value : expect.unreachable();
   machine.advance(10);
   expect(by(machine, "ann", make.renew(leaseId))).toMatchObject({ value: { renewals: [{ ttlMs: 10_000 }] } });
@@ -48,7 +48,7 @@ test("holds, waits and leases of a principal count, and others have as many as b
   expect(by(machine, "ann", make.lease(10_000))).toMatchObject({ ok: true });
 });
 
-test("leases that are due make room, also when an entry could not end all of them", () => {
+test("expired leases free capacity, even if one entry could not end all of them", () => {
   const machine = withTwo();
   machine.do(limit(1));
   for (let i = 0; i < 300; i++) machine.do(make.lease(1_000));
@@ -60,7 +60,10 @@ test("leases that are due make room, also when an entry could not end all of the
   expect(countOf(machine)).toEqual({ max: 1, count: 1 });
 });
 
-/** Ann holds `n` under the lease of a wait that has timed out. So much else is due that only the room made for her next lease ends it. */
+/**
+ * Ann holds `n` under the lease of a wait that has timed out. So much else is due that only the extra expiry for her next lease
+ * ends it.
+ */
 function withHoldOnDueWait(terms: { readonly limit?: number; readonly lockDelayMs?: number }): MachineFixture {
   const machine = withTwo();
   machine.do(limit(1));
@@ -72,17 +75,17 @@ function withHoldOnDueWait(terms: { readonly limit?: number; readonly lockDelayM
   return machine.advance(2_000);
 }
 
-test("an acquire sees a lock-delay that began when room was made for its lease", () => {
+test("an acquire sees a lock-delay that began when leases were expired for its own", () => {
   const machine = withHoldOnDueWait({ limit: 2, lockDelayMs: 5_000 });
   expect(by(machine, "ann", make.acquire("n", { limit: 2 }))).toMatchObject({ error: { kind: "lockHeld", delayed: true } });
 });
 
-test("an acquire does not queue for a lock that became free when room was made for its lease", () => {
+test("an acquire does not queue for a lock that became free when leases were expired for its own", () => {
   const machine = withHoldOnDueWait({});
   expect(by(machine, "ann", make.acquire("n", { waitMs: 5_000 }))).toMatchObject({ value: { kind: "granted" } });
 });
 
-test("a limit counts what there was before from its renewal on, keeps its count when it changes, and begins anew after it was lifted", () => {
+test("a limit counts an older lease from its renewal on, keeps its count when it changes, and restarts after it was lifted", () => {
   const machine = withTwo();
   const before = by(machine, "ann", make.lease(10_000));
   const { leaseId } = before.ok ? before.value : expect.unreachable();

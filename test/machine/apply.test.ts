@@ -28,7 +28,7 @@ describe("an initial state", () => {
 });
 
 describe("an entry", () => {
-  test("moves the applied index, term and time on, also when it changes nothing", () => {
+  test("advances the applied index, term and time, even if it changes nothing", () => {
     const fixture = new MachineFixture().advance(70);
     expect(fixture.apply({ kind: "noop" })).toEqual({ outcome: undefined, batches: [] });
     expect(readMeta(fixture.tables)).toMatchObject({ appliedIndex: 1, appliedTerm: 1, clusterTimeMs: 70, revision: 0 });
@@ -99,7 +99,7 @@ describe("a membership entry", () => {
   }
 });
 
-describe("what a member says of itself", () => {
+describe("what a member publishes about itself", () => {
   const [n1, n2] = [toNodeId("n1"), toNodeId("n2")];
   const both = membership({ voters: ["n1"], learners: ["n2"] });
   function begin(): MachineFixture {
@@ -120,14 +120,14 @@ describe("what a member says of itself", () => {
     expect(fixture.revision).toBe(before);
   });
 
-  test("does not take the id of another instance, which is what it is answered", () => {
+  test("does not take the id of another instance, and the result says so", () => {
     const fixture = begin();
     hello(fixture, n2, "folder-2", 1);
     expect(hello(fixture, n2, "wiped", 2)).toEqual({ instanceId: "folder-2", version: 1, stateBytesMax: 1e9 });
     expect(fixture.tables.get("nodes", "n2")).toEqual({ instanceId: "folder-2", version: 1, stateBytesMax: 1e9 });
   });
 
-  test("counts no more when it is removed, but for its folder, and is never taken of somebody who is no member", () => {
+  test("keeps only the instance id after removal, and is never accepted from a non-member", () => {
     const fixture = begin();
     hello(fixture, n2, "folder-2", 1);
     fixture.apply({ kind: "membership", membership: { ...membership({ voters: ["n1"] }), removed: [n2] } });
@@ -136,7 +136,7 @@ describe("what a member says of itself", () => {
     expect([...fixture.tables.range("nodes", {})]).toEqual([["n2", { instanceId: "folder-2", version: 0, stateBytesMax: 0 }]]);
   });
 
-  test("is known of the first members before they say it, and nobody else can say it for them", () => {
+  test("is known for the initial members in advance, and no other instance can publish it for them", () => {
     const fixture = new MachineFixture();
     writeInitialState(fixture.tables, {
       storeId: "s",

@@ -1,6 +1,4 @@
-/**
- * This file tries every way to change a key that takes two principals, against the rule in its plainest form.
- */
+/** Tries every way to change a key that requires two principals, against the plainest form of the rule. */
 import { expect, test } from "vitest";
 import type { CommandBody, Write } from "../../src/machine/command.ts";
 import { deletionType } from "../../src/machine/rule-keys.ts";

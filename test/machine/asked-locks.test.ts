@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { leaseId, MachineFixture, make } from "./machine-fixture.ts";
 
-test("every holder is told with each renewal, and keeps the lock and its time", () => {
+test("every holder is notified with each renewal, and keeps the lock and its TTL", () => {
   const fixture = new MachineFixture();
   fixture.do(make.acquire("a", { limit: 3 }));
   fixture.do(make.acquire("a", { limit: 3 }));
@@ -21,7 +21,7 @@ test("every holder is told with each renewal, and keeps the lock and its time", 
   expect(fixture.run(make.release("a", "l1", 1)).ok).toBe(true);
 });
 
-test("the newest of several counts, and the next holder is not told of what the last one was asked", () => {
+test("the newest request applies, and the next holder does not see a request to the previous one", () => {
   const fixture = new MachineFixture();
   fixture.do(make.acquire("a"));
   fixture.do(make.acquire("a", { waitMs: 5_000 }));
@@ -32,7 +32,7 @@ test("the newest of several counts, and the next holder is not told of what the 
   expect(fixture.do(make.renew("l2")).renewals).toEqual([{ leaseId: leaseId("l2"), ttlMs: 10_000 }]);
 });
 
-test("nobody is told of a lock that is free, or whose hold is over", () => {
+test("a request for a free lock, or for a hold that has ended, notifies no holder", () => {
   const fixture = new MachineFixture();
   const free = { ok: false, error: { kind: "notHolder", fence: null } };
   expect(fixture.run(make.ask("a"))).toEqual(free);

@@ -7,7 +7,7 @@ import { type Membership, toNodeId } from "../../src/raft/types.ts";
 import { MachineFixture, make } from "./machine-fixture.ts";
 import { answer, countState } from "./questions.ts";
 
-// So few that a test can reach the bound.
+// Small enough for a test to reach.
 vi.mock("../../src/machine/limits.ts", async (original) => ({
   ...(await original<typeof import("../../src/machine/limits.ts")>()),
   auditRecordsMax: 70,
@@ -17,7 +17,7 @@ const ann: PrincipalCaller = { kind: "principal", name: "ann", credential: { kin
 const origin = { address: "10.0.0.7", requestId: "q-1" };
 const digest = "x".repeat(43);
 
-/** A machine with a trail; `ann` is an admin, and record 1 to 3 say so. */
+/** A machine with an audit log. `ann` is an admin, as records 1 to 3 show. */
 function machine(): MachineFixture {
   const fixture = new MachineFixture();
   fixture.apply({ kind: "clusterVersion", version: 5 });
@@ -39,7 +39,7 @@ function list(fixture: MachineFixture, asked: Partial<Extract<Query, { readonly 
 const told = (fixture: MachineFixture, asked: Parameters<typeof list>[1] = {}) =>
   list(fixture, asked).items.map(({ number, action, target, about }) => [number, action, target, ...about].join(" "));
 
-test("what a principal did is told with where it came from and when, the newest first", () => {
+test("a principal's actions are listed with their origin and time, newest first", () => {
   const fixture = machine();
   fixture.advance(5);
   run(fixture, { kind: "tokenRevoke", id: "t1" });
@@ -55,7 +55,7 @@ test("what a principal did is told with where it came from and when, the newest 
   ]);
 });
 
-test("each thing that was done has one record, and what was refused, or changed nothing, has none", () => {
+test("each action has one record, and rejected or no-op commands have none", () => {
   const fixture = machine();
   const grants = [{ kind: "config", verbs: ["read"], prefix: "" }] as const;
   run(fixture, { kind: "rolePut", name: "r", grants });
@@ -92,20 +92,20 @@ test("the log records who ends a wait, a hold or a lease of another principal", 
   fixture.do(make.acquire("m"));
   run(fixture, make.revoke("l6"));
   run(fixture, make.revoke("l1"));
-  // What is refused, and what is the caller's own.
+  // Rejected commands, and the caller's own leases.
   run(fixture, make.revoke("l1"));
   fixture.do(make.revoke(fixture.do(make.lease(10_000)).leaseId));
   expect([fixture.revision, told(fixture, { after: 3 }).reverse()]).toEqual([10, records]);
 });
 
-test("a repeated request is told of once", () => {
+test("a retried request is recorded once", () => {
   const fixture = machine();
   fixture.do(make.acquire("n"));
   for (let i = 0; i < 3; i++) fixture.request("r-1", make.breakLock("n"));
   expect(told(fixture)).toEqual(["3 lockBroken n", "2 tokenCreated t1 ann", "1 principalPut ann admin"]);
 });
 
-test("a change of members is told of when it is made, with who asked for it", () => {
+test("a membership change is recorded when it is made, with the caller that requested it", () => {
   const fixture = machine();
   const [n1, n2] = [toNodeId("n1"), toNodeId("n2")];
   const none: Membership = { voters: [n1], votersOutgoing: [], learners: [], learnersNext: [], addresses: {}, removed: [] };
@@ -133,7 +133,7 @@ test("the oldest records go, the numbers stay, and the bytes are counted", () =>
   expect({ used, past }).toEqual(countState(fixture.tables));
 });
 
-test("whoever breaks a lock without end pushes out broken locks, and nothing that an admin did", () => {
+test("endless lock breaks displace only older lock breaks, never administration", () => {
   const fixture = machine();
   run(fixture, { kind: "rolePut", name: "one-lock", grants: [{ kind: "lock", verbs: ["acquire", "break"], exact: "own" }] });
   run(fixture, { kind: "principalPut", name: "eve", roles: ["one-lock"] });
@@ -187,7 +187,7 @@ test("a list comes in pages, from a number on, of one principal and of one kind"
   expect(told(fixture, { principal: "ann" }).length).toBe(68);
 });
 
-test("while some members cannot keep a trail, nobody does", () => {
+test("no node keeps an audit log while some members cannot", () => {
   const fixture = new MachineFixture();
   fixture.do(make.acquire("n"));
   fixture.do(make.breakLock("n"));

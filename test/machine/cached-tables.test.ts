@@ -1,6 +1,4 @@
-/**
- * This file tests that what is remembered of the tables on disk is what is there, whatever was written, forgotten or replaced.
- */
+/** The cache must match the tables on disk, whatever was written, evicted or replaced. */
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { StagedTables } from "../../src/machine/state/staged-tables.ts";
@@ -20,7 +18,7 @@ const step = fc.oneof(
   { weight: 1, arbitrary: fc.record({ kind: fc.constant("replace" as const) }) },
 );
 
-test("a read finds what was written last, or what is in a state that took the place of the present one", () => {
+test("a read finds the last write, or the row of a state that replaced the current one", () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 120 }), (steps) => {
       const base = new MemoryTables();
@@ -49,7 +47,7 @@ test("a read finds what was written last, or what is in a state that took the pl
   );
 });
 
-test("the disk is asked once for a row, also for one that is not there", () => {
+test("a row is read from disk once, even if it does not exist", () => {
   const asked: string[] = [];
   const base = new MemoryTables();
   base.put("config", "there", recordOf(1));

@@ -1,6 +1,4 @@
-/**
- * This file holds the answers of the machine against those of the naive model.
- */
+/** Compares the machine's results with those of the naive model. */
 import { expect } from "vitest";
 import { at } from "../../src/base/at.ts";
 import { nextDeadline } from "../../src/machine/reads/lookups.ts";
@@ -14,7 +12,7 @@ import { answer, countState, requestOutcome, storedRequests, storedVersions } fr
 import { expectSame, expectWithin } from "./same.ts";
 import { expectSameFor } from "./seen-by.ts";
 
-/** Everything that can be asked, against the model. */
+/** Compares every query with the model. */
 export function expectSameState(tables: TableReader, model: NaiveModel, pick: number): void {
   const meta = readMeta(tables);
   expectSame(meta.revision, model.revision);
@@ -90,7 +88,7 @@ function expectSameLock(tables: TableReader, model: NaiveModel, name: string): v
   const rows = model.waits.filter((wait) => wait.name === name);
   const queue = rows.filter((wait) => !model.waitIsDue(wait));
   const view = answer(tables, { kind: "lock", name, queueLimit: 100 });
-  // Of all fences that were ever given out, those that hold the lock are verified, whether or not an entry has ended the others yet.
+  // Of all fencing tokens ever issued, exactly the current holders' verify, even before an entry has ended the others.
   const given = model.batches.flatMap(({ changes }) => changes.flatMap((change) => ("fence" in change ? [change.fence] : [])));
   for (const fence of new Set(given)) {
     const hold = holders.find((one) => one.fence === fence);
@@ -149,7 +147,7 @@ export function expectTidy(tables: TableReader, model: NaiveModel): void {
   expectSame({ used: meta.usedBytes, past: meta.pastBytes }, countState(tables, tableNames));
 }
 
-/** Fences of one lock rise for ever. */
+/** The fencing tokens of one lock always increase. */
 export function expectRisingFences(model: NaiveModel): void {
   const last = new Map<string, number>();
   for (const change of model.batches.flatMap((batch) => batch.changes)) {

@@ -1,6 +1,3 @@
-/**
- * This file tests the rules of config keys: versions, preconditions, ties to leases, lists, and reads of the past.
- */
 import { describe, expect, test } from "vitest";
 import type { Precondition } from "../../src/machine/command.ts";
 import { readChanges } from "../../src/machine/config/change-log.ts";
@@ -130,7 +127,7 @@ describe("a list", () => {
     expect(list(fixture, { prefix: "a/" })).toMatchObject({ items: ["a/1=x", "a/\uffff=x", "a/😀=x"], next: null });
   });
 
-  test("goes on at the revision of its first page", () => {
+  test("continues at the revision of its first page", () => {
     const fixture = new MachineFixture();
     for (const key of ["a", "b", "c", "d"]) fixture.do(make.put(key, "old"));
     expect(list(fixture, { limit: 2 })).toEqual({ items: ["a=old", "b=old"], next: "b", revision: 4 });
@@ -142,7 +139,7 @@ describe("a list", () => {
     expect(list(fixture, { after: "b" })).toEqual({ items: ["bb=new", "c=new"], next: null, revision: 7 });
   });
 
-  test("ends a page before the entry that would pass its bytes, but not without looking at one", () => {
+  test("ends a page before the entry that would exceed its bytes, but scans at least one", () => {
     const fixture = new MachineFixture();
     fixture.do(make.put("a", "12"));
     fixture.do(make.put("b", "12"));
@@ -154,7 +151,7 @@ describe("a list", () => {
     expect(list(fixture, { bytesMax: 1, after: "b" })).toMatchObject({ items: ["c=1234"], next: null });
   });
 
-  test("walks far beyond its first portion", () => {
+  test("scans far beyond its first read", () => {
     const fixture = new MachineFixture();
     for (let i = 0; i < 200; i++) fixture.do(make.put(`k${100 + i}`, "x"));
     const page = list(fixture, { prefix: "k", limit: 1_000 });
@@ -164,7 +161,7 @@ describe("a list", () => {
 });
 
 describe("the change log", () => {
-  test("tells changes again as they were told, although their values were superseded since", () => {
+  test("returns the original changes, even after their values were superseded", () => {
     const fixture = new MachineFixture();
     fixture.do(make.lease(1_000));
     fixture.do(make.put("k", "1", { lease: "l1" }));
@@ -187,7 +184,7 @@ describe("the change log", () => {
     ]);
   });
 
-  test("stops at its bounds, and knows nothing of the future", () => {
+  test("stops at its limits, and returns no future revision", () => {
     const fixture = new MachineFixture();
     for (const value of ["123", "123", "123", "123"]) fixture.do(make.put("k", value));
     const revisions = (after: number, batchesMax: number, bytesMax: number) => {

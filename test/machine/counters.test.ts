@@ -1,6 +1,3 @@
-/**
- * This file tests additions: what counts as a number, and what stays of the key.
- */
 import { beforeEach, describe, expect, test } from "vitest";
 import { toRevision } from "../../src/machine/types.ts";
 import { bytes, leaseId, MachineFixture, make } from "./machine-fixture.ts";
@@ -50,7 +47,7 @@ test("before cluster version 6, a counter must be plain digits", () => {
   expect(machine.run(make.add("n", 1))).toEqual({ ok: false, error: { kind: "notANumber" } });
 });
 
-test("a sum that JavaScript does not count exactly is refused", () => {
+test("a sum that is not a safe integer is rejected", () => {
   machine.do(make.put("n", `${Number.MAX_SAFE_INTEGER}`));
   expect(machine.run(make.add("n", 1))).toMatchObject({ ok: false, error: { kind: "outOfRange", value: 2 ** 53 - 1 } });
   expect(machine.run(make.add("n", Number.MAX_SAFE_INTEGER))).toMatchObject({ ok: false });
@@ -70,7 +67,7 @@ test("the key stays on its lease and keeps its type, unless another lease is giv
   expect(machine.run({ ...make.add("n", 5), leaseId: leaseId("l999") })).toMatchObject({ ok: false });
 });
 
-test("a repeat is told the same sum, whatever was added since", () => {
+test("a retry returns the same sum, whatever was added since", () => {
   const first = machine.request("r-1", make.add("n", 1));
   machine.do(make.add("n", 1));
   expect(machine.request("r-1", make.add("n", 1))).toEqual(first);
@@ -85,7 +82,7 @@ describe("with a schema", () => {
   };
   const outdated = { ok: false, error: { kind: "checkOutdated" } };
 
-  test("a sum counts as checked while nobody else has added, and any sum where no schema is for it", () => {
+  test("a sum stays validated until another client adds, and any sum is valid where no schema applies", () => {
     const at = machine.revision;
     expect(add("kept", at)).toMatchObject({ ok: true });
     expect(add("kept", at)).toEqual(outdated);
@@ -93,7 +90,7 @@ describe("with a schema", () => {
     expect(add("forced", at)).toMatchObject({ ok: true, value: { value: 2 } });
   });
 
-  test("a sum with a number whose lease is due is another one", () => {
+  test("a sum is revalidated if the key's lease has expired", () => {
     // So many end before it that it is still there when the next entry comes.
     for (let i = 0; i < 200; i++) machine.do(make.lease(1_000));
     const { leaseId: late } = machine.do(make.lease(1_000));

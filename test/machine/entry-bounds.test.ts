@@ -34,7 +34,7 @@ test("a lease with many locks that readers wait for hands over a few of them wit
   expect(perEntry(machine, "lockGranted", () => machine.do(make.revoke(leaseId)))).toEqual([200, 200, 200, 200, 200]);
 });
 
-test("writers that expire together let in a bounded number of readers with each entry", () => {
+test("writers that expire together grant the lock to a bounded number of readers with each entry", () => {
   const machine = atNewestVersion();
   for (const name of names) machine.do(make.acquire(name, { ttlMs: 1_000 }));
   queueReaders(machine);
@@ -61,7 +61,7 @@ test.each([
 ] as const)("locks that are acquired together, each with $expired, are freed over several entries", (each) => {
   const machine = atNewestVersion();
   const all = Array.from({ length: 32 }, (_, number) => `n${number}`);
-  // What expires first is of the locks that the command looks at last.
+  // The holds that expire first are on the locks that the command checks last.
   for (const name of all.toReversed())
     for (let holder = 0; holder < each.holders; holder++) {
       const { leaseId } = machine.do(make.acquire(name, { ttlMs: 1_000, limit: 100 }));
@@ -85,7 +85,7 @@ test("locks that are acquired together are granted at once when each has one exp
   expect(machine.advance(2_000).do(make.acquireAll(all)).fences).toHaveLength(32);
 });
 
-test("rows of a table that a command walks through count as work of the turn", () => {
+test("rows that a command scans count toward the step's work", () => {
   const machine = atNewestVersion();
   const putRole = (name: string) => ({ kind: "rolePut", name, grants: [] }) as const;
   for (let role = 0; role < 300; role++) machine.do(putRole(`r${role}`));

@@ -22,7 +22,7 @@ function after(commands: readonly CommandBody[]) {
   return { outcome: outcomes.at(-1), left };
 }
 
-test("the tokens of a principal that is named admin and is none do not become those of an admin", () => {
+test("the tokens of a non-admin principal named admin do not become admin tokens", () => {
   const made: readonly CommandBody[] = [
     { kind: "rolePut", name: "reader", grants: [] },
     { kind: "principalPut", name: "admin", roles: ["reader"] },
@@ -33,7 +33,7 @@ test("the tokens of a principal that is named admin and is none do not become th
   expect(left).toEqual(["new", "other"]);
 });
 
-test("a valid token of an admin stays the one that counts; one that has expired does not", () => {
+test("a valid admin token stays in force; an expired one does not", () => {
   const ada: CommandBody = { kind: "principalPut", name: "ada", roles: ["admin"] };
   expect(after([ada, token("valid", "ada"), begin("new")])).toEqual({
     outcome: { ok: true, value: { id: "valid", label: "valid" } },

@@ -1,6 +1,6 @@
 /**
- * This file tests, with a memory of three requests, that what names its sender's past is carried out at most once however late it
- * is repeated, and that what is new is carried out.
+ * With a memory of three requests: a request that carries its client's position executes at most once, however late it is
+ * retried, and a new request executes.
  */
 import fc from "fast-check";
 import { describe, expect, test, vi } from "vitest";
@@ -33,7 +33,7 @@ type Sent = {
   readonly since: { readonly storeId: string; readonly index: number };
 };
 
-/** Sends it once more, and says whether it was carried out, answered from memory, or refused as forgotten. */
+/** Retries the request, and reports whether it was executed, served from memory, or rejected as forgotten. */
 function attempt(fixture: MachineFixture, { id, body, since }: Sent): "carriedOut" | "remembered" | "forgotten" {
   const isKnown = requestOutcome(fixture.tables, id) !== undefined;
   const request = { id, fingerprint: body.kind, since: { storeId: since.storeId, index: toLogIndex(since.index) } };
@@ -48,8 +48,8 @@ const step = fc.oneof(
   { weight: 1, arbitrary: fc.record({ kind: fc.constant("pass" as const), ms: fc.integer({ min: 1, max: 60_000 }) }) },
 );
 
-describe("a request that says what its sender had seen before it", () => {
-  test("is carried out at most once whenever it is repeated, and the first time unless others were forgotten since", () => {
+describe("a request that carries the position its client had seen", () => {
+  test("executes at most once however it is retried, and executes the first time unless others were forgotten since", () => {
     const counts = { carriedOut: 0, remembered: 0, forgotten: 0 };
     fc.assert(
       fc.property(fc.array(step, { minLength: 10, maxLength: 60 }), (steps) => {
@@ -82,7 +82,7 @@ describe("a request that says what its sender had seen before it", () => {
     expect(Math.min(...Object.values(counts)), JSON.stringify(counts)).toBeGreaterThan(100);
   });
 
-  test("is carried out at the horizon, and refused one entry before it", () => {
+  test("executes at the horizon, and is rejected one entry before it", () => {
     const fixture = fixtureOf();
     const [first, ...others] = ["a", "b", "c", "d"].map(
       (id, index): Sent => ({ id, body: make.put(id, "1"), since: { storeId, index } }),
@@ -94,7 +94,7 @@ describe("a request that says what its sender had seen before it", () => {
     expect(attempt(fixture, { id: "e", body: make.put("e", "1"), since: { storeId, index: 1 } })).toBe("carriedOut");
   });
 
-  test("of another store is refused, and without a past it is carried out again once it is forgotten", () => {
+  test("of another store is rejected, and without a position it executes again once it is forgotten", () => {
     const fixture = fixtureOf();
     expect(attempt(fixture, { id: "x", body: make.put("x", "1"), since: { storeId: "other", index: 9 } })).toBe("forgotten");
     for (const id of ["a", "b", "c", "d", "a"]) expect(fixture.request(id, make.put(id, "1")).ok).toBe(true);

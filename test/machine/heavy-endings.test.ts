@@ -30,7 +30,7 @@ function settle(fixture: MachineFixture): { readonly entries: number; readonly b
   }
 }
 
-test("leases with large values end a few MiB with each entry, and are no less ended for that", () => {
+test("leases with large values end a few MiB with each entry, but count as ended at once", () => {
   const fixture = heavy();
   fixture.advance(70_000);
   const { entries, bytesMost } = settle(fixture);

@@ -1,6 +1,4 @@
-/**
- * This file makes random histories, and plays them on the naive model.
- */
+/** Generates random histories, and runs them on the naive model. */
 
 import fc from "fast-check";
 import { at } from "../../src/base/at.ts";
@@ -22,7 +20,7 @@ const digest = "x".repeat(43);
 /** Their keys. */
 export const keys = ["k", "k/1", "k/2", "m"];
 
-/** A step before it is known what there is to act on: `pick` chooses among it. */
+/** An abstract step. `pick` chooses among the objects that exist when it runs. */
 export type Plan = {
   readonly verb: string;
   readonly name: string;
@@ -34,7 +32,7 @@ export type Plan = {
   readonly stale: boolean;
   readonly elapsedMs: number;
   readonly requestId: string | null;
-  /** Whose token is sent along; null: identity is off. */
+  /** Whose token is sent, or null if authentication is off. */
   readonly who: string | null;
   readonly grants: readonly Grant[];
 };
@@ -77,7 +75,7 @@ export const plan: fc.Arbitrary<Plan> = fc.record({
     ],
     ...["role", "role", "principal", "token", "unrole", "unprincipal", "revokeToken"],
   ),
-  // Two of them are crowded: what queues do is seen where many want the same lock.
+  // Two of them are contended, which exercises the queues.
   name: fc.constantFrom("a", "a", "b", "b", "b", "c"),
   key: fc.constantFrom(...keys),
   pick: fc.nat(20),
@@ -327,7 +325,7 @@ function preconditionOf(plan: Plan, model: NaiveModel): Precondition {
   }
 }
 
-/** Who has the token; somebody when nobody has. */
+/** The token's principal, or an arbitrary one if the token does not exist. */
 export function callerOf(token: string | null, model: NaiveModel): PrincipalCaller | null {
   if (token === null) return null;
   const name = model.identity.tokens.find(({ id }) => id === token)?.principal ?? "ann";
@@ -337,7 +335,7 @@ export function callerOf(token: string | null, model: NaiveModel): PrincipalCall
 /** Runs a plan on the model, and makes the entry that it is. */
 export function stepModel(model: NaiveModel, plan: Plan, index: number) {
   const body = bodyOf(plan, model);
-  // A repeat asks for the same lock: the machine believes the fingerprint in that.
+  // A retry must name the same lock, because the machine trusts the fingerprint.
   const caller = callerOf(plan.who, model);
   const fingerprint = `${caller?.name} ${plan.verb} ${plan.name}`;
   const request = plan.requestId === null ? null : { id: plan.requestId, fingerprint, since: null };

@@ -1,6 +1,3 @@
-/**
- * This file tests the versions that policies keep for longer than the window of old revisions.
- */
 import fc from "fast-check";
 import { beforeEach, expect, test } from "vitest";
 import type { Result } from "../../src/base/result.ts";
@@ -59,7 +56,7 @@ function historyOf(key: string, fixture = machine): readonly string[] {
   return values;
 }
 
-/** As many entries as it takes to look at all of a few versions twice. */
+/** Enough entries to review all of a few versions twice. */
 function review(fixture = machine): void {
   for (let i = 0; i < 100; i++) fixture.tick();
 }
@@ -68,7 +65,7 @@ const write = (key: string, ...values: readonly string[]) => {
   for (const value of values) machine.do(make.put(key, value));
 };
 
-test("so many versions of each key stay when they leave the window, of keys under the prefix alone", () => {
+test("the configured number of versions stays below the window, only for keys under the prefix", () => {
   setPolicy("a/", { keptVersionsMax: 3 });
   write("a/1", "1", "2", "3", "4", "5", "6");
   write("a/2", "x", "y");
@@ -89,7 +86,7 @@ test("versions from before a deletion stay as well, and those still in the windo
   expect(historyOf("a/1")).toEqual(["5", "4", "3", "2", "1"]);
 });
 
-test("the window is the same for reads and watches: below it they are told that it is compacted, exactly there", () => {
+test("reads and watches have the same window, and fail as compacted exactly below it", () => {
   setPolicy("a/", { keptVersionsMax: 9 });
   write("a/1", "1", "2");
   passAll();
@@ -101,7 +98,7 @@ test("the window is the same for reads and watches: below it they are told that 
   expect([readAt(3), watchFrom(3)]).toMatchObject([{ ok: true }, { ok: true, value: [] }]);
 });
 
-test("versions stay for so long, by the time in the log, and then nothing is left to look at", () => {
+test("versions stay for the configured time in the log, and then nothing is left to review", () => {
   setPolicy("a/", { keptMsMax: 1_000 });
   write("a/1", "1", "2", "3");
   passAll();
@@ -131,7 +128,7 @@ test("a policy that changes or goes takes with it what it kept, unless another o
   expect([historyOf("a/b/1"), historyOf("a/c")]).toEqual([["3", "2"], ["3"]]);
 });
 
-test("they go first when the state has no room, and no write is refused for them", () => {
+test("kept versions go first when the quota is short, and never cause a write to be rejected", () => {
   const voters = [toNodeId("n1")];
   const membership = { voters, votersOutgoing: [], learners: [], learnersNext: [], addresses: {}, removed: [] };
   machine = new MachineFixture();

@@ -1,6 +1,3 @@
-/**
- * This file tests that the keys of tables sort as what they were made from, and give it back.
- */
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import * as keys from "../../src/machine/state/keys.ts";
@@ -25,7 +22,7 @@ describe("a key", () => {
     );
   });
 
-  test("gives back what it was made from", () => {
+  test("parses back into its parts", () => {
     fc.assert(
       fc.property(name, count, count, (text, a, b) => {
         const [revision, ticket, deadlineMs] = [toRevision(a), toTicket(a), toClusterTimeMs(b)];

@@ -37,7 +37,7 @@ describe("a lease", () => {
     expect(fixture.advance(1).tick()).toEqual([{ kind: "leaseEnded", leaseId: "l2", reason: "expired" }]);
   });
 
-  test("that ends much later is not looked for with each entry", () => {
+  test("that ends much later is not searched for with each entry", () => {
     const fixture = new MachineFixture();
     fixture.do(make.lease(60_000));
     const range = vi.spyOn(fixture.tables, "range");
@@ -87,7 +87,7 @@ describe("a lease", () => {
     }
   });
 
-  test("is shown with what is left when asked, not with what was left when the last entry was applied", () => {
+  test("shows the time left at the read, not at the last applied entry", () => {
     const fixture = new MachineFixture();
     fixture.do(make.acquire("a", { ttlMs: 1_000 }));
     const left = (elapsedMs: number) => answer(fixture.tables, { kind: "lease", leaseId: leaseId("l1") }, { elapsedMs });
@@ -184,7 +184,7 @@ describe("a lease", () => {
   });
 });
 
-test("a lease from before the cluster asked who calls belongs to the first who renews it with the right to manage leases", () => {
+test("a lease from before authentication belongs to the first principal with manage:lease that renews it", () => {
   const machine = new MachineFixture();
   const grants = [{ kind: "lease", verbs: ["manage"], prefix: "" }] as const;
   machine.do({ kind: "rolePut", name: "keeper", grants });

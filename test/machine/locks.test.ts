@@ -19,7 +19,7 @@ describe("a lock", () => {
     });
   });
 
-  test("that is taken is refused to a try, with its holder and what is left of the lease", () => {
+  test("that is held rejects a try, with its holder and the lease's remaining time", () => {
     const fixture = new MachineFixture();
     fixture.do(make.acquire("a", { ttlMs: 5_000, owner: "one" }));
     fixture.advance(1_500);
@@ -51,7 +51,7 @@ describe("a lock", () => {
     expect(ticketState(fixture.tables, "a", toTicket(2))).toEqual({ kind: "gone" });
   });
 
-  test("that nobody holds or waits for has no record", () => {
+  test("with no holder and no waiter has no record", () => {
     const fixture = new MachineFixture();
     fixture.do(make.acquire("a"));
     fixture.do(make.release("a", "l1", 1));
@@ -84,7 +84,7 @@ describe("a lock", () => {
     });
   }
 
-  test("that is free is not released, and says that nobody holds it", () => {
+  test("that is free cannot be released, and reports no holder", () => {
     expect(new MachineFixture().run(make.release("a", "l1", 1))).toEqual({
       ok: false,
       error: { kind: "notHolder", fence: null },
@@ -103,7 +103,7 @@ describe("a lock", () => {
     expect(fixture.told(4)).toEqual(["4 lockGranted"]);
   });
 
-  test("that nobody holds cannot be broken", () => {
+  test("that is free cannot be broken", () => {
     expect(new MachineFixture().run(make.breakLock("a"))).toEqual({ ok: false, error: { kind: "notHolder", fence: null } });
   });
 });
@@ -119,7 +119,7 @@ describe("a waiter", () => {
     expect(lease()).toMatchObject({ ttlMs: 5_000, deadlineMs: 9_002, ownedByLock: "a" });
   });
 
-  test("that nobody renews leaves within its TTL, and is answered so", () => {
+  test("that is not renewed leaves within its TTL, with that outcome", () => {
     const fixture = new MachineFixture();
     fixture.do(make.acquire("a", { ttlMs: 60_000 }));
     fixture.request("r", make.acquire("a", { ttlMs: 5_000, waitMs: 60_000 }));
@@ -131,7 +131,7 @@ describe("a waiter", () => {
     expect(requestOutcome(fixture.tables, "r")).toEqual({ ok: false, error: { kind: "leaseGone", leaseId: "l2" } });
   });
 
-  test("that is renewed, or asks again, waits on", () => {
+  test("that is renewed, or retries, keeps waiting", () => {
     const fixture = new MachineFixture();
     fixture.do(make.acquire("a", { ttlMs: 60_000 }));
     const wait = make.acquire("a", { ttlMs: 5_000, waitMs: 60_000 });
@@ -280,7 +280,7 @@ describe("a lease that exists", () => {
 });
 
 describe("a fence", () => {
-  test("is told with the holder and what is left of its lease, as it is now", () => {
+  test("is reported with its holder and the lease's current remaining time", () => {
     const fixture = new MachineFixture();
     fixture.do(make.acquire("a", { ttlMs: 5_000, owner: "one" }));
     expect(answer(fixture.tables, { kind: "fence", name: "a", fence: toFence(1) }, { elapsedMs: 1_500 })).toEqual({
@@ -300,7 +300,7 @@ describe("a fence", () => {
     });
   });
 
-  test("of a free lock, of one that was never there, and of another lock is held by nobody", () => {
+  test("of a free lock, of an unknown lock or of another lock is not held", () => {
     const fixture = new MachineFixture();
     expect(verified(fixture, 1)).toEqual({ kind: "notHeld", fence: null });
     fixture.do(make.acquire("b"));
@@ -310,7 +310,7 @@ describe("a fence", () => {
     expect(verified(fixture, 2)).toEqual({ kind: "notHeld", fence: null });
   });
 
-  test("has the lock no more once its lease is due, also while very much else ends first", () => {
+  test("loses the lock once its lease is due, even while much else expires first", () => {
     const fixture = new MachineFixture();
     // More than an entry ends: the hold is due, and its row is still there.
     for (let i = 0; i < 200; i++) fixture.do(make.lease(1_000));
@@ -355,7 +355,7 @@ describe("an inspection of a lock", () => {
     });
   });
 
-  test("shows a name that nobody holds or waits for as a free lock, whether it ever was one or not", () => {
+  test("shows a name with no holder or waiter as a free lock, whether or not it was ever used", () => {
     const fixture = new MachineFixture();
     const shown = (name: string) => answer(fixture.tables, { kind: "lock", name, queueLimit: 2 });
     const free = (name: string) => ({ ok: true, value: { name, holders: [], queueLength: 0, queue: [] } });

@@ -235,7 +235,7 @@ describe("when the quota is short", () => {
     expect(keptBytes).toBe(kept.reduce((bytes, [row, record]) => bytes + rowBytes("history", row, record), 0));
   });
 
-  test("keys take turns to lose their oldest versions, and no write is rejected for history", () => {
+  test("keys lose their oldest versions round-robin, and no write is rejected for history", () => {
     for (const round of upTo(6)) for (const key of upTo(30)) write(`k${key}`, round);
     settle();
     const lengths = upTo(30).map((key) => historyOf(`k${key}`).length);
@@ -246,7 +246,7 @@ describe("when the quota is short", () => {
   });
 });
 
-test("after any writes, across the upgrade, history holds each key's last versions and never gives a wrong answer", () => {
+test("after any writes, across the upgrade, history holds each key's last versions and never returns a wrong result", () => {
   const kind = fc.constantFrom("put", "put", "put", "put", "large", "both", "remove", "locks", "compact");
   const steps = fc.array(fc.record({ kind, key: fc.constantFrom("a/1", "a/1", "a/2", "b") }), { maxLength: 120, size: "max" });
   fc.assert(

@@ -1,6 +1,4 @@
-/**
- * This file drives the machine in tests: it numbers entries, moves cluster time and names commands briefly.
- */
+/** Drives the state machine in tests: it numbers entries, advances cluster time and builds commands. */
 import { at } from "../../src/base/at.ts";
 import { type Applied, type AppliedEntry, applyEntries } from "../../src/machine/apply.ts";
 import type { PrincipalCaller } from "../../src/machine/caller.ts";
@@ -41,7 +39,7 @@ export const make = {
       comment: null,
     } as const;
   },
-  /** Without a bound, what JavaScript counts exactly. */
+  /** The default limits are those of a safe integer. */
   add(key: string, by: number, { min = Number.MIN_SAFE_INTEGER, max = Number.MAX_SAFE_INTEGER } = {}) {
     return { kind: "configAdd", key, by, min, max, precondition: noPrecondition, leaseId: null, comment: null } as const;
   },
@@ -59,7 +57,7 @@ export const make = {
     );
     return { kind: "transaction", conditions, writes: asked, otherwise: [] } as const;
   },
-  /** By default one step, until somebody decides. */
+  /** By default one step that waits for an operator. */
   rollout(key: string, value: string, more: Partial<RolloutPlan> = {}) {
     const plan = { value: bytes(value), steps: [{ percent: 10, forMs: null }], labels: [], healthKey: null, ...more };
     return { kind: "rolloutStart", key, plan, precondition: noPrecondition, comment: null } as const;
@@ -113,11 +111,11 @@ export const make = {
   },
 };
 
-/** One machine under test. `batches` are all it has told so far. */
+/** One machine under test. `batches` holds all changes that it has reported. */
 export class MachineFixture {
   readonly tables: TableWriter;
   readonly batches: ChangeBatch[] = [];
-  /** Whose commands `run` and `do` carry; null: identity is off. */
+  /** The caller of `run` and `do`, or null if authentication is off. */
   caller: PrincipalCaller | null = null;
   #nowMs = 0;
 

@@ -1,6 +1,4 @@
-/**
- * This file runs random histories on the machine and on the naive model, and finds no difference.
- */
+/** Runs random histories on the machine and on the naive model, and compares them. */
 
 import fc from "fast-check";
 import { describe, expect, test, vi } from "vitest";
@@ -29,7 +27,7 @@ vi.mock("../../src/machine/limits.ts", async (original) => ({
   versionsPerRow: 3,
 }));
 
-/** To make what fails small takes longer than to find it. */
+/** Shrinking a failure takes longer than finding it. */
 const timeout = 120_000;
 
 describe("random histories", () => {

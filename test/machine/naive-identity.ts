@@ -1,18 +1,18 @@
 /**
- * This file is who may do what, once more and naively: lists that are searched, and each right tried for each thing that is done. It shares no
- * code with `src/machine/identity`.
+ * A naive model of authorization: it searches lists and tries each grant for each action. It shares no code with
+ * `src/machine/identity`.
  */
 import { err, ok } from "../../src/base/result.ts";
 import type { Grant, PrincipalCaller, ResourceKind, Verb } from "../../src/machine/caller.ts";
 import type { CommandBody, CommandError, Outcome } from "../../src/machine/command.ts";
 
 type Token = Omit<Extract<CommandBody, { readonly kind: "tokenCreate" }>, "kind">;
-/** What is done to one thing, or to all whose names begin with the name; the name is empty where things have none. */
+/** An action on one name or on a prefix. The name is empty for resources without names. */
 type Deed = { readonly verb: Verb; readonly kind: ResourceKind; readonly name: string; readonly toAll?: true };
-/** Why a command is refused before it is run. */
+/** Why a command is denied before it runs. */
 type Denial = Extract<CommandError, { readonly kind: "unauthenticated" | "permissionDenied" }>;
 
-/** All that a command may do that takes a right. */
+/** The permissions that a command requires. */
 function deedsOf(body: CommandBody): readonly Deed[] {
   switch (body.kind) {
     case "configPut":
@@ -66,7 +66,7 @@ function reading(kind: ResourceKind, name: string | null | undefined): readonly 
   return typeof name === "string" ? [{ verb: "read", kind, name }] : [];
 }
 
-/** Who sets a schema learns what values are there. */
+/** Setting a schema reveals the existing values. */
 function putsOf(key: string): readonly Deed[] {
   const put: Deed = { verb: "write", kind: "config", name: key };
   const [, prefix] = /^_schemas\/(.*)$/s.exec(key) ?? [];
@@ -79,7 +79,7 @@ export class NaiveIdentity {
   principals: { name: string; roles: readonly string[] }[] = [];
   tokens: Token[] = [];
 
-  /** Why the caller may not ask for this; null is everybody who is not asked. */
+  /** Why the caller is denied this command. A null caller is trusted. */
   denial(caller: PrincipalCaller | null, body: CommandBody, wallTimeMs: number): Denial | undefined {
     if (caller === null) return undefined;
     if (!this.isValid(caller, wallTimeMs)) return { kind: "unauthenticated" };
@@ -107,7 +107,7 @@ export class NaiveIdentity {
     );
   }
 
-  /** Whether there is any right on the name. */
+  /** Whether the caller has any permission on the name. */
   mayKnow(caller: PrincipalCaller | null, kind: ResourceKind, name: string): boolean {
     const verbs = ["read", "write", "delete", "acquire", "break", "manage"] as const;
     return verbs.some((verb) => this.may(caller, { verb, kind, name }));

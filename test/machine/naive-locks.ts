@@ -1,6 +1,4 @@
-/**
- * This file is how leases, holds and waits of the naive model begin and end, whatever command causes that.
- */
+/** How the naive model's leases, holds and waits begin and end, whichever command causes it. */
 import { err, ok } from "../../src/base/result.ts";
 import type { Outcome } from "../../src/machine/command.ts";
 import { type LeaseEnding, type LeaseId, leaseIdAt, type Revision, toFence, toTicket } from "../../src/machine/types.ts";
@@ -44,7 +42,7 @@ export abstract class NaiveLocks extends NaiveStore {
     return "name" in due ? 1 : this.endLease(due, due.ending ?? "expired", "leaseEnded").ended;
   }
 
-  /** Who has the lock. Holds whose leases are due end before anything else happens to it. */
+  /** The lock's holders. Holds with expired leases end before anything else happens to the lock. */
   protected settle(name: string): readonly Hold[] {
     const due = this.holdersOf(name).filter((holder) => this.lease(holder.leaseId) === undefined);
     for (const [i, holder] of due.entries()) {
@@ -171,7 +169,9 @@ export abstract class NaiveLocks extends NaiveStore {
     this.delays = [...this.delays.filter((one) => one.name !== name), { name, deadlineMs, hold }];
   }
 
-  /** Who waits gets what there is room for. After a wait that is behind others, or before one that is due, nothing changes. */
+  /**
+   * Grants the lock to as many waiters as fit. Nothing changes after a wait that was behind others, or ahead of one that is due.
+   */
   protected handOver(ended: Hold | Wait): void {
     const { name } = ended;
     if (this.delays.some((one) => one.name === name)) return;

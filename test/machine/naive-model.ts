@@ -1,7 +1,7 @@
 /**
- * This file is the machine once more, so naive that it is plainly right: arrays that are searched from the start, a full copy of
- * all keys for every revision, nothing ever forgotten. What is due ends in the portions that it is given; until then it is there
- * and counts for nothing. Property tests hold the real one to it.
+ * A model of the state machine that is naive enough to be obviously right: it scans arrays, copies all keys for every revision,
+ * and never forgets. Expiry proceeds in the shares that it is given; until then expired items exist but have no effect. Property
+ * tests compare the real machine with it.
  */
 
 import { err, ok } from "../../src/base/result.ts";
@@ -11,9 +11,9 @@ import { NaiveLocks } from "./naive-locks.ts";
 import type { Body, Hold, Lease, Wait } from "./naive-records.ts";
 import { admits, heldBy, optional } from "./naive-records.ts";
 
-/** The model; its fields are there to be looked at. */
+/** Tests read its fields directly. */
 export class NaiveModel extends NaiveLocks {
-  /** A portion of what is due ends; then the command, if any, runs. */
+  /** Expires a share of what is due, and then runs the command, if any. */
   step(entry: { nowMs: number; wallTimeMs: number; command: Command | undefined }): Outcome | undefined {
     this.nowMs = entry.nowMs;
     this.wallTimeMs = entry.wallTimeMs;
@@ -26,7 +26,7 @@ export class NaiveModel extends NaiveLocks {
     return outcome;
   }
 
-  /** The first who uses an id has it; other principals have one with their name before it. */
+  /** The first principal to use an id owns it. For others, the id is prefixed by their name. */
   #requestOf({ request, caller }: Command) {
     if (request === null) return null;
     const first = this.requests.find((one) => one.id === request.id)?.principal;
@@ -157,7 +157,7 @@ export class NaiveModel extends NaiveLocks {
     return this.commit();
   }
 
-  /** Why this lease cannot ask for the lock, once what is due there has ended. */
+  /** Why this lease cannot acquire the lock, after expiry. */
   #leaseRefusal(name: string, lease: Body<"lockAcquire">["lease"]): Outcome | undefined {
     this.settle(name);
     if (lease.kind === "own") return undefined;
@@ -169,7 +169,7 @@ export class NaiveModel extends NaiveLocks {
     return [...this.holds, ...this.waits].some(isIts) ? err({ kind: "alreadyHeld", leaseId }) : undefined;
   }
 
-  /** What is told of a lock that is not free. */
+  /** The error for a lock that is not free. */
   #taken(name: string, more = {}): Outcome | undefined {
     const delay = this.delays.find((one) => one.name === name);
     const holder = delay?.hold ?? this.holdersOf(name)[0];

@@ -1,6 +1,4 @@
-/**
- * This file names what the naive model keeps: plain objects in arrays.
- */
+/** The naive model's records: plain objects in arrays. */
 import type { CommandBody, CommandError, Condition, Precondition } from "../../src/machine/command.ts";
 import {
   type ConfigRecord,
@@ -40,7 +38,7 @@ export type Hold = Terms & {
   owner: string | null;
   limit: number;
 };
-/** A place in a queue of the naive model. */
+/** A queue position in the naive model. */
 export type Wait = Terms & {
   name: string;
   ticket: number;
@@ -80,7 +78,7 @@ export function firstDue(model: {
   return due[0]?.one;
 }
 
-/** What the request of a waiter is told in the end. */
+/** The final outcome of a waiter's request. */
 export function refusalOf(reason: WaitEnd, ticket: Ticket, leaseId: LeaseId): CommandError {
   const refusals = {
     cancelled: { kind: "waitCancelled", ticket },
@@ -90,7 +88,7 @@ export function refusalOf(reason: WaitEnd, ticket: Ticket, leaseId: LeaseId): Co
   return refusals[reason];
 }
 
-/** What whoever does not wait is told of the holder. */
+/** The error for an acquire that does not wait. */
 export function heldBy(
   holder: Hold & { readonly grantedAtWallMs: number },
   lock: { readonly remainingMs: number; readonly queueLength: number; readonly delayed?: true; readonly name?: string },
@@ -151,7 +149,7 @@ export function versionOf(
   };
 }
 
-/** What a precondition that does not hold is refused with. */
+/** The error for a failed precondition. */
 export function mismatch(body: { readonly precondition: Precondition }, old: ConfigRecord | undefined): CommandError | undefined {
   const wanted = body.precondition;
   const wrong =
@@ -161,7 +159,7 @@ export function mismatch(body: { readonly precondition: Precondition }, old: Con
   return wrong ? { kind: "revisionMismatch", actual: old?.modRevision ?? null } : undefined;
 }
 
-/** The fields that a hold has only when they were asked for. */
+/** The fields that a hold has only if they were requested. */
 export function optional(asked: object): Pick<Hold, keyof Terms | "together"> {
   return Object.fromEntries(Object.entries(asked).filter(([name]) => ["reentryKey", "lockDelayMs", "together"].includes(name)));
 }

@@ -1,6 +1,6 @@
 /**
- * This file says naively what policies allow and how much history stays: all keys are counted anew for each write, and the end of history is one
- * formula. The naive model and the simulator both judge by it.
+ * A naive model of policies and retention: all keys are recounted for each write, and the history floor is one formula. The naive
+ * model and the simulator both use it.
  */
 import type { CommandBody, CommandError } from "../../src/machine/command.ts";
 import { compactedPerEntryMax, pinMs, revisionsKeptMax, revisionsPinnedMax } from "../../src/machine/limits.ts";
@@ -17,7 +17,7 @@ export type Wanted = {
 
 const textOf = (value: Uint8Array) => Buffer.from(value).toString();
 
-/** Why the policies among `keys`, which are in the order in which they were written, refuse writes that `principal` makes together. */
+/** Why the policies among `keys`, which are in write order, reject the writes that `principal` makes together. */
 export function breachOf(keys: readonly Key[], wanted: readonly Wanted[], principal: string | null): CommandError | undefined {
   const kept = keys.filter(({ key }) => wanted.every((one) => one.key !== key));
   const after = [...kept, ...wanted.flatMap(({ key, version }) => (version === undefined ? [] : [{ key, record: version }]))];
@@ -71,7 +71,7 @@ export class NaiveRetention {
   #asked = 0;
   readonly #pins = new Map<string, { readonly revision: number; readonly untilMs: number }>();
 
-  /** A command was carried out. */
+  /** Records an executed command. */
   note(body: CommandBody, nowMs: number): void {
     if (body.kind === "historyCompact") this.#asked = Math.max(this.#asked, body.revision);
     if (body.kind === "historyPin") this.#pins.set(body.member, { revision: body.revision, untilMs: nowMs + pinMs });

@@ -1,6 +1,4 @@
-/**
- * This file is the keys and the revisions of the naive model: an array, and a full copy of it for every revision.
- */
+/** The naive model's keys and revisions: an array, and a full copy of it for every revision. */
 
 import { err, ok } from "../../src/base/result.ts";
 import type { PrincipalCaller } from "../../src/machine/caller.ts";
@@ -26,7 +24,7 @@ export abstract class NaiveStore {
   leases: Lease[] = [];
   rollouts: { key: string; healthKey: string | null; deadlineMs: number; failed: boolean }[] = [];
   batches: { revision: number; wallTimeMs: number; changes: Change[] }[] = [];
-  /** Whose command runs; null is everybody who is not asked. */
+  /** The current command's caller. A null caller is trusted. */
   caller: PrincipalCaller | null = null;
   /** All keys as they were at each revision, by key. */
   keysAt: Key[][] = [[]];
@@ -48,7 +46,7 @@ export abstract class NaiveStore {
     return undefined;
   }
 
-  /** Whether the time of a lease is up, and nobody ended it before. */
+  /** Whether a lease has expired, rather than being ended earlier. */
   protected hasExpired(leaseId: LeaseId | null | undefined): boolean {
     return this.leases.some(({ id, ending, deadlineMs }) => id === leaseId && ending === null && deadlineMs <= this.nowMs);
   }
@@ -94,7 +92,7 @@ export abstract class NaiveStore {
     return breach ?? this.#rewrite(key, { ...ended, author: this.caller?.name ?? null });
   }
 
-  /** One rollout that has failed ends, or else one whose step is over goes on. */
+  /** Aborts one failed rollout, or else advances one whose step is over. */
   protected advanceRollout(): void {
     const due = this.rollouts.find(({ failed }) => failed) ?? this.rollouts.find(({ deadlineMs }) => deadlineMs <= this.nowMs);
     const rollout = due && this.#withoutFailedRollout(due.key)?.rollout;
@@ -113,7 +111,7 @@ export abstract class NaiveStore {
     return this.settledKey(key);
   }
 
-  /** A version like the present one without its rollout, but for `news`. */
+  /** The current version without its rollout, with `news` applied. */
   #rewrite(key: string, news: Partial<Version>): Outcome {
     const [old, { caller }] = [this.settledKey(key) as ConfigRecord, this];
     this.caller = null;

@@ -30,7 +30,7 @@ test("plain data is read back as it was packed", () => {
   );
 });
 
-test("a record that is cut short is an error, not a hang", () => {
+test("a truncated record is an error, not a hang", () => {
   expect(() => new Unpacker(Uint8Array.of(0x80)).integer()).toThrow("ends after 1 bytes");
 });
 

@@ -1,6 +1,4 @@
-/**
- * This file tests views of the past against plain copies: whatever is written after a view was opened, it shows what was.
- */
+/** Compares views with plain copies: later writes must not change what a view shows. */
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { PastRows, type PastView } from "../../src/machine/state/past-rows.ts";
@@ -24,7 +22,7 @@ const range: fc.Arbitrary<KeyRange> = fc.oneof(
 
 const record = (ticket: number): HoldingRecord => ({ kind: "waiter", ticket: ticket as never });
 
-/** Tables that tell `past` of each write before it is made. */
+/** Tables that notify `past` before each write. */
 function setUp(rowsMax: number) {
   const tables = new MemoryTables();
   const past = new PastRows(tables, rowsMax);
@@ -40,7 +38,7 @@ function setUp(rowsMax: number) {
 }
 
 describe("a view of the past", () => {
-  test("shows what was when it was opened", () => {
+  test("shows the state at its opening", () => {
     fc.assert(
       fc.property(fc.array(action, { maxLength: 60, size: "max" }), range, (actions, wanted) => {
         const { tables, past, put, remove } = setUp(1_000);
@@ -67,7 +65,7 @@ describe("a view of the past", () => {
     );
   });
 
-  test("of many rows is read over more than one portion", () => {
+  test("of many rows is read across several pages", () => {
     const { past, put, remove } = setUp(10_000);
     const name = (i: number) => String(i).padStart(5, "0");
     for (let i = 0; i < 300; i += 2) put(name(i), i);
@@ -97,7 +95,7 @@ describe("a view of the past", () => {
     expect(later.get("holdings", "a")).toEqual(record(3));
   });
 
-  test("is given up when more changes than are kept, the oldest first, and when the state is replaced", () => {
+  test("is abandoned, oldest first, when the saved rows exceed the limit, and when the state is replaced", () => {
     const { past, put } = setUp(3);
     const first = past.open();
     put("a", 1);

@@ -1,6 +1,3 @@
-/**
- * This file tests policies: what they ask of writes, and what they count.
- */
 import { beforeEach, describe, expect, test } from "vitest";
 import { applyEntries } from "../../src/machine/apply.ts";
 import type { PrincipalCaller } from "../../src/machine/caller.ts";
@@ -34,7 +31,7 @@ describe("a policy that requires a precondition", () => {
     setPolicy("a/", { preconditionRequired: true });
   });
 
-  test("refuses puts and deletes that expect nothing, under its prefix alone", () => {
+  test("rejects unconditional puts and deletes, under its prefix only", () => {
     expect(errorOf(machine.run(make.put("a/1", "y")))).toEqual(refusal);
     expect(errorOf(machine.run(make.remove("a/1")))).toEqual(refusal);
     expect(errorOf(machine.run(make.put("a/1", "y", { precondition: exists })))).toBeUndefined();
@@ -54,19 +51,19 @@ describe("a policy that requires a precondition", () => {
     expect(errorOf(machine.run(make.transaction([{ kind: "fence", name: "lock", fence }], write)))).toBeUndefined();
   });
 
-  test("refuses what a transaction writes because its condition does not hold", () => {
+  test("rejects the writes of a transaction whose condition fails", () => {
     const isNew = { kind: "key", key: "a/1", precondition: { kind: "absent" } } as const;
     const otherwise = make.transaction([], { "a/1": "y" }).writes;
     expect(errorOf(machine.run({ ...make.transaction([isNew], {}), otherwise }))).toEqual(refusal);
   });
 
-  test("asks for nothing any more once it is deleted", () => {
+  test("requires nothing once it is deleted", () => {
     machine.do(make.remove("_policies/a/"));
     expect(errorOf(machine.run(make.put("a/1", "y")))).toBeUndefined();
   });
 });
 
-test("a policy that requires a comment refuses values without one, and no deletions", () => {
+test("a policy that requires a comment rejects puts without one, but not deletes", () => {
   setPolicy("a/", { commentRequired: true });
   const refusal = { kind: "commentRequired", prefix: "a/" };
   expect(errorOf(machine.run(make.put("a/1", "x")))).toEqual(refusal);
@@ -76,7 +73,7 @@ test("a policy that requires a comment refuses values without one, and no deleti
 });
 
 describe("a policy that limits", () => {
-  test("keys refuses one more, and takes it once another one is deleted", () => {
+  test("keys rejects one more, and accepts it once another is deleted", () => {
     setPolicy("a/", { keysMax: 2 });
     machine.do(make.transaction([], { "a/1": "x", "a/2": "x" }));
     const refusal = { kind: "prefixFull", prefix: "a/", unit: "keys", used: 2, limit: 2 };
@@ -86,7 +83,7 @@ describe("a policy that limits", () => {
     expect(errorOf(machine.run(make.transaction([], { "a/4": "x", "a/3": "x" })))).toEqual(refusal);
   });
 
-  test("bytes refuses what grows, and takes what does not, also when there is too much already", () => {
+  test("bytes rejects growth and accepts other writes, even when already over the limit", () => {
     machine.do(make.put("a/1", "12345678"));
     setPolicy("a/", { bytesMax: 5 });
     machine.tick();
@@ -98,12 +95,12 @@ describe("a policy that limits", () => {
   });
 });
 
-test("what was there before is counted a portion with each entry, whatever changes meanwhile, and rules are not counted", () => {
+test("existing keys are counted a few with each entry, whatever changes meanwhile, and rules are not counted", () => {
   const key = (i: number) => `a/${String(i).padStart(4, "0")}`;
   for (let i = 0; i < 700; i++) machine.do(make.put(key(i), "xx"));
   setPolicy("", { keysMax: 10_000 });
   expect(counted("")).toEqual([]);
-  // Before and after the place that it has reached.
+  // Before and after the position that counting has reached.
   machine.do(make.remove(key(3)));
   machine.do(make.remove(key(690)));
   machine.do(make.put(key(5), "xxx"));
@@ -112,7 +109,7 @@ test("what was there before is counted a portion with each entry, whatever chang
   expect(counted("")).toEqual([699, 698 * 2 + 1 - 1 + 1]);
 });
 
-test("a turn that counts applies fewer entries", () => {
+test("a step that counts keys applies fewer entries", () => {
   for (let i = 0; i < 700; i++) machine.do(make.put(`a/${i}`, "x"));
   setPolicy("a/", { keysMax: 1_000 });
   const first = machine.entry({ kind: "clock" });
@@ -122,7 +119,7 @@ test("a turn that counts applies fewer entries", () => {
   expect(counted("a/")).toEqual([700, 700]);
 });
 
-test("a policy that changes goes on with what it has counted", () => {
+test("a modified policy keeps its counts", () => {
   for (let i = 0; i < 300; i++) machine.do(make.put(`a/${i}`, "x"));
   setPolicy("a/", { keysMax: 1_000 });
   machine.tick();
@@ -132,7 +129,7 @@ test("a policy that changes goes on with what it has counted", () => {
   expect(machine.run(make.put("a/new", "x")).ok).toBe(false);
 });
 
-test("a key that ends with its lease is counted out", () => {
+test("a key that ends with its lease is subtracted from the counts", () => {
   setPolicy("a/", { keysMax: 1 });
   const { leaseId } = machine.do(make.lease(1_000));
   machine.do(make.put("a/1", "x", { lease: leaseId }));
@@ -142,13 +139,13 @@ test("a key that ends with its lease is counted out", () => {
   expect(counted("a/")).toEqual([1, 1]);
 });
 
-test("what is no policy asks for nothing", () => {
+test("an invalid policy requires nothing", () => {
   for (const value of ["{", "7", "null", `{"preconditionRequired":"yes"}`, `{"x":"${"y".repeat(2_000)}"}`])
     machine.do(make.put("_policies/a/", value));
   expect(machine.run(make.put("a/1", "x")).ok).toBe(true);
 });
 
-test("policies are shown to who may read all that they are for", () => {
+test("a policy is shown to callers that may read its whole prefix", () => {
   for (const prefix of ["", "a/", "b/"]) setPolicy(prefix, {});
   machine.do({ kind: "rolePut", name: "reader", grants: [{ kind: "config", verbs: ["read"], prefix: "a" }] });
   machine.do({ kind: "principalPut", name: "ann", roles: ["reader"] });

@@ -1,6 +1,6 @@
 /**
- * This file runs random histories with so much due at once that it ends in portions, an entry each, and finds no difference to
- * the naive model: what is due and still there counts for nothing, and everything ends once.
+ * Compares the machine with the naive model on histories in which so much is due at once that expiry takes several entries.
+ * Expired items must have no effect, and must end exactly once.
  */
 import fc from "fast-check";
 import { describe, expect, test, vi } from "vitest";
@@ -30,7 +30,7 @@ const steps = fc.array(
   { minLength: 1, maxLength: 80, size: "max" },
 );
 
-/** To make what fails small takes longer than to find it. */
+/** Shrinking a failure takes longer than finding it. */
 const timeout = 120_000;
 
 describe("what is due and not ended yet", () => {
@@ -45,7 +45,7 @@ describe("what is due and not ended yet", () => {
     expect(machine.tables.get("leases", leaseKey(leaseId("l2")))).toBeDefined();
   });
 
-  test("counts for nothing, and ends in order, once", { timeout }, () => {
+  test("has no effect, and ends in order, once", { timeout }, () => {
     fc.assert(
       fc.property(steps, (plans) => {
         const model = new NaiveModel(portions);

@@ -1,6 +1,4 @@
-/**
- * This file asks a state what only tests ask: a query without its cost, what became of a place in a queue, and the counters made anew.
- */
+/** Queries that only tests need: a result without its cost, the fate of a waiter, and recomputed counters. */
 
 import type { Result } from "../../src/base/result.ts";
 import { anyone } from "../../src/machine/caller.ts";
@@ -19,7 +17,7 @@ import { type TableName, type TableReader, tableNames } from "../../src/machine/
 import { isPast, rowBytes } from "../../src/machine/state/usage.ts";
 import type { Ticket } from "../../src/machine/types.ts";
 
-/** The answer of this state, as `measuredAnswer` gives it. */
+/** The result of `runQuery`, without its cost. */
 export function answer<Kind extends Query["kind"]>(
   tables: TableReader,
   query: Extract<Query, { readonly kind: Kind }>,
@@ -28,7 +26,7 @@ export function answer<Kind extends Query["kind"]>(
   return runQuery<Kind>(tables, query, { elapsedMs, caller, wallTimeMs }).result;
 }
 
-/** What became of a place in a queue. "gone" is a wait that ended without a grant, and a hold that ended since. */
+/** The fate of a waiter. "gone" covers a wait that ended without a grant, and a hold that has ended since. */
 export type TicketState = { readonly kind: "waiting" } | Granted | { readonly kind: "gone" };
 
 /** What became of the waiter with this ticket. */

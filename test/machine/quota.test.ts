@@ -1,7 +1,4 @@
-/**
- * This file tests that a state keeps within its quota: the count is that of the rows, what grows it is refused at the quota
- * and nothing else is, and deleting makes room.
- */
+/** The usage count must match the rows. Only growth is rejected at the quota, and deletes free space. */
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
@@ -64,7 +61,7 @@ describe("the quota", () => {
     expect(limit()).toBe(1_000_000);
   });
 
-  test("refuses what would pass it, with what is used, and takes it again after a delete", () => {
+  test("rejects a write that would exceed it, reports the usage, and accepts it after a delete", () => {
     const fixture = fixtureOf(1_000_000);
     let keys = 0;
     while (fixture.run(make.put(`k${keys}`, large)).ok) keys++;
@@ -77,7 +74,7 @@ describe("the quota", () => {
     expect(usage(fixture).used).toBeLessThanOrEqual(limit);
   });
 
-  test("lets a key be written over by what is no larger, and refuses what is", () => {
+  test("allows overwriting a key with a value that is no larger, and rejects a larger one", () => {
     const fixture = fixtureOf(1_000_000);
     let keys = 0;
     while (fixture.run(make.put(`k${keys}`, large)).ok) keys++;
@@ -105,13 +102,13 @@ describe("the quota", () => {
     expect(fixture.run(make.put("k0", large))).toMatchObject({ ok: false, error: { kind: "quotaExceeded" } });
   });
 
-  test("is not filled by the past: keys can be written over for ever", () => {
+  test("is not filled by history: keys can be overwritten forever", () => {
     const fixture = fixtureOf(1_000_000);
     for (let i = 0; i < 200; i++) fixture.do(make.put(`k${i % 4}`, large));
     expect(usage(fixture).used).toBeLessThanOrEqual(1_000_000);
   });
 
-  test("refuses locks and leases, and lets everything go that ends or renews something", () => {
+  test("rejects new locks and leases, and allows every command that ends or renews something", () => {
     const fixture = fixtureOf(40_000);
     const { leaseId } = fixture.do(make.lease(60_000));
     const held = fixture.do(make.acquire("held", { ttlMs: 60_000 }));
@@ -132,7 +129,7 @@ describe("the quota", () => {
     usage(fixture);
   });
 
-  test("that shrinks below what is used refuses writes until enough is deleted", () => {
+  test("that shrinks below the usage rejects writes until enough is deleted", () => {
     const fixture = fixtureOf(1_000_000);
     for (let i = 0; i < 8; i++) fixture.do(make.put(`k${i}`, large));
     fixture.do({ kind: "memberHello", id: n2, instanceId: "2", version: 1, stateBytesMax: 300_000 });
@@ -174,11 +171,11 @@ test("whatever is written and deleted, the count is that of the rows, and never 
             fixture.request(id, make.lease(2_000));
             break;
         }
-        // Deletes and remembered refusals pass: a few hundred bytes each.
+        // Deletes and remembered errors may exceed it, by a few hundred bytes each.
         expect(readMeta(fixture.tables).usedBytes).toBeLessThanOrEqual(quota + 1_000 * i);
       }
       usage(fixture);
-      // What is left can be deleted, and then there is room again.
+      // The rest can be deleted, which frees space again.
       for (let key = 0; key <= 30; key++) fixture.run(make.remove(`k${key}`));
       fixture.advance(10_000).tick();
       for (let i = 0; i < 10; i++) fixture.tick();
@@ -188,6 +185,6 @@ test("whatever is written and deleted, the count is that of the rows, and never 
   );
 });
 
-test("remembered requests cannot fill the smallest quota, also not that of an encrypted folder", () => {
+test("remembered requests cannot fill the smallest quota, even with encryption", () => {
   expect(planBudget(mapBytesMin, { isEncrypted: true }).stateBytesMax).toBeGreaterThan(1.5 * requestsMax * requestShareBytes);
 });

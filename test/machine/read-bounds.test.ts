@@ -1,6 +1,6 @@
 /**
- * This file tests that no question takes more of a node's time than a few milliseconds, however much belongs to what it asks for:
- * every row that is read is counted, found or not, and every list still comes to its end with nothing left out.
+ * No query may take more than a few milliseconds, however large its subject. Every row read is counted, found or not, and every
+ * list still completes without omissions.
  */
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
@@ -11,7 +11,7 @@ import { toRevision } from "../../src/machine/types.ts";
 import { leaseId, MachineFixture, make } from "./machine-fixture.ts";
 import { answer } from "./questions.ts";
 
-/** A page's 1,024 rows, what one more lock or the first lease adds to them, and a portion that was read ahead. */
+/** A page's 1,024 rows, what one more lock or the first lease adds, and one read-ahead. */
 const rowsMax = 2_048;
 
 /** Counts what a store would read: all rows of a range up to its limit, whether they are taken or not. */
@@ -123,13 +123,13 @@ describe("a list", () => {
 });
 
 describe("a lock whose whole queue is due", () => {
-  test("is shown with those that a view has room to look at", () => {
+  test("is shown with the waiters that a view may scan", () => {
     const query = { kind: "lock", name: "long", queueLimit: 100 } as const;
     expect(rowsOf(tables, query)).toBeLessThanOrEqual(rowsMax / 2);
     expect(answer(tables, query)).toMatchObject({ ok: true, value: { holders: [{}], queue: [] } });
   });
 
-  test("is shown without a holder, too, as nobody knows yet whether somebody waits", () => {
+  test("is shown even without a holder, because a later waiter may still be live", () => {
     const free = new MachineFixture();
     free.do(make.acquire("l", { ttlMs: 1_000 }));
     for (let i = 0; i < 600; i++) free.do(make.acquire("l", { ttlMs: 1_000, waitMs: 1_000_000 }));
@@ -142,7 +142,7 @@ describe("a lock whose whole queue is due", () => {
   });
 });
 
-test("no question touches more than a bounded number of rows", () => {
+test("no query reads more than a bounded number of rows", () => {
   const keys = ["", "a", "k/", "k/1/", "k/3/699", keyAfter("k/3/699"), "l", "long", "z", "zz"];
   const place = fc.constantFrom(...keys);
   const after = fc.option(place.filter((key) => key !== ""));
@@ -188,7 +188,7 @@ test("no question touches more than a bounded number of rows", () => {
   );
 });
 
-test("a key that is not there is looked for in history only at an old revision", () => {
+test("a missing key is searched for in history only at an old revision", () => {
   const machine = new MachineFixture();
   machine.do(make.put("a", "1"));
   machine.do(make.put("b", "1"));

@@ -24,7 +24,7 @@ const approval = (member: string, id = "t1", principal = "ann"): CommandBody => 
   ...{ kind: "identityRecover", member: toNodeId(member), principal, id, digest },
 });
 
-/** Who of `members` makes the token count, when they approve it in this order. */
+/** The member whose approval makes the token valid, if `members` approve in this order. */
 function decisive(fixture: MachineFixture, members: string): string | undefined {
   return members.split(" ").find((member) => {
     const outcome = fixture.run(approval(member));
@@ -68,7 +68,7 @@ test("approvals of different tokens do not add up, and the last one of a member 
   expect([...fixture.tables.range("tokens", {})].map(([id]) => id)).toEqual(["b"]);
 });
 
-test("it is in the audit trail once, and used up: a member that comes later changes nothing", () => {
+test("a recovery is audited once and consumes its approvals, so a later member changes nothing", () => {
   const fixture = machine("n1 n2 n3");
   for (const member of ["n1", "n2", "n3"]) fixture.run(approval(member));
   const told = [...fixture.tables.range("audit", {})].flatMap(([, { action, target, about }]) =>
@@ -78,7 +78,7 @@ test("it is in the audit trail once, and used up: a member that comes later chan
   expect(readMeta(fixture.tables).recoveryApprovals).toEqual([]);
 });
 
-test("tokens of a principal that was no admin do not become those of one; those of an admin stay", () => {
+test("the tokens of a non-admin principal do not become admin tokens; an admin's tokens stay", () => {
   const token = (id: string, principal: string): CommandBody => ({
     ...{ kind: "tokenCreate", id, principal, digest, expiresAtMs: null, label: null },
   });

@@ -1,6 +1,4 @@
-/**
- * This file tests that a named request happens once, whatever it came to, and for how long that is remembered.
- */
+/** A request with an id executes once, whatever its outcome, and is remembered for a limited time. */
 import { describe, expect, test } from "vitest";
 import type { CommandBody } from "../../src/machine/command.ts";
 import { forgottenPerEntryMax, requestAgeMsMax, requestsMax } from "../../src/machine/limits.ts";
@@ -12,7 +10,7 @@ import { requestOutcome, storedRequests } from "./questions.ts";
 const queued = { ok: true, value: { kind: "queued", ticket: 2, position: 1 } };
 
 describe("a named request", () => {
-  test("is answered the same when it is repeated, and changes nothing again", () => {
+  test("returns the same result when it is retried, and changes nothing again", () => {
     const fixture = new MachineFixture();
     const first = fixture.request("r", make.put("k", "1"));
     expect(first).toEqual({ ok: true, value: { created: true, version: 1, createRevision: 1, modRevision: 1 } });
@@ -21,7 +19,7 @@ describe("a named request", () => {
     expect(fixture.revision).toBe(2);
   });
 
-  test("that was refused stays refused when it would succeed now", () => {
+  test("that was rejected stays rejected even if it would succeed now", () => {
     const fixture = new MachineFixture();
     const refused = { ok: false, error: { kind: "keyNotFound" } };
     expect(fixture.request("r", make.remove("k"))).toEqual(refused);
@@ -66,7 +64,7 @@ describe("a named request", () => {
     });
   }
 
-  test("that waits with a lease is told when that is gone", () => {
+  test("that waits with a lease fails when the lease is gone", () => {
     const fixture = new MachineFixture();
     fixture.do(make.acquire("a"));
     fixture.do(make.lease(1_000));
@@ -77,7 +75,7 @@ describe("a named request", () => {
 });
 
 describe("the memory of requests", () => {
-  test("is made anew from the tables at a restart, whatever was moved or forgotten before", () => {
+  test("is rebuilt from the tables at a restart, whatever was moved or forgotten before", () => {
     const tables = new MemoryTables();
     const fixture = new MachineFixture(tables);
     fixture.request("old", make.put("k", "1"));
@@ -116,7 +114,7 @@ describe("the memory of requests", () => {
     expect([...fixture.tables.range("requests", {})]).toEqual([]);
   });
 
-  test("does not forget who waits, and remembers the end of the wait for as long as anything", () => {
+  test("does not forget a waiter, and remembers the end of its wait for the full time", () => {
     const fixture = new MachineFixture();
     const day = 24 * 60 * 60 * 1000;
     fixture.do(make.lease(day));
@@ -152,7 +150,7 @@ describe("the memory of requests", () => {
 describe("a request id that two principals use", () => {
   const mismatch = { ok: false, error: { kind: "requestMismatch" } };
 
-  /** Fingerprints are of the principal as well. A null asks with identity off. */
+  /** Fingerprints cover the principal too. Null means that authentication is off. */
   function machineAt(version: number) {
     const fixture = new MachineFixture();
     fixture.apply({ kind: "clusterVersion", version });
@@ -181,7 +179,7 @@ describe("a request id that two principals use", () => {
     expect(["bob", "ann", "bob"].map(add)).toMatchObject([2, 3, 2].map((value) => ({ value: { value } })));
   });
 
-  test("tells each how its own wait has ended", () => {
+  test("gives each the outcome of its own wait", () => {
     const { fixture, ask } = machineAt(5);
     fixture.do(make.acquire("n"));
     const wait = (name: string) => ask(name, make.acquire("n", { waitMs: 1_000 }));

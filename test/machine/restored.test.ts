@@ -1,6 +1,4 @@
-/**
- * This file tests that a store which goes on from a saved one cannot be told from one that wrote its keys itself, but for its revisions.
- */
+/** Apart from its revisions, a restored store must be indistinguishable from one that wrote its keys itself. */
 import { expect, test } from "vitest";
 import { configAt } from "../../src/machine/config/reads.ts";
 import { newPolicy } from "../../src/machine/policies.ts";
@@ -14,7 +12,7 @@ import { countState } from "./questions.ts";
 
 const membership: Membership = { voters: [], votersOutgoing: [], learners: [], learnersNext: [], addresses: {}, removed: [] };
 
-/** The revision from which the stores of this file go on. */
+/** The first revision of the restored stores. */
 const start = 1_800_000_000_000_000;
 
 /** A store made of the keys of `saved`. */
@@ -45,7 +43,7 @@ function restore(saved: MachineFixture): MachineFixture {
   return new MachineFixture(tables);
 }
 
-test("its keys go on with their versions, its revisions and fences go on from the time in microseconds, and its bytes are counted right", () => {
+test("its keys keep their versions, its revisions and fences continue from the time in microseconds, and its usage is correct", () => {
   const saved = new MachineFixture();
   saved.do(make.put("a", "1"));
   saved.do(make.put("b", "x".repeat(5_000)));
@@ -71,7 +69,7 @@ test("what it superseded is compacted like any other history", () => {
   const saved = new MachineFixture();
   for (let i = 0; i < 20; i++) saved.do(make.put(`k${i}`, "x".repeat(1_000)));
   const restored = restore(saved);
-  // Little room: each write compacts what came before.
+  // With little space, each write compacts the previous one.
   restored.tables.put("meta", "state", { ...readMeta(restored.tables), quotaBytes: 2 * readMeta(restored.tables).usedBytes });
   for (let i = 0; i < 100; i++) restored.do(make.put(`k${i % 20}`, "y".repeat(1_000)));
   const { compactRevision, usedBytes: used, pastBytes: past } = readMeta(restored.tables);
@@ -88,7 +86,7 @@ test("policies that it was saved with count what is there", () => {
   expect(restored.run(make.put("a/2", "1"))).toMatchObject({ ok: false, error: { kind: "prefixFull", used: 1 } });
 });
 
-test("schemas that it was saved with count from the start", () => {
+test("saved schemas apply from the start", () => {
   const saved = new MachineFixture();
   saved.do(make.put("_schemas/a/", "{}"));
   const restored = restore(saved);

@@ -1,6 +1,6 @@
 /**
- * This file tests what is bounded: the window of old revisions and the counts of things. Counters are set as if much had
- * happened before, where making it happen would take long.
+ * The window of old revisions, and the limits on counts. Where reaching a limit would take long, the tests set the counters
+ * directly.
  */
 
 import { describe, expect, test } from "vitest";
@@ -42,7 +42,7 @@ describe("the window of old revisions", () => {
   test("holds so many changes and no more", () => {
     const fixture = new MachineFixture();
     for (let i = 0; i < 10; i++) fixture.do(make.put("k", "x"));
-    // Only the numbers matter: rows of the skipped revisions are not looked at before compaction comes to them.
+    // Only the numbers matter: rows of skipped revisions are not read until compaction reaches them.
     skipTo(fixture, revisionsKeptMax - 1);
     fixture.do(make.put("k", "x"));
     expect(meta(fixture).compactRevision).toBe(0);
@@ -102,7 +102,7 @@ describe("the window of old revisions", () => {
     expect(meta(fixture)).toMatchObject({ compactRevision: 2, historyBytes: historyBytesMax });
   });
 
-  test("refuses reads and watches below it and serves them at it", () => {
+  test("rejects reads and watches below it and serves them at it", () => {
     const fixture = new MachineFixture();
     for (const value of ["a", "b", "c", "d"]) fixture.do(make.put("k", value));
     compactWith(fixture, historyBytesMax + 1);
@@ -120,7 +120,7 @@ describe("the window of old revisions", () => {
 });
 
 describe("a limit", () => {
-  test("refuses a rollout too many, but not one in place of another", () => {
+  test("rejects one rollout too many, but not a replacement", () => {
     const fixture = new MachineFixture();
     for (let i = 0; i <= rolloutsMax; i++) fixture.do(make.put(`k${i}`, "0"));
     for (let i = 1; i <= rolloutsMax; i++) fixture.do(make.rollout(`k${i}`, "1"));
@@ -130,14 +130,14 @@ describe("a limit", () => {
     fixture.do(make.rollout("k0", "1"));
   });
 
-  test("refuses a reentry too many", () => {
+  test("rejects one reentry too many", () => {
     const fixture = new MachineFixture();
     const again = { ...make.acquire("deep"), reentryKey: "me" };
     for (let i = 0; i < holdCountMax; i++) fixture.do(again);
     expect(fixture.run(again)).toMatchObject({ error: { limit: "holdCount" } });
   });
 
-  test("refuses a lease too many, to a grant and to a lock, but not to one that exists", () => {
+  test("rejects one lease too many for a grant or a lock, but not the use of an existing lease", () => {
     const fixture = new MachineFixture();
     fixture.do(make.lease(1_000));
     fixture.tables.put("meta", "state", { ...meta(fixture), leaseCount: leasesMax });
@@ -149,7 +149,7 @@ describe("a limit", () => {
     expect(fixture.revision).toBe(2);
   });
 
-  test("refuses a waiter too many", () => {
+  test("rejects one waiter too many", () => {
     const fixture = new MachineFixture();
     fixture.do(make.acquire("a"));
     const lock = fixture.tables.get("locks", "a");
@@ -159,7 +159,7 @@ describe("a limit", () => {
     expect(outcome).toEqual({ ok: false, error: { kind: "limitReached", limit: "queueLength", max: queueLengthMax } });
   });
 
-  test("refuses a holding too many, whether key, hold or wait, but not a key that is attached already", () => {
+  test("rejects one key, hold or wait too many on a lease, but not a key that is already attached", () => {
     const fixture = new MachineFixture();
     fixture.do(make.lease(1_000));
     fixture.do(make.put("tied", "1", { lease: "l1" }));

@@ -1,6 +1,4 @@
-/**
- * This file runs random histories with policies, approvals, pins and compactions on the machine and on the naive model.
- */
+/** Runs random histories with policies, approvals, pins and compactions on the machine and on the naive model. */
 import fc from "fast-check";
 import { expect, test, vi } from "vitest";
 import { at } from "../../src/base/at.ts";
@@ -23,7 +21,7 @@ vi.mock("../../src/machine/limits.ts", async (original) => ({
 
 const all = { kind: "configList", prefix: "", after: null, limit: 100, bytesMax: 1_000_000 } as const;
 
-test("under policies and pins the machine refuses, writes and forgets what the naive model does", () => {
+test("under policies and pins the machine rejects, writes and forgets what the naive model does", () => {
   const met = new Set<string>();
   fc.assert(
     fc.property(ruledSteps(120), (plans) => {

@@ -1,6 +1,4 @@
-/**
- * This file compares as `expect` does, in a fraction of its time as long as there is no difference: random histories compare a million times.
- */
+/** Assertions that are much faster than `expect` while they pass. Random histories compare a million times. */
 import { isDeepStrictEqual } from "node:util";
 import { expect } from "vitest";
 

@@ -1,6 +1,4 @@
-/**
- * This file tests what apply makes of schemas: it does not read them, and counts a check only while nothing has changed since.
- */
+/** Apply does not read schemas. It accepts a proposer's validation only if nothing has changed since. */
 import { beforeEach, expect, test } from "vitest";
 import type { Checked, CommandBody, Outcome } from "../../src/machine/command.ts";
 import { readMeta } from "../../src/machine/state/meta.ts";
@@ -13,7 +11,7 @@ beforeEach(() => {
   machine.apply({ kind: "clusterVersion", version: 5 });
 });
 
-/** Runs a body that was checked at a revision, by default the present one. */
+/** Runs a body that was validated at a revision, by default the current one. */
 function run(
   body: CommandBody,
   { finding = "kept", at = machine.revision, id = null }: { finding?: Checked["finding"]; at?: number; id?: string | null } = {},
@@ -26,14 +24,14 @@ function run(
 const outdated = { ok: false, error: { kind: "checkOutdated" } };
 const violation = { ok: false, error: { kind: "schemaViolation", violations: [] } };
 
-test("a put that was not checked is made while there never was a schema, and not after that", () => {
+test("an unvalidated put succeeds only while there has never been a schema", () => {
   expect(machine.run(make.put("a/1", "x")).ok).toBe(true);
   run(make.put("_schemas/a/", "{}"));
   expect(machine.run(make.put("b", "x"))).toEqual(outdated);
   expect(machine.run(make.remove("a/1")).ok).toBe(true);
 });
 
-test("a check counts until a schema changes, also when one is deleted", () => {
+test("a validation holds until a schema is changed or deleted", () => {
   run(make.put("_schemas/a/", "{}"));
   const at = machine.revision;
   expect(run(make.put("a/1", "x"), { at })?.ok).toBe(true);
@@ -42,7 +40,7 @@ test("a check counts until a schema changes, also when one is deleted", () => {
   expect(run(make.put("a/1", "z"), { at })).toEqual(outdated);
 });
 
-test("a write with a value that breaks a schema is refused, and so is its repeat, whatever the schema is by then", () => {
+test("a value that violates a schema is rejected, and so is its retry, whatever the schema is by then", () => {
   run(make.put("_schemas/a/", "{}"));
   const put = make.put("a/1", "x");
   expect(run(put, { finding: "broken", id: "r-1" })).toEqual(violation);
@@ -50,13 +48,13 @@ test("a write with a value that breaks a schema is refused, and so is its repeat
   expect(run(put, { id: "r-1" })).toEqual(violation);
 });
 
-test("a request that was written is answered the same after a schema came that its value breaks", () => {
+test("a successful request returns the same result after a schema was added that its value violates", () => {
   const written = run(make.put("a/1", "x"), { id: "r-1" });
   run(make.put("_schemas/a/", "{}"), { finding: "forced" });
   expect(run(make.put("a/1", "x"), { finding: "broken", id: "r-1" })).toEqual(written);
 });
 
-test("an outdated check is not remembered: the same request is made once it was checked again", () => {
+test("an outdated validation is not remembered: the same request succeeds once it is validated again", () => {
   run(make.put("_schemas/a/", "{}"));
   expect(run(make.put("a/1", "x"), { at: 0, id: "r-1" })).toEqual(outdated);
   expect(run(make.put("a/1", "x"), { id: "r-1" })?.ok).toBe(true);
@@ -72,7 +70,7 @@ test("a schema is set only if no value under it has changed since they were chec
   expect(run(make.put("_schemas/b/", "{}"), { at: since, finding: "forced" })?.ok).toBe(true);
 });
 
-test("a transaction is refused for a value in either of its lists", () => {
+test("a transaction is rejected for an invalid value in either branch", () => {
   run(make.put("_schemas/a/", "{}"));
   expect(run(make.transaction([], { "a/1": "x" }), { finding: "broken" })).toEqual(violation);
   expect(run(make.transaction([], { "a/1": null }), { at: 0 })?.ok).toBe(true);

@@ -1,6 +1,4 @@
-/**
- * This file compares what a principal is shown with what the naive model says that it may see.
- */
+/** Compares what a principal sees with what the naive model allows it to see. */
 import { expect } from "vitest";
 import { at } from "../../src/base/at.ts";
 import type { Result } from "../../src/base/result.ts";
@@ -11,7 +9,7 @@ import type { NaiveModel } from "./naive-model.ts";
 import { answer } from "./questions.ts";
 import { expectSame, expectWithin } from "./same.ts";
 
-/** Asks for everything as `caller`, at the wall time of the last step. */
+/** Runs every query as `caller`, at the wall time of the last step. */
 export function expectSameFor(tables: TableReader, model: NaiveModel, caller: PrincipalCaller): void {
   const { identity, wallTimeMs } = model;
   const ask = { caller, wallTimeMs };

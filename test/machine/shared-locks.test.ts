@@ -23,7 +23,7 @@ describe("a lock", () => {
     expect(fixture.run(reader())).toMatchObject({ error: { kind: "lockHeld" } });
   });
 
-  test("lets no reader pass a writer that waits, and all of them in after it", () => {
+  test("lets no reader overtake a waiting writer, and grants all of them after it", () => {
     const fixture = new MachineFixture();
     fixture.do(reader());
     fixture.do(writer({ waitMs: 60_000 }));
@@ -51,7 +51,7 @@ describe("a lock", () => {
     });
   }
 
-  test("lets the readers behind a writer in that keeps its lease and waits no more", () => {
+  test("is granted to the readers behind a writer that stops waiting but keeps its lease", () => {
     const fixture = new MachineFixture();
     fixture.do(reader());
     fixture.do(make.lease(60_000));
@@ -61,7 +61,7 @@ describe("a lock", () => {
     expect(fences(fixture)).toHaveLength(3);
   });
 
-  test("of which all say three is a semaphore, and the smallest number counts", () => {
+  test("with a limit of three is a semaphore, and the smallest limit applies", () => {
     const fixture = new MachineFixture();
     const permit = make.acquire("a", { limit: 3 });
     for (let i = 0; i < 3; i++) fixture.do(permit);
@@ -72,7 +72,7 @@ describe("a lock", () => {
     expect(fixture.run(make.acquire("a", { limit: 2 })).ok).toBe(false);
   });
 
-  test("takes a holder whose lease is over for gone", () => {
+  test("treats a holder with an expired lease as gone", () => {
     const fixture = new MachineFixture();
     fixture.do(make.acquire("a", { limit: 2, ttlMs: 500 }));
     fixture.do(make.acquire("a", { limit: 2 }));

@@ -1,6 +1,4 @@
-/**
- * This file tests the layers over a store against a plain map that simply does what it is told.
- */
+/** Compares the staged layers with a plain map. */
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
@@ -72,7 +70,7 @@ describe("staged tables", () => {
     );
   });
 
-  test("show a sealed write although the disk has not carried it out", () => {
+  test("show a frozen write before it is on disk", () => {
     const base = new MemoryTables();
     base.put(table, "gone", "old");
     const staged = new StagedTables(base);
@@ -119,7 +117,7 @@ describe("staged tables", () => {
     expect(staged.seal()).toEqual([]);
   });
 
-  test("a second flight cannot start before the first has settled", () => {
+  test("a second write cannot start before the first has settled", () => {
     const staged = new StagedTables(new MemoryTables());
     staged.seal();
     expect(() => staged.seal()).toThrow("in flight");

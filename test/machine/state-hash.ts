@@ -1,7 +1,6 @@
 /**
- * This file digests a whole state, so that two nodes at the same applied index can be compared. For tests and the simulator:
- * it reads every row, and it is no protection against anybody. (A running digest of writes would depend on how entries were
- * batched, since only the last write of a key is written.)
+ * Hashes a whole state, so that tests and the simulator can compare two nodes at the same applied index. It reads every row and
+ * is not cryptographic. A running digest of writes would depend on batching, because only the last write of a key is stored.
  */
 import { assert } from "../../src/base/assert.ts";
 import { type TableReader, tableNames } from "../../src/machine/state/tables.ts";

@@ -34,7 +34,7 @@ describe("a transaction", () => {
     expect([fixture.tables.get("config", "a")?.version, fixture.tables.get("config", "c")?.version]).toEqual([1, 1]);
   });
 
-  test("that has nothing to write takes no revision, and says which one is the newest", () => {
+  test("that writes nothing takes no revision, and returns the newest one", () => {
     const fixture = new MachineFixture();
     fixture.do(make.put("a", "1"));
     expect(fixture.do(make.transaction([key("a", { kind: "absent" })], { a: "2" }))).toEqual({ unmet: 0, revision: 1 });
@@ -56,7 +56,7 @@ describe("a transaction", () => {
     expect(Buffer.from(fixture.tables.get("config", "state")?.value ?? []).toString()).toBe(`by ${second}`);
   });
 
-  test("takes a key whose lease is over for absent", () => {
+  test("treats a key with an expired lease as absent", () => {
     const fixture = new MachineFixture();
     fixture.do(make.lease(1_000));
     fixture.do(make.put("a", "1", { lease: "l1" }));
@@ -65,7 +65,7 @@ describe("a transaction", () => {
     expect(fixture.advance(1_001).do(create).unmet).toBeNull();
   });
 
-  test("changes nothing when one of its writes is refused: an unknown lease, too much on one, no room", () => {
+  test("changes nothing if one write is rejected for an unknown lease, a full lease or the quota", () => {
     const fixture = new MachineFixture();
     fixture.do(make.lease(60_000));
     const tied = (lease: string, ...keys: readonly string[]) => {
@@ -92,7 +92,7 @@ describe("a transaction", () => {
     expect(fixture.run(tied)).toEqual({ ok: true, value: { unmet: null, revision: 3 } });
   });
 
-  test("answers a repeated request what it answered first", () => {
+  test("returns its first result to a retry", () => {
     const fixture = new MachineFixture();
     const create = make.transaction([key("a", { kind: "absent" })], { a: "1" });
     const answers = [fixture.request("r", create), fixture.request("r", create)];

@@ -1,10 +1,7 @@
-/**
- * This file tests what a node says of the delay of its event loop.
- */
 import { expect, test, vi } from "vitest";
 import { withLoopDelay } from "../../src/server/loop-delay.ts";
 
-test("the gauges say how late ticks were since they were last read", () => {
+test("the gauges report how late ticks were since the last read", () => {
   let nowMs = 0;
   const every = vi.fn((_periodMs: number, _run: () => void) => () => undefined);
   const { timers, gauges } = withLoopDelay({ clock: { monotonicMs: () => nowMs }, timers: { after: every, every } });

@@ -1,6 +1,4 @@
-/**
- * This file tests when a node takes its ticks one by one, and when several at a time.
- */
+/** When a node processes ticks one by one, and when it batches them. */
 import { expect, test } from "vitest";
 import { options as settings } from "../../src/config/options.ts";
 import type { RaftOptions, RaftStatus } from "../../src/raft/index.ts";

@@ -1,7 +1,4 @@
-/**
- * This file runs drivers of two software versions together, as an upgrade does node by node, and proposes what cannot be
- * read. The newer software brought a command that the older does not know.
- */
+/** Runs two software versions together, as in a rolling upgrade. The newer one has a command that the older one does not know. */
 
 import { describe, expect, test } from "vitest";
 import type { CommandBody } from "../../src/machine/command.ts";
@@ -38,7 +35,7 @@ describe("an upgrade from version 1 to 2", () => {
       expect(versionsOf(cluster)).toEqual([1, 1, 1]);
       expect(cluster.propose(machine, breakLock)).toEqual([{ kind: "upgradeInProgress", needs: 2, clusterVersion: 1 }]);
     }
-    // Old commands go on all the while, from old nodes and new ones.
+    // Old commands continue throughout, from old and new nodes.
     for (const machine of cluster.machines) {
       const ends = cluster.put(machine, `from-${machine.id}`);
       cluster.tick(3);

@@ -1,6 +1,4 @@
-/**
- * This file tests what keeps a data folder from others: its modes, and its encryption through rotations, wrong keys and snapshots.
- */
+/** Protection of a data directory at rest: file modes, and encryption across rotations, wrong keys and snapshots. */
 import { chmodSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -39,7 +37,7 @@ async function filledFolder(keys?: Keyring): Promise<string> {
   return folder;
 }
 
-test("a value is in the log and the tables of a plain folder, and nowhere in an encrypted one", async () => {
+test("a value appears in the log and tables of an unencrypted data directory, and nowhere in an encrypted one", async () => {
   expect(filesWith(await filledFolder(), privateValue)).toEqual(["00000001.log", "data.mdb"]);
   expect(filesWith(await filledFolder(old), privateValue)).toEqual([]);
 });
@@ -102,14 +100,14 @@ test.each([
   expect(readdirSync(folder)).toEqual(before);
 });
 
-test("a row that is moved to another key, with a checksum that fits, is damage", () => {
+test("a row that is moved to another key is corrupt, even with a matching checksum", () => {
   const encrypted = encodedIn(new RecordEncoder(old).seal("v", "config", "a"), "config", "a");
   const movedTo = (key: string) => decodeChecked(new RecordEncoder().sealEncoded(encrypted, "config", key), "config", key, old);
   expect(movedTo("a")).toBe("v");
   expect(() => movedTo("b")).toThrow("does not decrypt");
 });
 
-test("a snapshot goes between folders with different keys, and is never on a disk in clear", async () => {
+test("a snapshot moves between directories with different keys, and is never on disk in clear text", async () => {
   await using sender = await open(await filledFolder(old), old);
   const folder = temporaryDirectory();
   await using receiver = await open(folder, next);

@@ -1,7 +1,4 @@
-/**
- * This file holds what a data directory must refuse, and what it must survive: foreign owners, second processes, damage,
- * and starts that were cut short.
- */
+/** What a data directory must reject or survive: foreign owners, second processes, corruption, and interrupted starts. */
 import {
   cpSync,
   existsSync,
@@ -42,7 +39,7 @@ const create = async (directory: string, entries = [noop(1, 1)]) => {
   await written(storage, { entries });
 };
 
-test("a directory of another cluster is refused, with its name", async () => {
+test("a directory of another cluster is rejected, and the error names that cluster", async () => {
   const directory = temporaryDirectory();
   await create(directory);
   expect(await refusal({ ...optionsFor(directory), clusterId: "cluster-2" })).toMatchObject({
@@ -51,7 +48,7 @@ test("a directory of another cluster is refused, with its name", async () => {
   });
 });
 
-test("a directory of another node is refused, with its name", async () => {
+test("a directory of another node is rejected, and the error names that node", async () => {
   const directory = temporaryDirectory();
   await create(directory);
   expect(await refusal({ ...optionsFor(directory), nodeId: toNodeId("b") })).toMatchObject({
@@ -60,7 +57,7 @@ test("a directory of another node is refused, with its name", async () => {
   });
 });
 
-test("a directory in use is refused, and free again after close", async () => {
+test("a directory in use is rejected, and is free again after close", async () => {
   waitForOwnerGreeting();
   const directory = temporaryDirectory();
   const first = await LmdbStorage.open(optionsFor(directory));
@@ -89,7 +86,7 @@ test("a path too long for a socket address works", async () => {
   await first.close();
 });
 
-test("only the owner may look into the directory", async () => {
+test("only the owner can access the directory", async () => {
   const directory = join(temporaryDirectory(), "data");
   await create(directory);
   expect(statSync(directory).mode & 0o777).toBe(0o700);
@@ -102,7 +99,7 @@ test("after close nothing but the state and its mark are left in the directory",
   expect(readdirSync(directory)).toEqual(["HIGH-WATER", "state-00000001"]);
 });
 
-test("a first start that was cut short does not matter", async () => {
+test("an interrupted first start does no harm", async () => {
   const directory = temporaryDirectory();
   mkdirSync(join(directory, "state-00000001.new"));
   writeFileSync(join(directory, "state-00000001.new", "data.mdb"), Buffer.alloc(4096, 0xff));
@@ -110,7 +107,7 @@ test("a first start that was cut short does not matter", async () => {
   expect(readdirSync(directory)).toEqual(["HIGH-WATER", "state-00000001"]);
 });
 
-test("the state with the highest number counts, older and unfinished ones are removed", async () => {
+test("the state with the highest number is used, and older and unfinished ones are removed", async () => {
   const directory = temporaryDirectory();
   await create(directory);
   cpSync(join(directory, "state-00000001"), join(directory, "state-00000003.new"), { recursive: true });
@@ -125,7 +122,7 @@ test("the state with the highest number counts, older and unfinished ones are re
 
 const damagedEvent = (events: readonly StorageEvent[]) =>
   events.map((event) => (event.kind === "quarantineBegan" ? event.damage.why : event.kind));
-/** Opens the directory, which must begin anew, with its vote and without its log; returns why. */
+/** Opens the directory, which must start in quarantine with its vote and without its log. Returns the reason. */
 async function beginsAnew(directory: string): Promise<readonly string[]> {
   const events: StorageEvent[] = [];
   await using storage = await LmdbStorage.open({ ...optionsFor(directory), onEvent: (event) => void events.push(event) });
@@ -184,7 +181,7 @@ test.each([0.9, 0.5, 0.1])(
   },
 );
 
-test("a file of tables that lacks only pages nobody uses is opened", async () => {
+test("a tables file that lacks only unused pages is opened", async () => {
   const directory = temporaryDirectory();
   const row = (record: string) => ({ table: "requestOrder", key: "l", record }) as const;
   {
@@ -201,7 +198,7 @@ test("a file of tables that lacks only pages nobody uses is opened", async () =>
   expect(storage.tables.get("requestOrder", "k")).toBe(largeRow.record);
 });
 
-test("a state from before the log had files of its own is refused, with what to do, and left as it is", async () => {
+test("a state without a log directory is rejected with advice, and left unchanged", async () => {
   const directory = temporaryDirectory();
   await create(directory);
   rmSync(join(directory, "state-00000001", "log"), { recursive: true });

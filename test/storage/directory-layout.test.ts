@@ -1,6 +1,3 @@
-/**
- * This file tests that a data folder that cannot be used is refused at once, with what is in the way.
- */
 import { statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -8,13 +5,13 @@ import { ensureDirectory } from "../../src/storage/directory.ts";
 import { NoRoom, Reserve } from "../../src/storage/reserve.ts";
 import { temporaryDirectory } from "./temporary-directory.ts";
 
-test("a folder is made with all above it, for its owner only, and left as it is when it is there", () => {
+test("a directory is created with its parents and mode 0700, and an existing one is left unchanged", () => {
   const folder = join(temporaryDirectory(), "a", "b");
   for (let i = 0; i < 2; i++) ensureDirectory(folder);
   expect(statSync(folder).mode & 0o777).toBe(0o700);
 });
 
-/** A file where a folder should be. */
+/** A file where a directory should be. */
 function file(): string {
   const path = join(temporaryDirectory(), "file");
   writeFileSync(path, "");
@@ -31,7 +28,7 @@ test.each([
   expect(() => ensureDirectory(folder)).toThrow(`the data directory ${folder} cannot be used`);
 });
 
-test("a reserve extends the file by zeros after its end, and reports when there is no room", async () => {
+test("a reserve appends zeros to the file, and reports a full disk", async () => {
   const path = join(temporaryDirectory(), "data");
   writeFileSync(path, "data");
   const reserve = new Reserve(path);

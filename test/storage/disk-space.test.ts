@@ -1,6 +1,6 @@
 /**
- * This file tests that the disk's room is given back: by iterations that were left, and by snapshots that pin too much; and that what is
- * said to be in use is what is in use. The room of entries that were cut is tested in `log/`.
+ * Abandoned iterations and oversized snapshots must release disk space, and reported usage must be accurate. The tests in `log/`
+ * cover the space of compacted entries.
  */
 import { describe, expect, test } from "vitest";
 import { StagedTables } from "../../src/machine/state/staged-tables.ts";
@@ -48,7 +48,7 @@ describe("an iteration", () => {
     expect(Math.max(...sizes)).toBeLessThan(6 * MIB);
   });
 
-  test("goes on over a table of many portions, forwards, backwards and bounded", async () => {
+  test("spans a table of many pages, forwards, backwards and with limits", async () => {
     await using storage = await LmdbStorage.open(optionsFor(temporaryDirectory()));
     const all = rows(1000, 300);
     await written(storage, { tableWrites: all });
@@ -62,7 +62,7 @@ describe("an iteration", () => {
 });
 
 describe("a snapshot that is open", () => {
-  test("is given up when it makes the file grow too far, and the file stays", async () => {
+  test("is aborted when it makes the file grow too far, and the file stops growing", async () => {
     const events: StorageEvent[] = [];
     const options = { ...optionsFor(temporaryDirectory()), onEvent: (event: StorageEvent) => events.push(event) };
     await using storage = await LmdbStorage.open(options);
@@ -87,7 +87,7 @@ describe("a snapshot that is open", () => {
     await using storage = await LmdbStorage.open(options);
     await written(storage, { tableWrites: rows(8, MIB) });
     const before = storage.usage();
-    // As for a follower that was stopped: its transfer stays open, nobody reads on.
+    // Like a stopped follower: its transfer stays open and is not read.
     storage.openSnapshot({ meta: baseAt(0, 0), chunkBytesMax: 1000 }).read(0);
     storage.tables.range("requestOrder", {})[Symbol.iterator]().next();
     const overwrite = async (count: number) => {
@@ -98,7 +98,7 @@ describe("a snapshot that is open", () => {
     while (events.length === 0) await overwrite(1);
     const pinned = await overwrite(1);
     expect(pinned.bytes).toBeGreaterThan(before.bytes + 20 * MIB);
-    // What holds something is what it was; all the rest was kept for the readers.
+    // The live data is unchanged. The rest was pinned for the readers.
     expect(pinned.usedBytes - before.usedBytes).toBeLessThan(MIB);
     const after = await overwrite(60);
     expect(after.bytes - pinned.bytes).toBeLessThan(4 * MIB);
@@ -110,7 +110,7 @@ describe("a snapshot that is open", () => {
     expect(storage.usage().usedBytes).toBeGreaterThan(28 * MIB);
   });
 
-  test("is not given up while there is room", async () => {
+  test("is not aborted while there is space", async () => {
     await using storage = await LmdbStorage.open(optionsFor(temporaryDirectory()));
     await written(storage, { tableWrites: rows(8, MIB) });
     const source = storage.openSnapshot({ meta: baseAt(0, 0), chunkBytesMax: 1000 });

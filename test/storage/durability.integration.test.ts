@@ -1,7 +1,4 @@
-/**
- * This file proves what an acknowledgement means: a killed process has lost none, the file was synced before it, and a
- * write that fails is never acknowledged.
- */
+/** What an acknowledgement guarantees: it survives a kill, the file was synced before it, and a failed write never gets one. */
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { EventEmitter, once } from "node:events";
 import { readFileSync } from "node:fs";
@@ -55,7 +52,7 @@ test("kill -9 loses no acknowledged write, and the next owner takes over at once
   }
 }, 60_000);
 
-test("a second process is refused while the first lives, and told who has the directory", async () => {
+test("a second process is rejected while the first lives, and the error names the owner", async () => {
   waitForOwnerGreeting();
   const directory = temporaryDirectory();
   const { child } = await startWriter(directory, 1);
@@ -70,7 +67,7 @@ test("a second process is refused while the first lives, and told who has the di
 /** In CI a test that cannot run has failed. */
 const mayGoWithout = spawnSync("strace", ["-V"]).status !== 0 && process.env["CI"] !== "true";
 
-/** The lines of a trace. An `openat` that another thread interrupted is told in two: the first one is given its result. */
+/** The lines of a trace. An `openat` that another thread interrupted takes two lines; this adds the result to the first. */
 function linesOf(trace: string): string[] {
   const lines = readFileSync(trace, "utf8").split("\n");
   return lines.map((line, at) => {
@@ -104,7 +101,7 @@ test.skipIf(mayGoWithout)(
     let synced = false;
     let durable = false;
     let acknowledged = 0;
-    // A call that another thread interrupts is told in two lines, and has ended in the second one.
+    // A call that another thread interrupts takes two lines, and completes in the second.
     const writers = new Set<string | undefined>();
     for (const line of story.slice(story.findLastIndex((each) => each.includes("open 0")) + 1)) {
       const [thread] = line.split(" ");
@@ -134,7 +131,7 @@ test.skipIf(mayGoWithout)(
   () => {
     const directory = temporaryDirectory();
     const trace = join(directory, "trace.txt");
-    /** What a process wrote into the log: the first bytes of each write, its length and its place. */
+    /** A process's log writes: the first bytes, length and offset of each. */
     const writesUntil = (end: string) => {
       const strace = ["-f", "-s", "64", "-e", "trace=pwrite64,openat,write", "-o", trace, process.execPath, ...nodeArguments];
       expect(spawnSync("strace", [...strace, join(directory, "data"), "3"], { timeout: 60_000 }).error).toBe(undefined);
@@ -153,7 +150,7 @@ test.skipIf(mayGoWithout)(
   90_000,
 );
 
-/** What the command did to names in folders, one system call a line; the paths of what it synced are in it. */
+/** The command's system calls on directory entries, one per line, including the paths that it synced. */
 function traceOfNames(...command: string[]): string[] {
   const trace = join(temporaryDirectory(), "trace.txt");
   const calls = "trace=/^(mkdir|rename|fsync|write)";
@@ -179,7 +176,7 @@ test.skipIf(mayGoWithout)(
     const directory = join(parent, "data");
     const story = traceOfNames(process.execPath, ...nodeArguments, directory, "1");
     const fresh = join(directory, "state-00000001.new");
-    // A name in a folder that is not synced is gone after a power cut, with all that was acknowledged under it.
+    // An unsynced directory entry is lost in a power cut, with everything that was acknowledged under it.
     expectInOrder(story, [
       ["mkdir", `"${directory}"`],
       ["fsync", `<${parent}>`],
@@ -254,11 +251,11 @@ test("a file that cannot grow ends the process with one clear line, and every wr
   expect(last).toBeGreaterThan(10);
   await using storage = await LmdbStorage.open(optionsFor(directory));
   expect(storage.tables.get("requestOrder", "last")).toBe(String(last));
-  // The log was written, and the tables were not: nobody was told of it.
+  // The log was written but the tables were not, so nothing was acknowledged.
   expect([last, last + 1]).toContain(storage.log.lastIndex);
 }, 60_000);
 
-test("a database beyond its limit refuses to write on, once, and never acknowledges", { timeout: 60_000 }, async () => {
+test("a database beyond its limit fails once, stops writing, and never acknowledges", { timeout: 60_000 }, async () => {
   // It writes more than 128 MiB, which is what a map has beyond its plan.
   const directory = temporaryDirectory();
   const failures: Error[] = [];

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { toTerm } from "../../src/raft/types.ts";
 import { LmdbStorage } from "../../src/storage/lmdb-storage.ts";
 import { optionsFor } from "./storage-options.ts";
-import { memoryFolder } from "./temporary-directory.ts";
+import { memoryDirectory } from "./temporary-directory.ts";
 
 // File names are looked up in /proc.
 test.runIf(process.platform === "linux").for([
@@ -28,7 +28,7 @@ test.runIf(process.platform === "linux").for([
     for (const spy of spies) spy.mockRestore();
     syncBuiltinESMExports();
   });
-  await using storage = await LmdbStorage.open(optionsFor(memoryFolder()));
+  await using storage = await LmdbStorage.open(optionsFor(memoryDirectory()));
   const syncedBy = (write: (done: () => void) => void) => {
     synced.length = 0;
     return new Promise((resolve) => write(() => resolve([...synced])));

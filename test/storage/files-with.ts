@@ -1,10 +1,7 @@
-/**
- * This file searches a folder as somebody would who has found its disk.
- */
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { basename, join } from "node:path";
 
-/** The names of the files in and below `folder` that hold `text`, sorted. */
+/** The sorted names of the files in and below `folder` that contain `text`. */
 export function filesWith(folder: string, text: string): readonly string[] {
   const paths = readdirSync(folder, { recursive: true, encoding: "utf8" }).map((name) => join(folder, name));
   return paths

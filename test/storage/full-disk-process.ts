@@ -1,7 +1,7 @@
 /**
- * This file is a process that fills the disk of its first argument, a small file system of its own, again and again: before
- * each kind of write so many pages are left, and what happens is told in one line. A write either completes or fails with a message;
- * whatever completed is there afterwards. A process that is killed in the middle is a failure.
+ * Repeatedly fills the small file system named by its first argument. Before each kind of write it leaves a given number of
+ * pages, and prints one line with the outcome. A write must either complete or fail with a message, and completed writes must
+ * survive. A crash is a failure.
  */
 import {
   closeSync,
@@ -109,7 +109,7 @@ function tell(...words: readonly (string | number)[]): void {
   writeSync(1, `${words.join(" | ")}\n`);
 }
 
-/** Runs `action` once for each margin, on the disk that `prepare` left; `check` looks at what is there afterwards. */
+/** Runs `action` once for each margin, on the disk that `prepare` left. `check` inspects the result. */
 async function atEachMargin(
   name: string,
   parts: {
@@ -133,7 +133,7 @@ async function atEachMargin(
   }
 }
 
-/** What is wrong with a failure; nothing when it says that the disk is full, which folder, and what to do. */
+/** What is wrong with an error, or nothing if it reports the full disk, the directory, and what to do. */
 function faultOf(failure: unknown): string {
   if (!(failure instanceof Error)) return String(failure);
   const isFull =
@@ -143,7 +143,7 @@ function faultOf(failure: unknown): string {
   return isFull && isInOrder && says ? "" : `${failure.name}: ${failure.message}`;
 }
 
-/** The folder is one with what `setting` says, and a file that ends with its last page, as LMDB would leave it. */
+/** Prepares the directory for `setting`, with a file that ends at its last page, as LMDB would leave it. */
 async function prepared(setting: Setting): Promise<void> {
   rmSync(folder, { recursive: true, force: true });
   if (!existsSync(setting.template)) {
@@ -179,7 +179,7 @@ function write(storage: LmdbStorage, parts: Write): Promise<void> {
   });
 }
 
-/** Opens what is there, with all the room it wants, and counts. */
+/** Opens the directory with ample space, and counts its content. */
 async function found(): Promise<{
   readonly first: number;
   readonly last: number;

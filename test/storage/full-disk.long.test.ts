@@ -1,6 +1,6 @@
 /**
- * This file fills a small disk up to a few pages before each kind of write: the write completes or fails with a message, and never
- * ends the process where LMDB or the kernel would.
+ * Leaves only a few pages of a small disk before each kind of write. The write must complete or fail with a message, and never
+ * crash in LMDB or the kernel.
  */
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
@@ -32,10 +32,10 @@ test.skipIf(cannotMount)(
     expect({ status, signal, stderr, last: told.at(-1) }).toEqual({ status: 0, signal: null, stderr: "", last: ["end"] });
     const runs = told.slice(0, -1);
     expect(runs.filter(([, , , fault]) => fault !== "")).toEqual([]);
-    // Of each kind some had room and some had none: so the margins are where it matters.
+    // Each kind must both succeed and fail, which shows that the margins cover the boundary.
     const outcomes = (wanted: string) => new Set(runs.filter(([, , outcome]) => outcome === wanted).map(([name]) => name));
     expect(outcomes("written").size).toBe(16);
-    // A cut of the log, like a vote, goes into a file that has its bytes already.
+    // A compaction, like a vote, is written to a preallocated file.
     const alwaysFits = outcomes("written");
     for (const name of outcomes("no room")) alwaysFits.delete(name);
     expect(alwaysFits).toEqual(new Set(["cut small", "cut large"]));

@@ -1,6 +1,6 @@
 /**
- * This file compares the bound on a write's growth with what LMDB makes of it, for random writes of all sizes, with and
- * without readers that keep old pages from being used again.
+ * Compares the growth bound with LMDB's actual growth for random writes of all sizes, with and without readers that pin old
+ * pages.
  */
 import fc from "fast-check";
 import { expect, test } from "vitest";
@@ -56,6 +56,6 @@ test("no write grows the file by more than was computed", async () => {
     }),
     { numRuns: 15 },
   );
-  // A bound that is never near would refuse writes for which there is room.
+  // A bound that is too loose would reject writes that fit.
   expect(closest).toBeGreaterThan(0.4);
 }, 120_000);

@@ -1,6 +1,4 @@
-/**
- * This file tests that a folder of which one part was lost, or put back from earlier, is refused, and that no crash looks like that.
- */
+/** A data directory with a lost or rolled-back part must be rejected, and no crash may look like that. */
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -28,7 +26,7 @@ function putBack(part: string, { from, into }: { readonly from: string; readonly
   cpSync(join(from, part), join(into, part), { recursive: true });
 }
 
-/** The last index of the log in `directory`, or the code of its refusal. */
+/** The last index of the log in `directory`, or the error code. */
 async function startIn(directory: string): Promise<unknown> {
   try {
     await using storage = await open(directory);
@@ -38,7 +36,7 @@ async function startIn(directory: string): Promise<unknown> {
   }
 }
 
-/** A folder that was killed right after entry 3 began its second segment. */
+/** A directory whose process was killed right after entry 3 began the second segment. */
 async function killedInSecondSegment(): Promise<string> {
   const directory = temporaryDirectory();
   await using storage = await open(directory);
@@ -52,14 +50,14 @@ async function killedInSecondSegment(): Promise<string> {
   return killed;
 }
 
-test("a log without its newest segment is refused, although the tables know of no entry", async () => {
+test("a log without its newest segment is rejected, even if the tables know of no entry", async () => {
   const killed = await killedInSecondSegment();
   rmSync(join(killed, state, "log", "00000002.log"));
   await expect(open(killed)).rejects.toThrow(/ends at state 1, segment 1, sector 4 but had reached state 1, segment 2, sector/);
   expect(await startIn(killed)).toBe("beyondRepair");
 });
 
-test("and no quarantine begins with the vote of such a log, when it is damaged as well", async () => {
+test("no quarantine starts with the vote of such a log if it is also damaged", async () => {
   const killed = await killedInSecondSegment();
   const first = join(killed, state, "log", "00000001.log");
   const bytes = readFileSync(first);
@@ -70,7 +68,7 @@ test("and no quarantine begins with the vote of such a log, when it is damaged a
   expect(await startIn(killed)).toBe("beyondRepair");
 });
 
-test("of all the states and marks that a folder had, a state is taken with its own mark and older ones, and not after a later run", async () => {
+test("a state is accepted with its own mark or an older one, but not with the mark of a later process", async () => {
   const directory = temporaryDirectory();
   const images: { readonly folder: string; readonly lastIndex: number; readonly marked: number }[] = [];
   for (let run = 0; run < 2; run++) {
@@ -92,7 +90,7 @@ test("of all the states and marks that a folder had, a state is taken with its o
   }
 });
 
-test("a run that writes nothing marks what the killed one before it had written", async () => {
+test("a process that writes nothing marks what its killed predecessor had written", async () => {
   const directory = temporaryDirectory();
   await using storage = await open(directory);
   await append(storage);

@@ -1,6 +1,6 @@
 /**
- * This file damages, removes and mixes up what a data folder knows of itself (`IDENTITY`, `PEERS`): each time the folder is refused
- * in words that a person can act on, and is never taken for a new one.
+ * Damages, removes and mixes up IDENTITY and PEERS. The data directory must be rejected with an actionable message, and never be
+ * mistaken for a new one.
  */
 import { chmodSync, mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -45,7 +45,7 @@ const starts = new Map<NodeId, PeerRecord>([
 /** `sha256sum` of `[3,{"a":1}]`. */
 const checksumOfFormatThree = "9c6cb7fc2b842a98ada02f589f9805f5361ba3b95d9ebc2663cd8cf9ae93bbfe";
 
-/** A folder that has taken part: its record, and something in place of its state. */
+/** A member's data directory: its record, and a stand-in for its state. */
 function memberFolder(record = established): string {
   const folder = temporaryDirectory();
   mkdirSync(join(folder, "state-00000001"));
@@ -53,10 +53,7 @@ function memberFolder(record = established): string {
   return folder;
 }
 
-/**
- * Puts a file in the place of one. To cut that to nothing and write it again would wait for the disk each time: ext4 then writes at once what it
- * else keeps for later.
- */
+/** Replaces a file. Truncating and rewriting it would wait for the disk each time, because ext4 then flushes immediately. */
 function replaceFile(path: string, bytes: Uint8Array): void {
   rmSync(path, { force: true });
   writeFileSync(path, bytes);
@@ -79,7 +76,7 @@ function* flipped(bytes: Buffer): Generator<{ readonly bytes: Buffer; readonly a
   }
 }
 
-describe("the record of a folder", () => {
+describe("the IDENTITY file", () => {
   test.each(standings)("comes back as it was written ($record.standing.kind)", ({ record }) => {
     expect(readIdentity(memberFolder(record))).toEqual(record);
   });
@@ -99,7 +96,7 @@ describe("the record of a folder", () => {
     }
   });
 
-  test("cut at any length is refused, an empty one included", () => {
+  test("truncated at any length is rejected, even if empty", () => {
     const folder = memberFolder();
     const path = join(folder, "IDENTITY");
     const whole = readFileSync(path);
@@ -110,7 +107,7 @@ describe("the record of a folder", () => {
     }
   });
 
-  test("that is whole and makes no sense is refused", () => {
+  test("with a valid checksum and invalid content is rejected", () => {
     for (const body of [
       {},
       [],
@@ -133,7 +130,7 @@ describe("the record of a folder", () => {
     }
   });
 
-  test("of another format is refused as such, with its checksum right", () => {
+  test("of another format with a valid checksum is rejected as such", () => {
     const folder = memberFolder();
     const path = join(folder, "IDENTITY");
     writeFileSync(path, `{"format":3,"sha256":"${checksumOfFormatThree}","body":{"a":1}}`);
@@ -153,7 +150,7 @@ describe("the record of a folder", () => {
     });
   });
 
-  test("that took part, without its state, is refused", () => {
+  test("of a member is rejected without its state", () => {
     const folder = memberFolder();
     renameSync(join(folder, "state-00000001"), join(folder, "state-00000001.new"));
     expect(refusal(() => readIdentity(folder))).toMatchObject({
@@ -164,7 +161,7 @@ describe("the record of a folder", () => {
     expect(refusal(() => readIdentity(folder))).toMatchObject({ code: "beyondRepair" });
   });
 
-  test("that has not taken part may come without a state: a first start was cut short", () => {
+  test("of a node that never joined may lack a state, after an interrupted first start", () => {
     for (const record of [fresh, locked]) {
       const folder = temporaryDirectory();
       writeIdentity(folder, record);
@@ -172,7 +169,7 @@ describe("the record of a folder", () => {
     }
   });
 
-  test("cannot be read: refused, and nothing is written", () => {
+  test("that cannot be read is rejected, and nothing is written", () => {
     const folder = temporaryDirectory();
     mkdirSync(join(folder, "IDENTITY"));
     expect(refusal(() => readIdentity(folder))).toMatchObject({
@@ -189,7 +186,7 @@ describe("the record of a folder", () => {
     expect(refusal(() => readIdentity(folder))).toMatchObject({ code: "unreadable" });
   });
 
-  test("an empty folder, and one that only a starting process has touched, are new", () => {
+  test("an empty directory, and one that only a starting process has touched, are new", () => {
     const folder = temporaryDirectory();
     expect(readIdentity(folder)).toBeUndefined();
     writeFileSync(join(folder, "LOCK"), "");
@@ -199,7 +196,7 @@ describe("the record of a folder", () => {
 });
 
 describe("replacing it", () => {
-  test("is seen wholly or not at all, wherever a crash falls", () => {
+  test("is atomic, wherever a crash happens", () => {
     const folder = memberFolder();
     const path = join(folder, "IDENTITY");
     const before = readFileSync(path);
@@ -234,7 +231,7 @@ describe("replacing it", () => {
   });
 });
 
-describe("what is remembered of other nodes' starts", () => {
+describe("the PEERS file", () => {
   test("comes back as it was written, and nothing is remembered at first", () => {
     const folder = temporaryDirectory();
     expect(readPeersFile(folder)).toEqual({ starts: new Map(), damaged: undefined });
@@ -269,14 +266,14 @@ describe("what is remembered of other nodes' starts", () => {
     }
   });
 
-  test("that cannot be read is refused", () => {
+  test("that cannot be read is rejected", () => {
     const folder = temporaryDirectory();
     mkdirSync(join(folder, "PEERS"));
     expect(refusal(() => readPeersFile(folder))).toMatchObject({ code: "unreadable" });
   });
 });
 
-test("a sealed file that is no record at all is damaged", () => {
+test("a checksummed file that is not a record is damaged", () => {
   const path = join(temporaryDirectory(), "SEALED");
   for (const text of ["", "null", "[]", "7", '"text"', "{}", "{", '{"format":2,"sha256":"","body":{}}']) {
     writeFileSync(path, text);

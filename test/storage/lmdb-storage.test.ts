@@ -1,6 +1,6 @@
 /**
- * This file runs the storage contract on LMDB, with all entries cached, with almost none, and encrypted, and proves that
- * the storage fits the port that the node declares.
+ * Runs the storage contract on LMDB with all entries cached, with almost none, and with encryption. Also checks that the storage
+ * matches the node's port.
  */
 
 import { mkdtempSync, rmSync } from "node:fs";
@@ -52,7 +52,7 @@ for (const { logCacheBytesMax, cipher } of variants) {
   });
 }
 
-test("the storage is the disk that the node asks for", () => {
+test("the storage implements the node's disk port", () => {
   expectTypeOf<LmdbStorage>().toExtend<Disk>();
   expectTypeOf<LogWrite>().toEqualTypeOf<PortLogWrite>();
 });

@@ -1,10 +1,8 @@
-/**
- * This file is for tests that expect the owner of a directory to be named. It is named only when it answers within a moment.
- */
+/** For tests that expect an error to name a directory's owner, which normally requires a prompt greeting. */
 import { Socket } from "node:net";
 import { onTestFinished, vi } from "vitest";
 
-/** In this test, whoever finds a directory in use waits for the answer of its owner, however late that comes. */
+/** For this test, a process that finds a directory in use waits for the owner's greeting, however late it comes. */
 export function waitForOwnerGreeting(): void {
   const timeouts = vi.spyOn(Socket.prototype, "setTimeout").mockReturnThis();
   onTestFinished(() => timeouts.mockRestore());

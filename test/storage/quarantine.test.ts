@@ -1,6 +1,6 @@
 /**
- * This file tests what happens to a node whose disk changed a byte: damage is found by the checksum, the state is set aside,
- * and the node begins anew with its vote and the length of the log that it lost. Without its vote it does not begin.
+ * When a byte on disk changes, the checksum detects it, the state is set aside, and the node restarts with its vote and the
+ * length of its lost log. Without its vote it does not start.
  */
 import {
   closeSync,
@@ -39,7 +39,7 @@ async function create(directory: string): Promise<void> {
   });
 }
 
-/** Changes one byte of every place in the file that holds `bytes`: LMDB leaves old copies behind. */
+/** Changes one byte of every occurrence of `bytes`, because LMDB leaves old copies behind. */
 function damage(file: string, bytes: Buffer | string, offset = 0): void {
   const content = readFileSync(file);
   let places = 0;
@@ -70,7 +70,7 @@ const refusal = (directory: string): Promise<unknown> =>
     (error: unknown) => error,
   );
 
-test("a flipped bit in an entry sets the state aside, and the node begins anew with its vote, in quarantine", async () => {
+test("a flipped bit in an entry sets the state aside, and the node restarts in quarantine with its vote", async () => {
   const directory = temporaryDirectory();
   await create(directory);
   damage(logFile(directory), Buffer.alloc(300, 2), 150);
@@ -111,7 +111,7 @@ for (const { what, bytes } of [
   });
 }
 
-/** LMDB goes on from the older of its two meta pages, as when the newer one is damaged: the newest transaction is gone. */
+/** Makes LMDB use its older meta page, as when the newer one is damaged. The newest transaction is lost. */
 function takeBackLast(directory: string): void {
   const bytes = readFileSync(dataFile(directory));
   const transactions = [0, 4096].map((page) => bytes.readBigUInt64LE(page + 152));
@@ -137,7 +137,7 @@ test("tables that lost their newest transaction do no harm while the log covers 
     await storage.close();
   }
   await write({ tableWrites: [appliedAt(baseAt(2, 1))] }, { compactTo: baseAt(3, 1) });
-  // What they go back to is from before the cut.
+  // The older transaction predates the compaction.
   takeBackLast(directory);
   const { storage, events } = await open(directory);
   expect(events).toMatchObject([{ kind: "quarantineBegan", damage: { table: "tables", key: "appliedIndex" } }]);
@@ -154,7 +154,7 @@ test("a log that ends before what was applied has lost a write that was synced, 
     await written(storage, { entries: [noop(4, 7)], tableWrites: [appliedAt(baseAt(4, 7))] });
   }
   writeFileSync(logFile(directory), before);
-  // The mark would tell first.
+  // The mark would detect it first.
   rmSync(join(directory, "HIGH-WATER"));
   expect(await refusal(directory)).toMatchObject({
     code: "beyondRepair",
@@ -231,11 +231,11 @@ test.each(reads)("a bad record found in $how while the node runs ends it once, a
   await storage.close();
 });
 
-test("a node whose last vote cannot be read does not start, and is told why and what to do", async () => {
+test("a node whose last vote cannot be read does not start, and reports why and what to do", async () => {
   const directory = temporaryDirectory();
   await create(directory);
   const before = readFileSync(logFile(directory));
-  // The vote is in the head of each record; that of the last one counts.
+  // Every record header has the vote, and the last one applies.
   const lastRecord = before.indexOf(Buffer.alloc(300, 1)) & -512;
   before.writeUInt8(before.readUInt8(lastRecord + 25) ^ 0x04, lastRecord + 25);
   writeFileSync(logFile(directory), before);
@@ -313,7 +313,7 @@ test("a crash right after the new state took over changes nothing", async () => 
 test("a crash right before the new state takes over leaves the damage to the next start", async () => {
   const directory = temporaryDirectory();
   await create(directory);
-  // The record is whole again, as a bad cable may have it: what was seen once is not believed any more.
+  // The record is intact again, as can happen with a bad cable. A state that was once corrupt is never trusted.
   writeFileSync(join(directory, "DAMAGED"), '{"state":1,"table":"log","key":"1/2","why":"sum"}\n');
   const { storage, events } = await open(directory);
   expect(events).toMatchObject([
@@ -324,7 +324,7 @@ test("a crash right before the new state takes over leaves the damage to the nex
   await storage.close();
 });
 
-test("a marker that cannot be read is believed", async () => {
+test("an unreadable marker counts as damage", async () => {
   const directory = temporaryDirectory();
   await create(directory);
   writeFileSync(join(directory, "DAMAGED"), "");

@@ -1,7 +1,4 @@
-/**
- * This file proves that a snapshot is one moment of a state, that it arrives whole or not at all, and that installing it
- * replaces everything in one step.
- */
+/** A snapshot shows one moment of a state, arrives whole or not at all, and is installed atomically. */
 import { cpSync, mkdirSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -60,7 +57,7 @@ test("a snapshot holds the moment in which it was opened, in chunks of bounded s
   expect(receiver.log.lastIndex).toBe(2);
 });
 
-test("installing replaces log, vote and tables in one step, and writing goes on", async () => {
+test("installing replaces log, vote and tables in one step, and writing continues", async () => {
   await using sender = await filled();
   const directory = temporaryDirectory();
   const vote = { currentTerm: toTerm(4), votedFor: toNodeId("b"), lostLog: null };
@@ -89,7 +86,7 @@ test("installing replaces log, vote and tables in one step, and writing goes on"
   expect(states(directory)).toEqual(["state-00000002"]);
 });
 
-test("a chunk can be read again, so that a transfer goes on after a break", async () => {
+test("a chunk can be read again, so that a transfer resumes after an interruption", async () => {
   await using sender = await filled();
   const source = sender.openSnapshot({ meta: baseAt(2, 3), chunkBytesMax: 1000 });
   const first = [0, 1, 2, 3].map((sequence) => source.read(sequence));
@@ -97,7 +94,7 @@ test("a chunk can be read again, so that a transfer goes on after a break", asyn
   expect(() => source.read(6)).toThrow("chunk 6 before 5");
 });
 
-test("chunks that are damaged, out of order, incomplete or foreign are refused", async () => {
+test("chunks that are damaged, out of order, incomplete or foreign are rejected", async () => {
   await using sender = await filled();
   await using receiver = await LmdbStorage.open(optionsFor(temporaryDirectory()));
   await using stranger = await LmdbStorage.open({ ...optionsFor(temporaryDirectory()), clusterId: "cluster-2" });
@@ -118,7 +115,7 @@ test("chunks that are damaged, out of order, incomplete or foreign are refused",
   expect(() => receiver.installSnapshot({ hardState: undefined, entries: [] }, () => undefined)).toThrow("no complete snapshot");
 });
 
-test("a snapshot that is given up, or cut short by a crash, leaves nothing behind", async () => {
+test("a snapshot that is aborted, or interrupted by a crash, leaves nothing behind", async () => {
   await using sender = await filled();
   const directory = temporaryDirectory();
   const receiver = await LmdbStorage.open(optionsFor(directory));
@@ -138,7 +135,7 @@ test("a snapshot that is given up, or cut short by a crash, leaves nothing behin
   expect(states(crashed)).toEqual(["state-00000001"]);
 });
 
-test("the next snapshot may be begun while the last one is still being given up", async () => {
+test("the next snapshot may start while the last one is still being discarded", async () => {
   await using sender = await filled();
   const directory = temporaryDirectory();
   await using receiver = await LmdbStorage.open(optionsFor(directory));
@@ -167,7 +164,7 @@ test("an iteration over the old state survives the install", async () => {
   expect(rowsOf(receiver).length).toBe(100);
 });
 
-test("removing the old state spares the present one while its successor is being published", async () => {
+test("removing the old state spares the current one while its successor is being published", async () => {
   await using sender = await filled();
   const directory = temporaryDirectory();
   await using receiver = await filled(directory);

@@ -1,6 +1,3 @@
-/**
- * This file holds the options with which tests open LMDB storages.
- */
 import { toNodeId } from "../../src/raft/types.ts";
 import type { LmdbStorageOptions } from "../../src/storage/storage-options.ts";
 import { membership } from "../contracts/entries.ts";

@@ -1,18 +1,15 @@
-/**
- * This file gives tests folders of their own.
- */
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
 
-/** A new folder, removed when the test that asked for it has finished. */
+/** A new directory, removed when the calling test has finished. */
 export function temporaryDirectory(): string {
   return folderIn(tmpdir());
 }
 
 /** As `temporaryDirectory`, in memory where there is such a file system: for thousands of writes whose syncs are not what is tested. */
-export function memoryFolder(): string {
+export function memoryDirectory(): string {
   return folderIn(existsSync("/dev/shm") ? "/dev/shm" : tmpdir());
 }
 

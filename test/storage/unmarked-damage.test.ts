@@ -1,6 +1,4 @@
-/**
- * This file tests that a node ends when it finds a bad record, also where the damage cannot be written down for the next start.
- */
+/** A node must exit on a corrupt record even if it cannot write the damage marker. */
 import { closeSync, mkdirSync, mkdtempSync, openSync, readdirSync, readFileSync, rmSync, writeSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -29,7 +27,7 @@ function open(fatal: string[]): Promise<LmdbStorage> {
   });
 }
 
-test("a bad record ends the node, marked or not", async () => {
+test("a corrupt record stops the node, whether or not the marker can be written", async () => {
   const fatal: string[] = [];
   const before = await open(fatal);
   const revision = toRevision(1);

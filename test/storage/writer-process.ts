@@ -1,6 +1,6 @@
 /**
- * This file is a process that opens the data directory of its first argument and writes entry after entry until it is
- * killed, reporting on standard output what was acknowledged. After entry n it writes a row for it, and one that says n.
+ * Opens the data directory in its first argument, and writes entries until it is killed, printing each acknowledgement. After
+ * entry n it writes a row for that entry, and a row that holds n.
  */
 import { writeSync } from "node:fs";
 import { LmdbStorage } from "../../src/storage/lmdb-storage.ts";
@@ -17,7 +17,7 @@ const storage = await LmdbStorage.open({
   },
 });
 writeSync(1, `open ${storage.log.lastIndex}\n`);
-/** What an earlier process logged and did not write into the tables any more is written now, as a node does. */
+/** Like a node, it first writes to the tables what an earlier process had only logged. */
 let written = Number(storage.tables.get("requestOrder", "last") ?? 0);
 next();
 

@@ -10,7 +10,7 @@ type Item = { readonly path: string; readonly mode: number; readonly bytes: Uint
 // biome-ignore lint/suspicious/noExplicitAny: the bodies follow the API of whichever release sent them
 export type Reply = { readonly status: number; readonly body: any };
 
-/** The data directories of one cluster as a release left them, and what that release told its clients. */
+/** The data directories of one cluster as a release left them, and the responses that the release sent. */
 export type Fixture = {
   readonly ids: readonly string[];
   /** Members keep their addresses, so a fixture always runs on the ports that `keyhold dev` derives from this one. */

@@ -26,14 +26,14 @@ import { takeOwnership } from "../../src/storage/ownership.ts";
 import { MemoryTables, writeAll } from "../contracts/memory-tables.ts";
 import { stateHash } from "../machine/state-hash.ts";
 import { optionsFor } from "../storage/storage-options.ts";
-import { memoryFolder } from "../storage/temporary-directory.ts";
+import { memoryDirectory } from "../storage/temporary-directory.ts";
 import { itemsIn, masterKey, unpackFixture } from "./fixture.ts";
 
 const masterKeys = keyringOf([Buffer.from(masterKey, "hex")]);
 const encrypting = { unlock: async (directory: string) => openDataKeys(directory, masterKeys) };
 
 function unpacked(name: string, id = "n1") {
-  const root = memoryFolder();
+  const root = memoryDirectory();
   return { root, directory: join(root, id), ...unpackFixture(name, root) };
 }
 

@@ -31,7 +31,7 @@ function timeless(reply: Reply): Reply {
   return JSON.parse(JSON.stringify(reply, (key, value) => (/remainingMs$/i.test(key) ? undefined : value)));
 }
 
-/** The node answers every recorded read as the release did. It may add fields. */
+/** The node responds to every recorded read as the release did. It may add fields. */
 async function expectSameReads(url: string, { reads }: Fixture): Promise<void> {
   for (const [path, reply] of Object.entries(reads)) {
     const found = await send(url, `GET ${path}`);

@@ -1,7 +1,4 @@
-/**
- * This file draws roles and things to ask for, over a few names that are near each other: where one is the beginning of another, mistakes
- * about prefixes show.
- */
+/** Generates roles and requests over a few names that are prefixes of each other, which exposes prefix mistakes. */
 import { at } from "../../../src/base/at.ts";
 import { type Grant, type ResourceKind, resourceKinds, verbs } from "../../../src/machine/caller.ts";
 import type { WatchTarget } from "../../../src/machine/change.ts";
@@ -22,7 +19,7 @@ export type Attempt =
   | { readonly kind: "query"; readonly query: Query }
   | { readonly kind: "watch"; readonly target: WatchTarget };
 
-/** Leases, holds and places in queues that there are, whoever has them. */
+/** The existing leases, holds and queue positions of all principals. */
 export type Held = {
   readonly leases: readonly LeaseId[];
   readonly holds: readonly { readonly name: string; readonly leaseId: LeaseId; readonly fence: number }[];
@@ -41,7 +38,7 @@ export class Draws {
     this.#held = held;
   }
 
-  /** What a role grants: mostly little, so that most attempts are near the edge of it. */
+  /** A role grants little, so that most attempts are near the edge of its permissions. */
   grants(): readonly Grant[] {
     return this.#some(3, () => {
       const kind = this.#one<ResourceKind>(["config", "config", "lock", "lock", ...resourceKinds]);
@@ -67,7 +64,7 @@ export class Draws {
     const put = { value: bytes("new"), contentType: "text/plain", comment: null };
     const hold = this.#one(holds);
     const wait = this.#one(tickets);
-    // So that a right to the name does not decide it alone.
+    // So that a permission on the name does not decide the outcome alone.
     const name = this.#random() < 0.7 ? hold.name : this.#name();
     const own: LeaseChoice = { kind: "own", ttlMs: 1_000 };
     const lease: LeaseChoice = this.#random() < 0.5 ? own : { kind: "existing", leaseId: this.#one(leases) };

@@ -1,6 +1,4 @@
-/**
- * This file is a state on which a command can be tried and taken back: writes stay in a layer over rows that do not change.
- */
+/** Tables on which a command can be tried and undone: writes stay in a layer over unchanged rows. */
 import {
   compareKeys,
   type KeyRange,

@@ -1,6 +1,4 @@
-/**
- * This file is `make access`: as many pairs of a role and something to ask for as one likes. It fails at the first that is wrong.
- */
+/** `make access`: checks any number of pairs of a role and a request, and fails at the first wrong one. */
 import { seededRandom } from "../../fuzz/frames.ts";
 import { tryAccess } from "./oracle.ts";
 

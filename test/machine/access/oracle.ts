@@ -1,6 +1,6 @@
 /**
- * This file tries random things under random roles, and holds what is told and what is changed against what the role grants. It looks at
- * answers and changes only, so it does not matter by which way something got into them.
+ * Runs random requests under random roles, and compares what is returned and changed with what the role grants. It inspects only
+ * results and changes, so it catches a leak by any path.
  */
 import { at } from "../../../src/base/at.ts";
 import { applyEntries } from "../../../src/machine/apply.ts";
@@ -22,13 +22,13 @@ import { NaiveIdentity } from "../naive-identity.ts";
 import { type Attempt, Draws, type Held, names, prefixes } from "./attempts.ts";
 import { LayeredTables } from "./layered-tables.ts";
 
-/** Pairs of a role and an attempt; how many of them were refused for want of a right. */
+/** The number of pairs tried, and how many were denied for a missing permission. */
 export type Tried = { readonly pairs: number; readonly denied: number };
 
 const me: PrincipalCaller = { kind: "principal", name: "me", credential: { kind: "certificate" } };
 const other: PrincipalCaller = { ...me, name: "other" };
 
-/** Tries `pairs`, drawn by `random`. Throws at the first that is told or changes more than is granted, or is refused what is. */
+/** Tries `pairs` random pairs. Throws at the first that sees or changes more than is granted, or is wrongly denied. */
 export function tryAccess(pairs: number, random: () => number): Tried {
   const { fixture, held } = world();
   const tables = new LayeredTables(fixture.tables as MemoryTables);
@@ -79,7 +79,7 @@ function world(): { readonly fixture: MachineFixture; readonly held: Held } {
   fixture.do({ kind: "principalPut", name: "me", roles: ["tried"] });
   // Only now, or the values above would have had to be checked against the one that is named like a schema.
   fixture.apply({ kind: "clusterVersion", version: clusterVersionSupported });
-  // They ask for nothing, and have no keys of their own that lists would show.
+  // They require nothing, and have no keys of their own that lists would show.
   const policies = prefixes.map((prefix) => ({ prefix, policy: {}, keys: 1, bytes: 1, countedTo: null }));
   const changes = names.slice(-1).map((key) => ({ kind: "configPut", key, superseded: null }) as const);
   const oldestChanges = { revision: oldRevision, wallTimeMs: 0, changes };
@@ -96,7 +96,7 @@ class Judge {
     this.#before = before;
   }
 
-  /** False when it was refused, rightly. */
+  /** Returns false if the attempt was rightly denied. */
   holds(attempt: Attempt, tables: LayeredTables, fixture: MachineFixture): boolean {
     switch (attempt.kind) {
       case "command": {
@@ -115,10 +115,10 @@ class Judge {
 
   #command(body: CommandBody, outcome: Outcome, changes: readonly Change[]): boolean {
     const isDenied = !outcome.ok && outcome.error.kind === "permissionDenied";
-    // Whether a key would be tied depends on all else that can refuse the command. One that was is judged by its change.
+    // Whether a key would be attached depends on every other check of the command. An attached key is checked through its change.
     const denial = this.#identity.denial(me, body, 0) ?? (isDenied ? this.#deniedTie(body, outcome.error.name) : undefined);
     check(isDenied === (denial !== undefined), `refused: ${isDenied}, granted: ${denial === undefined}`);
-    // A refusal names what was asked for, and nothing else.
+    // An error names only what was requested.
     if (isDenied) check(JSON.stringify(outcome.error) === JSON.stringify(denial), "another refusal than the one for it");
     if (!outcome.ok) check(changes.length === 0, "refused, and changed something");
     const ended = changes.flatMap((change) => (change.kind === "leaseEnded" ? [change.leaseId] : []));
@@ -133,7 +133,7 @@ class Judge {
     return !isDenied;
   }
 
-  /** The refusal of a command that puts `key` on a lease, and so could end it without the right to. */
+  /** The error for a command that attaches `key` to a lease, and so could delete it without permission. */
   #deniedTie(body: CommandBody, key: string): object | undefined {
     const writes = body.kind === "transaction" ? [...body.writes, ...body.otherwise] : [body];
     const ties = writes.some((one) => "key" in one && one.key === key && "leaseId" in one && one.leaseId !== null);
@@ -152,7 +152,7 @@ class Judge {
     switch (change.kind) {
       case "configPut": {
         const { leaseId, author } = change.record;
-        // Whoever may write a key may leave it on the lease that it has.
+        // A caller that may write a key may leave it on its current lease.
         const stays = leaseId === null || leaseId === this.#before.get("config", change.key)?.leaseId;
         const isTied = stays || (this.#isMine(this.#leaseOf(leaseId)) && this.#mayEndKey(change.key));
         return this.#may("write", "config", change.key) && isTied && (author === "me" || why.body.kind !== "configPut");
@@ -240,7 +240,7 @@ class Judge {
     return true;
   }
 
-  /** A policy tells how much there is under its prefix, so it is shown to whoever may read all of that. */
+  /** A policy reveals the usage under its prefix, so only a caller that may read the whole prefix sees it. */
   #checkPolicies(policies: QueryResults["policies"]): void {
     const shown = JSON.stringify(policies.map(({ prefix }) => prefix));
     const expected = prefixes.filter((name) => this.#identity.may(me, { verb: "read", kind: "config", name, toAll: true }));
@@ -260,14 +260,14 @@ class Judge {
     for (const name of names) {
       check(!opens || !isAsked(name) || this.#may("read", kind, name), `a watch of it all opens without ${name}`);
       const isShown = visible.ok && visible.value.some((one) => one.kind === kind && selects(one)(name));
-      // A single name is refused when the watch is opened, by what it touches.
+      // A single name is authorized when the watch is opened.
       if ("key" in target) continue;
       check(isShown === (isAsked(name) && this.#may("read", kind, name)), `a watch shows ${name}: ${isShown}`);
     }
     return visible.ok;
   }
 
-  /** Every value, owner and name that is told must be one that may be known. */
+  /** The caller must be allowed to know every value, owner and name that is returned. */
   #checkTold(told: unknown): void {
     const text = told instanceof Uint8Array ? new TextDecoder().decode(told) : told;
     if (typeof text === "string") this.#checkText(text);

@@ -1,6 +1,6 @@
 /**
- * This file crashes a log at random moments, and looks at what is there: all that was acknowledged, and of the write under way all or
- * nothing, whichever of its sectors reached the disk. What the disk changes by itself afterwards is always noticed.
+ * Crashes a log at random moments. All acknowledged writes must survive, and the write in flight must be atomic, whichever of its
+ * sectors reached the disk. Later corruption must always be detected.
  */
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -68,7 +68,7 @@ async function writeAll(folder: string, steps: readonly Step[], beforeLast: () =
 
 const files = (folder: string) => readdirSync(folder).filter((name) => name.endsWith(".log"));
 
-test("after a crash the log holds all that was acknowledged, and the write under way as a whole or not at all", async () => {
+test("after a crash the log holds every acknowledged write, and all or nothing of the write in flight", async () => {
   const seen = { whole: 0, nothing: 0 };
   await fc.assert(
     fc.asyncProperty(
@@ -96,7 +96,7 @@ test("after a crash the log holds all that was acknowledged, and the write under
         const isWhole = arrives.slice(0, changed).every(Boolean);
         seen[isWhole ? "whole" : "nothing"]++;
         expect(found).toEqual(isWhole ? after : before);
-        // Nothing is left of it, and the log goes on.
+        // Nothing is left of it, and the log continues.
         const log = openLog(folder);
         const { parts, after: next } = plan(found, { back: 0, sizes: [10], cut: null, votes: true, blank: false }, 99);
         await write(log, parts);
@@ -172,7 +172,7 @@ for (const [name, damage] of Object.entries(faults)) {
   }, 120_000);
 }
 
-test("damage to the last record is told from a torn write, and the vote is known unless its own bytes are wrong", async () => {
+test("damage to the last record is distinguished from a torn write, and the vote is known unless its own bytes are wrong", async () => {
   const folder = await newLog();
   const log = openLog(folder);
   await write(log, { hardState: vote(3), entries: [command(1, 1, 2000)] });

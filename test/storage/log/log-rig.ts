@@ -1,12 +1,10 @@
-/**
- * This file opens logs in folders of their own, with segments so small that a few writes fill one, and says what they hold.
- */
+/** Opens logs in temporary directories, with segments so small that a few writes fill one. */
 import { join } from "node:path";
 import { type Entry, type HardState, type SnapshotMeta, toLogIndex, toNodeId, toTerm } from "../../../src/raft/types.ts";
 import type { LogWrite } from "../../../src/storage/log/log-write.ts";
 import { createLog, SegmentedLog } from "../../../src/storage/log/segmented-log.ts";
 import { baseAt } from "../../contracts/entries.ts";
-import { memoryFolder } from "../temporary-directory.ts";
+import { memoryDirectory } from "../temporary-directory.ts";
 
 /** Whose log it is. */
 export const identity = { formatVersion: 5, clusterId: "cluster-1", nodeId: "a" };
@@ -16,9 +14,9 @@ export const segmentBytes = 16 * 512;
 /** All that a log says. */
 export type Content = { readonly hardState: HardState; readonly base: SnapshotMeta; readonly entries: readonly Entry[] };
 
-/** The folder of a new log that begins after index 0. */
+/** The directory of a new log that begins after index 0. */
 export async function newLog(): Promise<string> {
-  const folder = join(memoryFolder(), "log");
+  const folder = join(memoryDirectory(), "log");
   await createLog(folder, { identity, segmentBytes, hardState: vote(0), base: baseAt(0, 0), entries: [] });
   return folder;
 }
@@ -34,7 +32,7 @@ export async function write(log: SegmentedLog, parts: Partial<LogWrite>): Promis
   log.completed(await log.write({ hardState: undefined, entries: [], compactTo: undefined, ...parts }));
 }
 
-/** A vote for b, or for nobody, in that term. */
+/** A vote for b, or no vote, in that term. */
 export function vote(term: number): HardState {
   return { currentTerm: toTerm(term), votedFor: term % 2 === 0 ? null : toNodeId("b"), lostLog: null };
 }

@@ -1,6 +1,4 @@
-/**
- * This file tests that the newest entries take no more memory than they may, whatever their commands are views of.
- */
+/** The cache must stay within its memory limit, whatever buffers its commands are views of. */
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { type Entry, toClusterTimeMs, toLogIndex, toTerm } from "../../../src/raft/types.ts";
@@ -28,7 +26,7 @@ test("memory that neighbours share counts once", () => {
   expect(tail.firstIndex).toBe(1);
 });
 
-test("whatever was appended, replaced and cut before, there is as much room as at first", () => {
+test("the capacity is unchanged, whatever was appended, replaced and compacted before", () => {
   const memories = [undefined, new ArrayBuffer(poolBytes), new ArrayBuffer(poolBytes)];
   const step = fc.record({ back: fc.nat(3), cut: fc.nat(8), views: fc.array(fc.constantFrom(...memories), { minLength: 1 }) });
   fc.assert(

@@ -1,6 +1,3 @@
-/**
- * This file tests the life of the segments of a log: they are made, filled, read and removed.
- */
 import { readdirSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -13,7 +10,7 @@ import { contentIn, contentOf, newLog, openLog, segmentBytes, vote, write } from
 const MIB = 1024 * 1024;
 const numbers = (from: number, to: number) => Array.from({ length: to - from + 1 }, (_, i) => from + i);
 
-test("a log goes on over many segments, is read from them, and gives them back when it is cut", async () => {
+test("a log spans many segments, is read from them, and removes them when it is compacted", async () => {
   const folder = await newLog();
   const log = openLog(folder);
   for (const index of numbers(1, 60)) await write(log, { entries: [command(index, 1, 300)] });
@@ -88,7 +85,7 @@ test("a segment that was not finished is removed, and one that is empty is used"
   expect(readdirSync(folder).filter((name) => name.endsWith(".new"))).toEqual([]);
 });
 
-test("a segment that has lost its end is damaged, wherever it was cut, and no older vote is taken for the newest", async () => {
+test("a segment that is truncated at any point is damaged, and no older vote is mistaken for the newest", async () => {
   const folder = await newLog();
   const log = openLog(folder);
   for (const index of numbers(1, 4)) await write(log, { hardState: vote(index), entries: [noop(index, 1)] });
