@@ -195,3 +195,31 @@ test("a missing key is searched for in history only at an old revision", () => {
   const rowsAt = (revision: number) => rowsOf(machine.tables, { kind: "config", key: "none", revision: toRevision(revision) });
   expect(rowsAt(1) - rowsAt(2)).toBe(1);
 });
+
+describe("a page of old versions", () => {
+  const packed = new MachineFixture();
+  packed.apply({ kind: "clusterVersion", version: 6 });
+  for (let round = 0; round < 15; round++) for (let i = 0; i < 32; i++) packed.do(make.put(`k${i}`, "x".repeat(1_500)));
+  const bounds = { prefix: "", limit: 1_000, bytesMax: 1_000_000 };
+
+  test.each([
+    [{ kind: "configChanges", since: { revision: 0, wallTimeMs: 0 } }, 15 * 32],
+    [{ kind: "configList", revision: 32 }, 32],
+  ])("is limited by the chunks that it opens, and the pages hold everything: %j", (query, count) => {
+    const items = [];
+    let after = null;
+    do {
+      let chunkBytes = 0;
+      const get = (table, key) => {
+        const record = packed.tables.get(table, key);
+        if (record instanceof Uint8Array) chunkBytes += record.length;
+        return record;
+      };
+      const page = answer({ get, range: (table, range) => packed.tables.range(table, range) }, { ...query, ...bounds, after });
+      expect(chunkBytes).toBeLessThan(5 * 1024 * 1024);
+      items.push(...page.value.items.map(({ record }) => record.modRevision));
+      after = page.value.next;
+    } while (after !== null);
+    expect([items.length, new Set(items).size]).toEqual([count, count]);
+  });
+});

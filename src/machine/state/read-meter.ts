@@ -2,6 +2,9 @@
 import { type ConfigRecord, valueBytesOf } from "../types.ts";
 import type { KeyRange, TableName, TableReader, Tables } from "./tables.ts";
 
+/** A chunk counts as one more row for each disk page that it fills. A page of a list thus opens about 4 MiB of chunks at most. */
+const chunkBytesPerRow = 4_096;
+
 /** Rows scanned (a miss counts as one), and bytes of their keys and values. */
 export type ReadCost = { readonly rows: number; readonly bytes: number };
 
@@ -32,6 +35,8 @@ export class ReadMeter implements TableReader {
   #count(key: string, record: unknown): void {
     this.rows += 1;
     this.bytes += key.length;
+    // A chunk is searched and not returned. As bytes, it would use up a limit that callers choose for the size of the answer.
+    if (record instanceof Uint8Array) this.rows += Math.floor(record.length / chunkBytesPerRow);
     if (typeof record !== "object" || record === null || !("value" in record)) return;
     if (record.value instanceof Uint8Array) this.bytes += valueBytesOf(record as ConfigRecord);
   }
