@@ -102,7 +102,7 @@ const config = {
   wallTimeMs: 1_767_225_600_000,
 };
 const hold = { fence: toFence(8), leaseId: "l8" as never, ticket: toTicket(6), owner: null, grantedAtWallMs: 5 };
-const rows: Omit<Format9Tables, "versions"> = {
+const rows: Omit<Format9Tables, "versions" | "deletions"> = {
   meta: {
     appliedIndex: toLogIndex(9),
     appliedTerm: toTerm(3),

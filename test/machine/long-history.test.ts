@@ -114,6 +114,7 @@ describe("by default", () => {
     settle();
     expect([storedVersions(machine.tables), listAt("a/", second)]).toEqual([[], "compacted"]);
     expect(changesSince("a/", {})).toEqual({ items: [], isComplete: false });
+    expect(readMeta(machine.tables)).toMatchObject({ keptBytes: 0, pastBytes: 0 });
   });
 
   test("a key on a lease keeps nothing below the window, but the versions from before the lease stay", () => {
@@ -219,6 +220,27 @@ describe("when the quota is short", () => {
     write("a/pool", 1, 2, 3);
     for (let i = 0; i < 100; i++) write("hot", "x".repeat(1_400));
     expect(historyOf("a/pool")).toEqual(["3", "2", "1"]);
+    expectCounted();
+  });
+
+  test.each([
+    ["many keys", (i) => `job/${999 - i}`],
+    ["the same few keys", (i) => `job/${i % 3}`],
+  ])("creating and deleting %s takes no versions from a live key", (_, jobKey) => {
+    for (const key of ["a/pool", "z/pool"]) write(key, 1, 2, 3);
+    settle();
+    const created = upTo(300).map((i) => {
+      const [revision] = write(jobKey(i), i);
+      machine.do(make.remove(jobKey(i)));
+      return revision;
+    });
+    // The oldest deletions go first, so recent ones can still be rolled back.
+    expect([listAt("job/", created[0]), listAt("job/", created[269])]).toEqual(["compacted", { [jobKey(270)]: "270" }]);
+    write("large", "x".repeat(38_000));
+    expect([historyOf("a/pool"), historyOf("z/pool")]).toEqual([
+      ["3", "2", "1"],
+      ["3", "2", "1"],
+    ]);
     expectCounted();
   });
 

@@ -59,7 +59,7 @@ test("at cluster version 5, every outcome and every row equals that of release f
           table === "requestOrder"
             ? [...ours.range("requests", {})].map(([key, chunk]) => [key, requestOrderWrite(key, chunk, 9).record])
             : [...ours.range(table, {})].map(([key, row]) => [key, toFormat9(table, row)]);
-        expect(rows, table).toEqual(table === "versions" ? [] : [...theirs.range(table, {})]);
+        expect(rows, table).toEqual(table === "versions" || table === "deletions" ? [] : [...theirs.range(table, {})]);
       }
     }),
     { numRuns: 100, endOnFailure: true },

@@ -15,10 +15,20 @@ import {
 } from "../limits.ts";
 import { keepsVersion, retentionPolicyOf } from "../policies.ts";
 import { type Draft, hasLongHistory, valueBytesPerRow } from "../state/draft.ts";
-import { historyFrom, keptArea, keptKey, keptRows, parseHistoryEnd, parseHistoryName, parseKeptSince } from "../state/keys.ts";
+import {
+  deletionKey,
+  historyFrom,
+  keptArea,
+  keptKey,
+  keptRows,
+  parseDeletionName,
+  parseHistoryEnd,
+  parseHistoryName,
+  parseKeptSince,
+} from "../state/keys.ts";
 import { withOwnBytes } from "../state/layouts.ts";
 import type { HistoryRecord } from "../state/records.ts";
-import { compareKeys } from "../state/tables.ts";
+import { compareKeys, type KeyRange } from "../state/tables.ts";
 import { rowBytes } from "../state/usage.ts";
 import { type Revision, valueBytesOf } from "../types.ts";
 import { firstRowAfter } from "./history.ts";
@@ -58,10 +68,19 @@ export function keepVersion(draft: Draft, ended: Ended): boolean {
   meta.kept ??= { row: null, found: 0 };
   if (!hasLongHistory(draft)) return true;
   countKept(draft, row, growth);
+  if (record.ending !== undefined) indexDeletion(draft, row, true);
   // Two for each, so that a cycle ends however fast rows are added. A review is also limited in bytes, so large rows bring it sooner.
   const reviews = Math.min(2 * Math.ceil(growth / valueBytesPerRow), reviewedTogether);
   if (mayDisplace(draft, ended)) meta.reviewsDue = (meta.reviewsDue ?? 0) + reviews;
   return true;
+}
+
+/** Adds or removes the index entry of a kept row that has an `ending`. */
+function indexDeletion(draft: Draft, row: string, isPresent: boolean): void {
+  const entry = deletionKey(parseHistoryName(row), parseHistoryEnd(row));
+  const growth = (isPresent ? 1 : -1) * rowBytes("deletions", entry, true);
+  draft.tables.replace("deletions", entry, { record: isPresent || undefined, growth });
+  countKept(draft, row, growth);
 }
 
 function countKept(draft: Draft, row: string, growth: number): void {
@@ -96,12 +115,15 @@ function isKept(draft: Draft, { key, record, endRevision }: Ended, { newer, ageM
 export function evictKept(draft: Draft): number | undefined {
   const { tables, meta } = draft;
   if (!meta.kept) return undefined;
-  // Eviction is round-robin: each key in order loses its oldest version.
-  const ranges = meta.evictedKey === undefined ? [keptRows] : [historyFrom(keptArea, meta.evictedKey, true), keptRows];
+  // Deleted keys go first, the oldest deletion first. Then eviction is round-robin: each live key loses its oldest version.
+  const [deletion] = tables.range("deletions", { limit: 1 });
+  const ranges: KeyRange[] = [keptRows];
+  if (deletion !== undefined) ranges.unshift(historyFrom(keptArea, parseDeletionName(deletion[0]), false));
+  else if (meta.evictedKey !== undefined) ranges.unshift(historyFrom(keptArea, meta.evictedKey, true));
   for (const range of ranges) {
     for (const [row, record] of tables.range("history", { ...range, limit: 1 })) {
       drop(draft, row, record, undefined);
-      if (hasLongHistory(draft)) meta.evictedKey = parseHistoryName(row);
+      if (hasLongHistory(draft) && deletion === undefined) meta.evictedKey = parseHistoryName(row);
       return valueBytesOf(record);
     }
   }
@@ -175,6 +197,7 @@ function drop(draft: Draft, row: string, record: HistoryRecord, policyPrefix: st
   const bytes = rowBytes("history", row, record);
   draft.tables.replace("history", row, { record: undefined, growth: -bytes });
   countKept(draft, row, -bytes);
+  if (record.ending !== undefined) indexDeletion(draft, row, false);
   noteDropped(draft, { record, endRevision: parseHistoryEnd(row) }, policyPrefix);
 }
 

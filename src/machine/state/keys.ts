@@ -104,6 +104,15 @@ export function parseKeptSince(row: string): ClusterTimeMs {
 /** All kept versions, by key and then by their end. */
 export const keptRows = { from: keptArea + separator, below: keptArea + afterSeparator } as const;
 
+/** `deletions`: by revision, then by key. */
+export function deletionKey(key: string, endRevision: Revision): string {
+  return `${fixed(endRevision)}${separator}${key}`;
+}
+/** The config key in a key of `deletions`. */
+export function parseDeletionName(row: string): string {
+  return parted(row).after;
+}
+
 /** `versions`: the chunk for the versions that `endRevision` and its neighbours ended. */
 export function versionsKey(endRevision: Revision): string {
   return versionsName(endRevision - (endRevision % numbersPerRow));

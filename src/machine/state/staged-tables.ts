@@ -244,6 +244,7 @@ function emptyLayer(): Layer {
     config: new OrderedMap(),
     history: new OrderedMap(),
     versions: new OrderedMap(),
+    deletions: new OrderedMap(),
     changes: new OrderedMap(),
     leases: new OrderedMap(),
     holdings: new OrderedMap(),

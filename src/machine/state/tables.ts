@@ -17,6 +17,8 @@ export type Tables = {
   readonly history: HistoryRecord;
   /** The other ended versions, in the order in which they ended. */
   readonly versions: Chunk;
+  /** An index of the kept rows of `history` that record a deletion, oldest first. */
+  readonly deletions: true;
   /** The changes of each revision in the window. */
   readonly changes: Chunk;
   readonly leases: LeaseRecord;
@@ -60,6 +62,7 @@ export const tableNames = [
   "tokens",
   "audit",
   "versions",
+  "deletions",
 ] as const satisfies readonly TableName[];
 
 /** `from` and `below` bound the keys (included, excluded); both default to no bound. */

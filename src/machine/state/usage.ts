@@ -20,6 +20,7 @@ const share = {
   version: 208,
   changes: 64,
   change: 112,
+  deletion: 32,
   /** With its row among the deadlines. */
   lease: 288,
   holding: 64,
@@ -53,6 +54,7 @@ const rowSizers: RowSizers = {
   config: (key, record) => versionBytes(key, record),
   history: (key, record) => versionBytes(key, record),
   versions: (_, chunk) => sum(mapChunk(chunk, sizeInHead)),
+  deletions: (key) => share.deletion + textBytes(key),
   changes: (_, chunk) => sum(mapChunk(chunk, sizeInHead)),
   leases: (_, lease) =>
     share.lease +
@@ -102,7 +104,7 @@ export function rowBytes<Name extends TableName>(table: Name, key: string, recor
 
 /** Whether a table holds only old revisions, whose rows go when history is compacted. */
 export function isPast(table: TableName): boolean {
-  return table === "history" || table === "versions" || table === "changes";
+  return table === "history" || table === "versions" || table === "deletions" || table === "changes";
 }
 
 type Usage = { usedBytes: number; pastBytes: number };
