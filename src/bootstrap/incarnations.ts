@@ -28,8 +28,8 @@ export type IncarnationErrorCode = "instance_mismatch" | "start_outdated" | "sta
 export type IncarnationDecision =
   /** `remember` must be durable before a message of the peer is taken; null when it is known already. */
   | { readonly kind: "admitted"; readonly remember: Incarnation | null }
-  /** `forGood`: this incarnation will never be accepted. */
-  | { readonly kind: "refused"; readonly forGood: boolean; readonly code: IncarnationErrorCode; readonly detail: string };
+  /** `isPermanent`: this incarnation will never be accepted. */
+  | { readonly kind: "refused"; readonly isPermanent: boolean; readonly code: IncarnationErrorCode; readonly detail: string };
 
 /** How many incarnations of one node are tracked while they connect beside a live one. */
 const contestantsMax = 64;
@@ -101,7 +101,7 @@ export class IncarnationRegister {
       return refusal("start_duplicate", `${nodeId} is already running in another process, so this data directory is a copy`);
     }
     const detail = `the connection from the previous process of ${nodeId} has not timed out yet`;
-    return { kind: "refused", forGood: false, code: "start_contested", detail };
+    return { kind: "refused", isPermanent: false, code: "start_contested", detail };
   }
 }
 
@@ -137,5 +137,5 @@ export function rejectedIncarnationAdvice(self: string, by: string, detail: stri
 }
 
 function refusal(code: IncarnationErrorCode, detail: string): IncarnationDecision {
-  return { kind: "refused", forGood: true, code, detail };
+  return { kind: "refused", isPermanent: true, code, detail };
 }

@@ -68,8 +68,9 @@ export function createPeerChecker(options: PeerCheckerOptions): PeerChecker {
       return { kind: "admitted" };
     }
     // Without a record, this node cannot know which of two live processes is the copy.
-    if (verdict.code === "start_duplicate" && !hasRecordOf(claim)) return { ...verdict, forGood: false };
-    if (verdict.forGood) warn({ peer: claim.nodeId, code: verdict.code, detail: verdict.detail }, "rejected a peer permanently");
+    if (verdict.code === "start_duplicate" && !hasRecordOf(claim)) return { ...verdict, isPermanent: false };
+    if (verdict.isPermanent)
+      warn({ peer: claim.nodeId, code: verdict.code, detail: verdict.detail }, "rejected a peer permanently");
     return verdict;
   };
 

@@ -64,7 +64,7 @@ function openFormationPort(
     onMessage: () => null,
     onSnapshotChunk: () => Promise.resolve({ kind: "refused", reason: "starting" }),
     isRemoved: () => false,
-    admit: () => ({ kind: "refused", forGood: false, code: "starting", detail: "this node has no cluster yet" }),
+    admit: () => ({ kind: "refused", isPermanent: false, code: "starting", detail: "this node has no cluster yet" }),
     onGenesis: respond,
     onForeignCaller: onCaller,
     onOpened: () => undefined,

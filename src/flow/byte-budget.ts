@@ -69,7 +69,7 @@ export class ByteBudget<Holder> {
     return evicted;
   }
 
-  /** Calls `wake` once when there is room, in order of arrival. The woken producer must call `wakeNext` when it is done. */
+  /** Calls `wake` once when there is capacity, in order of arrival. The woken producer must call `wakeNext` when it is done. */
   wait(wake: () => void): void {
     this.#waiters.add(wake);
   }

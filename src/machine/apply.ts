@@ -131,9 +131,9 @@ function executeAsCaller(draft: Draft, command: Command): Outcome {
   if (caller === null) return executeOnce(draft, command, undefined);
   const authorized = authorize(draft.tables, { caller, wallTimeMs: draft.wallTimeMs, required: commandPermissions(body) });
   if (!authorized.ok) return executeOnce(draft, command, authorized);
-  draft.rights = authorized.value;
+  draft.granted = authorized.value;
   const outcome = executeOnce(draft, command, undefined);
-  draft.rights = allPermissions;
+  draft.granted = allPermissions;
   return outcome;
 }
 

@@ -36,7 +36,7 @@ export type MigrationOptions = Omit<Target, "clusterId" | "storeId" | "initialMe
  * any other directory untouched. Rejects with StorageError or NoRoom.
  *
  * One rename commits the migration: the new state takes the next number. Until then the old release can still run on
- * the directory, so an earlier attempt is never reused. From then on the old release refuses it.
+ * the directory, so an earlier attempt is never reused. From then on the old release rejects it.
  */
 export async function migrateDataDirectory(options: MigrationOptions): Promise<void> {
   const { directory, log } = options;
@@ -76,7 +76,7 @@ async function removeIfUnused(state: StateDirectory): Promise<void> {
     source = new Format2State(state.path);
     if (source.hardState.currentTerm > 0) return;
   } catch (error) {
-    // The start goes on to reject a state without an identity.
+    // Startup then rejects a state without an identity.
     if (isDamage(error)) return;
     throw error;
   } finally {

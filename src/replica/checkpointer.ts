@@ -32,7 +32,7 @@ export class StateWriter {
   readonly #tables: StagedTables;
   readonly #limits: StateWriteLimits & StateEntriesMax;
   /** Waits until the log is durable up to its index. */
-  #sealed: FrozenState | undefined;
+  #frozen: FrozenState | undefined;
   #writing = false;
   /** When a tick first saw changes that are not frozen yet. */
   #changedAtMs: number | undefined;
@@ -85,19 +85,19 @@ export class StateWriter {
     const { rowsMax, valueBytesMax, entriesMax } = this.#limits;
     const entries = readMeta(this.#tables).appliedIndex - this.#durableAppliedIndex;
     const isMuch = accumulatedRows >= rowsMax || accumulatedBytes >= valueBytesMax || entries >= entriesMax;
-    if (this.#isDue || isMuch) this.#sealed ??= this.#seal();
-    const sealed = this.#sealed;
+    if (this.#isDue || isMuch) this.#frozen ??= this.#freeze();
+    const frozen = this.#frozen;
     // An entry can be committed and applied before it is on this node's disk.
-    if (sealed === undefined || this.#disk.log.term(sealed.appliedIndex) !== sealed.appliedTerm) return;
-    this.#sealed = undefined;
+    if (frozen === undefined || this.#disk.log.term(frozen.appliedIndex) !== frozen.appliedTerm) return;
+    this.#frozen = undefined;
     this.#writing = true;
     this.written.stateWrites += 1;
-    this.written.stateRows += sealed.writes.length;
-    this.#disk.writeTables(sealed.writes, () => {
+    this.written.stateRows += frozen.writes.length;
+    this.#disk.writeTables(frozen.writes, () => {
       this.#writing = false;
       this.#tables.settle();
       this.#cuttableIndex = this.#durableAppliedIndex;
-      this.#durableAppliedIndex = sealed.appliedIndex;
+      this.#durableAppliedIndex = frozen.appliedIndex;
       done();
     });
   }
@@ -105,15 +105,15 @@ export class StateWriter {
   /** Call it when a snapshot has replaced the state on disk. Changes staged over the old state are discarded. */
   replaced(lastIncludedIndex: LogIndex): void {
     this.#tables.reset();
-    this.#sealed = undefined;
+    this.#frozen = undefined;
     this.#durableAppliedIndex = lastIncludedIndex;
     this.#cuttableIndex = lastIncludedIndex;
   }
 
-  #seal(): FrozenState {
+  #freeze(): FrozenState {
     this.#isDue = false;
     this.#changedAtMs = undefined;
     const { appliedIndex, appliedTerm } = readMeta(this.#tables);
-    return { writes: this.#tables.seal(), appliedIndex, appliedTerm };
+    return { writes: this.#tables.freeze(), appliedIndex, appliedTerm };
   }
 }

@@ -30,8 +30,8 @@ export function gaugesOf({ service, storage, transport, protocolErrors }: Metric
     { name: "keyhold_peer_sent_bytes", value: () => sum(peers(), "sentBytes") },
     { name: "keyhold_peer_buffered_bytes", value: () => sum(peers(), "bufferedBytes") },
     { name: "keyhold_entries_skipped", value: () => service.skippedEntries },
-    { name: "keyhold_peer_refused", value: () => transport.strangers().refused },
-    { name: "keyhold_peer_crowded_out", value: () => transport.strangers().closed },
+    { name: "keyhold_peer_refused", value: () => transport.unauthenticatedCounts().refused },
+    { name: "keyhold_peer_crowded_out", value: () => transport.unauthenticatedCounts().closed },
     { name: "keyhold_peer_messages_refused", value: protocolErrors.rejectedCount },
     { name: "keyhold_peer_dropped_frames", value: () => sum(peers(), "droppedFrames") },
   ];

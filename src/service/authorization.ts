@@ -71,7 +71,7 @@ export class Authorizer {
   /** Callers by token, as of identity index `#callersIndex`. */
   readonly #callers = new Map<string, PrincipalCaller>();
   #callersIndex = 0;
-  readonly #known = new WeakMap<Caller, Validity & { readonly rights: Permissions }>();
+  readonly #known = new WeakMap<Caller, Validity & { readonly granted: Permissions }>();
   readonly #tables: TableReader;
   readonly #driver: Pick<Driver, "readIndex">;
   readonly #clock: Clock;
@@ -87,19 +87,19 @@ export class Authorizer {
   }
 
   /** Returns the caller's permissions if they include all the required ones. */
-  rights(caller: Caller, required: readonly Permission[]): Result<Permissions, AccessError> {
+  granted(caller: Caller, required: readonly Permission[]): Result<Permissions, AccessError> {
     const known = this.#known.get(caller);
-    if (known !== undefined && this.isValid(known)) return checkPermissions(known.rights, required);
+    if (known !== undefined && this.isValid(known)) return checkPermissions(known.granted, required);
     const validity = this.validityOf(caller);
     const found = authorize(this.#tables, { caller, required: [], wallTimeMs: this.#clock.wallTimeMs() });
     if (!found.ok) return found;
-    this.#known.set(caller, { ...validity, rights: found.value });
+    this.#known.set(caller, { ...validity, granted: found.value });
     return checkPermissions(found.value, required);
   }
 
   /** Checks against this node's state only. */
   allows(caller: Caller, command: CommandBody): boolean {
-    return isTrusted(caller) || this.rights(caller, commandPermissions(command)).ok;
+    return isTrusted(caller) || this.granted(caller, commandPermissions(command)).ok;
   }
 
   /** Calls `proceed` with the remaining time if the caller may run the command. */
@@ -110,11 +110,11 @@ export class Authorizer {
   ): Promise<Result<Value, ServiceError>> {
     if (isTrusted(options.caller)) return proceed(options);
     const required = commandPermissions(command);
-    const check = () => this.rights(options.caller, required);
+    const check = () => this.granted(options.caller, required);
     if (check().ok) return proceed(options);
     const deadlineMs = this.#clock.monotonicMs() + options.timeoutMs;
-    return this.confirmed(options, check).then((rights) => {
-      if (!rights.ok) return rights;
+    return this.confirmed(options, check).then((granted) => {
+      if (!granted.ok) return granted;
       const timeoutMs = deadlineMs - this.#clock.monotonicMs();
       return timeoutMs > 0 ? proceed({ ...options, timeoutMs }) : err({ kind: "noLeader" });
     });
@@ -130,9 +130,9 @@ export class Authorizer {
     proceed: (options: CallOptions) => Promise<Result<Value, ServiceError>>,
   ): Promise<Result<Value, ServiceError>> {
     const result = await this.whenAllowed(command, options, proceed);
-    const rights = this.rights(options.caller, commandPermissions(command));
+    const granted = this.granted(options.caller, commandPermissions(command));
     // An unconfirmed denial must not replace the error that says why it could not be confirmed.
-    return rights.ok || (!result.ok && result.error.kind !== "schemaViolation") ? result : rights;
+    return granted.ok || (!result.ok && result.error.kind !== "schemaViolation") ? result : granted;
   }
 
   /** Runs `check`. If that fails, runs it again after this node has applied everything that was committed before. */
@@ -151,8 +151,8 @@ export class Authorizer {
 
   /** See `KeyholdService.isNoOp`. */
   isNoOp(command: HolderCommand, caller: Caller): boolean {
-    const rights = this.rights(caller, []);
-    return rights.ok && !namesUsable(this.#tables, command, rights.value);
+    const granted = this.granted(caller, []);
+    return granted.ok && !namesUsable(this.#tables, command, granted.value);
   }
 
   #afterReadIndex<Value>(
@@ -171,7 +171,7 @@ export class Authorizer {
 
   /** A denial that cannot be confirmed is reported as `notLeader`, because no leader could make the change either. */
   async mayChangeCluster(options: CallOptions): Promise<Result<Permissions, ClusterChangeDenied>> {
-    const found = await this.confirmed(options, () => this.rights(options.caller, clusterPermissions("change")));
+    const found = await this.confirmed(options, () => this.granted(options.caller, clusterPermissions("change")));
     if (found.ok) return found;
     const { error } = found;
     return err(error.kind === "noLeader" || error.kind === "overloaded" ? { kind: "notLeader", leaderId: null } : error);
@@ -190,8 +190,8 @@ export class Authorizer {
       "certified" in proof
         ? { kind: "principal", name: proof.certified, credential: { kind: "certificate" } }
         : { kind: "principal", name: proof.jwtPrincipal, credential: { kind: "jwt", expiresAtMs: proof.expiresAtMs } };
-    const rights = this.rights(caller, []);
-    return rights.ok ? ok(caller) : rights;
+    const granted = this.granted(caller, []);
+    return granted.ok ? ok(caller) : granted;
   }
 
   /** Whether the token is well-formed but unknown, and so may just have been created. */
@@ -207,8 +207,8 @@ export class Authorizer {
     this.#callersIndex = identityIndex;
     const known = this.#callers.get(token);
     const found = known === undefined ? this.#lookUp(token) : ok(known);
-    const rights = found.ok ? this.rights(found.value, []) : found;
-    return rights.ok ? found : rights;
+    const granted = found.ok ? this.granted(found.value, []) : found;
+    return granted.ok ? found : granted;
   }
 
   #lookUp(token: string): Result<PrincipalCaller, AccessError> {

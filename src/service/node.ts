@@ -292,8 +292,8 @@ export class KeyholdNode implements KeyholdService {
     const currentStoreId = readMeta(this.#driver.tables).storeId;
     if (this.#isRecovering) return err({ kind: "recovering" });
     if (storeId !== null && storeId !== currentStoreId) return err({ kind: "storeChanged", storeId: currentStoreId });
-    const rights = this.#watches.check(options);
-    if (!rights.ok) return rights;
+    const granted = this.#watches.check(options);
+    if (!granted.ok) return granted;
     // It is called from a timer, where an uncaught exception would end the process.
     const guarded = { ...options, onReady: contained(onReady, this.#events.onRequestFailed) };
     const opened = this.#hub.open(guarded);
@@ -302,9 +302,11 @@ export class KeyholdNode implements KeyholdService {
 
   openSnapshot(targets: readonly WatchTarget[], { caller }: { readonly caller: Caller }): Result<WatchSnapshot, WatchOpenError> {
     if (this.#isRecovering) return err({ kind: "recovering" });
-    const rights = this.#watches.check({ caller, targets });
-    if (!rights.ok) return rights;
-    return ok(this.#watches.snapshot(openSnapshot(this.#driver.tables, { targets, rights: rights.value }), { caller, targets }));
+    const granted = this.#watches.check({ caller, targets });
+    if (!granted.ok) return granted;
+    return ok(
+      this.#watches.snapshot(openSnapshot(this.#driver.tables, { targets, granted: granted.value }), { caller, targets }),
+    );
   }
 
   readonly visibleTargets: KeyholdService["visibleTargets"] = (targets, options) =>
@@ -312,15 +314,15 @@ export class KeyholdNode implements KeyholdService {
 
   readonly identify: KeyholdService["identify"] = (proof, options) => this.#authorizer.identify(proof, options);
 
-  readonly permissionsOf: KeyholdService["permissionsOf"] = (caller) => this.#authorizer.rights(caller, []);
+  readonly permissionsOf: KeyholdService["permissionsOf"] = (caller) => this.#authorizer.granted(caller, []);
 
   readonly isNoOp: KeyholdService["isNoOp"] = (command, caller) => this.#authorizer.isNoOp(command, caller);
 
   readonly catchUp: KeyholdService["catchUp"] = (options) => this.#authorizer.catchUp(options);
 
   statusFor({ caller }: { readonly caller: Caller }): Result<NodeStatus, AccessError> {
-    const rights = this.#authorizer.rights(caller, clusterPermissions("look"));
-    return rights.ok ? ok(this.status()) : rights;
+    const granted = this.#authorizer.granted(caller, clusterPermissions("look"));
+    return granted.ok ? ok(this.status()) : granted;
   }
 
   whenReached(revision: Revision, options: { readonly timeoutMs: number }): Promise<boolean> {

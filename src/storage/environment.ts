@@ -178,7 +178,7 @@ export class Environment {
   async commit(write: PlannedWrite<TableName>): Promise<void> {
     await this.#reserve.upTo(this.reachOf(write));
     try {
-      await this.root.batch(() => write.carryOut());
+      await this.root.batch(() => write.execute());
     } catch (error) {
       const reason = await commitReason(error);
       throw new CommitFailure(reason.message, { cause: reason });

@@ -7,7 +7,7 @@ export type Write<Made> = { readonly commit: () => Promise<Made>; readonly compl
 
 /** Runs at most one log write and one table write at a time. They use separate files. */
 export class InFlightWrites {
-  readonly #underWay = new Map<WriteKind, Promise<void>>();
+  readonly #inFlight = new Map<WriteKind, Promise<void>>();
   readonly #world: { readonly hasFailed: () => boolean; readonly onFailed: (error: unknown) => void };
 
   /** `onFailed` receives the error of a commit. No write starts while `hasFailed` is true. */
@@ -17,12 +17,12 @@ export class InFlightWrites {
 
   /** Resolves when the writes in flight have settled. */
   async ended(): Promise<void> {
-    await Promise.all(this.#underWay.values());
+    await Promise.all(this.#inFlight.values());
   }
 
   /** Throws InvariantViolation if a write of this kind is in flight. */
   checkFree(kind: WriteKind): void {
-    assert(!this.#underWay.has(kind), `a write of the ${kind} is under way`);
+    assert(!this.#inFlight.has(kind), `a write of the ${kind} is in flight`);
   }
 
   /** Starts the write, unless an earlier one has failed. */
@@ -32,15 +32,15 @@ export class InFlightWrites {
     if (this.#world.hasFailed()) return;
     const ended = commit().then(
       (made) => {
-        this.#underWay.delete(kind);
+        this.#inFlight.delete(kind);
         // If the other kind has failed meanwhile, nothing more is acknowledged.
         if (!this.#world.hasFailed()) completed(made);
       },
       (error: unknown) => {
-        this.#underWay.delete(kind);
+        this.#inFlight.delete(kind);
         this.#world.onFailed(error);
       },
     );
-    this.#underWay.set(kind, ended);
+    this.#inFlight.set(kind, ended);
   }
 }

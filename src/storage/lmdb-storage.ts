@@ -197,7 +197,7 @@ export class LmdbStorage {
       completed: (made) => {
         const { lostLog } = this.hardState;
         this.#log.completed(made);
-        this.#tellEndOf(lostLog);
+        this.#reportQuarantineEnd(lostLog);
         done();
       },
     });
@@ -244,8 +244,8 @@ export class LmdbStorage {
     const sink = this.#sink;
     if (sink === undefined) return;
     this.#sink = undefined;
-    const folder = await sink.close();
-    if (folder !== undefined) await discardState(folder);
+    const stateDirectory = await sink.close();
+    if (stateDirectory !== undefined) await discardState(stateDirectory);
   }
 
   /**
@@ -277,10 +277,10 @@ export class LmdbStorage {
     readonly entries: readonly Entry[];
   }): Promise<Present> {
     const { sink, ...content } = next;
-    const folder = await sink.close();
-    assert(folder !== undefined, "a complete snapshot has no directory");
-    await createLog(logDirectory(folder), { ...content, ...logSettingsOf(this.#options) });
-    const state = await publishState(this.#options.directory, folder);
+    const stateDirectory = await sink.close();
+    assert(stateDirectory !== undefined, "a complete snapshot has no directory");
+    await createLog(logDirectory(stateDirectory), { ...content, ...logSettingsOf(this.#options) });
+    const state = await publishState(this.#options.directory, stateDirectory);
     await this.#held.highWater.passed(endIn(state, { segment: 0, sector: 0 }));
     return { state, environment: await Environment.open(state.path, this.#options) };
   }
@@ -294,7 +294,7 @@ export class LmdbStorage {
     this.#fileBytes = 0;
     const logClosed = this.#log.attach(logDirectory(this.#state));
     this.#tables.attach(this.#environment);
-    this.#tellEndOf(lostLog);
+    this.#reportQuarantineEnd(lostLog);
     this.#sink = undefined;
     for (const source of this.#sources) source.close();
     this.#sources.clear();
@@ -349,7 +349,7 @@ export class LmdbStorage {
   }
 
   /** `before` is the lost log as of the previous write. */
-  #tellEndOf(before: HardState["lostLog"]): void {
+  #reportQuarantineEnd(before: HardState["lostLog"]): void {
     if (before !== null && this.hardState.lostLog === null) this.#options.onEvent({ kind: "quarantineEnded", lostLog: before });
   }
 

@@ -89,11 +89,11 @@ export class LmdbTables implements TableReader {
     try {
       while (true) {
         if (reading.ended) throw new Error(`an iteration over ${table} exceeded its time limit`);
-        const { rows, complete } = this.#portion({ environment, reading, table, bounds, rowsLeft });
+        const { rows, complete } = this.#readPage({ environment, reading, table, bounds, rowsLeft });
         // No cursor is open while the caller handles the rows, and nothing is pinned after the last page, so a caller may stop at
         // any time.
         if (complete) reading.end();
-        for (const [key, sealed] of rows) yield [key, this.#readRow(table, key, sealed)];
+        for (const [key, checksummed] of rows) yield [key, this.#readRow(table, key, checksummed)];
         const last = rows.at(-1);
         if (complete || last === undefined) return;
         rowsLeft -= rows.length;
@@ -105,13 +105,13 @@ export class LmdbTables implements TableReader {
   }
 
   /** The next rows, not decoded, as many as are read ahead. */
-  #portion(options: {
+  #readPage(options: {
     readonly environment: Environment;
     readonly reading: Reading;
     readonly table: TableName;
     readonly bounds: RangeOptions;
     readonly rowsLeft: number;
-  }): { readonly rows: readonly (readonly [key: string, sealed: Uint8Array])[]; readonly complete: boolean } {
+  }): { readonly rows: readonly (readonly [key: string, checksummed: Uint8Array])[]; readonly complete: boolean } {
     const { environment, reading, table, bounds, rowsLeft } = options;
     const limit = Math.min(rowsLeft, rangePageRowsMax);
     const rows: [string, Uint8Array][] = [];
@@ -128,16 +128,18 @@ export class LmdbTables implements TableReader {
     return { rows, complete: rows.length < limit || limit === rowsLeft };
   }
 
-  #readRow<Name extends TableName>(table: Name, key: string, sealed: Uint8Array): Tables[Name] {
+  #readRow<Name extends TableName>(table: Name, key: string, checksummed: Uint8Array): Tables[Name] {
     try {
-      return this.#decode(table, key, sealed);
+      return this.#decode(table, key, checksummed);
     } catch (error) {
       throw this.#failed(error, table, key);
     }
   }
 
-  #decode<Name extends TableName>(table: Name, key: string, sealed: Uint8Array): Tables[Name] {
-    return decodedIn(encodedIn(sealed, table, key, this.#environment.cipher), { table, key }, (body) => decodeRow(table, body));
+  #decode<Name extends TableName>(table: Name, key: string, checksummed: Uint8Array): Tables[Name] {
+    return decodedIn(encodedIn(checksummed, table, key, this.#environment.cipher), { table, key }, (body) =>
+      decodeRow(table, body),
+    );
   }
 
   #failed(error: unknown, table: TableName, key: string): unknown {

@@ -39,6 +39,6 @@ function* sharedPaths(
 }
 
 /** Ignores the directory that a file system keeps at its root. */
-function namesIn(folder: string): readonly string[] {
-  return readdirSync(folder).filter((name) => name !== "lost+found");
+function namesIn(directory: string): readonly string[] {
+  return readdirSync(directory).filter((name) => name !== "lost+found");
 }

@@ -15,7 +15,7 @@ export type Tree = {
 /** What a write does to one tree, in order. */
 export class TreeWrite {
   readonly #tree: Tree;
-  readonly #rows: { readonly key: string; readonly sealed: Uint8Array | undefined }[] = [];
+  readonly #rows: { readonly key: string; readonly checksummed: Uint8Array | undefined }[] = [];
   #scattered = 0;
   #bytesInPages = 0;
   #ownPages = 0;
@@ -25,17 +25,17 @@ export class TreeWrite {
   }
 
   /** Inserts or replaces a row. */
-  put(key: string, sealed: Uint8Array): void {
+  put(key: string, checksummed: Uint8Array): void {
     this.#scattered += 1;
-    const { bytesInPages, ownPages } = rowSpace(keyBytes(key), sealed.byteLength);
+    const { bytesInPages, ownPages } = rowSpace(keyBytes(key), checksummed.byteLength);
     this.#bytesInPages += bytesInPages;
     this.#ownPages += ownPages;
-    this.#rows.push({ key, sealed });
+    this.#rows.push({ key, checksummed });
   }
 
   remove(key: string): void {
     this.#scattered += 1;
-    this.#rows.push({ key, sealed: undefined });
+    this.#rows.push({ key, checksummed: undefined });
   }
 
   change(): TreeChange {
@@ -48,10 +48,10 @@ export class TreeWrite {
   }
 
   /** Call it within an LMDB transaction. */
-  carryOut(): void {
-    for (const { key, sealed } of this.#rows) {
-      if (sealed === undefined) void this.#tree.remove(key);
-      else void this.#tree.put(key, sealed);
+  execute(): void {
+    for (const { key, checksummed } of this.#rows) {
+      if (checksummed === undefined) void this.#tree.remove(key);
+      else void this.#tree.put(key, checksummed);
     }
   }
 }
@@ -78,8 +78,8 @@ export class PlannedWrite<TableName extends string> {
   }
 
   /** Call it within an LMDB transaction. */
-  carryOut(): void {
-    for (const table of this.#tables.values()) table.carryOut();
+  execute(): void {
+    for (const table of this.#tables.values()) table.execute();
   }
 }
 

@@ -13,18 +13,18 @@ export class PreparedState {
   /** The rows written so far. */
   readonly tables: TableReader;
   readonly #owner: Owner;
-  readonly #folder: StateDirectory;
+  readonly #stateDirectory: StateDirectory;
   readonly #environment: Environment;
 
   /** The owner's data directory must exist and hold no state. Rejects with NoRoom if the disk is full. */
   static async begin(owner: Owner): Promise<PreparedState> {
-    const folder = await beginState(owner.directory);
-    return new PreparedState(owner, folder, await Environment.open(folder.path, owner));
+    const stateDirectory = await beginState(owner.directory);
+    return new PreparedState(owner, stateDirectory, await Environment.open(stateDirectory.path, owner));
   }
 
-  private constructor(owner: Owner, folder: StateDirectory, environment: Environment) {
+  private constructor(owner: Owner, stateDirectory: StateDirectory, environment: Environment) {
     this.#owner = owner;
-    this.#folder = folder;
+    this.#stateDirectory = stateDirectory;
     this.#environment = environment;
     this.tables = new LmdbTables(this.#environment, () => undefined);
   }
@@ -41,8 +41,8 @@ export class PreparedState {
     hardState: HardState = { ...firstHardState, currentTerm: base.lastIncludedTerm },
   ): Promise<void> {
     await this.#environment.close();
-    await createLog(logDirectory(this.#folder), { ...logSettingsOf(this.#owner), hardState, base, entries: [] });
-    await publishState(this.#owner.directory, this.#folder);
+    await createLog(logDirectory(this.#stateDirectory), { ...logSettingsOf(this.#owner), hardState, base, entries: [] });
+    await publishState(this.#owner.directory, this.#stateDirectory);
   }
 
   /** Closes the file. An unfinished state is never used. */

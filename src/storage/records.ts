@@ -56,24 +56,24 @@ export class RecordEncoder {
   }
 
   /** The checksum covers `table` and `key`. */
-  seal(record: unknown, table: string, key: number | string): Uint8Array {
-    return this.sealEncoded(encodeRecord(record), table, key);
+  encode(record: unknown, table: string, key: number | string): Uint8Array {
+    return this.wrap(encodeRecord(record), table, key);
   }
 
-  /** As `seal`, for a record that `encodedIn` returned. */
-  sealEncoded(encoded: Uint8Array, table: string, key: number | string): Uint8Array {
+  /** As `encode`, for a record that `encodedIn` returned. */
+  wrap(encoded: Uint8Array, table: string, key: number | string): Uint8Array {
     const body = this.#cipher?.encrypt(encoded, `${table}/${key}`) ?? encoded;
     const size = checksumBytes + body.byteLength;
     if (this.#used + size > this.#slab.byteLength) {
       this.#slab = Buffer.allocUnsafeSlow(Math.max(slabBytesMin, size));
       this.#used = 0;
     }
-    const sealed = this.#slab.subarray(this.#used, this.#used + size);
-    sealed.writeUInt32BE(crc32(body, keyChecksum(table, key)), 0);
-    sealed.set(body, checksumBytes);
+    const checksummed = this.#slab.subarray(this.#used, this.#used + size);
+    checksummed.writeUInt32BE(crc32(body, keyChecksum(table, key)), 0);
+    checksummed.set(body, checksumBytes);
     this.#used += size;
     this.bytes += size;
-    return sealed;
+    return checksummed;
   }
 }
 
@@ -204,7 +204,7 @@ function nodeId(value: unknown): NodeId {
 export type SnapshotChunk =
   | { readonly kind: "head"; readonly formatVersion: number; readonly clusterId: string; readonly meta: SnapshotMeta }
   /** Each record has a checksum but is not encrypted, because every data directory has its own keys. */
-  | { readonly kind: "rows"; readonly table: string; readonly rows: readonly (readonly [key: string, sealed: Uint8Array])[] }
+  | { readonly kind: "rows"; readonly table: string; readonly rows: readonly (readonly [key: string, checksummed: Uint8Array])[] }
   | { readonly kind: "end"; readonly rows: number };
 
 /** Checks a decoded chunk; throws an Error that says what is wrong with it. */
@@ -228,8 +228,8 @@ export function snapshotChunk(value: unknown): SnapshotChunk {
   }
 }
 
-function snapshotRow(value: unknown): readonly [key: string, sealed: Uint8Array] {
-  const [key, sealed] = list(value, "row");
-  check(sealed instanceof Uint8Array, "row is not bytes");
-  return [text(key, "key"), sealed];
+function snapshotRow(value: unknown): readonly [key: string, checksummed: Uint8Array] {
+  const [key, checksummed] = list(value, "row");
+  check(checksummed instanceof Uint8Array, "row is not bytes");
+  return [text(key, "key"), checksummed];
 }

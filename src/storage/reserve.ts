@@ -82,17 +82,17 @@ export class Reserve {
 }
 
 /**
- * Call it before LMDB opens an environment in `folder`, which no process may have open. Allocates the reader table if it is
+ * Call it before LMDB opens an environment in `directory`, which no process may have open. Allocates the reader table if it is
  * missing or sparse. Rejects with NoRoom if that fails, or if a new data file would not fit.
  */
-export async function makeSpaceToOpen(folder: string): Promise<{ readonly isNew: boolean }> {
-  const lock = join(folder, "lock.mdb");
+export async function makeSpaceToOpen(directory: string): Promise<{ readonly isNew: boolean }> {
+  const lock = join(directory, "lock.mdb");
   // A sparse file gets its blocks on a write to mapped memory, where an error cannot be reported.
   const found = statSync(lock, { throwIfNoEntry: false });
   if (found === undefined || found.size < lockFileBytes || found.blocks * 512 < found.size) await writeZeros(lock, lockFileBytes);
-  const isNew = (statSync(join(folder, "data.mdb"), { throwIfNoEntry: false })?.size ?? 0) === 0;
+  const isNew = (statSync(join(directory, "data.mdb"), { throwIfNoEntry: false })?.size ?? 0) === 0;
   if (isNew) {
-    const probe = join(folder, "PROBE");
+    const probe = join(directory, "PROBE");
     await writeZeros(probe, newFileBytes);
     await rm(probe);
   }

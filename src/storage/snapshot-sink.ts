@@ -10,7 +10,7 @@ import { StorageError } from "./errors.ts";
 import { decodeChecked, RecordEncoder, type SnapshotChunk, snapshotChunk, verifyChecksum } from "./records.ts";
 import type { LmdbStorageOptions } from "./storage-options.ts";
 
-type Staged = { readonly folder: StateDirectory; readonly environment: Environment };
+type Staged = { readonly stateDirectory: StateDirectory; readonly environment: Environment };
 
 /** One snapshot that is being received. */
 export class SnapshotSink {
@@ -75,7 +75,7 @@ export class SnapshotSink {
   async close(): Promise<StateDirectory | undefined> {
     const staged = await this.#staged?.catch(() => undefined);
     await staged?.environment.close();
-    return staged?.folder;
+    return staged?.stateDirectory;
   }
 
   async #writeRows(chunk: Extract<SnapshotChunk, { readonly kind: "rows" }>, sequence: number): Promise<void> {
@@ -84,14 +84,14 @@ export class SnapshotSink {
     assert(this.#staged !== undefined, "rows before the head");
     const { environment } = await this.#staged;
     const { cipher } = environment;
-    const sealer = new RecordEncoder(cipher);
-    const stored = rows.map(([key, sealed]) => {
-      const encoded = verifyChecksum(sealed, name, key);
-      return [key, cipher === undefined ? sealed : sealer.sealEncoded(encoded, name, key)] as const;
+    const encoder = new RecordEncoder(cipher);
+    const stored = rows.map(([key, checksummed]) => {
+      const encoded = verifyChecksum(checksummed, name, key);
+      return [key, cipher === undefined ? checksummed : encoder.wrap(encoded, name, key)] as const;
     });
     this.#rows += rows.length;
     const write = environment.plan();
-    for (const [key, sealed] of stored) write.table(name).put(key, sealed);
+    for (const [key, checksummed] of stored) write.table(name).put(key, checksummed);
     await environment.commit(write);
   }
 
@@ -105,11 +105,11 @@ export class SnapshotSink {
 }
 
 async function stage(options: LmdbStorageOptions): Promise<Staged> {
-  const folder = await beginState(options.directory);
+  const stateDirectory = await beginState(options.directory);
   try {
-    return { folder, environment: await Environment.open(folder.path, options) };
+    return { stateDirectory, environment: await Environment.open(stateDirectory.path, options) };
   } catch (error) {
-    await discardState(folder);
+    await discardState(stateDirectory);
     throw error;
   }
 }

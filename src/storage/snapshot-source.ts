@@ -60,7 +60,7 @@ export class SnapshotSource {
     if (sequence === this.#places.length) return null;
     const { chunk, next } = this.#checkedChunk(at(this.#places, sequence));
     if (sequence + 1 === this.#places.length && next !== undefined) this.#places.push(next);
-    return new RecordEncoder().seal(chunk, "snapshot", sequence);
+    return new RecordEncoder().encode(chunk, "snapshot", sequence);
   }
 
   get closed(): boolean {
@@ -100,12 +100,12 @@ export class SnapshotSource {
     const table = at(tableNames, place.table);
     const rows: [string, Uint8Array][] = [];
     const { cipher } = this.#environment;
-    const sealer = new RecordEncoder();
+    const encoder = new RecordEncoder();
     let bytes = 0;
-    for (const [key, sealed] of this.#rows(table, place.after)) {
-      const encoded = encodedIn(sealed, table, key, cipher);
-      rows.push([key, cipher === undefined ? sealed : sealer.sealEncoded(encoded, table, key)]);
-      bytes += key.length + sealed.byteLength;
+    for (const [key, checksummed] of this.#rows(table, place.after)) {
+      const encoded = encodedIn(checksummed, table, key, cipher);
+      rows.push([key, cipher === undefined ? checksummed : encoder.wrap(encoded, table, key)]);
+      bytes += key.length + checksummed.byteLength;
       if (bytes >= this.#options.chunkBytesMax) break;
     }
     const after = rows.at(-1)?.[0] ?? "";
@@ -125,7 +125,7 @@ export class SnapshotSource {
     return { kind: "end", rows: start.rows };
   }
 
-  *#rows(table: TableName, after: string): Iterable<readonly [key: string, sealed: Uint8Array]> {
+  *#rows(table: TableName, after: string): Iterable<readonly [key: string, checksummed: Uint8Array]> {
     const bounds = after === "" ? { start: "\u0000" } : { start: after, exclusiveStart: true };
     for (const { key, value } of this.#environment.tables[table].getRange({ ...bounds, ...this.#pin })) yield [key, value];
   }

@@ -17,19 +17,19 @@ const rowsPerList = 16;
  */
 export async function planTableWrites(environment: Environment, writes: readonly TableWrite[]): Promise<PlannedWrite<TableName>> {
   const plan = environment.plan();
-  const sealer = new RecordEncoder(environment.cipher);
+  const encoder = new RecordEncoder(environment.cipher);
   const meta = writes.find((write) => write.table === "meta")?.record;
   const format = meta === undefined ? 9 : tablesFormatOf(meta);
   const add = ({ table, key, record }: TableWrite): void => {
     if (record === undefined) plan.table(table).remove(key);
-    else plan.table(table).put(key, sealer.sealEncoded(encodeRow(table, record, format), table, key));
+    else plan.table(table).put(key, encoder.wrap(encodeRow(table, record, format), table, key));
   };
   let [rows, bytesEnd] = [0, bytesPerIteration];
   for (const write of writes) {
     rows += format === 9 && write.record instanceof Uint8Array ? rowsPerList : 1;
-    if (rows >= rowsPerIteration || sealer.bytes >= bytesEnd) {
+    if (rows >= rowsPerIteration || encoder.bytes >= bytesEnd) {
       await nextIteration();
-      [rows, bytesEnd] = [0, sealer.bytes + bytesPerIteration];
+      [rows, bytesEnd] = [0, encoder.bytes + bytesPerIteration];
     }
     add(write);
     if (write.table === "requests") add(requestOrderWrite(write.key, write.record, format));

@@ -125,11 +125,11 @@ export function checkJoiner(headers: IncomingHttpHeaders, identity: Identity, ce
 /** A removed node may not know of its removal. */
 export function memberRemoved(caller: NodeId): Extract<PeerDecision, { kind: "refused" }> {
   const detail = `${caller} was removed from the cluster; its id cannot be reused`;
-  return { kind: "refused", forGood: true, code: memberRemovedCode, detail };
+  return { kind: "refused", isPermanent: true, code: memberRemovedCode, detail };
 }
 
-export function rejectionOf({ forGood, code, detail }: Extract<PeerDecision, { kind: "refused" }>) {
-  return { status: forGood ? permanentRejectionStatus : temporaryRejectionStatus, code, detail };
+export function rejectionOf({ isPermanent, code, detail }: Extract<PeerDecision, { kind: "refused" }>) {
+  return { status: isPermanent ? permanentRejectionStatus : temporaryRejectionStatus, code, detail };
 }
 
 /** The error for a request that has neither TLS nor a valid signature. It reveals nothing about the cluster. */

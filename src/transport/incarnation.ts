@@ -32,8 +32,8 @@ export type OtherIncarnation = {
 
 export type PeerDecision =
   | { readonly kind: "admitted" }
-  /** `forGood` means that a retry by this incarnation cannot help. `code` and `detail` are sent to the peer. */
-  | { readonly kind: "refused"; readonly forGood: boolean; readonly code: string; readonly detail: string };
+  /** `isPermanent` means that a retry by this incarnation cannot help. `code` and `detail` are sent to the peer. */
+  | { readonly kind: "refused"; readonly isPermanent: boolean; readonly code: string; readonly detail: string };
 
 /** Checks each node that sends a request or accepts a stream. It is called often, so it must be fast. */
 export type CheckPeer = (incarnation: PeerIncarnation, other: OtherIncarnation) => PeerDecision;

@@ -232,7 +232,7 @@ export class HttpTransport implements AsyncDisposable {
   }
 
   /** Counts rejected requests, and unauthenticated connections that were closed because there were too many. */
-  strangers(): { readonly refused: number; readonly closed: number } {
+  unauthenticatedCounts(): { readonly refused: number; readonly closed: number } {
     return { refused: this.#refused, closed: this.#server.unauthenticated().closed };
   }
 

@@ -131,7 +131,7 @@ class Writes {
   }
 
   #begin(): void {
-    const rows = this.#tables.seal();
+    const rows = this.#tables.freeze();
     this.rows += rows.length;
     this.#entries = 0;
     this.#inFlight = new Promise((resolve) => {

@@ -41,7 +41,7 @@ describe("a node without a record of a peer", () => {
     expect(admit(original, alone)).toEqual(accepted);
     expect(starts.receive(witness, [original])).toEqual([original]);
     expect(admit(original, alone)).toEqual(accepted);
-    expect(admit(copy, alone)).toMatchObject({ forGood: true, code: "start_duplicate" });
+    expect(admit(copy, alone)).toMatchObject({ isPermanent: true, code: "start_duplicate" });
   });
 
   test("stores the peer once another member has reported, even if that one knows nothing", () => {
@@ -74,9 +74,9 @@ describe("a node without a record of a peer", () => {
   test("stops neither of two live processes", () => {
     const { admit, starts } = keeperIn(temporaryDirectory(), { peerTimeoutMs: 0 });
     const beside = { alive: true, heardMs: 0 };
-    expect(admit(incarnation(n3, 9), beside)).toMatchObject({ forGood: false, code: "start_duplicate" });
+    expect(admit(incarnation(n3, 9), beside)).toMatchObject({ isPermanent: false, code: "start_duplicate" });
     starts.receive(witness, [incarnation(n3, 8)]);
-    expect(admit(incarnation(n3, 9), beside)).toMatchObject({ forGood: true, code: "start_duplicate" });
+    expect(admit(incarnation(n3, 9), beside)).toMatchObject({ isPermanent: true, code: "start_duplicate" });
   });
 });
 
@@ -85,10 +85,10 @@ describe("a member's report", () => {
     const directory = temporaryDirectory();
     keeperIn(directory).starts.receive(witness, [incarnation(n3, 7)]);
     const check = (start: number, runId?: string) => keeperIn(directory).admit(incarnation(n3, start, runId), alone);
-    expect(check(6)).toMatchObject({ forGood: true, code: "start_outdated" });
-    expect(check(7, "another")).toMatchObject({ forGood: true, code: "start_duplicate" });
+    expect(check(6)).toMatchObject({ isPermanent: true, code: "start_outdated" });
+    expect(check(7, "another")).toMatchObject({ isPermanent: true, code: "start_duplicate" });
     expect([check(7), check(8)]).toEqual([accepted, accepted]);
-    expect(check(7)).toMatchObject({ forGood: true, code: "start_outdated" });
+    expect(check(7)).toMatchObject({ isPermanent: true, code: "start_outdated" });
   });
 
   test("changes nothing when it is known, older, or about another data directory", () => {
@@ -123,7 +123,7 @@ test("a PEERS file of release 0.1 keeps its records, without the one under the n
   );
   writePeersFile(directory, new Map(records));
   const { admit } = keeperIn(directory);
-  expect(admit(incarnation(n3, 6), alone)).toMatchObject({ forGood: true, code: "start_outdated" });
+  expect(admit(incarnation(n3, 6), alone)).toMatchObject({ isPermanent: true, code: "start_outdated" });
   admit(incarnation(n3, 8), alone);
   expect([...readPeersFile(directory).starts]).toMatchObject([[n3, { runId: "run8", vouched: true }]]);
 });

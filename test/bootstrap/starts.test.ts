@@ -21,7 +21,7 @@ function registerOf({ nodeId, ...known }: PeerIncarnation): IncarnationRegister 
 function told(register: IncarnationRegister, claim: PeerIncarnation, situation = calm): string {
   const verdict = register.check(claim, situation);
   if (verdict.kind === "admitted") return verdict.remember === null ? "admitted" : `remembered ${verdict.remember.runId}`;
-  return `${verdict.code} ${verdict.forGood ? "for good" : "for now"}`;
+  return `${verdict.code} ${verdict.isPermanent ? "permanently" : "temporarily"}`;
 }
 
 describe("an incarnation", () => {
@@ -40,13 +40,13 @@ describe("an incarnation", () => {
   test("of another data directory is rejected permanently", () => {
     const folder = new LineOfRuns(n2);
     const register = registerOf(folder.startAndMeet(1));
-    expect(told(register, { ...folder.start(), instanceId: "another" })).toBe("instance_mismatch for good");
+    expect(told(register, { ...folder.start(), instanceId: "another" })).toBe("instance_mismatch permanently");
   });
 
   test("older than the known one is rejected permanently", () => {
     const folder = new LineOfRuns(n2);
     const earlier = folder.startAndMeet(2);
-    expect(told(registerOf(folder.startAndMeet(1)), earlier)).toBe("start_outdated for good");
+    expect(told(registerOf(folder.startAndMeet(1)), earlier)).toBe("start_outdated permanently");
   });
 
   test("of an older copy is rejected even after 60 restarts in isolation", () => {
@@ -54,7 +54,7 @@ describe("an incarnation", () => {
     folder.startAndMeet(2);
     const copy = folder.copy();
     const register = registerOf(folder.startAndMeet(3));
-    for (let start = 0; start < 60; start += 1) expect(told(register, copy.start())).toBe("start_outdated for good");
+    for (let start = 0; start < 60; start += 1) expect(told(register, copy.start())).toBe("start_outdated permanently");
   });
 
   test("of another branch is rejected permanently, even with a higher number", () => {
@@ -62,8 +62,8 @@ describe("an incarnation", () => {
     folder.startAndMeet(2);
     const copy = folder.copy();
     const register = registerOf(folder.startAndMeet(1));
-    expect(told(register, copy.startAndMeet(1))).toBe("start_duplicate for good");
-    expect(told(register, copy.startAndMeet(historyLengthMax - 5))).toBe("start_duplicate for good");
+    expect(told(register, copy.startAndMeet(1))).toBe("start_duplicate permanently");
+    expect(told(register, copy.startAndMeet(historyLengthMax - 5))).toBe("start_duplicate permanently");
   });
 
   test("is accepted after incarnations that never learned of their acceptance, and after many that no peer accepted", () => {
@@ -102,7 +102,7 @@ describe("an incarnation", () => {
     const register = new IncarnationRegister(new Map(), { patienceMs: 1000 });
     const claim = new LineOfRuns(n2).start();
     expect(told(register, claim, { ...calm, instanceId: undefined })).toBe(`remembered ${claim.runId}`);
-    expect(told(register, claim, { ...calm, instanceId: "another" })).toBe("instance_mismatch for good");
+    expect(told(register, claim, { ...calm, instanceId: "another" })).toBe("instance_mismatch permanently");
   });
 
   test("waits while an earlier one is alive, and is rejected permanently if that one stays alive", () => {
@@ -110,11 +110,11 @@ describe("an incarnation", () => {
     const register = registerOf(folder.startAndMeet(1));
     const [r, s] = [folder.start(), folder.start()];
     const judged = (heardMs: number, claim: PeerIncarnation, alive = true) => told(register, claim, { ...calm, alive, heardMs });
-    expect(judged(100, r)).toBe("start_contested for now");
-    expect(judged(1099, r)).toBe("start_contested for now");
-    expect(judged(1100, r)).toBe("start_duplicate for good");
+    expect(judged(100, r)).toBe("start_contested temporarily");
+    expect(judged(1099, r)).toBe("start_contested temporarily");
+    expect(judged(1100, r)).toBe("start_duplicate permanently");
     // Another process has its own wait. If the earlier incarnation dies, the wait ends immediately.
-    expect(judged(1100, s)).toBe("start_contested for now");
+    expect(judged(1100, s)).toBe("start_contested temporarily");
     expect(judged(1200, s, false)).toMatch("remembered");
   });
 
@@ -123,7 +123,7 @@ describe("an incarnation", () => {
     const register = registerOf(folder.startAndMeet(1));
     const copy = folder.start();
     const verdicts = [9000, 0, 999, 1000].map((heardMs) => told(register, copy, { ...calm, alive: true, heardMs }));
-    expect(verdicts).toEqual([...Array(3).fill("start_contested for now"), "start_duplicate for good"]);
+    expect(verdicts).toEqual([...Array(3).fill("start_contested temporarily"), "start_duplicate permanently"]);
   });
 
   test("is rejected permanently, however many starts of its directory exited before their rejection", () => {
@@ -133,8 +133,8 @@ describe("an incarnation", () => {
     const next = folder.start();
     const judged = (run: number, heardMs: number) =>
       told(register, { ...next, runId: `copy${run}` }, { ...calm, alive: true, heardMs });
-    for (let run = 0; run <= 100; run++) expect(judged(run, run)).toBe("start_contested for now");
-    expect(judged(100, 1100)).toBe("start_duplicate for good");
+    for (let run = 0; run <= 100; run++) expect(judged(run, run)).toBe("start_contested temporarily");
+    expect(judged(100, 1100)).toBe("start_duplicate permanently");
   });
 
   test("is rejected permanently even if several others connect in between", () => {
@@ -142,8 +142,8 @@ describe("an incarnation", () => {
     const register = registerOf(folder.startAndMeet(1));
     const claims = [folder.start(), folder.start(), folder.start()];
     const judged = (heardMs: number) => claims.map((claim) => told(register, claim, { ...calm, alive: true, heardMs }));
-    for (const heardMs of [0, 400, 800]) expect(judged(heardMs)).toEqual(claims.map(() => "start_contested for now"));
-    expect(judged(1000)).toEqual(claims.map(() => "start_duplicate for good"));
+    for (const heardMs of [0, 400, 800]) expect(judged(heardMs)).toEqual(claims.map(() => "start_contested temporarily"));
+    expect(judged(1000)).toEqual(claims.map(() => "start_duplicate permanently"));
   });
 });
 
@@ -193,7 +193,7 @@ test("a directory that runs alone is never rejected permanently, whenever it sto
     fc.property(fc.array(step(kinds), { maxLength: 10 * historyLengthMax, size: "max" }), (schedule) => {
       const world = new CopyWorld();
       for (const played of schedule) world.play({ ...played, copy: 0 }, 0);
-      expect(world.refusedForGood).toBe(0);
+      expect(world.rejectedPermanently).toBe(0);
     }),
     { numRuns: 50 },
   );
@@ -202,7 +202,7 @@ test("a directory that runs alone is never rejected permanently, whenever it sto
 type Peer = { register: IncarnationRegister; heard: string | null; last: string | null };
 
 class CopyWorld {
-  refusedForGood = 0;
+  rejectedPermanently = 0;
   readonly #copies = Array.from({ length: copies }, () => ({
     folder: new LineOfRuns(n2),
     run: null as PeerIncarnation | null,
@@ -234,7 +234,7 @@ class CopyWorld {
     const alive = peer.heard !== null && peer.heard !== claim.runId;
     const verdict = peer.register.check(claim, { alive, instanceId: "folder", heardMs });
     if (verdict.kind === "refused") {
-      if (verdict.forGood) this.refusedForGood += 1;
+      if (verdict.isPermanent) this.rejectedPermanently += 1;
       return false;
     }
     if (verdict.remember !== null) peer.register.remember(n2, verdict.remember);

@@ -111,7 +111,7 @@ export class MemoryStorage implements Disk {
     const snapshot = this.#received;
     assert(snapshot !== undefined, "no complete snapshot to install");
     checkLogWrite({ ...batch, compactTo: undefined }, new MemoryLog(snapshot.meta));
-    assert(!this.#inFlight.has("tables"), "a write of the tables is under way");
+    assert(!this.#inFlight.has("tables"), "a write of the tables is in flight");
     const execute = () => {
       if (batch.hardState !== undefined) this.#image.hardState = batch.hardState;
       this.#image.log.restart(snapshot.meta);
@@ -124,7 +124,7 @@ export class MemoryStorage implements Disk {
 
   #begin(kind: "log" | "tables", { execute, done }: { readonly execute: () => void; readonly done: () => void }): void {
     assert(!this.#crashed, "write after a crash");
-    assert(!this.#inFlight.has(kind), `a write of the ${kind} is under way`);
+    assert(!this.#inFlight.has(kind), `a write of the ${kind} is in flight`);
     this.#inFlight.set(kind, execute);
     this.#schedule(() => {
       if (this.#crashed) return;

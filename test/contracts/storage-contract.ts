@@ -230,8 +230,8 @@ export function describeStorage(name: string, harness: () => Promise<StorageHarn
 
     test("the log and the tables are written concurrently, but a second write to either is rejected", async () => {
       const first = [written(disk, { entries: [noop(1, 1)] }), written(disk, { tableWrites: [put("k", "v")] })];
-      expect(() => disk.writeLog(logWrite({}), () => undefined)).toThrow("a write of the log is under way");
-      expect(() => disk.writeTables([], () => undefined)).toThrow("a write of the tables is under way");
+      expect(() => disk.writeLog(logWrite({}), () => undefined)).toThrow("a write of the log is in flight");
+      expect(() => disk.writeTables([], () => undefined)).toThrow("a write of the tables is in flight");
       await Promise.all(first);
       expect([disk.log.lastIndex, disk.tables.get("requestOrder", "k")]).toEqual([1, "v"]);
     });

@@ -186,7 +186,7 @@ describe("a row of the machine has its frozen bytes", () => {
   for (const [table, row] of Object.entries(rows)) {
     test(table, () => {
       const frozen = frozenStorage[`row ${table}`];
-      expectFrozen(new RecordEncoder().seal(row, table, "key"), frozen, raiseFormat);
+      expectFrozen(new RecordEncoder().encode(row, table, "key"), frozen, raiseFormat);
       const read = decodeChecked(bytesOf(frozen), table, "key");
       const hasValue = table === "config" || table === "history";
       expect(hasValue ? { ...config, value: expect.anything() } : row).toEqual(hasValue ? { ...(read as object) } : read);
@@ -226,13 +226,13 @@ describe("a packed row of format 10 has its frozen bytes", () => {
 describe("a chunk of a snapshot has its frozen bytes", () => {
   const chunks: readonly SnapshotChunk[] = [
     { kind: "head", formatVersion, clusterId: "c", meta: base },
-    { kind: "rows", table: "deadlines", rows: [["key", new RecordEncoder().seal(true, "deadlines", "key")]] },
+    { kind: "rows", table: "deadlines", rows: [["key", new RecordEncoder().encode(true, "deadlines", "key")]] },
     { kind: "end", rows: 1 },
   ];
   for (const [sequence, chunk] of chunks.entries()) {
     test(chunk.kind, () => {
       const frozen = frozenStorage[`chunk ${chunk.kind}`];
-      expectFrozen(new RecordEncoder().seal(chunk, "snapshot", sequence), frozen, raiseFormat);
+      expectFrozen(new RecordEncoder().encode(chunk, "snapshot", sequence), frozen, raiseFormat);
       expect(snapshotChunk(decodeChecked(bytesOf(frozen), "snapshot", sequence)).kind).toBe(chunk.kind);
     });
   }

@@ -14,7 +14,7 @@ const step = fc.oneof(
   { weight: 6, arbitrary: fc.record({ kind: fc.constant("put" as const), key }) },
   { weight: 2, arbitrary: fc.record({ kind: fc.constant("delete" as const), key }) },
   { weight: 9, arbitrary: fc.record({ kind: fc.constant("get" as const), key }) },
-  { weight: 2, arbitrary: fc.record({ kind: fc.constantFrom("seal" as const, "settle" as const) }) },
+  { weight: 2, arbitrary: fc.record({ kind: fc.constantFrom("freeze" as const, "settle" as const) }) },
   { weight: 1, arbitrary: fc.record({ kind: fc.constant("replace" as const) }) },
 );
 
@@ -32,7 +32,7 @@ test("a read finds the last write, or the row of a state that replaced the curre
           staged.delete("config", one.key);
           plain.delete(one.key);
         } else if (one.kind === "get") expect(staged.get("config", one.key)?.version).toBe(plain.get(one.key));
-        else if (one.kind === "seal" && !staged.writing) writeAll(base, staged.seal());
+        else if (one.kind === "freeze" && !staged.writing) writeAll(base, staged.freeze());
         else if (one.kind === "settle" && staged.writing) staged.settle();
         else if (one.kind === "replace") {
           for (const name of "abcdefghij") base.delete("config", name);

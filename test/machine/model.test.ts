@@ -106,12 +106,12 @@ describe("random histories", () => {
           done += length;
           if (staged.writing) {
             if (disk > 0) staged.settle();
-          } else if (disk > 0) writeAll(base, staged.seal());
+          } else if (disk > 0) writeAll(base, staged.freeze());
         }
         expect(stagedOutcomes).toEqual(outcomes);
         expect(stateHash(staged)).toBe(stateHash(whole));
         if (staged.writing) staged.settle();
-        writeAll(base, staged.seal());
+        writeAll(base, staged.freeze());
         expect(stateHash(base)).toBe(stateHash(whole));
       }),
       { numRuns: 60 },

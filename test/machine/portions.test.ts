@@ -75,7 +75,7 @@ describe("what is due and not ended yet", () => {
           const applied = at(applyEntries(tables, [entry]), 0);
           expectSame(applied, { outcome, batches });
           if (tables.writing) tables.settle();
-          else if (i % 3 === 0) writeAll(base, tables.seal());
+          else if (i % 3 === 0) writeAll(base, tables.freeze());
         }
         expectSameState(tables, model, 0);
         expectTidy(tables, model);

@@ -31,7 +31,7 @@ const step = fc.oneof(
   { weight: 6, arbitrary: fc.record({ kind: fc.constant("put" as const), key, value: fc.string({ maxLength: 2 }) }) },
   { weight: 4, arbitrary: fc.record({ kind: fc.constant("insert" as const), key, value: fc.string({ maxLength: 2 }) }) },
   { weight: 4, arbitrary: fc.record({ kind: fc.constant("delete" as const), key }) },
-  { weight: 2, arbitrary: fc.record({ kind: fc.constant("seal" as const) }) },
+  { weight: 2, arbitrary: fc.record({ kind: fc.constant("freeze" as const) }) },
   { weight: 2, arbitrary: fc.record({ kind: fc.constant("settle" as const) }) },
   { weight: 4, arbitrary: fc.record({ kind: fc.constant("range" as const), range }) },
 );
@@ -57,9 +57,9 @@ describe("staged tables", () => {
             expect([...staged.range(table, one.range)]).toEqual(rowsOf(plain, one.range));
           } else if (one.kind === "settle" && staged.writing) {
             staged.settle();
-          } else if (one.kind === "seal" && !staged.writing) {
-            // The disk may show a write at any moment between seal and settle.
-            writeAll(base, staged.seal());
+          } else if (one.kind === "freeze" && !staged.writing) {
+            // The disk may show a write at any moment between freeze and settle.
+            writeAll(base, staged.freeze());
           }
           for (const name of ["a", "b", "😀"]) expect(staged.get(table, name)).toBe(plain.get(name));
         }
@@ -76,7 +76,7 @@ describe("staged tables", () => {
     const staged = new StagedTables(base);
     staged.put(table, "new", "1");
     staged.delete(table, "gone");
-    staged.seal();
+    staged.freeze();
     expect([...staged.range(table, {})]).toEqual([["new", "1"]]);
     expect(staged.get(table, "gone")).toBeUndefined();
   });
@@ -88,20 +88,20 @@ describe("staged tables", () => {
       const staged = new StagedTables(base);
       const nth = (i: number) => String(reverse ? 129 - i : 100 + i);
       for (let i = 0; i < 10; i++) staged.delete(table, nth(i));
-      staged.seal();
+      staged.freeze();
       for (let i = 10; i < 25; i++) staged.delete(table, nth(i));
       const first = [...staged.range(table, { reverse, limit: 2 })].map(([name]) => name);
       expect(first).toEqual(reverse ? ["104", "103"] : ["125", "126"]);
     });
   }
 
-  test("seal returns the last write of each key only", () => {
+  test("freeze returns the last write of each key only", () => {
     const staged = new StagedTables(new MemoryTables());
     staged.put(table, "k", "1");
     staged.put(table, "k", "2");
     staged.put(table, "l", "1");
     staged.delete(table, "l");
-    expect(staged.seal()).toEqual([
+    expect(staged.freeze()).toEqual([
       { table, key: "k", record: "2" },
       { table, key: "l", record: undefined },
     ]);
@@ -114,13 +114,13 @@ describe("staged tables", () => {
     staged.put(table, "short", "2");
     staged.delete(table, "short");
     expect(staged.accumulatedRows).toBe(0);
-    expect(staged.seal()).toEqual([]);
+    expect(staged.freeze()).toEqual([]);
   });
 
   test("a second write cannot start before the first has settled", () => {
     const staged = new StagedTables(new MemoryTables());
-    staged.seal();
-    expect(() => staged.seal()).toThrow("in flight");
+    staged.freeze();
+    expect(() => staged.freeze()).toThrow("in flight");
     staged.settle();
     expect(() => staged.settle()).toThrow("without a layer");
   });

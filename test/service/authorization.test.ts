@@ -53,11 +53,11 @@ test("a revoked permission is denied to a cached caller", () => {
   const caller = access.callerOf(tokenText("t", first));
   if (!caller.ok) return expect.unreachable();
   const touches = [{ kind: "config", verb: "read", exact: "k" }] as const;
-  expect(access.rights(caller.value, touches).ok).toBe(true);
+  expect(access.granted(caller.value, touches).ok).toBe(true);
   machine.do({ kind: "rolePut", name: "reader", grants: [] });
-  expect(access.rights(caller.value, touches)).toMatchObject({ ok: false, error: { kind: "permissionDenied" } });
+  expect(access.granted(caller.value, touches)).toMatchObject({ ok: false, error: { kind: "permissionDenied" } });
   machine.do({ kind: "principalDelete", name: "ada" });
-  expect(access.rights(caller.value, [])).toMatchObject({ ok: false, error: { kind: "unauthenticated" } });
+  expect(access.granted(caller.value, [])).toMatchObject({ ok: false, error: { kind: "unauthenticated" } });
 });
 
 test("unknown tokens cause only a limited number of concurrent ReadIndex requests", async () => {

@@ -84,7 +84,7 @@ class World {
 
   /** Writes the staged rows to the base tables. */
   flush(): void {
-    for (const write of this.tables.seal()) {
+    for (const write of this.tables.freeze()) {
       if (write.record === undefined) this.base.delete(write.table, write.key);
       else this.base.put(write.table, write.key, write.record as never);
     }
@@ -115,7 +115,7 @@ class World {
       ),
       leases: [...tables.range("leases", {})].flatMap(([key, record]) => {
         const leaseId = parseLeaseKey(key);
-        return wanted("lease", leaseId) ? [viewLease(tables, { leaseId, record, rights: allPermissions }, now)] : [];
+        return wanted("lease", leaseId) ? [viewLease(tables, { leaseId, record, granted: allPermissions }, now)] : [];
       }),
     };
   }
@@ -150,7 +150,7 @@ describe("a paged snapshot", () => {
         (before, targets, between, bytesMax) => {
           const world = new World();
           for (const step of before) world.act(step);
-          const snapshot = openSnapshot(world.tables, { targets, rights: allPermissions });
+          const snapshot = openSnapshot(world.tables, { targets, granted: allPermissions });
           const { revision } = snapshot;
           expect(revision).toBe(readMeta(world.tables).revision);
           const expected = world.copy(targets);
@@ -173,8 +173,8 @@ describe("a paged snapshot", () => {
   test("resumes from a cursor as if the earlier pages had been read", () => {
     const world = new World();
     for (let i = 0; i < 20; i++) world.fixture.do(make.put(`k${String(i).padStart(2, "0")}`, "x".repeat(400)));
-    const first = openSnapshot(world.tables, { targets: [{ kind: "config", prefix: "" }], rights: allPermissions });
-    const second = openSnapshot(world.tables, { targets: [{ kind: "config", prefix: "" }], rights: allPermissions });
+    const first = openSnapshot(world.tables, { targets: [{ kind: "config", prefix: "" }], granted: allPermissions });
+    const second = openSnapshot(world.tables, { targets: [{ kind: "config", prefix: "" }], granted: allPermissions });
     expect(first.place).toBe(second.place);
     const [one, two] = [nothing(), nothing()];
     readPage(first, one, 1_000);
@@ -195,7 +195,7 @@ describe("a paged snapshot", () => {
     for (let i = 0; i < 1_000; i++) world.fixture.do(make.put(`k${i}`, "x"));
     for (let i = 0; i < 1_000; i++) world.fixture.do(make.remove(`k${i}`));
     world.fixture.do(make.put("z", "x"));
-    const snapshot = openSnapshot(world.tables, { targets: [{ kind: "config", prefix: "" }], rights: allPermissions });
+    const snapshot = openSnapshot(world.tables, { targets: [{ kind: "config", prefix: "" }], granted: allPermissions });
     world.fixture.do(make.put("z", "y"));
     const found = nothing();
     let pages = 1;
@@ -207,7 +207,7 @@ describe("a paged snapshot", () => {
   test("that compaction overtakes fails as compacted and retains nothing", () => {
     const world = new World();
     for (let i = 0; i < 3; i++) world.fixture.do(make.put(`k${i}`, "x"));
-    const snapshot = openSnapshot(world.tables, { targets: [{ kind: "config", prefix: "" }], rights: allPermissions });
+    const snapshot = openSnapshot(world.tables, { targets: [{ kind: "config", prefix: "" }], granted: allPermissions });
     const found = nothing();
     expect(readPage(snapshot, found, 1)).toBe("more");
     world.fixture.do(make.put("k2", "y"));
@@ -218,7 +218,7 @@ describe("a paged snapshot", () => {
   test("of locks fails as compacted when the state is replaced", () => {
     const world = new World();
     for (const key of ["a", "b", "c"]) world.fixture.do(make.acquire(key));
-    const snapshot = openSnapshot(world.tables, { targets: [{ kind: "lock", prefix: "" }], rights: allPermissions });
+    const snapshot = openSnapshot(world.tables, { targets: [{ kind: "lock", prefix: "" }], granted: allPermissions });
     const found = nothing();
     expect(readPage(snapshot, found, 1)).toBe("more");
     world.flush();

@@ -101,8 +101,8 @@ test.each([
 });
 
 test("a row that is moved to another key is corrupt, even with a matching checksum", () => {
-  const encrypted = encodedIn(new RecordEncoder(old).seal("v", "config", "a"), "config", "a");
-  const movedTo = (key: string) => decodeChecked(new RecordEncoder().sealEncoded(encrypted, "config", key), "config", key, old);
+  const encrypted = encodedIn(new RecordEncoder(old).encode("v", "config", "a"), "config", "a");
+  const movedTo = (key: string) => decodeChecked(new RecordEncoder().wrap(encrypted, "config", key), "config", key, old);
   expect(movedTo("a")).toBe("v");
   expect(() => movedTo("b")).toThrow("does not decrypt");
 });

@@ -34,7 +34,7 @@ describe("an iteration", () => {
     const staged = new StagedTables(storage.tables);
     const fixture = new MachineFixture(staged);
     for (let i = 0; i < 300; i++) fixture.do(make.put(`k${i}`, "x"));
-    await written(storage, { tableWrites: staged.seal() });
+    await written(storage, { tableWrites: staged.freeze() });
     staged.settle();
     for (let i = 0; i < 50; i++) {
       const list = { kind: "configList", prefix: "", after: null, limit: 1, bytesMax: 1 } as const;

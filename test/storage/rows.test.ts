@@ -37,7 +37,7 @@ test("rows have format 9 below cluster version 6, and take format 10 when they a
       machine.apply({ kind: "clusterVersion", version });
       for (const [i, key] of keys.entries()) machine.request(`${version}-${i}`, make.put(key, String(i)));
     }
-    await written(storage, { tableWrites: staged.seal() });
+    await written(storage, { tableWrites: staged.freeze() });
     // As after a restart, the next entries read what is on disk.
     staged.reset();
     return transfer(storage, receiver);

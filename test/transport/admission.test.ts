@@ -19,9 +19,9 @@ afterEach(async () => {
 });
 
 const admitted: PeerDecision = { kind: "admitted" };
-const refused = (forGood: boolean): PeerDecision => ({
+const refused = (isPermanent: boolean): PeerDecision => ({
   kind: "refused",
-  forGood,
+  isPermanent,
   code: "start_outdated",
   detail: "start 2 came after it",
 });
@@ -43,18 +43,18 @@ test("both ends of a stream check the other's incarnation", async () => {
   ]);
 });
 
-for (const { forGood, status } of [
-  { forGood: true, status: 410 },
-  { forGood: false, status: 403 },
+for (const { isPermanent, status } of [
+  { isPermanent: true, status: 410 },
+  { isPermanent: false, status: 403 },
 ]) {
-  test(`a client that is rejected ${forGood ? "permanently" : "temporarily"} receives ${status} and the code`, async () => {
+  test(`a client that is rejected ${isPermanent ? "permanently" : "temporarily"} receives ${status} and the code`, async () => {
     const told: string[] = [];
-    const keeper = await open("n1", { admit: ({ nodeId }) => (nodeId === n2 ? refused(forGood) : admitted) });
+    const keeper = await open("n1", { admit: ({ nodeId }) => (nodeId === n2 ? refused(isPermanent) : admitted) });
     const caller = await open("n2", { onRefusedForGood: (by, code, detail) => told.push(`${by} ${code} ${detail}`) });
     caller.transport.setPeers(new Map([[n1, keeper.address]]));
     await until(() => caller.transport.stats().get(n1)?.lastError?.includes(`refused with ${status}`) === true);
     expect(caller.transport.stats().get(n1)?.lastError).toContain("start_outdated");
-    expect(told.slice(0, 1)).toEqual(forGood ? ["n1 start_outdated start 2 came after it"] : []);
+    expect(told.slice(0, 1)).toEqual(isPermanent ? ["n1 start_outdated start 2 came after it"] : []);
     const chunk = caller.transport.sendChunk(n1, { transferId: "t", term: toTerm(1), sequence: 0 }, new Uint8Array(8), 2000);
     await expect(chunk).rejects.toThrow(`refused with ${status}`);
   });

@@ -24,7 +24,7 @@ const runId = fc.string({ unit: "grapheme", maxLength: 40 });
 const command = fc.uint8Array({ maxLength: 700 });
 const address = fc.stringMatching(/^[!-~]{0,60}$/);
 
-/** Who votes, learns or is gone, drawn from one list of ids, so that nobody is two of these. */
+/** Voters, learners and removed members, drawn from one list of ids so that the sets are disjoint. */
 const membership: fc.Arbitrary<Membership> = fc
   .record({
     ids: fc.uniqueArray(nodeId, { minLength: 5, maxLength: 12 }),

@@ -96,14 +96,14 @@ describe("unauthenticated clients", () => {
   test("cannot crowd out a node, because the oldest connection is evicted", async () => {
     const node = await open("n2", { peerTimeoutMs: 60_000 });
     const silent = Array.from({ length: 300 }, () => openSocket(node.address.peerUrl));
-    await until(() => node.transport.strangers().closed === 268);
+    await until(() => node.transport.unauthenticatedCounts().closed === 268);
     const peer = await open("n1");
     await connect(peer, "n2", node.address.peerUrl);
     expect(silent.filter((socket) => !socket.destroyed).length).toBeLessThanOrEqual(32);
     expect(peer.transport.stats().get(toNodeId("n2"))?.reconnects).toBe(0);
     // And they do not push a node out that has proven itself.
     for (let more = 0; more < 100; more += 1) openSocket(node.address.peerUrl);
-    await until(() => node.transport.strangers().closed >= 350);
+    await until(() => node.transport.unauthenticatedCounts().closed >= 350);
     expect(peer.transport.stats().get(toNodeId("n2"))?.connected).toBe(true);
     expect(node.transport.stats().get(n1)).toBe(undefined);
   });
@@ -120,7 +120,7 @@ describe("unauthenticated clients", () => {
     for (let calls = 0; calls < 20; calls += 1) {
       await bareRequest(node.address.peerUrl, { method: "POST", path: streamPath, headers: rawHeaders("n1", "n2") });
     }
-    expect(node.transport.strangers().refused).toBe(20);
+    expect(node.transport.unauthenticatedCounts().refused).toBe(20);
     expect(node.events.filter(({ kind }) => kind === "callerRefused")).toHaveLength(1);
   });
 });

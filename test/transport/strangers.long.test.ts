@@ -6,7 +6,7 @@ import { connect, numbered, openRecorded, type Recorded, until } from "./http-ha
 const opened: Recorded[] = [];
 const sockets: Socket[] = [];
 async function open(id: string): Promise<Recorded> {
-  // No stranger is to be cut off for a request of which a part is held back.
+  // An unauthenticated peer must not be disconnected for a request that is only partly sent.
   const recorded = await openRecorded(id, { peerTimeoutMs: 60_000 });
   opened.push(recorded);
   return recorded;

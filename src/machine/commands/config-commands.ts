@@ -71,7 +71,7 @@ export const configCommands: Definitions<"configPut" | "configDelete" | "configA
 
 /** Writes a version. A put without a lease detaches the key from its lease. */
 function configPut(draft: Draft, asked: BodyOf<"configPut">): OutcomeOf<"configPut"> {
-  const { principal } = draft.rights;
+  const { principal } = draft.granted;
   // An authenticated caller is the author, whatever the command says.
   const version = principal === null ? asked : { ...asked, author: principal };
   const previous = currentVersion(draft, asked.key);
@@ -91,7 +91,7 @@ function configAdd(draft: Draft, asked: BodyOf<"configAdd">): OutcomeOf<"configA
   const { contentType = "application/json", leaseId = null } = previous ?? {};
   const version = {
     ...{ value: numberValue(sum.value), contentType, comment },
-    ...{ leaseId: asked.leaseId ?? leaseId, author: draft.rights.principal },
+    ...{ leaseId: asked.leaseId ?? leaseId, author: draft.granted.principal },
   };
   // An addition cannot overwrite a change that its author has not seen.
   const written = putVersion(draft, { key, previous, version }, { isConditional: true });
@@ -209,7 +209,7 @@ export function holds(precondition: Precondition, record: ConfigRecord | undefin
 
 /**
  * Checks that the key can be attached to its lease, to which the same transaction attaches `others` keys first. A key may stay
- * on its current lease, whoever owns that. Otherwise only the owner could change the value without detaching it.
+ * on its current lease, whichever principal owns that. Otherwise only the owner could change the value without detaching it.
  */
 export function checkTie(draft: Draft, put: Put, others = 0): CommandError | undefined {
   const { leaseId } = put.version;
@@ -222,7 +222,7 @@ function checkMayEnd(draft: Draft, { key, previous }: Put): CommandError | undef
   if (previous === undefined) return undefined;
   if (previous.leaseId !== null && namedLease(draft, previous.leaseId) !== undefined) return undefined;
   const permission = { kind: "config", verb: "delete", exact: key } as const;
-  return covers(draft.rights, permission) ? undefined : denied(permission);
+  return covers(draft.granted, permission) ? undefined : denied(permission);
 }
 
 function untie(draft: Draft, tie: { readonly key: string; readonly leaseId: LeaseId }): void {

@@ -10,9 +10,9 @@ export function expireIfAtLeaseLimit(draft: Draft): void {
 }
 
 /** Checks the store's limit on leases, and the principal's own. */
-export function checkLeaseCount({ tables, meta, rights }: Draft): CommandError | undefined {
+export function checkLeaseCount({ tables, meta, granted }: Draft): CommandError | undefined {
   if (meta.leaseCount >= leasesMax) return { kind: "limitReached", limit: "leases", max: leasesMax };
-  const own = allowanceOf(tables, rights.principal);
+  const own = allowanceOf(tables, granted.principal);
   return own === undefined || own.count < own.max
     ? undefined
     : { kind: "limitReached", limit: "leasesPerPrincipal", max: own.max };

@@ -152,7 +152,7 @@ function lockAcquire(draft: Draft, command: Acquire, requestId: string | null): 
     checkNotHeldBy(draft, { name, lease }) ??
     (isGranted ? undefined : checkCanQueue(draft, { lock, waitMs })) ??
     checkLeaseLimit(draft, lease) ??
-    checkQuota(draft, holdGrowth({ name, owner, principal: draft.rights.principal }));
+    checkQuota(draft, holdGrowth({ name, owner, principal: draft.granted.principal }));
   if (refusal !== undefined) return err(refusal);
   const terms = termsOf(command);
   const transaction = begin(draft);
@@ -161,15 +161,15 @@ function lockAcquire(draft: Draft, command: Acquire, requestId: string | null): 
     commit(draft, transaction);
     return ok({ kind: "queued", ...queued });
   }
-  const granted = grant(draft, transaction, { name, lease, ticket: null, owner, limit, terms });
+  const acquired = grant(draft, transaction, { name, lease, ticket: null, owner, limit, terms });
   commit(draft, transaction);
-  return ok(granted);
+  return ok(acquired);
 }
 
 /** The caller's hold with the same reentry key, if any. */
 function holdToEnter(draft: Draft, { holders }: LockRecord, { reentryKey }: Acquire): LockHold | undefined {
   if (reentryKey === undefined) return undefined;
-  const { principal } = draft.rights;
+  const { principal } = draft.granted;
   return holders.find((hold) => hold.reentryKey === reentryKey && leaseOf(draft, hold.leaseId).principal === principal);
 }
 
@@ -198,7 +198,7 @@ function lockAcquireAll(draft: Draft, { names, lease, owner }: BodyOf<"lockAcqui
       checkNotHeldBy(draft, { name, lease }) ?? checkCanQueue(draft, { lock: readLock(draft.tables, name), waitMs: 0 });
     if (taken !== undefined) return err(taken.kind === "lockHeld" ? { ...taken, name } : taken);
   }
-  const { principal } = draft.rights;
+  const { principal } = draft.granted;
   const bytes = names.reduce((sum, name) => sum + holdGrowth({ name, owner, principal }), 0);
   const full = checkLeaseLimit(draft, lease, names.length - 1) ?? checkQuota(draft, bytes);
   if (full !== undefined) return err(full);
@@ -280,7 +280,7 @@ function lockAsk(draft: Draft, { name, by: label, reason }: BodyOf<"lockAsk">): 
   settleHolders(draft, name);
   const { holders } = readLock(draft.tables, name);
   if (holders.length === 0) return err({ kind: "notHolder", fence: null });
-  const by = draft.rights.principal ?? label;
+  const by = draft.granted.principal ?? label;
   const full = checkQuota(draft, askGrowth(holders.length, { name, by, reason }));
   if (full !== undefined) return err(full);
   const transaction = begin(draft);

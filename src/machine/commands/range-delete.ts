@@ -44,7 +44,7 @@ type Deletion = { readonly key: string; readonly previous: ConfigRecord };
 /** The keys to delete, in order. `due` are the other keys in the range: their lease has ended, so they already count as deleted. */
 type Plan = { readonly deletions: readonly Deletion[]; readonly due: readonly string[] };
 
-type State = { readonly tables: TableReader; readonly meta: MetaRecord; readonly rights: Permissions };
+type State = { readonly tables: TableReader; readonly meta: MetaRecord; readonly granted: Permissions };
 
 const limits = { keysMax: rangeDeleteKeysMax, bytesMax: rangeDeleteBytesMax, keyBytesMax: rangeDeleteKeyBytesMax };
 

@@ -74,7 +74,7 @@ function rolloutStart(draft: Draft, { key, plan, precondition, comment }: BodyOf
   if (healthKey !== null && !isHealthy(currentVersion(draft, healthKey))) return err({ kind: "rolloutUnhealthy", healthKey });
   if (previous.rollout === undefined && (draft.meta.rollouts ?? []).length >= rolloutsMax)
     return err({ kind: "limitReached", limit: "rollouts", max: rolloutsMax });
-  const version = { ...previous, author: draft.rights.principal, comment, rollout: { ...plan, step: 0 } };
+  const version = { ...previous, author: draft.granted.principal, comment, rollout: { ...plan, step: 0 } };
   return putVersion(draft, { key, previous, version }, { isConditional: precondition.kind !== "none" });
 }
 
@@ -85,7 +85,7 @@ function rolloutEnd(draft: Draft, { key, outcome, precondition }: BodyOf<"rollou
   if (mismatch !== undefined) return err(mismatch);
   if (previous?.rollout === undefined) return err({ kind: "rolloutNotFound" });
   const ended = outcome === "promoted" ? promoted(previous, previous.rollout) : aborted(previous, "rollout aborted");
-  const put = { key, previous, version: { ...ended, author: draft.rights.principal } };
+  const put = { key, previous, version: { ...ended, author: draft.granted.principal } };
   const refusal = outcome === "promoted" ? policyError(draft, [put], () => precondition.kind !== "none") : undefined;
   return refusal === undefined ? ok(commitPut(draft, put)) : err(refusal);
 }

@@ -147,7 +147,7 @@ function changeOf(draft: Draft, write: Write): Change | undefined {
   const { key } = write;
   const previous = currentVersion(draft, key);
   if (write.kind === "delete") return previous && { key, previous };
-  return { key, previous, version: { ...write, author: draft.rights.principal } };
+  return { key, previous, version: { ...write, author: draft.granted.principal } };
 }
 
 function checkTies(draft: Draft, puts: readonly Put[]): CommandError | undefined {

@@ -9,7 +9,7 @@ import type { MetaRecord } from "../state/records.ts";
 import { isSameBytes, type KeyChange } from "./key-change.ts";
 
 /** The input of a policy check: the policies, and the writer's permissions. */
-export type Writer = { readonly meta: MetaRecord; readonly rights: Permissions };
+export type Writer = { readonly meta: MetaRecord; readonly granted: Permissions };
 
 /** Returns an error if one of the changes of a command lacks a required approval. */
 export function approvalError(draft: Writer, changes: readonly KeyChange[]): CommandError | undefined {
@@ -23,10 +23,10 @@ export function approvalError(draft: Writer, changes: readonly KeyChange[]): Com
   return undefined;
 }
 
-function isApproved({ rights }: Writer, { key, version }: KeyChange, together: readonly KeyChange[]): boolean {
+function isApproved({ granted }: Writer, { key, version }: KeyChange, together: readonly KeyChange[]): boolean {
   const staged = together.find((other) => other.key === stagedRoot + key && other.version === undefined)?.previous;
-  if (staged === undefined || staged.author === null || rights.principal === null) return false;
-  if (staged.author === rights.principal) return false;
+  if (staged === undefined || staged.author === null || granted.principal === null) return false;
+  if (staged.author === granted.principal) return false;
   if (staged.contentType === deletionType) return version === undefined;
   // With a lease, one principal alone could delete the key.
   return version?.leaseId === null && version.contentType === staged.contentType && isSameBytes(version.value, staged.value);

@@ -50,7 +50,7 @@ export function readOldestChanges(tables: TableReader, wants: (change: StoredCha
 }
 
 /** Revisions that `keysChangedSince` scans at most. Beyond that, rechecking all keys is cheaper. */
-const lookedAtMax = 1_024;
+const scannedMax = 1_024;
 
 /** The keys that were put or deleted after `after`, up to `newest`. Undefined if that reaches too far back. */
 export function keysChangedSince(
@@ -58,7 +58,7 @@ export function keysChangedSince(
   after: Revision,
   { newest, compactRevision }: { readonly newest: Revision; readonly compactRevision: Revision },
 ): readonly string[] | undefined {
-  if (after < compactRevision || newest - after > lookedAtMax) return undefined;
+  if (after < compactRevision || newest - after > scannedMax) return undefined;
   const keys: string[] = [];
   for (const { changes } of recordsAfter(tables, after, newest))
     for (const change of changes) if (change.kind === "configPut" || change.kind === "configDeleted") keys.push(change.key);

@@ -77,7 +77,7 @@ function supersede(
   draft.work += valueBytes / valueBytesPerRow;
   const isLong = hasLongHistory(draft);
   if (isLong && how === null && packReplaced(draft, key, previous, revision)) return { valueBytes, rowBytes: 0 };
-  const author = how?.reason === "leaseEnded" ? null : draft.rights.principal;
+  const author = how?.reason === "leaseEnded" ? null : draft.granted.principal;
   const record = isLong && how !== null ? { ...previous, ending: { ...how, wallTimeMs: draft.wallTimeMs, author } } : previous;
   const row = historyKey(key, revision);
   const growth = rowBytes("history", row, record);

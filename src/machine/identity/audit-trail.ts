@@ -15,7 +15,7 @@ export function audit(draft: Draft, event: AuditEvent): void {
 
 /** Records that the current command ends a lease, a hold or a wait, unless the lease belongs to the caller. */
 export function auditForeignEnding(draft: Draft, lease: LeaseRecord, { action, target }: Omit<AuditEvent, "about">): void {
-  const { principal } = draft.rights;
+  const { principal } = draft.granted;
   if (principal === null || principal === lease.principal) return;
   const about = [lease.principal, action === "leaseRevoked" ? lease.ownedByLock : null];
   audit(draft, { action, target, about: about.filter((name) => name !== null) });

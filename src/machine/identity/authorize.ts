@@ -32,16 +32,16 @@ export function authorize(
   { caller, wallTimeMs, required }: AccessRequest,
 ): Result<Permissions, AccessError> {
   if (isTrusted(caller)) return ok(allPermissions);
-  const rights = caller.kind === "nobody" ? undefined : grantedPermissions(tables, caller, wallTimeMs);
-  return rights === undefined ? err({ kind: "unauthenticated" }) : checkPermissions(rights, required);
+  const granted = caller.kind === "nobody" ? undefined : grantedPermissions(tables, caller, wallTimeMs);
+  return granted === undefined ? err({ kind: "unauthenticated" }) : checkPermissions(granted, required);
 }
 
 /**
  * Checks that the caller has every required permission. Use this instead of `authorize` when the grants are already loaded.
  */
-export function checkPermissions(rights: Permissions, required: readonly Permission[]): Result<Permissions, AccessError> {
-  for (const permission of required) if (!covers(rights, permission)) return err(denied(permission));
-  return ok(rights);
+export function checkPermissions(granted: Permissions, required: readonly Permission[]): Result<Permissions, AccessError> {
+  for (const permission of required) if (!covers(granted, permission)) return err(denied(permission));
+  return ok(granted);
 }
 
 export function covers({ principal, grants }: Permissions, permission: Permission): boolean {
@@ -79,11 +79,11 @@ export function readable(
  * are more than `targetsMax`.
  */
 export function visibleTargets(
-  rights: Permissions,
+  granted: Permissions,
   targets: readonly WatchTarget[],
   { targetsMax = Number.POSITIVE_INFINITY }: { readonly targetsMax?: number } = {},
 ): Result<readonly WatchTarget[], AccessError> {
-  if (rights.principal === null) return ok(targets);
+  if (granted.principal === null) return ok(targets);
   const visible: WatchTarget[] = [];
   for (const target of targets) {
     if (visible.length > targetsMax) break;
@@ -92,7 +92,7 @@ export function visibleTargets(
       continue;
     }
     const { prefix, ...rest } = target;
-    const scopes = readable(rights, { kind: target.kind, prefix });
+    const scopes = readable(granted, { kind: target.kind, prefix });
     if (!scopes.ok) return scopes;
     for (const scope of scopes.value)
       visible.push("exact" in scope ? { ...rest, key: scope.exact } : { ...rest, prefix: scope.prefix });
@@ -106,13 +106,13 @@ export function mayKnow({ principal, grants }: Permissions, kind: ResourceKind, 
 }
 
 /** A caller may use its own leases, or all of them with `manage:lease`. Other leases do not exist for it. */
-export function mayUseLease(rights: Permissions, lease: Pick<LeaseRecord, "principal">): boolean {
-  return isOwn(rights, lease) || covers(rights, { kind: "lease", verb: "manage", prefix: "" });
+export function mayUseLease(granted: Permissions, lease: Pick<LeaseRecord, "principal">): boolean {
+  return isOwn(granted, lease) || covers(granted, { kind: "lease", verb: "manage", prefix: "" });
 }
 
 /** A caller may see its own leases, or all of them with `read:lease`. */
-export function maySeeLease(rights: Permissions, lease: Pick<LeaseRecord, "principal">): boolean {
-  return isOwn(rights, lease) || covers(rights, { kind: "lease", verb: "read", prefix: "" });
+export function maySeeLease(granted: Permissions, lease: Pick<LeaseRecord, "principal">): boolean {
+  return isOwn(granted, lease) || covers(granted, { kind: "lease", verb: "read", prefix: "" });
 }
 
 function isOwn({ principal }: Permissions, lease: Pick<LeaseRecord, "principal">): boolean {

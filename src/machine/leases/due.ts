@@ -22,9 +22,9 @@ export function liveLease(tables: TableReader, leaseId: LeaseId, now: ClusterTim
 }
 
 /** The live lease that a command names. It is also undefined if the caller may not use it, which hides its existence. */
-export function namedLease({ tables, meta, rights }: Draft, leaseId: LeaseId): LeaseRecord | undefined {
+export function namedLease({ tables, meta, granted }: Draft, leaseId: LeaseId): LeaseRecord | undefined {
   const lease = liveLease(tables, leaseId, meta.clusterTimeMs);
-  return lease === undefined || !mayUseLease(rights, lease) ? undefined : lease;
+  return lease === undefined || !mayUseLease(granted, lease) ? undefined : lease;
 }
 
 /** Whether a waiter still waits: neither its wait nor its lease is due. */

@@ -15,7 +15,7 @@ export function startLease(draft: Draft, transaction: Transaction, terms: LeaseT
   const { revision } = transaction;
   const leaseId = leaseIdAt(revision);
   const deadlineMs = deadlineFrom(draft.meta.clusterTimeMs, terms.ttlMs);
-  const { principal } = draft.rights;
+  const { principal } = draft.granted;
   const record: LeaseRecord = extended(terms, { principal, ending: null, deadlineMs, grantRevision: revision, holdingCount: 0 });
   draft.tables.insert("leases", leaseKey(leaseId), counted(draft.tables, record));
   putDeadline(draft, leaseDeadlineKey(deadlineMs, leaseId));

@@ -156,6 +156,6 @@ function leaveQueue(draft: Draft, waiter: Waiter): void {
 
 function ttlMsOf(draft: Draft, leaseId: LeaseId): number {
   const lease = draft.tables.get("leases", leaseKey(leaseId));
-  assert(lease !== undefined, `somebody waits with lease ${leaseId}, which is gone`);
+  assert(lease !== undefined, `a waiter has lease ${leaseId}, which is gone`);
   return lease.ttlMs;
 }

@@ -59,11 +59,11 @@ export function leaseLeftMs(tables: TableReader, leaseId: LeaseId, holds: readon
 }
 
 /** Whether a command names an existing lease, hold or wait that a caller with these permissions may use. */
-export function namesUsable(tables: TableReader, command: HolderCommand, rights: Permissions): boolean {
+export function namesUsable(tables: TableReader, command: HolderCommand, granted: Permissions): boolean {
   const { clusterTimeMs } = readMeta(tables);
   const isUsable = (leaseId: LeaseId): boolean => {
     const lease = liveLease(tables, leaseId, clusterTimeMs);
-    return lease !== undefined && mayUseLease(rights, lease);
+    return lease !== undefined && mayUseLease(granted, lease);
   };
   switch (command.kind) {
     case "leaseRenew":

@@ -46,10 +46,10 @@ export function runQuery<Kind extends Query["kind"]>(
   asked: QueryContext,
 ): { readonly result: Result<QueryResults[Kind], QueryError>; readonly cost: ReadCost } {
   const cost = new ReadMeter(tables);
-  const rights = authorize(tables, extended(asked, { required: queryPermissions(query) }));
-  if (!rights.ok) return { result: rights, cost };
+  const granted = authorize(tables, extended(asked, { required: queryPermissions(query) }));
+  if (!granted.ok) return { result: granted, cost };
   // Each case returns the result of its own kind, but tsc cannot track that through the switch.
-  const result = dispatchQuery(cost, query as Query, extended(asked, { rights: rights.value })) as Result<
+  const result = dispatchQuery(cost, query as Query, extended(asked, { granted: granted.value })) as Result<
     QueryResults[Kind],
     QueryError
   >;
@@ -59,7 +59,7 @@ export function runQuery<Kind extends Query["kind"]>(
 function dispatchQuery(
   tables: ReadMeter,
   query: Query,
-  { rights, caller, wallTimeMs, elapsedMs }: QueryContext & { readonly rights: Permissions },
+  { granted, caller, wallTimeMs, elapsedMs }: QueryContext & { readonly granted: Permissions },
 ): Result<QueryResults[Query["kind"]], QueryError> {
   const applied = readMeta(tables);
   // Only the log's time decides what has expired. The remaining time shown also counts the real time since.
@@ -73,36 +73,36 @@ function dispatchQuery(
     case "configVersion":
       return queryVersion(tables, query, applied);
     case "configList":
-      return queryConfigList(tables, query, { rights, meta: applied });
+      return queryConfigList(tables, query, { granted, meta: applied });
     case "configHistory":
       return ok(pageOf(pastVersions(tables, query, applied), { ...query, cost: tables, revision: applied.revision }));
     case "configChanges":
-      return queryChanges(tables, query, { rights, meta: applied });
+      return queryChanges(tables, query, { granted, meta: applied });
     case "rangeDeletePlan": {
-      const plan = planRangeDelete({ tables, meta: applied, rights }, query.command);
+      const plan = planRangeDelete({ tables, meta: applied, granted }, query.command);
       return ok(plan.ok ? ok({ keys: plan.value.deletions.map(({ key }) => key), revision: applied.revision }) : plan);
     }
     case "oldestChanges":
       return ok(
         readOldestChanges(
           tables,
-          (change) => "key" in change && covers(rights, { kind: "config", verb: "read", exact: change.key }),
+          (change) => "key" in change && covers(granted, { kind: "config", verb: "read", exact: change.key }),
         ),
       );
     case "policies": {
-      const scopes = readable(rights, { kind: "config", prefix: "" });
+      const scopes = readable(granted, { kind: "config", prefix: "" });
       if (!scopes.ok) return scopes;
       const { policies = [] } = applied;
-      return ok(policies.filter(({ prefix }) => covers(rights, { kind: "config", verb: "read", prefix })));
+      return ok(policies.filter(({ prefix }) => covers(granted, { kind: "config", verb: "read", prefix })));
     }
     case "lease": {
       const { leaseId } = query;
       const record = liveLease(tables, leaseId, moment.appliedMs);
-      const isShown = record !== undefined && maySeeLease(rights, record);
-      return ok(isShown ? viewLease(tables, { leaseId, record, rights }, moment) : null);
+      const isShown = record !== undefined && maySeeLease(granted, record);
+      return ok(isShown ? viewLease(tables, { leaseId, record, granted }, moment) : null);
     }
     case "leaseList":
-      return ok(pageOf(leaseViews(tables, query, { ...moment, rights }), smallPage(tables, query, applied)));
+      return ok(pageOf(leaseViews(tables, query, { ...moment, granted }), smallPage(tables, query, applied)));
     case "lock": {
       const { name, queueLimit } = query;
       const record = tables.get("locks", name);
@@ -112,7 +112,7 @@ function dispatchQuery(
     case "fence":
       return ok(viewFence(tables, query, moment));
     case "lockList": {
-      const scopes = readable(rights, { kind: "lock", prefix: query.prefix });
+      const scopes = readable(granted, { kind: "lock", prefix: query.prefix });
       if (!scopes.ok) return scopes;
       return ok(pageOf(lockViews(tables, { ...query, scopes: scopes.value }, moment), smallPage(tables, query, applied)));
     }
@@ -127,9 +127,9 @@ function dispatchQuery(
     case "wayIn":
       return ok(findAdminToken(tables, { wallTimeMs }) ?? null);
     case "self":
-      return ok(viewSelf(tables, caller, rights));
+      return ok(viewSelf(tables, caller, granted));
     case "permission":
-      return ok({ allowed: covers(rights, query.touch) });
+      return ok({ allowed: covers(granted, query.touch) });
     default:
       return unreachable(query);
   }
@@ -169,10 +169,10 @@ function compacted({ compactRevision }: MetaRecord): Result<never, QueryError> {
 function queryChanges(
   tables: ReadMeter,
   query: QueryOf<"configChanges">,
-  { rights, meta }: { readonly rights: Permissions; readonly meta: MetaRecord },
+  { granted, meta }: { readonly granted: Permissions; readonly meta: MetaRecord },
 ): Result<QueryResults["configChanges"], QueryError> {
   const { prefix, since } = query;
-  const scopes = readable(rights, { kind: "config", prefix });
+  const scopes = readable(granted, { kind: "config", prefix });
   if (!scopes.ok) return scopes;
   if (since.revision > meta.revision) return err({ kind: "futureRevision", revision: meta.revision });
   const horizon = historyHorizon(tables, meta, { prefix });
@@ -188,9 +188,9 @@ function queryChanges(
 function queryConfigList(
   tables: ReadMeter,
   query: QueryOf<"configList">,
-  { rights, meta }: { readonly rights: Permissions; readonly meta: MetaRecord },
+  { granted, meta }: { readonly granted: Permissions; readonly meta: MetaRecord },
 ): Result<QueryResults["configList"], QueryError> {
-  const scopes = readable(rights, { kind: "config", prefix: query.prefix });
+  const scopes = readable(granted, { kind: "config", prefix: query.prefix });
   if (!scopes.ok) return scopes;
   const revision = query.revision ?? meta.revision;
   const { prefix, after, limit, bytesMax, fromHistory = false } = query;
@@ -243,14 +243,14 @@ function checkRevision(revision: Revision, meta: MetaRecord): QueryError | undef
 function* leaseViews(
   tables: TableReader,
   query: QueryOf<"leaseList">,
-  { rights, ...moment }: Moment & { readonly rights: Permissions },
+  { granted, ...moment }: Moment & { readonly granted: Permissions },
 ): Generator<Candidate<LeaseView>, void> {
   const from = query.after === null ? "" : keyAfter(leaseKey(query.after));
   for (const [key, record] of scan(tables, "leases", from)) {
     const leaseId = parseLeaseKey(key);
     const isShown =
-      !isDue(record, moment.appliedMs) && maySeeLease(rights, record) && (query.owner ?? record.owner) === record.owner;
-    const read = () => (isShown ? viewLease(tables, { leaseId, record, rights }, moment) : null);
+      !isDue(record, moment.appliedMs) && maySeeLease(granted, record) && (query.owner ?? record.owner) === record.owner;
+    const read = () => (isShown ? viewLease(tables, { leaseId, record, granted }, moment) : null);
     // Besides its attachments: one row for its own hold or wait, and one to start the range read.
     yield { place: leaseId, rowsAhead: 2 + record.holdingCount, read };
   }

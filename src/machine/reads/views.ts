@@ -34,10 +34,10 @@ export const waitersShownMax = 100;
 /** A live lease with the attachments whose names the caller may know. The hold or wait that owns the lease comes first. */
 export function viewLease(
   tables: TableReader,
-  lease: { readonly leaseId: LeaseId; readonly record: LeaseRecord; readonly rights: Permissions },
+  lease: { readonly leaseId: LeaseId; readonly record: LeaseRecord; readonly granted: Permissions },
   moment: Moment,
 ): LeaseView {
-  const { leaseId, record, rights } = lease;
+  const { leaseId, record, granted } = lease;
   const holdings: LeaseHolding[] = record.ownedByLock === null ? [] : [viewOwn(tables, record.ownedByLock, record)];
   if (record.holdingCount > 0) {
     for (const [key, holding] of tables.range("holdings", holdingsOf(leaseId))) {
@@ -45,7 +45,7 @@ export function viewLease(
     }
   }
   const shown = holdings.filter((holding) =>
-    holding.kind === "config" ? mayKnow(rights, "config", holding.key) : mayKnow(rights, "lock", holding.name),
+    holding.kind === "config" ? mayKnow(granted, "config", holding.key) : mayKnow(granted, "lock", holding.name),
   );
   return { leaseId, record, remainingMs: remainingMs(record, moment.shownMs), holdings: shown };
 }
@@ -110,7 +110,7 @@ function* liveWaiters(
   moment: Moment,
 ): Generator<Omit<LockView["queue"][number], "position">, void> {
   let range = waitersOf(name);
-  for (let lookedAt = 0; lookedAt < waitersScannedMax; lookedAt += waitersPerRead) {
+  for (let scanned = 0; scanned < waitersScannedMax; scanned += waitersPerRead) {
     const rows = [...tables.range("waiters", { ...range, limit: waitersPerRead })];
     for (const [, { ticket, owner, deadlineMs, leaseId }] of rows) {
       const lease = tables.get("leases", leaseKey(leaseId));

@@ -27,7 +27,7 @@ export type Draft = {
   readonly meta: MetaDraft;
   wallTimeMs: number;
   /** The permissions of the current command's caller. Expiry has all permissions. */
-  rights: Permissions;
+  granted: Permissions;
   /** The caller and origin of the last command. */
   asked: Pick<Command, "caller" | "origin">;
   /**
@@ -52,7 +52,7 @@ type PlainChange = Exclude<Change, { readonly kind: "configPut" | "configDeleted
 export function newDraft(tables: TableWriter): Draft {
   const meta = { ...readMeta(tables) };
   const counted = new CountedTables(tables, meta);
-  const nobodys = { rights: allPermissions, asked: { caller: null } };
+  const nobodys = { granted: allPermissions, asked: { caller: null } };
   return { tables: counted, meta, wallTimeMs: 0, ...nobodys, work: 0, batches: [], transaction: undefined };
 }
 

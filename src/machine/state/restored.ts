@@ -65,8 +65,8 @@ export function restoredCounters(store: {
   const { storeId, revision, clusterVersion, hasSchemas = false, policies = [], migratedRevision, membership, instances } = store;
   const record = restoredRecord(store);
   const recordKey = auditKey(ringOf("storeRestored"), { number: 1, place: 1 });
-  const isTold = clusterVersion >= auditSinceVersion;
-  const usedBytes = store.usedBytes + (isTold ? rowBytes("audit", recordKey, record) : 0);
+  const isAudited = clusterVersion >= auditSinceVersion;
+  const usedBytes = store.usedBytes + (isAudited ? rowBytes("audit", recordKey, record) : 0);
   const { index: appliedIndex, term: appliedTerm } = restoredPosition;
   // Older revisions count as compacted, so a client that requests one must restart from the current state.
   const counters = {
@@ -79,7 +79,7 @@ export function restoredCounters(store: {
     { table: "meta", key: metaKey, record: { ...initialMeta({ storeId }), ...counters } },
     { table: "members", key: membersKey, record: membership },
     { table: "members", key: genesisKey, record: membership },
-    ...(isTold ? [{ table: "audit", key: recordKey, record } as const] : []),
+    ...(isAudited ? [{ table: "audit", key: recordKey, record } as const] : []),
     ...Object.entries(instances).map(
       ([id, instanceId]): TableWrite => ({ table: "nodes", key: id, record: beforeHello(instanceId) }),
     ),

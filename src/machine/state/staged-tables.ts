@@ -33,7 +33,7 @@ export const pastRowsMaxDefault = 50_000;
 const stagedSlack = 2;
 type Layer = { readonly [Name in TableName]: OrderedMap<StagedRow<Name>> };
 
-/** Staged writes over a base. The base must change only by what `seal` returned; `settle` must be called once that is written. */
+/** Staged writes over a base. The base must change only by what `freeze` returned; `settle` must be called once that is written. */
 export class StagedTables implements TableWriter {
   readonly requestIds: RequestIds;
   readonly #base: CachedTables;
@@ -61,8 +61,8 @@ export class StagedTables implements TableWriter {
       return rows.length === 0 ? this.#base.range(table, range) : laidOver(rows, this.#base.range(table, range), range);
     }
     // The head of a long queue is read far more often than all of it, so staged rows are read in growing pages.
-    for (let portion = limit + stagedSlack; ; portion *= 4) {
-      const { rows, horizon } = this.#stagedRows(table, { ...range, limit: portion });
+    for (let pageRows = limit + stagedSlack; ; pageRows *= 4) {
+      const { rows, horizon } = this.#stagedRows(table, { ...range, limit: pageRows });
       if (rows.length === 0) return this.#base.range(table, range);
       // Each staged row can hide one row of the base, so this many are enough, and a huge base is never read to its end.
       const base = this.#base.range(table, { ...range, limit: limit + rows.length });
@@ -95,17 +95,17 @@ export class StagedTables implements TableWriter {
     this.#stage(table, { key, record: undefined, isNew: false });
   }
 
-  /** Whether `seal` would return any writes. */
+  /** Whether `freeze` would return any writes. */
   get dirty(): boolean {
     return this.#accumulatedRows > 0;
   }
 
-  /** Rows that the next `seal` would return. */
+  /** Rows that the next `freeze` would return. */
   get accumulatedRows(): number {
     return this.#accumulatedRows;
   }
 
-  /** Bytes of the config values that were put since the last `seal`, also of those that were replaced since. */
+  /** Bytes of the config values that were put since the last `freeze`, also of those that were replaced since. */
   get accumulatedBytes(): number {
     return this.#accumulatedBytes;
   }
@@ -116,8 +116,8 @@ export class StagedTables implements TableWriter {
   }
 
   /** Freezes the accumulating layer and returns the last write of each key. Only one layer may be frozen at a time. */
-  seal(): readonly TableWrite[] {
-    assert(this.#inFlight === undefined, "sealed while a layer is in flight");
+  freeze(): readonly TableWrite[] {
+    assert(this.#inFlight === undefined, "frozen while a layer is in flight");
     const layer = this.#accumulating;
     this.#inFlight = layer;
     this.#accumulating = emptyLayer();
@@ -129,7 +129,7 @@ export class StagedTables implements TableWriter {
     return writes;
   }
 
-  /** What `seal` returned is on disk: the base shows it now. */
+  /** What `freeze` returned is on disk: the base shows it now. */
   settle(): void {
     const layer = this.#inFlight;
     assert(layer !== undefined, "settled without a layer in flight");

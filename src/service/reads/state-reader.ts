@@ -26,7 +26,7 @@ type AppliedState = { readonly tables: TableReader; readonly appliedIndex: LogIn
 type Ports = {
   readonly clock: Clock;
   readonly scheduler: Pick<Scheduler, "charge">;
-  readonly authorizer: Pick<Authorizer, "rights">;
+  readonly authorizer: Pick<Authorizer, "granted">;
 };
 
 /** Runs queries against the newest applied state. It must be notified of every change. */
@@ -59,7 +59,7 @@ export class StateReader {
     const cached = key === null ? undefined : this.#cache.get(key);
     const { clock, scheduler, authorizer } = this.#ports;
     // Another caller may have cached the entry, so check permissions. TypeScript cannot infer that `key` implies a config query.
-    if (cached !== undefined && (isTrusted(caller) || authorizer.rights(caller, queryPermissions(anyQuery)).ok))
+    if (cached !== undefined && (isTrusted(caller) || authorizer.granted(caller, queryPermissions(anyQuery)).ok))
       return ok(cached as QueryResults[Kind]);
     const elapsedMs = Math.max(0, clock.monotonicMs() - this.#state.appliedAtMs);
     const { result, cost } = runQuery<Kind>(this.#state.tables, query, {

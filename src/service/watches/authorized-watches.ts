@@ -31,13 +31,13 @@ export class AuthorizedWatches {
 
   /** Returns the caller's permissions if they cover every target in full. */
   check({ caller, targets }: Pick<Guarded, "caller" | "targets">): Result<Permissions, AccessError> {
-    return isTrusted(caller) ? ok(allPermissions) : this.#authorizer.rights(caller, targets.flatMap(watchPermissions));
+    return isTrusted(caller) ? ok(allPermissions) : this.#authorizer.granted(caller, targets.flatMap(watchPermissions));
   }
 
   /** Narrows `targets` to what the caller may read. */
   visible(targets: readonly WatchTarget[], options: NarrowingOptions): Result<readonly WatchTarget[], AccessError> {
-    const rights = this.#authorizer.rights(options.caller, []);
-    return rights.ok ? visibleTargets(rights.value, targets, options) : rights;
+    const granted = this.#authorizer.granted(options.caller, []);
+    return granted.ok ? visibleTargets(granted.value, targets, options) : granted;
   }
 
   /** Wraps `watch` with permission checks. */
@@ -123,8 +123,8 @@ class Guard {
   denial(): Result<never, AccessError> | undefined {
     if (this.#authorizer.isValid(this.#validity)) return undefined;
     const validity = this.#authorizer.validityOf(this.#guarded.caller);
-    const rights = this.#watches.check(this.#guarded);
-    if (!rights.ok) return rights;
+    const granted = this.#watches.check(this.#guarded);
+    if (!granted.ok) return granted;
     this.#validity = validity;
     return undefined;
   }
@@ -132,8 +132,8 @@ class Guard {
   /** An upper limit on the cost of the next `wakeIfDenied`. */
   checkCost(): number {
     if (this.#isNotified || this.#authorizer.isValid(this.#validity)) return 1;
-    const rights = this.#authorizer.rights(this.#guarded.caller, []);
-    return loadComparisons + (rights.ok ? this.#guarded.targets.length * rights.value.grants.length : 0);
+    const granted = this.#authorizer.granted(this.#guarded.caller, []);
+    return loadComparisons + (granted.ok ? this.#guarded.targets.length * granted.value.grants.length : 0);
   }
 
   wakeIfDenied(): void {

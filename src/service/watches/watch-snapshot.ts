@@ -28,16 +28,16 @@ export type SnapshotTables = TableReader & { openView(): PastView };
  */
 export function openSnapshot(
   tables: SnapshotTables,
-  { targets, rights }: { readonly targets: readonly WatchTarget[]; readonly rights: Permissions },
+  { targets, granted }: { readonly targets: readonly WatchTarget[]; readonly granted: Permissions },
 ): WatchSnapshot {
-  return new SnapshotReader(tables, { sections: sectionsOf(targets), rights });
+  return new SnapshotReader(tables, { sections: sectionsOf(targets), granted });
 }
 
 class SnapshotReader implements WatchSnapshot {
   readonly revision: Revision;
   readonly #tables: SnapshotTables;
   readonly #sections: readonly SnapshotSection[];
-  readonly #rights: Permissions;
+  readonly #granted: Permissions;
   readonly #now: Moment;
   /** Open until the lock and lease sections, which come first, have been read. */
   #view: PastView | null;
@@ -47,13 +47,13 @@ class SnapshotReader implements WatchSnapshot {
 
   constructor(
     tables: SnapshotTables,
-    { sections, rights }: { readonly sections: readonly SnapshotSection[]; readonly rights: Permissions },
+    { sections, granted }: { readonly sections: readonly SnapshotSection[]; readonly granted: Permissions },
   ) {
     const { revision, clusterTimeMs } = readMeta(tables);
     this.revision = revision;
     this.#tables = tables;
     this.#sections = sections;
-    this.#rights = rights;
+    this.#granted = granted;
     this.#now = { appliedMs: clusterTimeMs, shownMs: clusterTimeMs };
     this.#view = sections.some(needsView) ? tables.openView() : null;
     this.#closeUnneededView();
@@ -138,7 +138,7 @@ class SnapshotReader implements WatchSnapshot {
     const record = leaseId === undefined ? undefined : liveLease(this.#past(), leaseId, this.#now.appliedMs);
     page.countRow();
     if (leaseId !== undefined && record !== undefined)
-      page.addLease(viewLease(this.#past(), { leaseId, record, rights: this.#rights }, this.#now));
+      page.addLease(viewLease(this.#past(), { leaseId, record, granted: this.#granted }, this.#now));
     return true;
   }
 
@@ -150,7 +150,7 @@ class SnapshotReader implements WatchSnapshot {
       this.#after = key;
       const leaseId = parseLeaseKey(key);
       if (section.wants(leaseId) && !isDue(record, this.#now.appliedMs))
-        page.addLease(viewLease(past, { leaseId, record, rights: this.#rights }, this.#now));
+        page.addLease(viewLease(past, { leaseId, record, granted: this.#granted }, this.#now));
     }
     return true;
   }

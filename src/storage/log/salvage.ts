@@ -16,11 +16,11 @@ const sectorsAhead = 256;
 export type Salvaged = { readonly hardState: HardState; readonly lastIndex: number; readonly end: RecordPosition };
 
 /**
- * Reads all headers in `folder`. Throws CorruptRecord if the newest one is unreadable or may be missing, and whatever `accept`
+ * Reads all headers in `directory`. Throws CorruptRecord if the newest one is unreadable or may be missing, and whatever `accept`
  * throws.
  */
-export function salvageLog(folder: string, accept: (identity: Identity) => void): Salvaged {
-  const segments = openSegments(folder);
+export function salvageLog(directory: string, accept: (identity: Identity) => void): Salvaged {
+  const segments = openSegments(directory);
   try {
     let newest: Salvaged | undefined;
     let foundIn = 0;

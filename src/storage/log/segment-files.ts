@@ -22,13 +22,13 @@ const awaitedPart = 1 / 8;
 
 /** Durably creates a log directory with one segment that can hold `sectors`. Rejects with NoRoom. */
 export async function createSegmentDirectory(
-  folder: string,
+  directory: string,
   options: { readonly identity: Identity; readonly segmentBytes: number; readonly sectors: number },
 ): Promise<Segment> {
-  await mkdir(folder, { mode: 0o700 });
+  await mkdir(directory, { mode: 0o700 });
   const sectors = Math.max(options.sectors, Math.min(options.segmentBytes, firstSegmentBytesMax) / sectorBytes - firstSector);
-  const segment = await Segment.create(folder, { number: 1, identity: options.identity, room: () => sectors });
-  assert(segment !== undefined, "nobody stopped it");
+  const segment = await Segment.create(directory, { number: 1, identity: options.identity, room: () => sectors });
+  assert(segment !== undefined, "the creation of the first segment was cancelled");
   return segment;
 }
 
@@ -36,12 +36,12 @@ export async function createSegmentDirectory(
  * Opens the newest segments, back to a gap or an unreadable one. If older ones are needed, replay detects the missing entries.
  * Returns none if the directory does not exist. Throws CorruptRecord if the newest segment is unreadable.
  */
-export function openSegments(folder: string): readonly Segment[] {
+export function openSegments(directory: string): readonly Segment[] {
   const opened: Segment[] = [];
-  for (const number of numbersIn(folder)) {
+  for (const number of numbersIn(directory)) {
     if (opened[0] !== undefined && opened[0].number !== number + 1) break;
     try {
-      opened.unshift(new Segment(folder, number));
+      opened.unshift(new Segment(directory, number));
     } catch (error) {
       if (opened.length > 0 && error instanceof CorruptRecord) break;
       for (const segment of opened) segment.close();
@@ -52,9 +52,9 @@ export function openSegments(folder: string): readonly Segment[] {
 }
 
 /** Highest first. */
-function numbersIn(folder: string): readonly number[] {
+function numbersIn(directory: string): readonly number[] {
   try {
-    return readdirSync(folder)
+    return readdirSync(directory)
       .flatMap((name) => segmentNumber(name) ?? [])
       .sort((a, b) => b - a);
   } catch (error) {
@@ -65,7 +65,7 @@ function numbersIn(folder: string): readonly number[] {
 
 /** The segments of an open log. Must be closed. */
 export class SegmentFiles {
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #segmentBytes: number;
   readonly #segments: Segment[];
   /** The next segment, ready or being created. Resolves with undefined if creation failed. */
@@ -75,19 +75,19 @@ export class SegmentFiles {
   #removing: Promise<void> | undefined;
   #closed = false;
 
-  /** `segments` were opened from `folder`, and all other files there are removed. Records are appended to segment `current`. */
+  /** `segments` were opened from `directory`, and all other files there are removed. Records are appended to segment `current`. */
   constructor(
-    folder: string,
+    directory: string,
     options: { readonly segments: readonly Segment[]; readonly current: number; readonly segmentBytes: number },
   ) {
-    this.#folder = folder;
+    this.#directory = directory;
     this.#segmentBytes = options.segmentBytes;
     this.#segments = options.segments.filter(({ number }) => number <= options.current);
     const [next, ...others] = options.segments.slice(this.#segments.length);
     assert(others.length === 0, `${others.length + 1} segments after the last record`);
     if (next !== undefined) this.#next = Promise.resolve(next);
     const known = new Set(options.segments.map(({ path }) => path));
-    for (const name of readdirSync(folder)) if (!known.has(join(folder, name))) rmSync(join(folder, name));
+    for (const name of readdirSync(directory)) if (!known.has(join(directory, name))) rmSync(join(directory, name));
   }
 
   get(number: number): Segment {
@@ -122,7 +122,7 @@ export class SegmentFiles {
   #create(): Promise<Segment | undefined> {
     const { identity } = at(this.#segments, 0);
     const number = at(this.#segments, this.#segments.length - 1).number + 1;
-    return Segment.create(this.#folder, { number, identity, room: () => this.#room() });
+    return Segment.create(this.#directory, { number, identity, room: () => this.#room() });
   }
 
   /** The target size in sectors of the segment being created, or undefined if it is no longer needed. */

@@ -42,8 +42,8 @@ export function segmentNumber(name: string): number | undefined {
   return digits === undefined ? undefined : Number(digits);
 }
 
-function pathOf(folder: string, number: number): string {
-  return join(folder, `${String(number).padStart(8, "0")}.log`);
+function pathOf(directory: string, number: number): string {
+  return join(directory, `${String(number).padStart(8, "0")}.log`);
 }
 
 /** One open segment; it must be closed. */
@@ -63,10 +63,10 @@ export class Segment {
    * the disk is full.
    */
   static async create(
-    folder: string,
+    directory: string,
     options: { readonly number: number; readonly identity: Identity; readonly room: () => number | undefined },
   ): Promise<Segment | undefined> {
-    const path = pathOf(folder, options.number);
+    const path = pathOf(directory, options.number);
     const unfinished = `${path}.new`;
     const file = await open(unfinished, constants.O_CREAT | constants.O_TRUNC | constants.O_RDWR | writeThroughFlag(), 0o600);
     const { fd } = file;
@@ -93,13 +93,13 @@ export class Segment {
     }
     if (room === undefined) return undefined;
     await rename(unfinished, path);
-    await syncPath(folder);
-    return new Segment(folder, options.number);
+    await syncPath(directory);
+    return new Segment(directory, options.number);
   }
 
   /** Opens a segment. Throws CorruptRecord if its header is invalid or the file is truncated. */
-  constructor(folder: string, number: number) {
-    this.path = pathOf(folder, number);
+  constructor(directory: string, number: number) {
+    this.path = pathOf(directory, number);
     this.number = number;
     this.#fd = openSync(this.path, constants.O_RDWR | writeThroughFlag());
     try {

@@ -42,7 +42,7 @@ const sectorsAhead = 16;
 
 /** Creates a log with this content. When it resolves, all but the name of its directory is durable. Rejects with NoRoom. */
 export async function createLog(
-  folder: string,
+  directory: string,
   content: LogSettings & {
     readonly hardState: HardState;
     readonly base: SnapshotMeta;
@@ -52,7 +52,7 @@ export async function createLog(
   const { hardState, base, entries } = content;
   const lastIndex = entries.at(-1)?.index ?? base.lastIncludedIndex;
   const record: LogRecord = { hardState, lastIndex, base, entries };
-  const segment = await createSegmentDirectory(folder, { ...content, sectors: sectorsFor(record) });
+  const segment = await createSegmentDirectory(directory, { ...content, sectors: sectorsFor(record) });
   const place = { seed: segment.seed, sector: firstSector, previous: 0, prevLogTerm: base.lastIncludedTerm };
   try {
     await segment.write(encodeRecord(record, place, content.cipher).bytes, firstSector);
@@ -77,19 +77,19 @@ export class SegmentedLog implements LogReader {
   #open: OpenLog;
   #diskMs = 0;
 
-  /** Opens and replays the log in `folder`. A torn last write is erased. Any other damage throws CorruptRecord. */
-  constructor(folder: string, options: LogOptions) {
+  /** Opens and replays the log in `directory`. A torn last write is erased. Any other damage throws CorruptRecord. */
+  constructor(directory: string, options: LogOptions) {
     this.#options = options;
-    this.#open = openLog(folder, options, repairEnd);
+    this.#open = openLog(directory, options, repairEnd);
   }
 
   /**
-   * Switches to the log in `folder`, which `createLog` has just synced and which therefore needs no repair. Resolves when the files
+   * Switches to the log in `directory`, which `createLog` has just synced and which therefore needs no repair. Resolves when the files
    * of the previous log are closed.
    */
-  attach(folder: string): Promise<void> {
+  attach(directory: string): Promise<void> {
     const { files } = this.#open;
-    this.#open = openLog(folder, this.#options);
+    this.#open = openLog(directory, this.#options);
     return files.close();
   }
 
@@ -169,9 +169,9 @@ export class SegmentedLog implements LogReader {
   }
 }
 
-function openLog(folder: string, options: LogOptions, repair?: typeof repairEnd): OpenLog {
+function openLog(directory: string, options: LogOptions, repair?: typeof repairEnd): OpenLog {
   const { segmentBytes, cacheBytesMax, cipher, accept, onFailedRead } = options;
-  const segments = openSegments(folder);
+  const segments = openSegments(directory);
   let files: SegmentFiles | undefined;
   const readRecord = ({ segment, sector }: RecordPosition): readonly Entry[] => {
     assert(files !== undefined, "an old entry was read before the log was open");
@@ -186,7 +186,7 @@ function openLog(folder: string, options: LogOptions, repair?: typeof repairEnd)
     for (const { identity } of segments) accept(identity);
     const { last, ...replayed } = replay(segments, { cacheBytesMax, readRecord, cipher });
     repair?.(segments, last, replayed.end);
-    files = new SegmentFiles(folder, { segments, current: replayed.end.segment, segmentBytes });
+    files = new SegmentFiles(directory, { segments, current: replayed.end.segment, segmentBytes });
     return { ...replayed, files };
   } catch (error) {
     for (const segment of segments) segment.close();

@@ -253,8 +253,8 @@ class Judge {
   }
 
   #watch(target: WatchTarget, tables: TableReader): boolean {
-    const rights = authorize(tables, { caller: me, wallTimeMs: 0, required: [] });
-    const visible = rights.ok ? visibleTargets(rights.value, [target]) : rights;
+    const granted = authorize(tables, { caller: me, wallTimeMs: 0, required: [] });
+    const visible = granted.ok ? visibleTargets(granted.value, [target]) : granted;
     const [kind, isAsked] = [target.kind as "config" | "lock", selects(target)];
     const opens = authorize(tables, { caller: me, wallTimeMs: 0, required: watchPermissions(target) }).ok;
     for (const name of names) {

@@ -88,7 +88,7 @@ function itemsOf(tables: TableReader, targets: readonly WatchTarget[]): Snapshot
   for (const [key, record] of tables.range("leases", {})) {
     const leaseId = parseLeaseKey(key);
     if (selects("lease", leaseId) && record.deadlineMs > appliedMs)
-      leases.push(viewLease(tables, { leaseId, record, rights: allPermissions }, now));
+      leases.push(viewLease(tables, { leaseId, record, granted: allPermissions }, now));
   }
   return { config, locks, leases };
 }

@@ -18,9 +18,9 @@ export const storageMutants: readonly Mutant[] = [
     edits: [
       {
         file: "src/replica/checkpointer.ts",
-        find: "this.#disk.writeTables(sealed.writes, () => {",
+        find: "this.#disk.writeTables(frozen.writes, () => {",
         replace:
-          'const rows = sealed.appliedIndex % 2 === 0 ? sealed.writes : sealed.writes.filter(({ table }) => table !== "meta");\n    this.#disk.writeTables(rows, () => {',
+          'const rows = frozen.appliedIndex % 2 === 0 ? frozen.writes : frozen.writes.filter(({ table }) => table !== "meta");\n    this.#disk.writeTables(rows, () => {',
       },
     ],
   },
@@ -30,8 +30,8 @@ export const storageMutants: readonly Mutant[] = [
     edits: [
       {
         file: "src/replica/checkpointer.ts",
-        find: "if (sealed === undefined || this.#disk.log.term(sealed.appliedIndex) !== sealed.appliedTerm) return;",
-        replace: "if (sealed === undefined) return;",
+        find: "if (frozen === undefined || this.#disk.log.term(frozen.appliedIndex) !== frozen.appliedTerm) return;",
+        replace: "if (frozen === undefined) return;",
       },
     ],
   },
@@ -42,8 +42,8 @@ export const storageMutants: readonly Mutant[] = [
     edits: [
       {
         file: "src/replica/checkpointer.ts",
-        find: "this.#cuttableIndex = this.#durableAppliedIndex;\n      this.#durableAppliedIndex = sealed.appliedIndex;",
-        replace: "this.#durableAppliedIndex = sealed.appliedIndex;\n      this.#cuttableIndex = this.#durableAppliedIndex;",
+        find: "this.#cuttableIndex = this.#durableAppliedIndex;\n      this.#durableAppliedIndex = frozen.appliedIndex;",
+        replace: "this.#durableAppliedIndex = frozen.appliedIndex;\n      this.#cuttableIndex = this.#durableAppliedIndex;",
       },
     ],
   },

@@ -141,7 +141,8 @@ export class StreamDialer {
   ): void {
     if (admission.kind === "refused") {
       // A permanent rejection is valid only if it comes from a known member.
-      if (admission.forGood && caller.service.isMember(to.id)) from.refused(`${to.id}: ${admission.code}: ${admission.detail}`);
+      if (admission.isPermanent && caller.service.isMember(to.id))
+        from.refused(`${to.id}: ${admission.code}: ${admission.detail}`);
       return;
     }
     if (this.validate(from, caller, receiver.run)?.kind !== "admitted") return;
