@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { metricSpecs } from "../../api/metrics/definitions.ts";
 import { createTestCluster } from "../../src/server/test-cluster.ts";
 
-test("the metrics show that the operations of a batch share log writes", async () => {
+test("the metrics show that the operations of a batch share log entries and log writes", async () => {
   await using cluster = await createTestCluster();
   const [url] = cluster.endpoints;
   const counts = async () => {
@@ -15,7 +15,9 @@ test("the metrics show that the operations of a batch share log writes", async (
   const batch = { method: "POST", headers: { "content-type": "application/json" }, body: JSON.stringify({ operations }) };
   expect((await fetch(`${url}/v1/batch`, batch)).status).toBe(200);
   const after = await counts();
-  expect(after.entries - before.entries).toBeGreaterThanOrEqual(100);
+  // An entry holds up to 32 commands.
+  expect(after.entries - before.entries).toBeGreaterThanOrEqual(4);
+  expect(after.entries - before.entries).toBeLessThan(100);
   expect(after.writes - before.writes).toBeGreaterThan(0);
   expect(after.writes - before.writes).toBeLessThan(10);
 });

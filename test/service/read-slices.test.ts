@@ -26,43 +26,55 @@ beforeAll(async () => {
 afterAll(() => real.stop());
 
 /** Issues all reads at once, and returns the most results that arrived in one event-loop iteration. */
-async function mostInATurn(count: number, query: Query, options: ReadOptions, release?: () => Promise<void>): Promise<number> {
-  let turn = 0;
+async function mostPerIteration(
+  count: number,
+  query: Query,
+  options: ReadOptions,
+  release?: () => Promise<void>,
+): Promise<number> {
+  let iteration = 0;
   let running = true;
   const next = () => {
-    turn += 1;
+    iteration += 1;
     if (running) setImmediate(next);
   };
   next();
-  const perTurn = new Map<number, number>();
+  const perIteration = new Map<number, number>();
   const reads = Array.from({ length: count }, async () => {
     const result = await real.node.read<"config">(query as typeof one, options);
     expect(result.ok).toBe(true);
-    perTurn.set(turn, (perTurn.get(turn) ?? 0) + 1);
+    perIteration.set(iteration, (perIteration.get(iteration) ?? 0) + 1);
   });
   await release?.();
   await Promise.all(reads);
   running = false;
-  return Math.max(...perTurn.values());
+  return Math.max(...perIteration.values());
 }
 
 describe("simultaneous reads", () => {
   for (const consistency of ["linearizable", "stale"] as const) {
     test(`are served one list per iteration, ${consistency}`, async () => {
       // The immediate result and the first of the next slice may share an iteration.
-      expect(await mostInATurn(16, list, { caller: anyone, consistency, minRevision: null, timeoutMs })).toBeLessThanOrEqual(2);
+      expect(await mostPerIteration(16, list, { caller: anyone, consistency, minRevision: null, timeoutMs })).toBeLessThanOrEqual(
+        2,
+      );
     });
 
     test(`are served one list per iteration when one write unblocks them, ${consistency}`, async () => {
       const minRevision = toRevision(real.node.position().revision + 1);
-      const most = await mostInATurn(16, list, { caller: anyone, consistency, minRevision, timeoutMs }, () => put("other", 1));
+      const most = await mostPerIteration(16, list, { caller: anyone, consistency, minRevision, timeoutMs }, () =>
+        put("other", 1),
+      );
       expect(most).toBeLessThanOrEqual(2);
     });
 
     test(`are spread over iterations when one write unblocks a thousand small ones, ${consistency}`, async () => {
       const minRevision = toRevision(real.node.position().revision + 1);
-      const most = await mostInATurn(1_000, one, { caller: anyone, consistency, minRevision, timeoutMs }, () => put("other", 1));
-      expect(most).toBeLessThanOrEqual(128);
+      const most = await mostPerIteration(1_000, one, { caller: anyone, consistency, minRevision, timeoutMs }, () =>
+        put("other", 1),
+      );
+      // The scheduler runs up to 256 tasks inline and 256 from its queue in one iteration.
+      expect(most).toBeLessThanOrEqual(512);
     });
   }
 });
