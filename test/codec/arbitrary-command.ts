@@ -79,7 +79,6 @@ const writes = fc.uniqueArray(write, { maxLength: 6, selector: ({ key }) => key 
 
 type Rows = { readonly [Kind in CommandBody["kind"]]: fc.Arbitrary<Omit<Extract<CommandBody, { kind: Kind }>, "kind">> };
 
-// One row per kind, so that the compiler requires a row for a new kind.
 const rows: Rows = {
   configPut: fc.record(
     {
@@ -182,6 +181,8 @@ const rows: Rows = {
     digest,
   }),
 };
+
+export const arbitraryKinds = Object.keys(rows);
 
 /** A random body of any kind. */
 export const arbitraryBody: fc.Arbitrary<CommandBody> = fc.oneof(

@@ -4,12 +4,19 @@ import { createWriter, putByte, putBytes, putInteger, putText, writtenBytes } fr
 import { decodeCommand, encodeCommand } from "../../src/codec/command-codec.ts";
 import type { CommandBody, CommandName, NewCommand } from "../../src/machine/command.ts";
 import { commandBytesMax, MalformedCommand } from "../../src/machine/commands/fields.ts";
-import { definitionOf } from "../../src/machine/commands/table.ts";
+import { definitionOf, kindsByTag } from "../../src/machine/commands/table.ts";
 import { toRevision } from "../../src/machine/types.ts";
 import { toLogIndex } from "../../src/raft/types.ts";
 import { seededRandom } from "../fuzz/frames.ts";
 import { bytes, make } from "../machine/machine-fixture.ts";
-import { arbitraryBody, arbitraryCaller, arbitraryCheck, arbitraryName, arbitraryOrigin } from "./arbitrary-command.ts";
+import {
+  arbitraryBody,
+  arbitraryCaller,
+  arbitraryCheck,
+  arbitraryKinds,
+  arbitraryName,
+  arbitraryOrigin,
+} from "./arbitrary-command.ts";
 
 const name: CommandName = { id: "r-1", since: { storeId: "s", index: toLogIndex(7) } };
 const put = make.put("k", "1");
@@ -32,6 +39,10 @@ function bodyBytes(body: CommandBody): Uint8Array {
 }
 
 describe("encoding and decoding", () => {
+  test("arbitrary-command.ts generates every kind of command", () => {
+    expect(arbitraryKinds.toSorted()).toEqual(kindsByTag.toSorted());
+  });
+
   test("every command survives a round trip", () => {
     fc.assert(
       fc.property(

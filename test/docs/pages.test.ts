@@ -1,7 +1,7 @@
 /**
  * Checks the links of the documentation and the marks of its runnable examples.
  */
-import { existsSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join, normalize } from "node:path";
 import { expect, test } from "vitest";
 import { allPages, anchorsOf, blocksOf, linksOf, root } from "./pages.ts";
@@ -14,6 +14,22 @@ test("every relative link leads to a file, and to a heading of it where it names
     return links.filter((link) => !leadsSomewhere(page, link)).map((link) => `${page}: ${link}`);
   });
   expect(broken).toEqual([]);
+});
+
+test("every source file that a page names exists", () => {
+  const files = ["api", "deploy", "docs", "openapi", "src", "test"].flatMap((top) =>
+    readdirSync(join(root, top), { recursive: true }).map((file) => `/${top}/${file}`),
+  );
+  const missing = pages.flatMap((page) =>
+    [
+      ...readFileSync(join(root, page), "utf8").matchAll(
+        /`(\w[\w.-]*\/[\w./-]+\.(?:ts|mjs|sh)|(?:api|src|test)\/[\w./-]*\w)\/?`/g,
+      ),
+    ]
+      .filter(([, path]) => !files.some((file) => file.endsWith(`/${path}`)))
+      .map(([, path]) => `${page}: ${path}`),
+  );
+  expect(missing).toEqual([]);
 });
 
 function leadsSomewhere(page: string, link: string): boolean {

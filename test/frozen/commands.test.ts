@@ -7,6 +7,7 @@ import { decodeCommand, encodeCommand } from "../../src/codec/command-codec.ts";
 import type { Origin } from "../../src/machine/audit.ts";
 import type { PrincipalCaller } from "../../src/machine/caller.ts";
 import type { CommandBody, CommandName, NewCommand } from "../../src/machine/command.ts";
+import { kindsByTag } from "../../src/machine/commands/table.ts";
 import { toFence, toRevision } from "../../src/machine/types.ts";
 import { toLogIndex, toNodeId } from "../../src/raft/types.ts";
 import { leaseId, make } from "../machine/machine-fixture.ts";
@@ -160,6 +161,10 @@ describe("a command has its frozen bytes", () => {
       expect(read).toStrictEqual({ request: by && { ...by, fingerprint }, caller, ...command });
     });
   }
+
+  test("every kind of command has a case", () => {
+    expect([...new Set(cases.map(({ body }) => body.kind))].sort()).toEqual(kindsByTag.toSorted());
+  });
 
   test("every fixture belongs to one of these commands", () => {
     expect(Object.keys(frozenCommands).sort()).toEqual(cases.map(({ name }) => name).sort());
