@@ -1935,7 +1935,8 @@ paths:
         (413).
 
         Instead of `toRevision`, pass `toTimeMs`, a Unix time in milliseconds by the leader's clock. If the history of a key under
-        the prefix does not reach back to the target, nothing is written (410).
+        the prefix does not reach back to the target, nothing is written (410). A time at which the prefix had no keys is
+        rejected (400).
 
         `dryRun` returns the plan without writing. An `Idempotency-Key` requires `fromRevision`, for example from a dry run, so
         that a retry is the same transaction.
@@ -2215,8 +2216,9 @@ paths:
       summary: Compact the history now
       description: |
         Compaction is automatic. Use this operation for data that must stop being readable, such as an overwritten secret.
-        `revision` becomes the oldest readable revision, even if watchers still need older ones. Versions that a policy retains
-        are kept. Compaction takes one log entry per 128 revisions; `compactRevision` in `GET /v1/cluster` shows its progress.
+        `revision` becomes the oldest readable revision, even if watchers still need older ones. Every key loses the versions that
+        ended at or before it, also those that automatic compaction would spare. Only versions that a policy retains are kept.
+        Compaction takes one log entry per 128 revisions; `compactRevision` in `GET /v1/cluster` shows its progress.
       parameters:
         - $ref: "#/components/parameters/Store"
         - $ref: "#/components/parameters/Timeout"

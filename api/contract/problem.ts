@@ -196,7 +196,7 @@ export const serviceErrors: Table<ServiceError> = {
     extensions: { used: error.used, limit: error.limit },
   })),
   compacted: define("compacted", (error) => ({
-    detail: `The requested revision has been compacted. The oldest available revision is ${error.compactRevision}.`,
+    detail: compactedDetail(error),
     extensions: { compactRevision: error.compactRevision },
   })),
   futureRevision: define("future_revision", (error) => ({
@@ -531,4 +531,12 @@ export function problemReply(problem: Problem): Reply {
     headers: ["Content-Type", "application/problem+json", ...headers, ...retry],
     body: JSON.stringify(problemShape(problem)),
   };
+}
+
+function compactedDetail({ compactRevision, missing }: Extract<ServiceError, { readonly kind: "compacted" }>): string {
+  if (missing === undefined)
+    return `The requested revision has been compacted. The oldest available revision is ${compactRevision}.`;
+  if ("key" in missing)
+    return `The history of ${JSON.stringify(missing.key)} does not reach back that far. Its older versions were compacted.`;
+  return `The history of deletions does not reach back that far. It is complete from revision ${missing.horizon}.`;
 }

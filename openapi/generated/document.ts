@@ -5324,7 +5324,7 @@ export const document: Record<string, unknown> = {
           "config"
         ],
         "summary": "Roll back all keys under a prefix",
-        "description": "Undoes the changes between `toRevision` and `fromRevision` (the latest by default) in one transaction. Changed and deleted\nkeys get their old values back, and created keys are deleted. This requires `config:write` and `config:delete` on each of\nthem. If one of them has changed since `fromRevision`, nothing is written (412). The rollback skips keys with a lease,\nstaged changes, and keys that the caller may not read. As in any transaction, it can change at most 64 keys and 1 MiB\n(413).\n\nInstead of `toRevision`, pass `toTimeMs`, a Unix time in milliseconds by the leader's clock. If the history of a key under\nthe prefix does not reach back to the target, nothing is written (410).\n\n`dryRun` returns the plan without writing. An `Idempotency-Key` requires `fromRevision`, for example from a dry run, so\nthat a retry is the same transaction.\n",
+        "description": "Undoes the changes between `toRevision` and `fromRevision` (the latest by default) in one transaction. Changed and deleted\nkeys get their old values back, and created keys are deleted. This requires `config:write` and `config:delete` on each of\nthem. If one of them has changed since `fromRevision`, nothing is written (412). The rollback skips keys with a lease,\nstaged changes, and keys that the caller may not read. As in any transaction, it can change at most 64 keys and 1 MiB\n(413).\n\nInstead of `toRevision`, pass `toTimeMs`, a Unix time in milliseconds by the leader's clock. If the history of a key under\nthe prefix does not reach back to the target, nothing is written (410). A time at which the prefix had no keys is\nrejected (400).\n\n`dryRun` returns the plan without writing. An `Idempotency-Key` requires `fromRevision`, for example from a dry run, so\nthat a retry is the same transaction.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/IdempotencyKey"
@@ -6098,7 +6098,7 @@ export const document: Record<string, unknown> = {
           "cluster"
         ],
         "summary": "Compact the history now",
-        "description": "Compaction is automatic. Use this operation for data that must stop being readable, such as an overwritten secret.\n`revision` becomes the oldest readable revision, even if watchers still need older ones. Versions that a policy retains\nare kept. Compaction takes one log entry per 128 revisions; `compactRevision` in `GET /v1/cluster` shows its progress.\n",
+        "description": "Compaction is automatic. Use this operation for data that must stop being readable, such as an overwritten secret.\n`revision` becomes the oldest readable revision, even if watchers still need older ones. Every key loses the versions that\nended at or before it, also those that automatic compaction would spare. Only versions that a policy retains are kept.\nCompaction takes one log entry per 128 revisions; `compactRevision` in `GET /v1/cluster` shows its progress.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/Store"

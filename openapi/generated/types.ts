@@ -1036,7 +1036,8 @@ export interface paths {
          *     (413).
          *
          *     Instead of `toRevision`, pass `toTimeMs`, a Unix time in milliseconds by the leader's clock. If the history of a key under
-         *     the prefix does not reach back to the target, nothing is written (410).
+         *     the prefix does not reach back to the target, nothing is written (410). A time at which the prefix had no keys is
+         *     rejected (400).
          *
          *     `dryRun` returns the plan without writing. An `Idempotency-Key` requires `fromRevision`, for example from a dry run, so
          *     that a retry is the same transaction.
@@ -1209,8 +1210,9 @@ export interface paths {
         /**
          * Compact the history now
          * @description Compaction is automatic. Use this operation for data that must stop being readable, such as an overwritten secret.
-         *     `revision` becomes the oldest readable revision, even if watchers still need older ones. Versions that a policy retains
-         *     are kept. Compaction takes one log entry per 128 revisions; `compactRevision` in `GET /v1/cluster` shows its progress.
+         *     `revision` becomes the oldest readable revision, even if watchers still need older ones. Every key loses the versions that
+         *     ended at or before it, also those that automatic compaction would spare. Only versions that a policy retains are kept.
+         *     Compaction takes one log entry per 128 revisions; `compactRevision` in `GET /v1/cluster` shows its progress.
          */
         readonly post: operations["compactHistory"];
         readonly delete?: never;

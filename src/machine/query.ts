@@ -162,7 +162,12 @@ export type QueryResults = {
   readonly configList: Page<ConfigEntry>;
   readonly configHistory: Page<PastVersion>;
   /** `isComplete` is false if changes that belong on the page may have been dropped from history. */
-  readonly configChanges: Omit<Page<KeyEvent>, "next"> & { readonly next: ChangesCursor | null; readonly isComplete: boolean };
+  readonly configChanges: Omit<Page<KeyEvent>, "next"> & {
+    readonly next: ChangesCursor | null;
+    readonly isComplete: boolean;
+    /** Null if this page proves that no deletion after `since` was forgotten. Otherwise the latest revision of one that may be. */
+    readonly horizon: Revision | null;
+  };
   readonly rangeDeletePlan: Result<{ readonly keys: readonly string[]; readonly revision: Revision }, CommandError>;
   readonly oldestChanges: ChangeBatch | null;
   readonly policies: readonly PolicyRecord[];
@@ -183,5 +188,8 @@ export type QueryResults = {
 /** Why a query failed. */
 export type QueryError =
   | AccessError
-  | { readonly kind: "compacted"; readonly compactRevision: Revision }
+  | { readonly kind: "compacted"; readonly compactRevision: Revision; readonly missing?: MissingHistory }
   | { readonly kind: "futureRevision"; readonly revision: Revision };
+
+/** Why a read below the window failed: a key lacks its version, or deletions up to the revision `horizon` may be forgotten. */
+export type MissingHistory = { readonly key: string } | { readonly horizon: Revision };

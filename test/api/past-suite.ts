@@ -27,11 +27,21 @@ export function describePast(api: () => TestApi): void {
   });
 
   test("a prefix rollback takes exactly one of a revision and a time", async () => {
-    const created = await written("timed/a", 1);
     for (const target of [{}, { toRevision: 0, toTimeMs: 0 }])
       expect(await outcomeOf(post("rollback", { prefix: "timed/", ...target }))).toBe("invalid_request");
-    const { body } = await post("rollback", { prefix: "timed/", toTimeMs: 0, dryRun: true });
-    expect(body).toMatchObject({ toRevision: created - 1, deleted: ["timed/a"] });
+  });
+
+  test("a prefix rollback rejects a time at which the prefix had no keys, such as one in seconds", async () => {
+    const created = await written("timed/a", 1);
+    const toTimeMs = Date.parse((await get("config/timed/a")).body["updatedAt"]);
+    const rollBack = async (target: object) => (await post("rollback", { prefix: "timed/", dryRun: true, ...target })).body;
+    for (const early of [toTimeMs - 1, Math.floor(toTimeMs / 1000)])
+      expect(await rollBack({ toTimeMs: early })).toMatchObject({
+        code: "invalid_request",
+        detail: expect.stringContaining("DELETE"),
+      });
+    expect(await rollBack({ toTimeMs })).toMatchObject({ toRevision: created, deleted: [] });
+    expect(await rollBack({ toRevision: created - 1 })).toMatchObject({ deleted: ["timed/a"] });
   });
 
   test("a diff is a JSON Patch with the previous values", async () => {
@@ -186,8 +196,8 @@ export function describePast(api: () => TestApi): void {
     await until(() => own.service.status().compactRevision === 400);
     expect(await outcomeOf(calls.get("config/n?revision=399"))).toBe("compacted");
     expect(await outcomeOf(calls.get("config/n?revision=400"))).toBe(200);
-    expect(await outcomeOf(calls.post("rollback/n", { toRevision: 370 }))).toBe("compacted");
-    expect(await outcomeOf(calls.post("rollback/n", { toRevision: 399 }))).toBe(200);
+    expect(await outcomeOf(calls.post("rollback/n", { toRevision: 399 }))).toBe("compacted");
+    expect(await outcomeOf(calls.post("rollback/n", { toRevision: 400 }))).toBe(200);
     await calls.post("rollback/kept", { toRevision });
     expect((await calls.get("config/kept")).body["value"]).toBe("old");
     expect(await outcomeOf(calls.get("config/none?waitMs=9"))).toBe("limit_reached");

@@ -5,10 +5,11 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Command } from "commander";
-import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { parse } from "yaml";
 import { createClient, type KeyholdClient } from "../../openapi/client/index.ts";
 import { subcommands } from "../../src/cli/subcommands.ts";
+import { moment } from "../../src/cli/terminal/moment.ts";
 import { createTestCluster, type TestCluster } from "../../src/server/test-cluster.ts";
 import { must } from "../client/test-cluster-clients.ts";
 
@@ -156,6 +157,15 @@ test("the history of a prefix includes deletions, and a rollback to a time undoe
   expect(await valuesUnder("past/")).toEqual({ "past/a": 1, "past/b": 1 });
 });
 
+test("a rollback to a time before the prefix existed deletes nothing, and says how to delete a prefix", async () => {
+  await must(client.config.put("young/a", 1));
+  expect(await keyhold("rollback", "young/", "--to", "15d")).toMatchObject({
+    status: 2,
+    stderr: expect.stringContaining("keyhold del --prefix"),
+  });
+  expect(await valuesUnder("young/")).toEqual({ "young/a": 1 });
+});
+
 test.each(["2026-02-30", "yesterday", "9999-01-01", "2020-01-01T25:00"])("rollback rejects the time %s", async (time) => {
   await expect(keyhold("rollback", "past/", "--to", time)).rejects.toMatchObject({ code: "commander.invalidArgument" });
 });
@@ -168,12 +178,59 @@ test("after a compaction, rollback accepts only times that the history still cov
   await must(client.config.put("elsewhere", 2));
   const covered = await instant();
   await must(client.config.put("old/a", 3));
-  await must(client.cluster.compact(modRevision));
-  await vi.waitUntil(async () => (await must(client.cluster.status())).compactRevision === modRevision, { timeout: 30_000 });
+  await compactAt({ modRevision });
   expect(await keyhold("rollback", "old/", "--to", lost)).toMatchObject({ status: 3 });
   expect((await keyhold("history", "old/")).stderr).toContain("were compacted");
   expect(await keyhold("rollback", "old/", "--to", covered)).toMatchObject({ status: 0 });
   expect(await valuesUnder("old/")).toEqual({ "old/a": 2 });
+});
+
+test("a rollback to a time ignores the lost versions of a key created later, and otherwise names the key", async () => {
+  await must(client.config.put("_policies/mixed/busy", { keptVersionsMax: 0 }));
+  await must(client.config.put("_policies/mixed/pool", { keptVersionsMax: 5 }));
+  await must(client.config.put("mixed/pool", 1));
+  const known = await instant();
+  await must(client.config.put("mixed/pool", 2));
+  await must(client.config.put("mixed/busy", 1));
+  const lost = await instant();
+  await compactAt(await must(client.config.put("mixed/busy", 2)));
+  expect(await keyhold("rollback", "mixed/", "--to", lost)).toMatchObject({
+    status: 3,
+    stderr: expect.stringContaining('"mixed/busy"'),
+  });
+  expect(await keyhold("rollback", "mixed/", "--to", known)).toMatchObject({ status: 0 });
+  expect(await valuesUnder("mixed/")).toEqual({ "mixed/pool": 1 });
+});
+
+async function compactAt({ modRevision }: { modRevision: number }) {
+  expect(await keyhold("compact", String(modRevision))).toMatchObject({ status: 0 });
+  await vi.waitUntil(async () => (await must(client.cluster.status())).compactRevision === modRevision, { timeout: 30_000 });
+}
+
+test("a compaction erases an overwritten value, unless a policy keeps it", async () => {
+  await must(client.config.put("_policies/erased/kept", { keptVersionsMax: 50 }));
+  for (const key of ["erased/kept", "erased/pw"]) await must(client.config.put(key, "secret"));
+  await must(client.config.put("erased/kept", "rotated"));
+  await compactAt(await must(client.config.put("erased/pw", "rotated")));
+  expect((await keyhold("history", "erased/pw")).stdout).not.toContain("secret");
+  expect((await keyhold("history", "erased/kept")).stdout).toContain("secret");
+});
+
+test("the history of a key shows its deletions in the table, and only versions in JSON", async () => {
+  for (const value of [1, 2]) {
+    for (const key of ["gone/a", "gone/a2"]) await must(client.config.put(key, value));
+    for (const key of ["gone/a", "gone/a2"]) await must(client.config.delete(key));
+  }
+  const lines = (await keyhold("history", "gone/a", "-o", "table")).stdout.trim().split("\n");
+  expect(lines.map((line) => line.trim().split(/ +/)[1])).toEqual(["VALUE", "(deleted)", "2", "(deleted)", "1"]);
+  expect(JSON.parse((await keyhold("history", "gone/a", "-o", "json")).stdout)).toMatchObject([{ value: 2 }, { value: 1 }]);
+});
+
+test("a time of today may have seconds, and the error shows that form", () => {
+  const now = vi.spyOn(Date, "now").mockReturnValue(Number.MAX_SAFE_INTEGER);
+  onTestFinished(() => now.mockRestore());
+  expect(moment("19:50:19").timeMs - moment("19:50").timeMs).toBe(19_000);
+  expect(() => moment("19:50:60")).toThrow("9:00:30");
 });
 
 function fileWith(name: string, text: string) {

@@ -40,9 +40,10 @@ function lockTraffic(cycles = 10): void {
   }
 }
 
-/** Cleans every chunk, and reviews every kept version more than once. */
+/** Slides the window past every version, cleans every chunk, and reviews every kept version more than once. */
 function settle(): void {
-  machine.do({ kind: "historyCompact", revision: machine.revision });
+  lockTraffic(6);
+  machine.tables.put("meta", "state", { ...readMeta(machine.tables), cleanTo: machine.revision });
   for (let i = 0; i < 30; i++) machine.advance(reviewIntervalMs).tick();
 }
 
@@ -82,7 +83,7 @@ function expectCounted(): void {
 }
 
 describe("by default", () => {
-  test("a key keeps its versions through lock traffic, a busy key and a compaction", () => {
+  test("a key keeps its versions through lock traffic and a busy key", () => {
     const [first] = write("a/pool", 1, 2, 3);
     lockTraffic();
     write("hot", ...upTo(100));
@@ -114,6 +115,7 @@ describe("by default", () => {
     settle();
     expect([storedVersions(machine.tables), listAt("a/", second)]).toEqual([[], "compacted"]);
     expect(changesSince("a/", {})).toEqual({ items: [], isComplete: false });
+    machine.do({ kind: "historyCompact", revision: machine.revision });
     expect(readMeta(machine.tables)).toMatchObject({ keptBytes: 0, pastBytes: 0 });
   });
 
@@ -167,17 +169,44 @@ test("a policy raises or lowers what its keys keep, and what it forgets does not
   expect([listAt("none/", first), listAt("other/", first)]).toEqual(["compacted", { "other/k": "1" }]);
 });
 
-test("a policy and a compaction purge the old versions of a key, without further writes", () => {
+test("a requested compaction hides and then drops what only the default keeps, without further writes", () => {
+  write("_policies/ruled", '{"keptVersionsMax":9}');
   for (const key of upTo(300)) write(`z${key}`, 1, 2);
-  write("leaked", "secret", "rotated");
+  const [secret] = write("copied", "secret", "rotated");
+  write("deleted", "secret");
+  machine.do(make.remove("deleted"));
+  write("ruled", 1, 2);
   settle();
-  write("_policies/leaked", '{"keptVersionsMax":0}');
-  machine.do({ kind: "historyCompact", revision: machine.revision });
+  write("packed", "secret", "rotated");
+  const [revision] = write("later", 1, 2);
+  lockTraffic();
+  machine.do({ kind: "historyCompact", revision });
+  expect(hasBacklog(machine.tables)).toBe(true);
+  expect(["copied", "deleted", "packed"].map(historyOf)).toEqual([["rotated"], [], ["rotated"]]);
+  expect(listAt("copied", secret)).toBe("compacted");
+  expect(changesSince("copied", {})).toMatchObject({ items: [{ record: { version: 2 } }], isComplete: false });
   for (let entries = 0; hasBacklog(machine.tables); entries++) {
     expect(entries).toBeLessThan(5);
     machine.tick();
   }
-  expect([historyOf("leaked"), historyOf("z1")]).toEqual([["rotated"], ["2", "1"]]);
+  expect(["ruled", "later"].map(historyOf)).toEqual([
+    ["2", "1"],
+    ["2", "1"],
+  ]);
+  expect(storedVersions(machine.tables)).toHaveLength(2);
+  expectCounted();
+});
+
+test("the changes since a time just after a compaction from before the upgrade are complete", () => {
+  begin(5);
+  const [, revision] = write("a/k", 1, 2);
+  const { wallTimeMs } = machine.batches.at(-1);
+  machine.do({ kind: "historyCompact", revision });
+  machine.advance(10);
+  write("a/k", 3);
+  machine.apply({ kind: "clusterVersion", version: 6 });
+  expect(changesSince("a/", { wallTimeMs: wallTimeMs + 5 }, 9).isComplete).toBe(true);
+  expect(changesSince("a/", { wallTimeMs: wallTimeMs - 1 }, 9).isComplete).toBe(false);
 });
 
 test("a policy also limits the versions from before it, without a compaction", () => {
@@ -269,7 +298,7 @@ describe("when the quota is short", () => {
 });
 
 test("after any writes, across the upgrade, history holds each key's last versions and never returns a wrong result", () => {
-  const kind = fc.constantFrom("put", "put", "put", "put", "large", "both", "remove", "locks", "compact");
+  const kind = fc.constantFrom("put", "put", "put", "put", "large", "both", "remove", "locks", "settle", "compact");
   const steps = fc.array(fc.record({ kind, key: fc.constantFrom("a/1", "a/1", "a/2", "b") }), { maxLength: 120, size: "max" });
   fc.assert(
     fc.property(steps, fc.nat(30), (plans, upgradeAt) => {
@@ -281,7 +310,12 @@ test("after any writes, across the upgrade, history holds each key's last versio
         else if (kind === "both") machine.do(make.transaction([], { "a/1": `${i}`, "a/2": `${i}` }));
         else if (kind === "remove") machine.run(make.remove(key));
         else if (kind === "locks") lockTraffic(3);
-        else if (i % 4 === 0) settle();
+        else if (kind === "settle" && i % 4 === 0) settle();
+        else if (kind === "compact" && i % 8 === 0) {
+          const revision = Math.max(0, machine.revision - i / 2);
+          machine.do({ kind: "historyCompact", revision });
+          floor = Math.max(floor, revision);
+        }
         if (i < upgradeAt) floor = readMeta(machine.tables).compactRevision;
       }
       expectCounted();

@@ -26,6 +26,13 @@ const rollbackTooLarge = tooLarge({
   hint: "Roll back narrower prefixes one at a time.",
 });
 
+function emptyAtTime(timeMs: number) {
+  return invalidRequest(
+    `The prefix had no keys at ${new Date(timeMs).toISOString()}, so the rollback would delete all of them. Check the time. To delete a prefix, use DELETE /v1/config?prefix=.`,
+    "body/toTimeMs",
+  );
+}
+
 export function bindPrefixRoutes(router: Router, context: RouteContext): void {
   router.bind("deletePrefix", limitConcurrency(deletePrefix, context));
   router.bind("rollbackPrefix", limitConcurrency(rollback, context));
@@ -44,7 +51,7 @@ async function rollback(exchange: Exchange<"rollbackPrefix">, context: RouteCont
     toTimeMs === undefined
       ? ok(toRevision(body.toRevision ?? 0))
       : await revisionAtTime(call, { prefix, wallTimeMs: toTimeMs, latest: fromRevision });
-  if (!target.ok) return fail(target.error, context);
+  if (!target.ok) return target.error.kind === "emptyAtTime" ? err(emptyAtTime(toTimeMs ?? 0)) : fail(target.error, context);
   const comment = rollbackComment({ ...body, toRevision: target.value });
   if (!comment.ok) return comment;
   const result = await rollbackPrefix(call, {

@@ -17,6 +17,8 @@ type Flags = {
   readonly since?: Moment;
 };
 
+type Deletion = Extract<ConfigChange, { readonly kind: "configDeleted" }>;
+
 const displayLengthMax = 60;
 /** The most changes that the history of a prefix shows. */
 const changesMax = 10_000;
@@ -68,25 +70,46 @@ export function define(command: Command): void {
         // A key may end with a slash too, and then it takes precedence.
         if (items.length === 0 && key.endsWith("/")) return showPrefix({ client, flags, print }, key);
         if (items.length === 0) say("No history: the key never existed, or its versions were compacted.");
-        await print({
-          data: items,
-          items,
-          raw: items.map(({ modRevision }) => modRevision).join("\n"),
-          human: {
-            headers: ["REVISION", "VALUE", "UPDATED", "AUTHOR", "COMMENT", "END REVISION"],
-            rows: items.map((item) => [
-              item.modRevision,
-              valuesOf(item),
-              item.updatedAt,
-              item.author,
-              item.comment,
-              item.endRevision,
-            ]),
-          },
+        // Only the table shows deletions. Scripts expect every item of the other formats to be a version.
+        const deletions = await deletionsOf(client, key, items);
+        const rows = items.flatMap((item) => {
+          const version = [item.modRevision, valuesOf(item), item.updatedAt, item.author, item.comment, item.endRevision];
+          const deletion = deletions.find((one) => one.revision === item.endRevision);
+          if (deletion === undefined) return [version];
+          return [[deletion.revision, deletionText(deletion), deletion.at, deletion.author, null, null], version];
         });
+        const human = { headers: ["REVISION", "VALUE", "UPDATED", "AUTHOR", "COMMENT", "END REVISION"], rows };
+        await print({ data: items, items, raw: items.map(({ modRevision }) => modRevision).join("\n"), human });
         return "ok";
       }),
     );
+}
+
+/** The deletions that ended any of a key's versions, which are given newest first. */
+async function deletionsOf(client: KeyholdClient, key: string, versions: readonly ConfigVersion[]): Promise<readonly Deletion[]> {
+  const oldest = versions.findLast(({ endRevision }, i) => endRevision !== null && endRevision !== versions[i - 1]?.modRevision);
+  if (oldest === undefined) return [];
+  const deletions: Deletion[] = [];
+  const options = { sinceRevision: oldest.modRevision, limit: 100 };
+  for await (const page of pagesOf((next) => client.config.changes(key, { ...options, ...next }))) {
+    if (!page.ok) {
+      // Nodes older than 0.2.0 lack the route.
+      const code: string = page.error.code;
+      if (code !== "not_found") say(`Deletions are not shown, because reading them failed (${code}).`);
+      break;
+    }
+    for (const change of page.value.items) {
+      // The key sorts before all others that it is a prefix of.
+      if (change.key !== key) return deletions;
+      if (change.kind === "configDeleted") deletions.push(change);
+      if (change.revision === oldest.endRevision) return deletions;
+    }
+  }
+  return deletions;
+}
+
+function deletionText({ reason }: Deletion): string {
+  return reason === "leaseEnded" ? "(deleted with its lease)" : "(deleted)";
 }
 
 async function showPrefix(
@@ -110,14 +133,7 @@ async function showPrefix(
   const rows = items.map((item) =>
     item.kind === "configPut"
       ? [item.revision, item.key, valuesOf(item), item.at, item.author, item.comment]
-      : [
-          item.revision,
-          item.key,
-          item.reason === "leaseEnded" ? "(deleted with its lease)" : "(deleted)",
-          item.at,
-          item.author,
-          null,
-        ],
+      : [item.revision, item.key, deletionText(item), item.at, item.author, null],
   );
   const human = { headers: ["REVISION", "KEY", "VALUE", "UPDATED", "AUTHOR", "COMMENT"], rows };
   await print({ data: items, items, raw: items.map((item) => item.revision).join("\n"), human });

@@ -12,7 +12,7 @@ export function define(command: Command): void {
     .argument("<prefix>", "prefix that ends with /; for a single key, use keyhold history KEY --restore")
     .requiredOption(
       "--to <when>",
-      "revision, age such as 15m, or time such as 2026-11-21T08:00Z (local without a zone); keys created after it are deleted",
+      "revision, age such as 15m, or time such as 9:00 or 2026-11-21T08:00Z (local without a zone); keys created after it are deleted",
       moment,
     )
     .option("--dry-run", "list the affected keys without writing; policies and schemas are not checked")

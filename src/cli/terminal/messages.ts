@@ -51,6 +51,8 @@ const hints: Readonly<Record<string, string>> = {
 const hintsByDetail = [
   [/certificate (verification failed|is refused)/, "pass the CA that signed the node's certificate with --ca"],
   [/requires a comment on every write|asks each write for a comment/, "add a comment with -m"],
+  [/does not reach back/, "`keyhold history KEY` lists the versions that remain; `--restore` rolls back a single key"],
+  [/had no keys at/, "to delete a prefix on purpose, use `keyhold del --prefix`"],
 ] as const;
 
 /** Prints an SDK error about `subject`, with a hint, and returns the matching exit code. */

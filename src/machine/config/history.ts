@@ -2,6 +2,7 @@
  * Reads the past of one key. An ended version is in one of three places: a chunk (`version-chunks.ts`), a row of the span in which it
  * ended, or, once it has left the window of revisions, a kept row (`kept-versions.ts`).
  */
+import { retentionPolicyOf } from "../policies.ts";
 import { endedAfter, endedUpTo, historyAreas, historyKey, parseHistoryEnd } from "../state/keys.ts";
 import { readMeta } from "../state/meta.ts";
 import type { Ending, HistoryRecord, MetaRecord } from "../state/records.ts";
@@ -17,6 +18,15 @@ type Window = Pick<MetaRecord, "revision" | "compactRevision">;
 
 /** Values may be 1 MiB each, and a page may be read as a whole. */
 const pageRows = 16;
+
+/**
+ * A requested compaction has discarded the versions of `key` that ended at or before this revision, unless a policy decides for the key.
+ * Dropping their chunks and kept rows takes many entries, so reads hide them as soon as they are below the window.
+ */
+export function discardedUpTo({ compactTo, compactRevision, policies }: MetaRecord, key: string): Revision {
+  const isSpared = compactTo === undefined || retentionPolicyOf(policies, key) !== undefined;
+  return toRevision(isSpared ? 0 : Math.min(compactTo, compactRevision));
+}
 
 /** The retained versions of a key that ended at `before` or earlier, or all of them, the newest first. */
 export function* endedVersions(tables: TableReader, key: string, before: Revision | null): Generator<EndedVersion, void> {

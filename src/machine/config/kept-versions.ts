@@ -103,7 +103,8 @@ function isKept(draft: Draft, { key, record, endRevision }: Ended, { newer, ageM
   const { policies = [] } = meta;
   if (!hasLongHistory(draft) || retentionPolicyOf(policies, key) !== undefined)
     return keepsVersion(policies, { key, newer, ageMs });
-  if (record.leaseId !== null) return false;
+  // Clients request a compaction to erase values, so only a policy overrides it.
+  if (record.leaseId !== null || endRevision <= (meta.compactTo ?? 0)) return false;
   if (record.ending !== undefined && ageMs <= deletedKeptMs) return true;
   const current = tables.get("config", key);
   if (current?.createRevision === record.createRevision) return current.version - record.version <= versionsKeptDefault;

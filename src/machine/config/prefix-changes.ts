@@ -5,15 +5,21 @@
 import type { Scope } from "../caller.ts";
 import type { ChangesCursor, KeyEvent, Since } from "../query.ts";
 import type { Candidate } from "../reads/page.ts";
+import { readMeta } from "../state/meta.ts";
 import type { Ending } from "../state/records.ts";
 import type { TableReader } from "../state/tables.ts";
 import { type ConfigRecord, type Revision, toRevision } from "../types.ts";
 import { changeAt } from "./change-log.ts";
-import { endedVersions } from "./history.ts";
+import { discardedUpTo, endedVersions } from "./history.ts";
 import { configAt, keysSince } from "./reads.ts";
 
-/** `onGap` is called when a key's history ends before it reaches `since`. */
-type Search = { readonly since: Since; readonly onGap: () => void };
+type Search = {
+  readonly since: Since;
+  /** Called when a key's history ends before it reaches `since`. */
+  readonly onGap: () => void;
+  /** Called with the revision of a key's last put that is not later than `since`. */
+  readonly onEarlier: (revision: Revision) => void;
+};
 
 /** No key has a control character. */
 const separator = "\u0001";
@@ -33,7 +39,10 @@ export function* prefixChanges(
     else if (isLater(current.modRevision, current.wallTimeMs, since)) {
       yield listed(current.modRevision, { kind: "configPut", key, record: current });
       yield* olderChanges(tables, { key, revision: current.modRevision }, current, search);
-    } else yield passed(key);
+    } else {
+      search.onEarlier(current.modRevision);
+      yield passed(key);
+    }
   }
 }
 
@@ -42,8 +51,9 @@ function* olderChanges(
   tables: TableReader,
   { key, revision: before }: ChangesCursor,
   written: ConfigRecord | undefined,
-  { since, onGap }: Search,
+  { since, onGap, onEarlier }: Search,
 ): Generator<Candidate<KeyEvent>, void> {
+  const discarded = discardedUpTo(readMeta(tables), key);
   let newer = written;
   const hasPredecessor = () => newer !== undefined && newer.version > 1 && newer.leaseId === null;
   for (const { record, endRevision, ending } of endedVersions(tables, key, before)) {
@@ -52,7 +62,10 @@ function* olderChanges(
     const deletion = isReplaced || endRevision === before ? undefined : (ending ?? deletionAt(tables, key, endRevision));
     if (deletion !== undefined && deletion.reason !== "leased" && isLater(endRevision, deletion.wallTimeMs, since))
       yield listed(endRevision, { ...deletion, kind: "configDeleted", key, revision: endRevision, reason: deletion.reason });
-    newer = isLater(record.modRevision, record.wallTimeMs, since) ? record : undefined;
+    const isWanted = isLater(record.modRevision, record.wallTimeMs, since);
+    if (!isWanted) onEarlier(record.modRevision);
+    else if (endRevision <= discarded) onGap();
+    newer = isWanted && endRevision > discarded ? record : undefined;
     if (newer === undefined) break;
     yield listed(record.modRevision, { kind: "configPut", key, record });
   }

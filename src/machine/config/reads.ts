@@ -7,7 +7,7 @@ import { readMeta } from "../state/meta.ts";
 import { isPassed, type Selection, scanSelected } from "../state/scan.ts";
 import { compareKeys, type TableReader } from "../state/tables.ts";
 import type { ConfigRecord, Revision } from "../types.ts";
-import { nearestVersion } from "./history.ts";
+import { discardedUpTo, nearestVersion } from "./history.ts";
 
 /** The version of a key at a revision that is not compacted; undefined when it did not exist then. */
 export function configAt(tables: TableReader, key: string, revision: Revision): ConfigRecord | undefined {
@@ -21,7 +21,11 @@ export function configAt(tables: TableReader, key: string, revision: Revision): 
  */
 export function retainedAt(tables: TableReader, key: string, revision: Revision): ConfigRecord | "lost" | undefined {
   const version = nearestVersion(tables, key, revision);
-  if (version === undefined || version.modRevision <= revision) return version;
+  if (version === undefined) return undefined;
+  if (version.modRevision <= revision) {
+    const discarded = discardedUpTo(readMeta(tables), key);
+    if (revision >= discarded || configAt(tables, key, discarded)?.modRevision === version.modRevision) return version;
+  }
   return version.createRevision <= revision && version.leaseId === null ? "lost" : undefined;
 }
 

@@ -9,7 +9,7 @@ import { toClusterTimeMs } from "../../raft/types.ts";
 import type { Caller, Permissions } from "../caller.ts";
 import { planRangeDelete } from "../commands/range-delete.ts";
 import { readOldestChanges } from "../config/change-log.ts";
-import { endedVersions, type PastVersion } from "../config/history.ts";
+import { discardedUpTo, endedVersions, type PastVersion } from "../config/history.ts";
 import { historyHorizon } from "../config/horizon.ts";
 import { parseChangesCursor, prefixChanges } from "../config/prefix-changes.ts";
 import { configAt, configKeysAt, retainedAt } from "../config/reads.ts";
@@ -17,7 +17,7 @@ import { findAdminToken } from "../identity/admin-token.ts";
 import { authorize, covers, maySeeLease, readable } from "../identity/authorize.ts";
 import { queryPermissions } from "../identity/permissions.ts";
 import { isDue, liveLease } from "../leases/due.ts";
-import type { ConfigEntry, LeaseView, LockView, Query, QueryError, QueryResults } from "../query.ts";
+import type { ConfigEntry, LeaseView, LockView, MissingHistory, Query, QueryError, QueryResults } from "../query.ts";
 import { keyAfter, leaseKey, parseLeaseKey } from "../state/keys.ts";
 import { readMeta } from "../state/meta.ts";
 import { type ReadCost, ReadMeter } from "../state/read-meter.ts";
@@ -159,11 +159,12 @@ function queryVersion(
   if (revision >= meta.compactRevision) return queryConfig(tables, { kind: "config", key, revision }, meta);
   const record = retainedAt(tables, key, revision);
   if (typeof record === "object") return ok({ key, record });
-  return record === "lost" || revision < historyHorizon(tables, meta, { exact: key }).revision ? compacted(meta) : ok(null);
+  const isUnknown = record === "lost" || revision < historyHorizon(tables, meta, { exact: key }).revision;
+  return isUnknown ? compacted(meta, { key }) : ok(null);
 }
 
-function compacted({ compactRevision }: MetaRecord): Result<never, QueryError> {
-  return err({ kind: "compacted", compactRevision });
+function compacted({ compactRevision }: MetaRecord, missing: MissingHistory): Result<never, QueryError> {
+  return err({ kind: "compacted", compactRevision, missing });
 }
 
 function queryChanges(
@@ -176,13 +177,23 @@ function queryChanges(
   if (!scopes.ok) return scopes;
   if (since.revision > meta.revision) return err({ kind: "futureRevision", revision: meta.revision });
   const horizon = historyHorizon(tables, meta, { prefix });
-  let isComplete = since.revision >= horizon.revision || since.wallTimeMs >= horizon.wallTimeMs;
+  let isPastHorizon = since.revision >= horizon.revision || since.wallTimeMs >= horizon.wallTimeMs;
+  let hasGap = false;
   const onGap = () => {
-    isComplete = false;
+    hasGap = true;
   };
-  const changes = prefixChanges(tables, { scopes: scopes.value, after: query.after, since, onGap });
+  // The time of a horizon from before long history is only an upper limit. A version written at its revision has the exact time.
+  const onEarlier = (revision: Revision) => {
+    isPastHorizon ||= revision >= horizon.revision;
+  };
+  const changes = prefixChanges(tables, { scopes: scopes.value, after: query.after, since, onGap, onEarlier });
   const { next, ...page } = pageOf(changes, { ...query, cost: tables, revision: meta.revision });
-  return ok({ ...page, next: next === null ? null : parseChangesCursor(next), isComplete });
+  return ok({
+    ...page,
+    next: next === null ? null : parseChangesCursor(next),
+    isComplete: isPastHorizon && !hasGap,
+    horizon: isPastHorizon ? null : horizon.revision,
+  });
 }
 
 function queryConfigList(
@@ -195,20 +206,21 @@ function queryConfigList(
   const revision = query.revision ?? meta.revision;
   const { prefix, after, limit, bytesMax, fromHistory = false } = query;
   const refusal = checkRevision(revision, meta);
-  const isRetained =
-    refusal?.kind === "compacted" && fromHistory && revision >= historyHorizon(tables, meta, { prefix }).revision;
-  if (refusal !== undefined && !isRetained) return err(refusal);
-  let isComplete = true;
+  if (refusal?.kind === "compacted" && fromHistory) {
+    const horizon = historyHorizon(tables, meta, { prefix }).revision;
+    if (revision < horizon) return compacted(meta, { horizon });
+  } else if (refusal !== undefined) return err(refusal);
+  let lostKey: string | undefined;
   function* candidates(selection: Selection): Generator<Candidate<ConfigEntry>, void> {
     for (const { key, record, isLost } of configKeysAt(tables, { ...selection, revision, newest: meta.revision })) {
-      if (isLost) isComplete = false;
+      if (isLost) lostKey ??= key;
       const read = () =>
         record === undefined || (query.revision === null && hangsOnDue(tables, record, meta)) ? null : { key, record };
       yield { place: key, rowsAhead: 1, read };
     }
   }
   const page = pageOf(candidates({ scopes: scopes.value, after }), { limit, bytesMax, cost: tables, revision });
-  return isComplete ? ok(page) : compacted(meta);
+  return lostKey === undefined ? ok(page) : compacted(meta, { key: lostKey });
 }
 
 /** A version's cursor is its modRevision. A version whose lease is due is hidden until the revision that ends it. */
@@ -221,8 +233,10 @@ function* pastVersions(
   const record = before === null ? tables.get("config", key) : undefined;
   if (record !== undefined && !hangsOnDue(tables, record, meta))
     yield candidate({ record, endRevision: null }, record.modRevision);
-  for (const { record, endRevision } of endedVersions(tables, key, before))
+  for (const { record, endRevision } of endedVersions(tables, key, before)) {
+    if (endRevision <= discardedUpTo(meta, key)) return;
     yield candidate({ record, endRevision }, record.modRevision);
+  }
 }
 
 /**

@@ -24,22 +24,28 @@ export async function versionToRestore(
 /**
  * The last revision at which the keys under `prefix` were as they were at `wallTimeMs`, by the leader's clock. It is at most `latest`, so
  * a retry that fixes `latest` finds the same revision.
+ *
+ * It is the revision before the first known change after that time. A key may have lost some of its changes. They matter only if it also
+ * lost its version at that revision, and then the rollback fails and names the key.
+ *
+ * A time at which the prefix had no keys is rejected. It is most likely a typing error, and the rollback would delete every key.
  */
 export async function revisionAtTime(
   call: CompoundCall,
   { prefix, wallTimeMs, latest }: { readonly prefix: string; readonly wallTimeMs: number; readonly latest: Revision | null },
-): Promise<Result<Revision, ServiceError>> {
+): Promise<Result<Revision, ServiceError | { readonly kind: "emptyAtTime" }>> {
   const query = { kind: "configChanges", prefix, since: { revision: toRevision(0), wallTimeMs }, ...pageLimits } as const;
   let found = latest ?? Number.POSITIVE_INFINITY;
   let after: ChangesCursor | null = null;
+  let horizon: Revision | null | undefined;
   do {
     const options: ReadOptions = after === null ? call.reads() : { ...call.reads(), consistency: "stale" };
     if (after !== null && options.timeoutMs <= 1)
       return err({ kind: "overloaded", limit: "requestTimeoutMs", max: call.timeoutMs });
     const page: Result<QueryResults["configChanges"], ServiceError> = await call.service.read({ ...query, after }, options);
     if (!page.ok) return page;
-    const { items, revision, isComplete } = page.value;
-    if (!isComplete) return err({ kind: "compacted", compactRevision: call.service.status().compactRevision });
+    const { items, revision } = page.value;
+    if (horizon !== null) horizon = page.value.horizon;
     found = Math.min(
       found,
       revision,
@@ -47,7 +53,14 @@ export async function revisionAtTime(
     );
     after = page.value.next;
   } while (after !== null);
-  return ok(toRevision(found));
+  if (horizon !== null)
+    return err({ kind: "compacted", compactRevision: call.service.status().compactRevision, missing: { horizon } });
+  for (const next = scan(call, prefix, toRevision(found)); ; ) {
+    const entry = await next();
+    if (!entry.ok) return entry;
+    if (entry.value === undefined) return err({ kind: "emptyAtTime" });
+    if (isRolledBack(prefix, { key: entry.value.key, old: entry.value.record, present: undefined })) return ok(toRevision(found));
+  }
 }
 
 type PrefixRollback = {
