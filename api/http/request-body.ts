@@ -48,10 +48,10 @@ export function readRequestBody(
   const onData = (chunk: Buffer): void => {
     if (resolve === undefined) return;
     bytes += chunk.length;
-    if (bytes > bytesMax + drainBytesMax) return giveUp(tooLarge(size));
     if (bytes <= bytesMax) store.add(chunk);
     else store.clear();
-    if (bytes !== declared) account.grew(chunk.length, store.keptBytes);
+    if (bytes > bytesMax + drainBytesMax) giveUp(tooLarge(size));
+    else if (bytes !== declared) account.grew(chunk.length, store.keptBytes);
   };
   const onEnd = (): void => settle(bytes > bytesMax ? err(tooLarge(size)) : ok(store.take()));
   if (declared > bytesMax + drainBytesMax) giveUp(tooLarge(size));
