@@ -66,7 +66,12 @@ function makeDirectories(path: string): boolean {
   if (statSync(path, { throwIfNoEntry: false })?.isDirectory() === true) return false;
   const parent = dirname(path);
   if (parent !== path) makeDirectories(parent);
-  mkdirSync(path, { mode: 0o700 });
+  try {
+    mkdirSync(path, { mode: 0o700 });
+  } catch (error) {
+    // Nodes that start together may create a common parent at the same time.
+    if (statSync(path, { throwIfNoEntry: false })?.isDirectory() !== true) throw error;
+  }
   return true;
 }
 
