@@ -37,12 +37,11 @@ export function normalizeKeyPath(method: string, url: string): Result<string, st
 export function keyError(key: string): string | null {
   const error = nameTextError(key);
   if (error !== null) return messageOf(error);
-  for (const segment of key.split("/")) {
-    if (segment === "." || segment === "..")
-      return "A key or lock name must not contain a `.` or `..` segment, because clients and proxies resolve them.";
-  }
-  return null;
+  if (!dotSegment.test(key)) return null;
+  return "A key or lock name must not contain a `.` or `..` segment, because clients and proxies resolve them.";
 }
+
+const dotSegment = /(?:^|\/)\.\.?(?:\/|$)/;
 
 function messageOf(error: TextError): string {
   switch (error.kind) {

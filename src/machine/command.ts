@@ -217,7 +217,11 @@ export type SchemaViolation = {
 export type HolderCommand = BodyOf<"leaseRenew" | "leaseRevoke" | "lockRelease" | "lockCancel">;
 
 /** A command before encoding, which computes the fingerprint. */
-export type NewCommand = Pick<Command, "caller" | "checked" | "origin" | "body"> & { readonly request: CommandName | null };
+export type NewCommand = Pick<Command, "caller" | "body"> & {
+  readonly request: CommandName | null;
+  readonly checked?: Command["checked"];
+  readonly origin?: Command["origin"];
+};
 
 export type CommandName = Omit<NonNullable<Command["request"]>, "fingerprint">;
 

@@ -24,7 +24,8 @@ export type NewProposal<Outcome> = {
 /** `join` encodes from 2 to `lengthMax` commands as one. Applying that must give one outcome for each. */
 export type Batching = { readonly lengthMax: number; readonly join: (commands: readonly Uint8Array[]) => Uint8Array };
 
-type Pending<Outcome> = NewProposal<Outcome> & {
+type Pending<Outcome> = Omit<NewProposal<Outcome>, "settle"> & {
+  settle: NewProposal<Outcome>["settle"];
   /** The sequence number by which the core knows its latest attempt: its own, or that of the first command in its batch. */
   batch: number;
   /** The term whose leader may have appended it, or null if no log can contain it. */
@@ -38,6 +39,8 @@ type Pending<Outcome> = NewProposal<Outcome> & {
 type BarrierTicks = { readonly silenceMax: number; readonly repeat: number };
 
 type Barrier = Pick<Extract<Effect, { readonly kind: "barrierReached" }>, "epoch" | "term" | "index">;
+
+const ignore = (): void => undefined;
 
 /** Limits the flush responses that wait for apply. The oldest is dropped first, and requested again. */
 const barriersMax = 16;
@@ -250,6 +253,8 @@ export class Proposals<Outcome> {
     this.#pending.delete(sequence);
     if (outcome === undefined) this.#requeue({ ...pending, isBatchable: false });
     else pending.settle({ kind: "applied", outcome });
+    // V8 keeps a Map's outgrown tables until the next full collection. They must not keep whole requests alive.
+    pending.settle = ignore;
   }
 
   /** An entry of `term` was applied, so the remaining proposals of earlier terms never will be. */

@@ -45,7 +45,7 @@ export type StoreEvents = DriverEvents & {
 export type CommandRequest = {
   readonly body: CommandBody;
   readonly caller: Caller;
-  readonly origin?: Origin;
+  readonly origin?: Origin | undefined;
   /** The client's request ID, if it sent one. */
   readonly request: CommandName | null;
   /** The result of schema validation, if the command needed it. */
@@ -95,8 +95,8 @@ export class Store {
     const { driver } = this;
     const { request: name, checked, body, deadlineMs, settle } = request;
     const caller = loggedCaller(request.caller);
-    const origin = this.#versions.originOf(request, driver.tables);
-    const command = encodeCommand({ caller, request: name, ...(checked === undefined ? {} : { checked }), ...origin, body });
+    const { origin } = this.#versions.originOf(request, driver.tables);
+    const command = encodeCommand({ caller, request: name, checked, origin, body });
     const error = driver.isStopped ? { kind: "shuttingDown" as const } : this.#versions.refusal({ caller, body }, driver);
     if (error !== undefined) settle(error);
     else if (body.kind === "leaseRenew") {

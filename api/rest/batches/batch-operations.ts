@@ -66,17 +66,14 @@ export function readsOnly({ operation }: BatchOperation): boolean {
   return operation === "getConfig" || operation === "verifyLock";
 }
 
+type OperationCall = Required<Pick<ReadOptions, "caller" | "timeoutMs" | "isWanted">> & Pick<Exchange<"runBatch">, "request">;
+
 /** Returns the result that a single request would get. Rejects only on unexpected errors. */
-export function executeOperation(
-  operation: BatchOperation,
-  call: Required<Pick<ReadOptions, "caller" | "timeoutMs" | "isWanted">> & Pick<Exchange<"runBatch">, "request">,
-  context: Context,
-): Promise<RouteResult> {
+export function executeOperation(operation: BatchOperation, call: OperationCall, context: Context): Promise<RouteResult> {
   const { caller, timeoutMs, isWanted } = call;
-  const reads: ReadOptions = { consistency: "linearizable", minRevision: null, caller, timeoutMs, isWanted };
   switch (operation.operation) {
     case "getConfig":
-      return getEntry(operation, reads, context);
+      return getEntry(operation, call, context);
     case "putConfig":
       return putEntry(operation, call, context);
     case "deleteConfig": {
@@ -96,7 +93,7 @@ export function executeOperation(
     case "releaseLock":
       return release(operation, writeOptionsOf(operation, call), context);
     case "verifyLock":
-      return verify(operation, reads, context);
+      return verify(operation, { consistency: "linearizable", minRevision: null, caller, timeoutMs, isWanted }, context);
     case "grantLease":
       return grant(operation, writeOptionsOf(operation, call), context);
     case "keepAliveLease":
@@ -110,9 +107,14 @@ export function executeOperation(
   }
 }
 
-async function getEntry(operation: Schemas["GetConfigOperation"], reads: ReadOptions, context: Context): Promise<RouteResult> {
-  const { key, revision, consistency = "linearizable", minRevision } = operation;
-  const options = { ...reads, consistency, minRevision: minRevision === undefined ? null : toRevision(minRevision) };
+async function getEntry(
+  operation: Schemas["GetConfigOperation"],
+  { caller, timeoutMs, isWanted }: OperationCall,
+  context: Context,
+): Promise<RouteResult> {
+  const { key, revision, consistency = "linearizable" } = operation;
+  const minRevision = operation.minRevision === undefined ? null : toRevision(operation.minRevision);
+  const options = { consistency, minRevision, caller, timeoutMs, isWanted };
   const found = await readEntry({ key, revision }, options, context);
   return found.ok ? jsonText(hotEntryJson(found.value)) : found;
 }
@@ -120,7 +122,8 @@ async function getEntry(operation: Schemas["GetConfigOperation"], reads: ReadOpt
 function putEntry(operation: Schemas["PutConfigOperation"], call: CallOptions, context: Context): Promise<RouteResult> {
   const version = versionOf(operation, context);
   if (!version.ok) return Promise.resolve(version);
-  const entry = extended(version.value, { precondition: preconditionOf(operation.expect) });
+  const { key, value, contentType, leaseId, comment } = version.value;
+  const entry = { key, value, contentType, leaseId, comment, precondition: preconditionOf(operation.expect) };
   return writeEntry(entry, writeOptionsOf(operation, call), context);
 }
 

@@ -253,6 +253,8 @@ export function text(min: number, max: number, { lengthOffset = 0, allowsControl
     if (allowsControl || !hasControl(value)) return value;
     throw new MalformedCommand("", "free of control characters");
   };
+  /** The last printable text that was read. Content types, owners and store ids repeat, and their records then share one string. */
+  let last = "";
   return {
     write(writer, value) {
       if (typeof value !== "string") throw invalid();
@@ -266,8 +268,12 @@ export function text(min: number, max: number, { lengthOffset = 0, allowsControl
       const { bytes } = reader;
       const start = takeRange(reader, byteLength);
       let end = start;
+      if (byteLength === last.length) while (end < reader.offset && bytes[end] === last.charCodeAt(end - start)) end += 1;
+      if (end === reader.offset && byteLength === last.length) return last;
       while (end < reader.offset && isPrintable(bytes[end] ?? 0)) end += 1;
-      return end === reader.offset ? bytes.toString("latin1", start, end) : checked(textBetween(bytes, start, reader.offset));
+      if (end < reader.offset) return checked(textBetween(bytes, start, reader.offset));
+      last = bytes.toString("latin1", start, end);
+      return last;
     },
   };
 }

@@ -13,14 +13,24 @@ export type LeaseTerms = { readonly ttlMs: number; readonly owner: string | null
 /** Grants a lease, whose TTL starts now. A transaction grants one at most, because its revision names the lease. */
 export function startLease(draft: Draft, transaction: Transaction, terms: LeaseTerms): LeaseId {
   const { revision } = transaction;
+  const { ttlMs, owner, ownedByLock } = terms;
   const leaseId = leaseIdAt(revision);
-  const deadlineMs = deadlineFrom(draft.meta.clusterTimeMs, terms.ttlMs);
+  const deadlineMs = deadlineFrom(draft.meta.clusterTimeMs, ttlMs);
   const { principal } = draft.granted;
-  const record: LeaseRecord = extended(terms, { principal, ending: null, deadlineMs, grantRevision: revision, holdingCount: 0 });
+  const record: LeaseRecord = {
+    ttlMs,
+    owner,
+    ownedByLock,
+    principal,
+    ending: null,
+    deadlineMs,
+    grantRevision: revision,
+    holdingCount: 0,
+  };
   draft.tables.insert("leases", leaseKey(leaseId), counted(draft.tables, record));
   putDeadline(draft, leaseDeadlineKey(deadlineMs, leaseId));
   draft.meta.leaseCount += 1;
-  addChange(transaction, { kind: "leaseGranted", leaseId, ttlMs: terms.ttlMs, owner: terms.owner });
+  addChange(transaction, { kind: "leaseGranted", leaseId, ttlMs, owner });
   return leaseId;
 }
 

@@ -125,8 +125,12 @@ export function changesKey(revision: Revision): string {
 
 /** `leases`, in the order in which they were granted. */
 export function leaseKey(leaseId: LeaseId): string {
-  return leaseId.slice(1).padStart(digits, "0");
+  if (leaseId !== lastLease.id) lastLease = { id: leaseId, key: leaseId.slice(1).padStart(digits, "0") };
+  return lastLease.key;
 }
+/** One command looks up its lease many times, and a Map hashes each new string again. */
+let lastLease = { id: "", key: "" };
+
 /** The inverse of `leaseKey`. */
 export function parseLeaseKey(row: string): LeaseId {
   return leaseIdAt(toRevision(Number(row)));

@@ -39,7 +39,9 @@ export class OrderedMap<Value> {
 
   delete(key: string): void {
     if (!this.#values.delete(key)) return;
-    if (this.#fresh.length > 2 * this.#values.size + chunkLengthMax) this.#order();
+    if (this.#fresh.length > 2 * this.#values.size + chunkLengthMax)
+      this.#fresh = [...new Set(this.#fresh.filter((fresh) => this.#values.has(fresh)))];
+    if (this.#chunks.length === 0) return;
     const { chunk, index } = this.#lowerBound(key);
     const keys = this.#chunks[chunk];
     if (keys?.[index] !== key) return;

@@ -1,4 +1,3 @@
-import { extended } from "../../base/extended.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import { Semaphore } from "../../flow/semaphore.ts";
 import type { CommandBody } from "../../machine/command.ts";
@@ -51,13 +50,13 @@ export class ValidatingProposer {
   ): void {
     const { caller, origin, requestId, timeoutMs, since = null, force = false } = options;
     const request = requestId === null ? null : { id: requestId, since };
-    const from = origin === undefined ? {} : { origin };
-    const proposal = { body, caller, ...from, request, deadlineMs: this.#ports.clock.monotonicMs() + timeoutMs };
-    const validate = () => void this.#validateExclusively(proposal, force).then(settle, failed);
+    const deadlineMs = this.#ports.clock.monotonicMs() + timeoutMs;
+    const validate = () =>
+      void this.#validateExclusively({ body, caller, origin, request, deadlineMs }, force).then(settle, failed);
     // The first schema may have been set in the meantime, or may not have reached this node yet.
     const ended = (end: CommandResult) => (applyErrorOf(end) === "checkOutdated" ? validate() : settle(end));
     if (this.#validator.appliesTo(body)) validate();
-    else this.#store.propose(extended(proposal, { settle: ended }));
+    else this.#store.propose({ body, caller, origin, request, deadlineMs, settle: ended });
   }
 
   /** Validates without proposing, against a state that includes every acknowledged write. */
