@@ -8,7 +8,7 @@ import { toRevision } from "../../src/machine/types.ts";
 import type { Membership } from "../../src/raft/types.ts";
 import { MemoryTables } from "../contracts/memory-tables.ts";
 import { MachineFixture, make } from "./machine-fixture.ts";
-import { countState } from "./questions.ts";
+import { answer, countState } from "./questions.ts";
 
 const membership: Membership = { voters: [], votersOutgoing: [], learners: [], learnersNext: [], addresses: {}, removed: [] };
 
@@ -16,7 +16,7 @@ const membership: Membership = { voters: [], votersOutgoing: [], learners: [], l
 const start = 1_800_000_000_000_000;
 
 /** A store made of the keys of `saved`. */
-function restore(saved: MachineFixture): MachineFixture {
+function restore(saved: MachineFixture, clusterVersion = 5): MachineFixture {
   const tables = new MemoryTables();
   const revision = revisionAtRestore(1_800_000_000_000);
   let usedBytes = 0;
@@ -31,7 +31,7 @@ function restore(saved: MachineFixture): MachineFixture {
     wallTimeMs: 1_800_000_000_000,
     revision,
     usedBytes,
-    clusterVersion: 5,
+    clusterVersion,
     policies: [...saved.tables.range("config", {})].flatMap(([key, { value }]) =>
       key.startsWith("_policies/") ? [newPolicy(key.slice("_policies/".length), value)] : [],
     ),
@@ -91,4 +91,11 @@ test("saved schemas apply from the start", () => {
   saved.do(make.put("_schemas/a/", "{}"));
   const restored = restore(saved);
   expect(restored.run(make.put("a/1", "1"))).toMatchObject({ ok: false, error: { kind: "checkOutdated" } });
+});
+
+test("its changes are complete from the time of the restore", () => {
+  const { tables } = restore(new MachineFixture(), 6);
+  const query = { kind: "configChanges", prefix: "", after: null, limit: 9, bytesMax: 1e6 };
+  const isCompleteSince = (wallTimeMs) => answer(tables, { ...query, since: { revision: 0, wallTimeMs } }).value.isComplete;
+  expect([1_799_999_999_999, 1_800_000_000_000].map(isCompleteSince)).toEqual([false, true]);
 });

@@ -7,7 +7,7 @@ import { type Membership, toLogIndex, toTerm } from "../../raft/types.ts";
 import { restoredRecord, ringOf } from "../audit.ts";
 import type { PolicyRecord } from "../policies.ts";
 import { type ConfigRecord, type Revision, toRevision } from "../types.ts";
-import { auditSinceVersion, schemasSinceVersion } from "../versions.ts";
+import { auditSinceVersion, longHistorySinceVersion, schemasSinceVersion } from "../versions.ts";
 import { auditKey, genesisKey, membersKey, metaKey } from "./keys.ts";
 import { beforeHello, initialMeta } from "./meta.ts";
 import type { TableWrite } from "./tables.ts";
@@ -74,6 +74,7 @@ export function restoredCounters(store: {
     ...(hasSchemas && clusterVersion >= schemasSinceVersion ? { schemasRevision: revision } : {}),
     ...(policies.length > 0 && clusterVersion >= schemasSinceVersion ? { policies } : {}),
     ...(migratedRevision === undefined ? {} : { migratedRevision }),
+    ...(clusterVersion >= longHistorySinceVersion ? { horizons: [{ prefix: "", revision, wallTimeMs: store.wallTimeMs }] } : {}),
   };
   return [
     { table: "meta", key: metaKey, record: { ...initialMeta({ storeId }), ...counters } },
