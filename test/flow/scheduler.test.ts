@@ -91,7 +91,12 @@ test("a long queue of slow tasks does not cost a callback per task in every iter
   let [nowMs, done, calls] = [0, 0, 0];
   const callbacks: (() => void)[] = [];
   const scheduler = new Scheduler({ nowMs: () => nowMs, soon: (callback) => void callbacks.push(callback) });
-  for (let i = 0; i < 1_000; i++) scheduler.schedule("request", () => void ([nowMs, done] = [nowMs + 2, done + 1]));
+  for (let i = 0; i < 1_000; i++) {
+    scheduler.schedule("request", () => {
+      nowMs += 2;
+      done += 1;
+    });
+  }
   for (; callbacks.length > 0; calls++) callbacks.shift()?.();
   expect(done).toBe(1_000);
   expect(calls).toBeLessThan(6_000);
