@@ -3732,14 +3732,16 @@ components:
         cursor: *cursor
         revision: { $ref: "#/components/schemas/Revision" }
     ConfigChange:
-      allOf:
-        - oneOf: [{ $ref: "#/components/schemas/ConfigPutEvent" }, { $ref: "#/components/schemas/ConfigDeletedEvent" }]
-        - type: object
-          required: [revision, at, author]
-          properties:
-            revision: { $ref: "#/components/schemas/Revision" }
-            at: { type: string, format: date-time }
-            author: { type: [string, "null"], description: "For a delete, the authenticated principal." }
+      oneOf:
+        - allOf: [{ $ref: "#/components/schemas/ConfigPutEvent" }, { $ref: "#/components/schemas/ChangeOrigin" }]
+        - allOf: [{ $ref: "#/components/schemas/ConfigDeletedEvent" }, { $ref: "#/components/schemas/ChangeOrigin" }]
+    ChangeOrigin:
+      type: object
+      required: [revision, at, author]
+      properties:
+        revision: { $ref: "#/components/schemas/Revision" }
+        at: { type: string, format: date-time }
+        author: { type: [string, "null"], description: "For a delete, the authenticated principal." }
     ConfigChangePage:
       type: object
       required: [items, cursor, revision, complete]

@@ -11137,42 +11137,52 @@ export const document: Record<string, unknown> = {
         }
       },
       "ConfigChange": {
-        "allOf": [
+        "oneOf": [
           {
-            "oneOf": [
+            "allOf": [
               {
                 "$ref": "#/components/schemas/ConfigPutEvent"
               },
               {
-                "$ref": "#/components/schemas/ConfigDeletedEvent"
+                "$ref": "#/components/schemas/ChangeOrigin"
               }
             ]
           },
           {
-            "type": "object",
-            "required": [
-              "revision",
-              "at",
-              "author"
-            ],
-            "properties": {
-              "revision": {
-                "$ref": "#/components/schemas/Revision"
+            "allOf": [
+              {
+                "$ref": "#/components/schemas/ConfigDeletedEvent"
               },
-              "at": {
-                "type": "string",
-                "format": "date-time"
-              },
-              "author": {
-                "type": [
-                  "string",
-                  "null"
-                ],
-                "description": "For a delete, the authenticated principal."
+              {
+                "$ref": "#/components/schemas/ChangeOrigin"
               }
-            }
+            ]
           }
         ]
+      },
+      "ChangeOrigin": {
+        "type": "object",
+        "required": [
+          "revision",
+          "at",
+          "author"
+        ],
+        "properties": {
+          "revision": {
+            "$ref": "#/components/schemas/Revision"
+          },
+          "at": {
+            "type": "string",
+            "format": "date-time"
+          },
+          "author": {
+            "type": [
+              "string",
+              "null"
+            ],
+            "description": "For a delete, the authenticated principal."
+          }
+        }
       },
       "ConfigChangePage": {
         "type": "object",

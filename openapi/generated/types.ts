@@ -1829,7 +1829,8 @@ export interface components {
             readonly cursor: string | null;
             readonly revision: components["schemas"]["Revision"];
         };
-        readonly ConfigChange: (components["schemas"]["ConfigPutEvent"] | components["schemas"]["ConfigDeletedEvent"]) & {
+        readonly ConfigChange: (components["schemas"]["ConfigPutEvent"] & components["schemas"]["ChangeOrigin"]) | (components["schemas"]["ConfigDeletedEvent"] & components["schemas"]["ChangeOrigin"]);
+        readonly ChangeOrigin: {
             readonly revision: components["schemas"]["Revision"];
             /** Format: date-time */
             readonly at: string;
@@ -5208,6 +5209,7 @@ export type ConfigPage = components['schemas']['ConfigPage'];
 export type ConfigVersion = components['schemas']['ConfigVersion'];
 export type ConfigHistoryPage = components['schemas']['ConfigHistoryPage'];
 export type ConfigChange = components['schemas']['ConfigChange'];
+export type ChangeOrigin = components['schemas']['ChangeOrigin'];
 export type ConfigChangePage = components['schemas']['ConfigChangePage'];
 export type ConfigWritten = components['schemas']['ConfigWritten'];
 export type AddRequest = components['schemas']['AddRequest'];

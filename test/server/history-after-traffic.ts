@@ -22,7 +22,7 @@ export async function rollBackAfterLockTraffic(operations: number): Promise<void
   const start = () => startNode(config, { logger: silent, onFatal: fail, onRetired: fail });
   let node = await start();
   onTestFinished(() => node.stop());
-  const client = createClient({ endpoints: [`http://127.0.0.1:${apiPort}`], timeoutMs: 60_000 });
+  const client = createClient({ endpoints: [`http://127.0.0.1:${apiPort}`], requestTimeoutMs: 60_000 });
   onTestFinished(() => client.close());
 
   await must(client.config.put("payments/gone", true));

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from "vitest";
 import { freeBasePort } from "../cluster/ports.ts";
-import { temporaryFolder } from "../storage/temporary-folder.ts";
+import { temporaryDirectory } from "../storage/temporary-directory.ts";
 import { nodesOf, send } from "./fixture.ts";
 import { builtRelease } from "./releases.ts";
 
@@ -8,7 +8,7 @@ test.each(["stop", "kill"])(
   "after a %s at cluster version 6, fa7984d exits and leaves the data intact",
   async (end) => {
     const release = builtRelease("fa7984d");
-    const [node] = nodesOf({ ids: ["n1"], basePort: await freeBasePort(1) }, temporaryFolder());
+    const [node] = nodesOf({ ids: ["n1"], basePort: await freeBasePort(1) }, temporaryDirectory());
     onTestFinished(() => node.kill());
     const put = (value: number) =>
       send(node.apiUrl, "PUT /v1/config/pool", value, { "idempotency-key": `put-${value}` }).then(({ body }) => body.version);
