@@ -286,6 +286,21 @@ describe("when the quota is short", () => {
     expect(keptBytes).toBe(kept.reduce((bytes, [row, record]) => bytes + rowBytes("history", row, record), 0));
   });
 
+  test("a deletion that leaves the window during the first review is counted with its index entry", () => {
+    begin(5);
+    write("_policies/k", '{"keptVersionsMax":1000}');
+    write("k", ...upTo(400));
+    write("a", 1);
+    machine.do(make.remove("a"));
+    write("k", ...upTo(11));
+    machine.apply({ kind: "clusterVersion", version: 6 });
+    write("k", ...upTo(20));
+    const deletions = [...machine.tables.range("deletions", {})].map(([row]) => rowBytes("deletions", row, true));
+    const kept = [...machine.tables.range("history", keptRows)].map(([row, record]) => rowBytes("history", row, record));
+    expect(deletions).toHaveLength(1);
+    expect(readMeta(machine.tables).keptBytes).toBe([...deletions, ...kept].reduce((sum, bytes) => sum + bytes));
+  });
+
   test("keys lose their oldest versions round-robin, and no write is rejected for history", () => {
     for (const round of upTo(6)) for (const key of upTo(30)) write(`k${key}`, round);
     settle();

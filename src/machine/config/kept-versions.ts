@@ -77,10 +77,14 @@ export function keepVersion(draft: Draft, ended: Ended): boolean {
 
 /** Adds or removes the index entry of a kept row that has an `ending`. */
 function indexDeletion(draft: Draft, row: string, isPresent: boolean): void {
-  const entry = deletionKey(parseHistoryName(row), parseHistoryEnd(row));
+  const entry = indexEntryOf(row);
   const growth = (isPresent ? 1 : -1) * rowBytes("deletions", entry, true);
   draft.tables.replace("deletions", entry, { record: isPresent || undefined, growth });
   countKept(draft, row, growth);
+}
+
+function indexEntryOf(row: string): string {
+  return deletionKey(parseHistoryName(row), parseHistoryEnd(row));
 }
 
 function countKept(draft: Draft, row: string, growth: number): void {
@@ -170,6 +174,7 @@ function review(draft: Draft, left: { rows: number; bytes: number }): void {
       if (!isCounted(draft, row)) {
         meta.keptCountedFrom = row;
         countKept(draft, row, rowBytes("history", row, record));
+        if (record.ending !== undefined) countKept(draft, row, rowBytes("deletions", indexEntryOf(row), true));
       }
       const key = parseHistoryName(row);
       const newer = place.row !== null && parseHistoryName(place.row) === key ? place.found : 0;
