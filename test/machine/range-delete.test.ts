@@ -93,14 +93,19 @@ test("a range delete passes a full quota", () => {
   expect(machine.do(make.removeRange("a/")).deleted).toBe(100);
 });
 
-test("one entry compacts only one of the largest range deletes, because it keeps each deleted version", () => {
+test.each([
+  { compacted: 1, keptVersionsMax: 20 },
+  { compacted: 8, keptVersionsMax: 0 },
+])("one entry compacts $compacted of the largest range deletes if a policy keeps $keptVersionsMax versions", (row) => {
+  machine.do(make.put("_policies/", JSON.stringify({ keptVersionsMax: row.keptVersionsMax })));
   const prefixes = Array.from({ length: 10 }, (_, i) => `${i}/`);
   for (const prefix of prefixes) fill(prefix, 1_000);
-  machine.do({ kind: "historyCompact", revision: toRevision(200) });
+  machine.do({ kind: "historyCompact", revision: toRevision(201) });
+  machine.tick();
   for (const prefix of prefixes) machine.do(make.removeRange(prefix));
-  machine.do({ kind: "historyCompact", revision: toRevision(210) });
-  expect(readMeta(machine.tables).compactRevision).toBe(201);
+  machine.do({ kind: "historyCompact", revision: toRevision(211) });
+  expect(readMeta(machine.tables).compactRevision).toBe(201 + row.compacted);
   for (let i = 0; i < 9; i++) machine.tick();
-  expect(readMeta(machine.tables).compactRevision).toBe(210);
+  expect(readMeta(machine.tables).compactRevision).toBe(211);
   expect([...machine.tables.range("history", { below: keptRows.from })]).toEqual([]);
 });
