@@ -1,9 +1,10 @@
 /**
  * Clients that flood a node must be throttled without affecting others: the leader keeps its term,
- * and a well-behaved client is served. FLOOD=full uses the numbers in parentheses.
+ * a well-behaved client is served, and a holder keeps its lock. FLOOD=full uses the numbers in parentheses.
  */
 
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { createClient, unwrap } from "../../openapi/client/index.ts";
 import { HttpClient } from "../bench/http-client.ts";
 import { behave, connectOften, grantLeases, keepAlive, type Latencies, pipeline, putLarge } from "./flood.ts";
 import { TestCluster } from "./test-cluster.ts";
@@ -67,13 +68,16 @@ test("full batches from eighty clients at once", async () => {
   expect(result).toBeGreaterThan(0);
 });
 
-/** Floods the leader, and checks that a well-behaved client is served and the term is unchanged. */
+/** Floods the leader, and checks that a well-behaved client is served, a short lease survives and the term is unchanged. */
 async function underFlood<Result>(
   name: string,
   flood: (url: string) => Promise<Result>,
 ): Promise<{ readonly result: Result; readonly latencies: Latencies }> {
   const leader = await cluster.leader();
   const termBefore = await termOf(leader);
+  const holder = createClient({ endpoints: [leader.apiUrl] });
+  onTestFinished(() => holder.close());
+  const hold = unwrap(await holder.locks.acquire("held", { ttlMs: 2_000, waitMs: 5_000 }));
   const over = new AbortController();
   const behaving = behave(leader.apiUrl, over.signal);
   const startedMs = performance.now();
@@ -84,6 +88,8 @@ async function underFlood<Result>(
   process.stdout.write(`${name}: ${JSON.stringify({ result, tookMs, ...latencies })}\n`);
   expect(await termOf(leader)).toBe(termBefore);
   expect(latencies.failed).toBe(0);
+  expect(hold.signal.aborted).toBe(false);
+  expect(await hold.release()).toMatchObject({ ok: true });
   return { result, latencies };
 }
 
