@@ -29,7 +29,7 @@ const stateDirOf = (node: TestNode) => {
   return join(node.dataDir, String(state));
 };
 
-/** Flips bits in offset, because a running node has the file mapped and may be writing to it. */
+/** Flips bits in place, because a running node has the file mapped and may be writing to it. */
 function change(file: string, offsetsIn: (bytes: Buffer) => readonly number[]): void {
   const bytes = readFileSync(file);
   const offsets = offsetsIn(bytes);
@@ -49,7 +49,7 @@ function damageLog(node: TestNode): void {
 
 /** Corrupts every config row. */
 function damageTables(node: TestNode): void {
-  change(join(stateDirOf(node), "data.mdb"), (bytes) => offsetsOf(bytes, "createRevision"));
+  change(join(stateDirOf(node), "data.mdb"), (bytes) => offsetsOf(bytes, "x{300}"));
 }
 
 /** Corrupts the vote in the header of the newest log record. */
