@@ -27,12 +27,10 @@ export type BatchTotals = {
   wallMs: number;
   readonly failures: Failure[];
   readonly counts: Record<string, number>;
-  /** The counts of the seeds that ran twice, each counted once. */
-  readonly countsTwice: Record<string, number>;
 };
 
 export function emptyTotals(): BatchTotals {
-  return { seeds: 0, playedTwice: 0, virtualMs: 0, events: 0, wallMs: 0, failures: [], counts: {}, countsTwice: {} };
+  return { seeds: 0, playedTwice: 0, virtualMs: 0, events: 0, wallMs: 0, failures: [], counts: {} };
 }
 
 /** Runs seeds until a limit is reached. Calls `progress` after each. */
@@ -48,7 +46,6 @@ export async function runBatch(options: BatchOptions, progress: (totals: BatchTo
     addReport(totals, report);
     if (twice) {
       totals.playedTwice++;
-      addCounts(totals.countsTwice, report.counts);
     }
     totals.wallMs = performance.now() - startMs;
     progress(totals);
@@ -67,7 +64,6 @@ export function addTotals(totals: BatchTotals, more: BatchTotals): void {
   totals.wallMs = Math.max(totals.wallMs, more.wallMs);
   totals.failures.push(...more.failures);
   addCounts(totals.counts, more.counts);
-  addCounts(totals.countsTwice, more.countsTwice);
 }
 
 async function runSeed(seed: number, options: { readonly limits: PlanLimits; readonly twice: boolean }): Promise<RunReport> {

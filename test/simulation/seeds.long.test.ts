@@ -10,16 +10,15 @@ const batch = { workers: 2, from: 1, timeoutMs: timeout - 10_000, progress: () =
 test("120 seeds have no findings, and cover every fault and event on the list", { timeout }, async () => {
   const totals = await runWithWorkers({
     ...batch,
-    arguments: ["--seeds", "60", "--virtual-seconds", "30", "--twice-every", "3"],
+    arguments: ["--seeds", "60", "--virtual-seconds", "30", "--twice-every", "1"],
   });
   const failures = totals.failures.map(
     ({ seed, findings }) => `make simulate SEED=${seed} VIRTUAL_SECONDS=30: ${findings.map(findingText).join(" | ")}`,
   );
   expect(failures).toEqual([]);
-  expect([totals.seeds, totals.playedTwice]).toEqual([120, 40]);
+  // Every seed runs twice, so every kind of fault on the list is shown to be deterministic.
+  expect([totals.seeds, totals.playedTwice]).toEqual([120, 120]);
   expect(missedGoals(totals.counts)).toEqual([]);
-  // The seeds that run twice cover the list too, so every kind of fault is shown to be deterministic.
-  expect(missedGoals(totals.countsTwice)).toEqual([]);
 });
 
 test("16 seeds with history limits small enough to be reached have no findings", { timeout }, async () => {
