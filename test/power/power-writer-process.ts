@@ -39,7 +39,7 @@ try {
     const write = nextLogWrite();
     say("begins log", logStateAfter(log, write));
     await new Promise<void>((done) => storage.writeLog(write, done));
-    process.kill(process.pid, "SIGKILL");
+    throw new Error("the process outlived its unsynced write");
   }
   while (true) {
     await Promise.all([writeLog(randomInt(1, 30)), writeTables(randomInt(1, 10))]);
@@ -125,13 +125,18 @@ function end(error: unknown): never {
 
 /** Segments are still created durably. Only later writes to them are not synced. */
 function openWithoutSync(): void {
-  const { openSync } = fs;
-  const without = (path: string, flags: string | number, permissions?: number) =>
-    openSync(
-      path,
-      typeof flags === "number" && (flags & constants.O_CREAT) === 0 ? flags & ~constants.O_DSYNC : flags,
-      permissions,
-    );
-  Object.assign(fs, { openSync: without });
+  const { openSync, write } = fs;
+  const unsynced = new Set<number>();
+  const without = (path: string, flags: string | number, permissions?: number) => {
+    if (typeof flags !== "number" || flags & constants.O_CREAT || !(flags & constants.O_DSYNC))
+      return openSync(path, flags, permissions);
+    const fd = openSync(path, flags & ~constants.O_DSYNC, permissions);
+    unsynced.add(fd);
+    return fd;
+  };
+  // The storage must not see this write succeed, or it would move HIGH-WATER past a record that is not durable.
+  const writeAndExit = (fd, ...rest) =>
+    unsynced.has(fd) ? write(fd, ...rest.slice(0, -1), () => process.kill(process.pid, "SIGKILL")) : write(fd, ...rest);
+  Object.assign(fs, { openSync: without }, mode === "one-in-memory" ? { write: writeAndExit } : {});
   syncBuiltinESMExports();
 }
