@@ -19,6 +19,7 @@ export async function startConsole() {
   ]);
   const editor = [{ kind: "config", verbs: ["read", "write", "delete"], prefix: "" }] as const;
   const tokens = {
+    admin: api.admin,
     ann: await api.principal(editor, "ann"),
     bob: await api.principal(editor, "bob"),
     reader: await api.principal([{ kind: "config", verbs: ["read"], prefix: "" }], "reader"),
@@ -26,7 +27,15 @@ export async function startConsole() {
   const headers = { authorization: `Bearer ${api.admin}` };
   const url = (key: string) => `${api.on.url}/v1/config/-?key=${encodeURIComponent(key)}`;
   const opened: Watched[] = [];
+  const openWith = async (token: string, hash: string) => {
+    const watched = await openPage(browser, `${api.on.url}/ui#${hash}`);
+    opened.push(watched);
+    await watched.page.getByLabel("Token").fill(token);
+    await Promise.all([watched.page.waitForEvent("load"), watched.page.keyboard.press("Enter")]);
+    return watched.page;
+  };
   return {
+    api,
     async put(key: string, body: string, contentType = "application/json") {
       const send = () => fetch(url(key), { method: "PUT", headers: { ...headers, "content-type": contentType }, body });
       let response = await send();
@@ -42,13 +51,8 @@ export async function startConsole() {
       const response = await fetch(`${url(key)}&raw=true`, { headers });
       return response.status === 404 ? undefined : response.text();
     },
-    async open(principal: keyof typeof tokens, hash: string) {
-      const watched = await openPage(browser, `${api.on.url}/ui#${hash}`);
-      opened.push(watched);
-      await watched.page.getByLabel("Token").fill(tokens[principal]);
-      await Promise.all([watched.page.waitForEvent("load"), watched.page.keyboard.press("Enter")]);
-      return watched.page;
-    },
+    open: (principal: keyof typeof tokens, hash: string) => openWith(tokens[principal], hash),
+    openWith,
     /** Returns the pages' errors, CSP violations and requests to other hosts. */
     async closePages() {
       const closed = opened.splice(0);

@@ -1,50 +1,115 @@
+import { signal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
-import { useEffect, useId, useState } from "preact/hooks";
-import { client } from "../cluster.ts";
+import { useId } from "preact/hooks";
+import type { Self } from "../../../openapi/generated/types.ts";
+import {
+  allPermissions,
+  nameOfScope,
+  type Permissions,
+  type ResourceKind,
+  type Scope,
+  type Verb,
+} from "../../../src/machine/caller.ts";
+import { covers, mayUseLease } from "../../../src/machine/identity/authorize.ts";
+import { client, repeat } from "../cluster.ts";
 
-type Need = { readonly verb: "read" | "write" | "delete"; readonly name: string };
+/** One action on a key or lock (`name`), on a `prefix`, or on every resource of the kind. The default kind is `config`. */
+export type Need = { readonly kind?: ResourceKind; readonly verb: Verb; readonly name?: string; readonly prefix?: string };
 
-/** Names the first of `needs` that the caller lacks. The node still checks every request itself. */
+/** The caller's identity and grants. Undefined until the node has responded. */
+export const self = signal<Self | undefined>(undefined);
+
+/** Reads `self` again. Call it after a change to roles or principals. */
+export async function refreshSelf(): Promise<void> {
+  const found = await client.identity.whoami();
+  // An equal value would render every view again.
+  if (found.ok && JSON.stringify(found.value) !== JSON.stringify(self.peek())) self.value = found.value;
+}
+repeat(5_000, refreshSelf);
+
+/** Names the first of `needs` that the caller lacks, by the server's own rules. The node still checks every request itself. */
 export function useDenial(needs: readonly Need[]): string | undefined {
-  const [denial, setDenial] = useState<string>();
-  useEffect(() => {
-    let isWanted = true;
-    void Promise.all(needs.map((need) => client.identity.can({ kind: "config", ...need }))).then((answers) => {
-      const lacked = needs[answers.findIndex((answer) => answer.ok && !answer.value.allowed)];
-      if (isWanted) setDenial(lacked && `You need ${lacked.verb} permission on ${lacked.name}.`);
-    });
-    return () => {
-      isWanted = false;
-    };
-  }, [JSON.stringify(needs)]);
-  return denial;
+  const permissions = granted();
+  const lacked = needs.find(
+    ({ kind = "config", verb, name, prefix }) => !covers(permissions, { kind, verb, ...scopeOf(name, prefix) }),
+  );
+  return lacked && denialOf(lacked);
+}
+
+/** For a list or a form that works with any key under `prefix`: denies only if the caller may use none of them. */
+export function usePartialDenial(verb: Verb, prefix: string): string | undefined {
+  const permissions = granted();
+  const names = [prefix, ...permissions.grants.map(nameOfScope).filter((name) => name.startsWith(prefix))];
+  const isAllowed = names.some((exact) => covers(permissions, { kind: "config", verb, exact }));
+  return isAllowed ? undefined : `You need ${verb} permission under ${prefix}.`;
+}
+
+/** Says why the caller may not revoke a lease of `principal`. */
+export function useLeaseDenial(principal: string | null): string | undefined {
+  return mayUseLease(granted(), { principal }) ? undefined : denialOf({ kind: "lease", verb: "manage" });
+}
+
+function granted(): Permissions {
+  if (self.value === undefined) return allPermissions;
+  const { principal, grants } = self.value;
+  return { principal, grants: grants.map(({ kind, verbs, exact, prefix }) => ({ kind, verbs, ...scopeOf(exact, prefix) })) };
+}
+
+function scopeOf(exact: string | undefined, prefix = ""): Scope {
+  return exact === undefined ? { prefix } : { exact };
+}
+
+const resources: Readonly<Record<ResourceKind, string>> = {
+  config: "all keys",
+  lock: "all locks",
+  lease: "leases",
+  cluster: "the cluster",
+  identity: "identity",
+  audit: "the audit log",
+};
+
+function denialOf({ kind = "config", verb, name, prefix = "" }: Need): string {
+  const whole = prefix === "" ? resources[kind] : `${resources[kind]} under ${prefix}`;
+  return `You need ${verb} permission on ${name === undefined ? whole : kind === "lock" ? `the lock ${name}` : name}.`;
 }
 
 /** A button that a `denial` disables. The reason is visible text, because a tooltip needs a mouse. */
 export function Action(props: {
   readonly denial: string | undefined;
   readonly isPrimary?: boolean;
+  /** Looks like a link, for a table row. */
+  readonly isPlain?: boolean;
+  /** The accessible name, if the text does not say what the button acts on. */
+  readonly label?: string;
+  /** The id of a `Denial` that gives the reason once for several buttons. */
+  readonly reasonId?: string;
   readonly onClick: () => void;
   readonly children: ComponentChildren;
 }) {
-  const { denial, isPrimary, onClick, children } = props;
-  const id = useId();
+  const { denial, isPrimary, isPlain, label, reasonId, onClick, children } = props;
+  const ownId = useId();
   return (
     <>
       <button
         type="button"
-        class={isPrimary ? "primary" : ""}
+        class={isPrimary ? "primary" : isPlain ? "plain" : ""}
         disabled={denial !== undefined}
-        aria-describedby={denial && id}
+        aria-label={label}
+        aria-describedby={denial && (reasonId ?? ownId)}
+        title={denial}
         onClick={onClick}
       >
         {children}
       </button>
-      {denial !== undefined && (
-        <span class="soft denial" id={id}>
-          {denial}
-        </span>
-      )}
+      {reasonId === undefined && <Denial id={ownId} text={denial} />}
     </>
+  );
+}
+
+export function Denial({ id, text }: { readonly id: string; readonly text: string | undefined }) {
+  return text === undefined ? null : (
+    <span class="soft denial" id={id}>
+      {text}
+    </span>
   );
 }
