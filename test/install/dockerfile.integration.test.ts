@@ -28,12 +28,16 @@ async function buildContext(): Promise<string> {
   return context;
 }
 
-async function buildImage(volume: string) {
+/** `volume` and `bin` stand in for the image's directories outside WORKDIR, so that no step changes this machine. */
+async function buildImage(volume: string, bin: string) {
   const context = await buildContext();
   const stages = new Map<string, string>();
   const image = { directory: "", env: {} as Record<string, string>, command: [] as string[], healthCheck: [] as string[] };
   for (const line of linesOf("deploy/Dockerfile")) {
-    const local = line.replaceAll("/var/lib/keyhold", volume).replace("node:node", `${process.getuid?.()}:${process.getgid?.()}`);
+    const local = line
+      .replaceAll("/var/lib/keyhold", volume)
+      .replaceAll("/usr/local/bin", bin)
+      .replace("node:node", `${process.getuid?.()}:${process.getgid?.()}`);
     const [instruction = "", ...words] = local.split(/ +/);
     const rest = words.join(" ");
     if (instruction === "FROM") {
@@ -47,9 +51,12 @@ async function buildImage(volume: string) {
         cpSync(from, join(image.directory, target, statSync(from).isFile() ? basename(from) : ""), { recursive: true });
       }
     } else if (instruction === "RUN") {
+      const script = rest.replaceAll(" /keyhold/", ` ${image.directory}/`);
+      const paths = script.split(" ").filter((word) => word.startsWith("/"));
+      expect(paths.filter((path) => ![volume, bin, image.directory].some((own) => path.startsWith(own)))).toEqual([]);
       // A step that cleans npm's cache must not get the developer's.
       const cache = rest.includes("cache") ? { npm_config_cache: temporaryDirectory() } : {};
-      await run(image.directory, ["sh", "-c", rest], { ...image.env, ...cache });
+      await run(image.directory, ["sh", "-c", script], { ...image.env, ...cache });
     } else if (instruction === "ENV") Object.assign(image.env, Object.fromEntries(words.map((word) => word.split("="))));
     else if (instruction === "ENTRYPOINT" || instruction === "CMD") image.command.push(...JSON.parse(rest));
     else if (instruction === "HEALTHCHECK") image.healthCheck = JSON.parse(rest.slice(rest.indexOf("[")));
@@ -62,7 +69,9 @@ test("the image builds, passes its health check, serves requests and stops with 
   timeout: installTimeoutMs,
 }, async () => {
   const volume = join(temporaryDirectory(), "data");
-  const { directory, env: imageEnv, command, healthCheck } = await buildImage(volume);
+  const bin = temporaryDirectory();
+  const { directory, env: imageEnv, command, healthCheck } = await buildImage(volume, bin);
+  expect(await run(directory, [join(bin, "keyhold"), "--help"])).toContain("snapshot");
   const [apiPort, peerPort] = await freePorts(2);
   const env = { ...imageEnv, KEYHOLD_API_PORT: String(apiPort), KEYHOLD_PEER_PORT: String(peerPort) };
   await expect(run(directory, healthCheck, env)).rejects.toThrow();
