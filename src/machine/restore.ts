@@ -53,10 +53,11 @@ function raiseClusterVersion(tables: TableWriter, wallTimeMs: number): void {
 
 function* steps(draft: Draft, store: NewStore): Generator<void, void> {
   const { tables, meta } = draft;
-  // Waits end first, so that no lock is handed over.
+  // Delays start first, because a wait's own lease may hold other locks, and ends with the wait.
+  if (store.delaysLocks) for (const [name, lock] of rowsOf(tables, "locks")) yield delayLock(draft, name, lock);
+  // Waits end before leases, so that no lock is handed over.
   for (const [key, record] of rowsOf(tables, "waiters"))
     yield void endWait(draft, { name: key.slice(0, key.lastIndexOf("\u0001")), record, reason: "leaseEnded" });
-  if (store.delaysLocks) for (const [name, lock] of rowsOf(tables, "locks")) yield delayLock(draft, name, lock);
   for (const [key] of rowsOf(tables, "leases")) {
     // A lease with many holdings ends in several parts.
     for (let lease = tables.get("leases", key); lease !== undefined; lease = tables.get("leases", key))

@@ -89,6 +89,17 @@ test("a delayed lock is granted only after its holder's TTL and lock-delay, and 
   expectCounted(machine);
 });
 
+test("a lock that is held with the lease of a wait is delayed too", () => {
+  const machine = machineAt(6);
+  machine.do(make.acquire("awaited"));
+  const { leaseId } = machine.do(make.acquire("awaited", { ttlMs: 10_000, waitMs: 60_000 }));
+  machine.do(make.acquireWith(leaseId, "held"));
+  restore(machine, true);
+  expect(machine.advance(10_000).run(make.acquire("held"))).toMatchObject({ ok: false });
+  expect(machine.advance(1).do(make.acquire("held")).fence).toBeGreaterThan(start);
+  expectCounted(machine);
+});
+
 test("a rollout continues with the time that its step had left", () => {
   const machine = machineAt(6);
   machine.do({ ...make.put("flag", "1"), contentType: "application/json" });
