@@ -61,7 +61,7 @@ export async function removeBackup(location: Location, name: string): Promise<vo
   await location.remove(name);
 }
 
-/** Resolves a file's path or URL to that file, and a directory or prefix to its newest verified backup. */
+/** Resolves a file's path or URL to that file, and a directory or prefix to its newest verified backup, if that is clear. */
 export async function findSnapshot(url: string, s3: S3Settings): Promise<{ readonly location: Location; readonly name: string }> {
   const isS3 = url.startsWith("s3://");
   if (!isS3 && !statSync(url).isDirectory()) return { location: directoryLocation(dirname(url)), name: basename(url) };
@@ -72,9 +72,17 @@ export async function findSnapshot(url: string, s3: S3Settings): Promise<{ reado
     if (files.some((file) => file.name === name)) return { location, name };
   }
   const location = openLocation(url, s3);
-  const newest = (await listBackups(location)).find(({ isVerified }) => isVerified);
-  if (newest === undefined) throw new Error("it is not a file, and holds no verified backup");
-  return { location, name: newest.name };
+  const verified = (await listBackups(location)).filter(({ isVerified }) => isVerified);
+  const [highest] = verified;
+  if (highest === undefined) throw new Error("it is not a file, and holds no verified backup");
+  // Either may be the wrong one: a rehearsed restore has the highest revision, and an empty reinstallation the latest time.
+  const later = verified.find(({ storeId, createdAtMs }) => storeId !== highest.storeId && createdAtMs > highest.createdAtMs);
+  if (later !== undefined)
+    throw new Error(
+      `it holds backups of several stores. ${highest.name} has the highest revision, but ${later.name} was made later. ` +
+        "Name the file that you want, or remove the backups of the other store",
+    );
+  return { location, name: highest.name };
 }
 
 /**

@@ -28,6 +28,9 @@ type Call = { readonly name?: string; readonly query?: Readonly<Record<string, s
 export function s3Location(url: string, settings: S3Settings, filesPerPage = 1_000): Location {
   const { accessKeyId, secretAccessKey, sessionToken, region, signal } = settings;
   if (accessKeyId === "" || secretAccessKey === "") throw new Error(`${url} needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY`);
+  // Otherwise `Headers` throws an error that quotes the value.
+  for (const [name, text] of Object.entries({ AWS_ACCESS_KEY_ID: accessKeyId, AWS_SESSION_TOKEN: sessionToken }))
+    if (/[^ -~]/.test(text.trim())) throw new Error(`${name} must be one line of printable ASCII characters`);
   const [bucket = "", ...path] = url.slice("s3://".length).split("/").filter(Boolean);
   const endpoint = (settings.endpoint || `https://s3.${region}.amazonaws.com`).replace(/\/+$/, "");
   const session = sessionToken === "" ? {} : { sessionToken };

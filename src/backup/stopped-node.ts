@@ -44,7 +44,7 @@ export async function withStoppedNode<Value>(
     const [identity, state] = [readIdentity(directory), presentState(directory)];
     if (identity === undefined || state === undefined) throw unusable("is not a member's data directory");
     checkLayout(state);
-    const cipher = openDataKeys(directory, masterKeys);
+    const cipher = openDataKeys(directory, masterKeys, { rotates: false });
     const owner = { ...offlineStorage, directory, nodeId: identity.nodeId, cipher, clusterId: "" };
     const log = new SegmentedLog(logDirectory(state), {
       segmentBytes: owner.logSegmentBytes,

@@ -26,9 +26,10 @@ type Stored = { readonly keys: Buffer; readonly masterKeyId: string | null };
 
 /**
  * Returns the cipher of `directory`, which the caller must own, or undefined without `masterKeys`. A directory without a state
- * gets its first data key. Throws StorageError `wrongKey` if the keys do not match the directory.
+ * gets its first data key, and a new first master key is adopted, unless `rotates` is false.
+ * Throws StorageError `wrongKey` if the keys do not match the directory.
  */
-export function openDataKeys(directory: string, masterKeys: Keyring | undefined): DataKeys | undefined {
+export function openDataKeys(directory: string, masterKeys: Keyring | undefined, { rotates = true } = {}): DataKeys | undefined {
   const path = join(directory, fileName);
   const record = recordIn(path);
   if (masterKeys === undefined) {
@@ -40,7 +41,7 @@ export function openDataKeys(directory: string, masterKeys: Keyring | undefined)
     throw wrongKey(`${why}. Start it without KEYHOLD_ENCRYPTION_KEY_FILE, or ${replaceAdvice}`);
   }
   const found = record === undefined ? { keys: Buffer.alloc(0), masterKeyId: null } : decrypted(path, record, masterKeys);
-  const first = rotation(found, masterKeys);
+  const first = rotates ? rotation(found, masterKeys) : undefined;
   if (first !== undefined) writeChecksummed(path, first.body);
   let stored = first?.stored ?? found;
   let keyring = keyringIn(stored);

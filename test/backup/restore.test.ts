@@ -1,11 +1,13 @@
-import { createHash } from "node:crypto";
+import { createHash, randomBytes } from "node:crypto";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { findSnapshot, reserveFirstRevision } from "../../src/backup/catalog.ts";
 import { directoryLocation } from "../../src/backup/directory-location.ts";
 import { firstRevision } from "../../src/backup/first-revision.ts";
+import { recoverCluster } from "../../src/backup/recover-cluster.ts";
 import { restoreCluster } from "../../src/backup/restore.ts";
+import { s3Location } from "../../src/backup/s3-location.ts";
 import { checkSnapshot } from "../../src/backup/snapshot-reader.ts";
 import { withStoppedNode } from "../../src/backup/stopped-node.ts";
 import { verifyByRestoring } from "../../src/backup/verify.ts";
@@ -13,6 +15,7 @@ import { restoreState } from "../../src/machine/restore.ts";
 import { readMeta } from "../../src/machine/state/meta.ts";
 import { tableNames } from "../../src/machine/state/tables.ts";
 import { keyringOf } from "../../src/security/encryption/keyring.ts";
+import { readIdentity, writeIdentity } from "../../src/storage/identity-file.ts";
 import { make } from "../machine/machine-fixture.ts";
 import { memoryDirectory } from "../storage/temporary-directory.ts";
 import { newStore, noS3, snapshotOf } from "./saved-store.ts";
@@ -141,12 +144,55 @@ test("a location that cannot be written allows a restore, with a warning", async
   expect(warnings).toEqual([expect.stringContaining("cannot record this restore")]);
 });
 
+function addVerified(directory, ...names) {
+  for (const name of names) for (const file of [name, `${name}.verified`]) writeFileSync(join(directory, file), "");
+}
+
 test("a directory stands for its verified backup with the highest revision", async () => {
   const directory = memoryDirectory();
   await expect(findSnapshot(directory, noS3)).rejects.toThrow("no verified backup");
   const lost = "keyhold-20260101T000000000Z-lost-r900.snapshot";
-  const empty = "keyhold-20260102T000000000Z-empty-r1.snapshot";
-  for (const name of [lost, `${lost}.verified`, empty, `${empty}.verified`, "keyhold-20260101T010000000Z-lost-r950.snapshot"])
-    writeFileSync(join(directory, name), "");
+  addVerified(
+    directory,
+    lost,
+    "keyhold-20251231T000000000Z-earlier-r7.snapshot",
+    "keyhold-20260101T000500000Z-lost-r800.snapshot",
+  );
+  writeFileSync(join(directory, "keyhold-20260101T010000000Z-lost-r950.snapshot"), "");
   expect((await findSnapshot(directory, noS3)).name).toBe(lost);
+});
+
+test("a directory is refused if one store has the highest revision and another the latest backup", async () => {
+  const directory = memoryDirectory();
+  const rehearsal = `keyhold-20260101T000000000Z-rehearsal-r${revision}.snapshot`;
+  const production = "keyhold-20260601T000000000Z-production-r900.snapshot";
+  addVerified(directory, rehearsal, production);
+  await expect(findSnapshot(directory, noS3)).rejects.toThrow(`${rehearsal} has the highest revision, but ${production} was`);
+  expect((await findSnapshot(join(directory, production), noS3)).name).toBe(production);
+});
+
+test("reading a stopped node with a newer key does not rotate its keys", async () => {
+  const [old, next] = [randomBytes(32), randomBytes(32)];
+  const snapshot = await checked(Buffer.from(snapshotOf(newStore()).join("")), keyringOf([old]));
+  const plan = { directory: memoryDirectory(), clusterName: "c", members, revision, wallTimeMs: 9, delaysLocks: true };
+  const [directory] = (await restoreCluster(snapshot, plan)).directories;
+  for (const keys of [[next, old], [old]])
+    expect(await withStoppedNode(directory, keyringOf(keys), async ({ tables }) => readMeta(tables).revision)).toBe(revision);
+});
+
+test("S3 credentials that cannot go into a header are refused without being repeated", () => {
+  const settings = { ...noS3, accessKeyId: "id", secretAccessKey: "secret", sessionToken: "first\nsecond" };
+  expect(() => s3Location("s3://bucket", settings)).toThrow(/^AWS_SESSION_TOKEN must be one line of printable ASCII characters$/);
+});
+
+test("a cluster that was migrated from storage format 2 is recovered under the name that the operator gives", async () => {
+  const snapshot = await checked(Buffer.from(snapshotOf(newStore()).join("")));
+  const plan = { directory: memoryDirectory(), clusterName: "c", members, revision, wallTimeMs: 9, delaysLocks: true };
+  const [directory] = (await restoreCluster(snapshot, plan)).directories;
+  // The migration records no founders, so no name matches the cluster id.
+  const identity = readIdentity(directory);
+  writeIdentity(directory, { ...identity, standing: { ...identity.standing, first: {} } });
+  const recover = (isNameGiven) => recoverCluster(directory, { clusterName: "c", isNameGiven, delaysLocks: true });
+  await expect(recover(false)).rejects.toThrow("--cluster-name");
+  expect((await recover(true)).recovered.revision).toBeGreaterThan(revision);
 });
