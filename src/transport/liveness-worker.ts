@@ -39,8 +39,17 @@ parentPort.on("message", ({ kind, id, ...options }) => {
   else if (requests.has(id)) armed.add(requests.get(id));
 });
 
+// A node that is down is retried many times a second. Each context holds native memory, which this thread rarely collects.
+let cached;
+function contextOf({ cert, key, ca }) {
+  const text = JSON.stringify([cert, key, ca]);
+  if (cached?.text !== text)
+    cached = { text, context: require("node:tls").createSecureContext({ cert, key, ca, minVersion: "TLSv1.3" }) };
+  return cached.context;
+}
+
 function open(id, { url, tls, ...head }) {
-  const secure = tls && { ...tls, minVersion: "TLSv1.3", checkServerIdentity: () => undefined };
+  const secure = tls && { secureContext: contextOf(tls), checkServerIdentity: () => undefined };
   const request = require(tls ? "node:https" : "node:http").request(url, { ...head, ...secure, agent: false });
   let reason = "connection closed";
   requests.set(id, request);
