@@ -1,61 +1,38 @@
 /** The app shell: navigation, the selected view, and announcements of cluster changes. */
 
-import { effect, signal } from "@preact/signals";
+import { computed, effect, signal } from "@preact/signals";
 import { render } from "preact";
 import { followCluster, isReached, nodes } from "./cluster.ts";
+import { Loading } from "./design/labels.tsx";
 import { lazy } from "./design/lazy.tsx";
-import { healthOf, leaderOf } from "./health.ts";
+import { leaderOf } from "./health.ts";
+import { Navigation, shortcuts, titleOf } from "./navigation.tsx";
 import { Empty } from "./parts.tsx";
-import { goTo, linkTo, place, type ViewName, views } from "./place.ts";
-import { access, signOut, token } from "./session.ts";
+import { goTo, place, type ViewName, views } from "./place.ts";
+import { access } from "./session.ts";
 import { SignIn } from "./sign-in.tsx";
 
-const parts: { readonly [Name in ViewName]: { readonly title: string; readonly View: preact.ComponentType } } = {
-  config: { title: "Keys", View: lazy(async () => (await import("./keys/keys-view.tsx")).KeysView) },
-  compare: { title: "Compare", View: lazy(async () => (await import("./compare/compare-view.tsx")).CompareView) },
-  review: { title: "Review", View: lazy(async () => (await import("./review/review-view.tsx")).ReviewView) },
-  live: { title: "Live", View: lazy(async () => (await import("./live-view.tsx")).LiveView) },
-  locks: { title: "Locks", View: lazy(async () => (await import("./locks-view.tsx")).LocksView) },
-  leases: { title: "Leases", View: lazy(async () => (await import("./leases-view.tsx")).LeasesView) },
-  access: { title: "Access", View: lazy(async () => (await import("./access-view.tsx")).AccessView) },
-  cluster: { title: "Cluster", View: lazy(async () => (await import("./cluster-view.tsx")).ClusterView) },
+const parts: Readonly<Record<ViewName, preact.ComponentType>> = {
+  config: lazy(async () => (await import("./keys/keys-view.tsx")).KeysView),
+  compare: lazy(async () => (await import("./compare/compare-view.tsx")).CompareView),
+  review: lazy(async () => (await import("./review/review-view.tsx")).ReviewView),
+  activity: lazy(async () => (await import("./live-view.tsx")).LiveView),
+  locks: lazy(async () => (await import("./locks-view.tsx")).LocksView),
+  leases: lazy(async () => (await import("./leases-view.tsx")).LeasesView),
+  cluster: lazy(async () => (await import("./cluster-view.tsx")).ClusterView),
+  admin: lazy(async () => (await import("./access-view.tsx")).AccessView),
 };
 
 /** The latest cluster change as text, for screen readers. */
 const news = signal("");
 
 function Page() {
-  const { view } = place.value;
-  const { tone, headline } = healthOf(nodes.value);
   return (
     <>
       <button type="button" class="skip" onClick={() => document.getElementById("main")?.focus()}>
         Skip to content
       </button>
-      <header class="top">
-        <span class="brand">
-          <img src="ui/icon.svg" alt="" width={20} height={20} /> Keyhold
-        </span>
-        <nav aria-label="Views">
-          {views.map((name, index) => (
-            <a href={linkTo(name)} aria-current={name === view ? "page" : undefined} title={`Shortcut: ${index + 1}`} key={name}>
-              {parts[name].title}
-            </a>
-          ))}
-          <a href="docs">API</a>
-          <a href="sdk">SDK</a>
-          {token !== null && (
-            <button type="button" class="plain" onClick={signOut}>
-              Sign out
-            </button>
-          )}
-        </nav>
-        {nodes.value.length > 0 && (
-          <a class={`state ${isReached.value ? tone : "bad"}`} href={linkTo("cluster")}>
-            {isReached.value ? headline : "This node is unreachable"}
-          </a>
-        )}
-      </header>
+      <Navigation />
       <p class="hidden" aria-live="polite" data-testid="news">
         {news}
       </p>
@@ -67,14 +44,17 @@ function Page() {
   );
 }
 
+/** Reading `nodes` itself would render the whole view again after every poll. */
+const hasNodes = computed(() => nodes.value.length > 0);
+
 /** The selected view, or the reason that it is unavailable. */
 function Content() {
   const { view } = place.value;
-  const { View } = parts[view];
+  const View = parts[view];
   if (access.value === "asked") return <SignIn />;
   if (access.value === "hidden" && view === "cluster")
     return <Empty>You do not have permission to see the cluster status. Choose another view.</Empty>;
-  if (access.value === "open" && nodes.value.length === 0) return <p class="soft note">Loading ...</p>;
+  if (access.value === "open" && !hasNodes.value) return <Loading />;
   return <View key={view} />;
 }
 
@@ -93,7 +73,7 @@ function Unreached() {
   );
 }
 
-/** Keyboard shortcuts, disabled while typing: `1` to `8` select a view, and `/` focuses search. */
+/** Keyboard shortcuts, disabled while typing: the digits select a view, and `/` focuses search. */
 function handleShortcut(event: KeyboardEvent): void {
   const { key } = event;
   // The code editor is in a shadow root, which hides it from `event.target`.
@@ -104,7 +84,7 @@ function handleShortcut(event: KeyboardEvent): void {
     document.querySelector("dialog[open]")
   )
     return;
-  const view = views[Number(key) - 1];
+  const view = views[shortcuts.indexOf(key)];
   if (view !== undefined) goTo(view);
   const search = key === "/" ? document.getElementById("search") : null;
   if (search === null) return;
@@ -131,5 +111,9 @@ if (root !== null) {
   render(<Page />, root);
 }
 addEventListener("keydown", handleShortcut);
+effect(() => {
+  const { view, what } = place.value;
+  document.title = [what, titleOf(view), "Keyhold"].filter(Boolean).join(" · ");
+});
 announceChanges();
 followCluster();

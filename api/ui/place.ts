@@ -1,9 +1,15 @@
 /** Hash routing, so that every view has a link and the browser's back button works. */
 import { computed, signal } from "@preact/signals";
 
-/** The views, in the order of their tabs. */
-export const views = ["config", "compare", "review", "live", "locks", "leases", "access", "cluster"] as const;
+/** The views, in the order of the navigation. */
+export const views = ["config", "compare", "review", "activity", "locks", "leases", "cluster", "admin"] as const;
 export type ViewName = (typeof views)[number];
+
+/** Names from earlier releases, which bookmarks still use. */
+const aliases = new Map<string, ViewName>([
+  ["live", "activity"],
+  ["access", "admin"],
+]);
 
 const hash = signal(location.hash);
 addEventListener("hashchange", () => {
@@ -16,7 +22,8 @@ type Parameters = Readonly<Record<string, string>>;
 /** The current view, its selected item and its parameters: `#view/item?name=value`. */
 export const place = computed((): Place => {
   const [, name = "", what = "", query = ""] = /^#([a-z]*)\/?([^?]*)\??(.*)$/.exec(hash.value) ?? [];
-  return { view: views.find((view) => view === name) ?? "cluster", what: decoded(what), parameters: new URLSearchParams(query) };
+  const view = views.find((known) => known === name) ?? aliases.get(name) ?? "cluster";
+  return { view, what: decoded(what), parameters: new URLSearchParams(query) };
 });
 
 /** The URL of a view. */
@@ -35,6 +42,8 @@ export function setParameter(name: string, value: string): void {
   if ((parameters.get(name) ?? "") === value) return;
   const others = Object.fromEntries([...parameters].filter(([other]) => other !== name));
   location.replace(linkTo(view, what, value === "" ? others : { ...others, [name]: value }));
+  // `hashchange` fires later, and a second call must build on this one.
+  hash.value = location.hash;
 }
 
 function decoded(text: string): string {

@@ -297,7 +297,7 @@ async function issueAndRevokeToken(page: Page, api: GuardedApi): Promise<void> {
     for (const [label, text] of Object.entries(fields)) await form.getByLabel(label).fill(text);
     await form.getByRole("button").click();
   };
-  await page.getByRole("link", { name: "Access" }).click();
+  await page.getByRole("link", { name: "Administration" }).click();
   await submit("Roles", { Name: "billing", Grants: "reed:config" });
   await page.getByRole("alert").getByText("reed:config").waitFor();
   await submit("Roles", { Grants: "read:config:billing/* acquire:lock" });

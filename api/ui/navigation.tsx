@@ -1,0 +1,123 @@
+import { useEffect, useRef, useState } from "preact/hooks";
+import { isReached, nodes } from "./cluster.ts";
+import { healthOf } from "./health.ts";
+import { linkTo, place, type ViewName, views } from "./place.ts";
+import { signOut, token } from "./session.ts";
+
+const groups = ["Config", "Coordination", "Operations"] as const;
+
+/** `icon` is an SVG path on a grid of 16 by 16. */
+const labels = {
+  config: { group: "Config", title: "Keys", icon: "M8 10.5a3 3 0 1 1-6 0 3 3 0 0 1 6 0M7.2 8.3 13 2.5M11 4.5l2.5 2.5" },
+  compare: { group: "Config", title: "Compare", icon: "M2 5h11l-2.5-2.5M14 11H3l2.5 2.5" },
+  review: { group: "Config", title: "Review", icon: "M2.5 2.5h11v11h-11zM5.5 8l2 2 3-4" },
+  rollouts: { group: "Config", title: "Rollouts", icon: "M2 13.5h4v-4h4v-4h4v-3" },
+  activity: { group: "Config", title: "Activity", icon: "M14 8A6 6 0 1 1 2 8a6 6 0 0 1 12 0M8 4.5V8l2.5 1.5" },
+  locks: { group: "Coordination", title: "Locks", icon: "M3 7h10v7H3zM5 7V5a3 3 0 0 1 6 0v2" },
+  elections: { group: "Coordination", title: "Elections", icon: "M3.5 14V2.5H13l-2 3 2 3H3.5" },
+  leases: { group: "Coordination", title: "Leases", icon: "M4 2h8v2.5l-8 7V14h8v-2.5l-8-7z" },
+  cluster: { group: "Operations", title: "Cluster", icon: "M2 2.5h12v4H2zM2 9.5h12v4H2zM4.5 4.5H5M4.5 11.5H5" },
+  admin: { group: "Operations", title: "Administration", icon: "M8 2l5 2v4c0 3-2 5-5 6-3-1-5-3-5-6V4z" },
+} as const;
+
+/** The key that selects each of `views`. */
+export const shortcuts: readonly string[] = [..."1234567890"];
+
+export function titleOf(view: ViewName): string {
+  return labels[view].title;
+}
+
+/** A sidebar, which becomes a top bar with a menu on a narrow screen. */
+export function Navigation() {
+  const [isOpen, setOpen] = useState(false);
+  const toggle = useRef<HTMLButtonElement>(null);
+  const current = place.value;
+  useEffect(() => setOpen(false), [current]);
+  useEffect(() => {
+    if (!isOpen) return;
+    const closeOnEscape = ({ key }: KeyboardEvent) => {
+      if (key !== "Escape") return;
+      setOpen(false);
+      toggle.current?.focus();
+    };
+    addEventListener("keydown", closeOnEscape);
+    return () => removeEventListener("keydown", closeOnEscape);
+  }, [isOpen]);
+  const follow = () => {
+    // The focused link is about to be hidden.
+    if (isOpen) document.getElementById("main")?.focus();
+    setOpen(false);
+  };
+  return (
+    <header class="sidebar">
+      <span class="brand">
+        <img src="ui/icon.svg" alt="" width={22} height={22} /> Keyhold
+      </span>
+      <ClusterState />
+      <button
+        type="button"
+        class="menu"
+        aria-expanded={isOpen}
+        aria-controls="views"
+        ref={toggle}
+        onClick={() => setOpen(!isOpen)}
+      >
+        Menu
+      </button>
+      <nav id="views" aria-label="Views">
+        {groups.map((group) => (
+          <div key={group}>
+            <p id={`group-${group}`}>{group}</p>
+            <ul aria-labelledby={`group-${group}`}>
+              {views
+                .filter((view) => labels[view].group === group)
+                .map((view) => (
+                  <ViewLink view={view} isCurrent={view === current.view} onClick={follow} key={view} />
+                ))}
+            </ul>
+          </div>
+        ))}
+        <div class="extras">
+          <a href="docs">API</a>
+          <a href="sdk">SDK</a>
+          {token !== null && (
+            <button type="button" class="plain" onClick={signOut}>
+              Sign out
+            </button>
+          )}
+        </div>
+      </nav>
+    </header>
+  );
+}
+
+function ViewLink(props: { readonly view: ViewName; readonly isCurrent: boolean; readonly onClick: () => void }) {
+  const { view, isCurrent, onClick } = props;
+  const shortcut = shortcuts[views.indexOf(view)];
+  return (
+    <li>
+      <a
+        href={linkTo(view)}
+        aria-current={isCurrent ? "page" : undefined}
+        aria-keyshortcuts={shortcut}
+        title={`Shortcut: ${shortcut}`}
+        onClick={onClick}
+      >
+        <svg viewBox="0 0 16 16" aria-hidden="true">
+          <path d={labels[view].icon} />
+        </svg>
+        {titleOf(view)}
+      </a>
+    </li>
+  );
+}
+
+function ClusterState() {
+  if (nodes.value.length === 0) return null;
+  const { tone, headline } = healthOf(nodes.value);
+  return (
+    <a class={`state ${isReached.value ? tone : "bad"}`} href={linkTo("cluster")}>
+      {isReached.value ? headline : "This node is unreachable"}
+    </a>
+  );
+}
