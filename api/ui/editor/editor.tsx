@@ -3,7 +3,7 @@
  * common base, and writes nothing until the user chooses.
  */
 
-import { useEffect, useMemo, useState } from "preact/hooks";
+import { useMemo, useState } from "preact/hooks";
 import { jsonAsWritten } from "../../../src/base/exact-json.ts";
 import { merged, threeWay } from "../../../src/editing/three-way.ts";
 import { type Change, draft, type Outcome, proposeInstead } from "../changes/changes.ts";
@@ -12,6 +12,7 @@ import { isJson } from "../json-text.ts";
 import { readStored, type Stored } from "../keys/stored.ts";
 import { Problem } from "../parts.tsx";
 import { bodyOf, converted, type Input, inputOf, type Notation } from "./input.ts";
+import { useViolation } from "./use-violation.ts";
 import { ValueField } from "./value-field.tsx";
 
 const notations: Readonly<Record<Notation, string>> = {
@@ -144,26 +145,6 @@ export function Editor(props: {
       </div>
     </form>
   );
-}
-
-/** Has the node validate `body` once typing pauses. A validator in the page would need `eval`, and could disagree. */
-function useViolation(name: string, body: string | undefined, contentType: string): string | undefined {
-  const [violation, setViolation] = useState<string>();
-  useEffect(() => {
-    if (name === "" || body === undefined) return setViolation(undefined);
-    const ended = new AbortController();
-    const { signal } = ended;
-    const timer = setTimeout(async () => {
-      const checked = await client.config.check(name, new TextEncoder().encode(body), { contentType, signal });
-      if (!signal.aborted)
-        setViolation(!checked.ok && checked.error.code === "schema_violation" ? checked.error.detail : undefined);
-    }, 300);
-    return () => {
-      clearTimeout(timer);
-      ended.abort();
-    };
-  }, [name, body, contentType]);
-  return violation;
 }
 
 function ConflictView(props: {
