@@ -30,7 +30,7 @@ const memberMsMax = 1_500;
 export async function viewOf(client: KeyholdClient): Promise<Result<ClusterView, StatusError>> {
   const first = await client.cluster.status();
   if (!first.ok) return first;
-  const statuses = new Map<string, ClusterStatus>();
+  const statuses: ClusterStatus[] = [];
   const waiting = new Map<string, string | undefined>();
   await Promise.all(
     first.value.members.map(async ({ id, apiUrl, kind, version }) => {
@@ -40,30 +40,36 @@ export async function viewOf(client: KeyholdClient): Promise<Result<ClusterView,
       if (!status.ok) waiting.set(id, waitingCause(status.error));
       // Another node may have taken the address of a dead one.
       if (status.ok && status.value.nodeId === id && status.value.clusterId === first.value.clusterId)
-        statuses.set(id, status.value);
+        statuses.push(status.value);
     }),
   );
-  const leaders = [...statuses.values()].filter(({ role }) => role === "leader").toSorted((a, b) => b.term - a.term);
-  const reported = leaders[0] ?? first.value;
-  const members = reported.members.map((member) => ({
-    ...member,
-    own: statuses.get(member.id),
-    waiting: waiting.get(member.id),
-  }));
-  const voters = members.filter(({ kind }) => kind !== "learner");
-  const leader = members.find(({ id }) => id === leaders[0]?.nodeId);
+  const view = viewFrom(first.value, statuses, waiting);
+  const leader = view.members.find(({ id }) => id === view.leaderId);
   // The node may wait a second for its destination.
   const backups = leader && (await client.cluster.backups({ endpoint: leader.apiUrl, timeoutMs: 2 * memberMsMax }));
+  return { ok: true, value: { ...view, backups: backups?.ok === true ? backups.value : undefined } };
+}
+
+/** Combines the statuses of the members that responded. `fallback` lists the members if none of them is the leader. */
+export function viewFrom(
+  fallback: ClusterStatus,
+  statuses: readonly ClusterStatus[],
+  waiting?: ReadonlyMap<string, string | undefined>,
+): ClusterView {
+  const [leader] = statuses.filter(({ role }) => role === "leader").toSorted((a, b) => b.term - a.term);
+  const reported = leader ?? fallback;
+  const members = reported.members.map((member) => ({
+    ...member,
+    own: statuses.find(({ nodeId }) => nodeId === member.id),
+    waiting: waiting?.get(member.id),
+  }));
+  const voters = members.filter(({ kind }) => kind !== "learner");
   return {
-    ok: true,
-    value: {
-      reported,
-      members,
-      backups: backups?.ok === true ? backups.value : undefined,
-      leaderId: leaders[0]?.nodeId ?? null,
-      voters: voters.length,
-      votersUp: voters.filter(({ own }) => own !== undefined).length,
-    },
+    reported,
+    members,
+    leaderId: leader?.nodeId ?? null,
+    voters: voters.length,
+    votersUp: voters.filter(({ own }) => own !== undefined).length,
   };
 }
 
