@@ -47,6 +47,10 @@ export async function startNodes({ nodes, basePort, agoMs, signal }: NodesOption
     KEYHOLD_AUTH: "required",
     KEYHOLD_INITIAL_CLUSTER: plans.map(({ id, peerPort, apiPort }) => `${id}=${url(peerPort)}|${url(apiPort)}`).join(","),
     KEYHOLD_PEER_SECRET: randomBytes(32).toString("hex"),
+    KEYHOLD_BACKUP_TO: join(directory, "backups"),
+    // Short, so that a backup of the present soon follows the first one, which is a day old.
+    KEYHOLD_BACKUP_INTERVAL_MS: "15000",
+    KEYHOLD_BACKUP_KEEP: "12",
     KEYHOLD_LOG_FORMAT: "text",
     KEYHOLD_LOG_LEVEL: "error",
   };
