@@ -20,7 +20,7 @@ const parts: Readonly<Record<ViewName, preact.ComponentType>> = {
   locks: lazy(async () => (await import("./locks-view.tsx")).LocksView),
   leases: lazy(async () => (await import("./leases-view.tsx")).LeasesView),
   cluster: lazy(async () => (await import("./cluster-view.tsx")).ClusterView),
-  admin: lazy(async () => (await import("./access-view.tsx")).AccessView),
+  admin: lazy(async () => (await import("./admin/admin-view.tsx")).AdminView),
 };
 
 /** The latest cluster change as text, for screen readers. */

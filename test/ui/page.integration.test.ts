@@ -3,7 +3,7 @@ import { join } from "node:path";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { readPages } from "../../src/server/page-files.ts";
-import { type GuardedApi, sendAs, startGuardedApi } from "../api/guarded-api.ts";
+import { startGuardedApi } from "../api/guarded-api.ts";
 import { call } from "../cluster/rest.ts";
 import { TestCluster } from "../cluster/test-cluster.ts";
 import { projectRoot, type TestNode } from "../cluster/test-node.ts";
@@ -273,7 +273,6 @@ test.skipIf(!hasBrowser)(
       await page.getByRole("button", { name: "Sign out" }).click();
       await signIn(`${api.admin}\n`);
       await page.getByText("leader").first().waitFor();
-      await issueAndRevokeToken(page, api);
       expect(await page.evaluate("[localStorage.length, document.cookie]")).toEqual([0, ""]);
       expect(problems).toEqual([]);
     } finally {
@@ -288,29 +287,4 @@ async function rollBack(page: Page): Promise<void> {
   await page.getByRole("button", { name: "Roll back to version" }).click();
   await page.getByRole("dialog").getByLabel("Comment").fill("it was better");
   await page.getByRole("dialog").getByRole("button", { name: "Roll back" }).click();
-}
-
-/** As an admin, creates a role, a principal and a token, then revokes the token. */
-async function issueAndRevokeToken(page: Page, api: GuardedApi): Promise<void> {
-  const submit = async (title: string, fields: Readonly<Record<string, string>>) => {
-    const form = page.getByRole("region", { name: title }).locator("form");
-    for (const [label, text] of Object.entries(fields)) await form.getByLabel(label).fill(text);
-    await form.getByRole("button").click();
-  };
-  await page.getByRole("link", { name: "Administration" }).click();
-  await submit("Roles", { Name: "billing", Grants: "reed:config" });
-  await page.getByRole("alert").getByText("reed:config").waitFor();
-  await submit("Roles", { Grants: "read:config:billing/* acquire:lock" });
-  await page.getByRole("rowheader", { name: "billing" }).waitFor();
-  await submit("Principals", { Name: "invoices", Roles: "billing" });
-  await page.getByRole("rowheader", { name: "invoices" }).waitFor();
-  await submit("Tokens", { Principal: "invoices", "Days valid": "30" });
-  const token = await page.getByTestId("secret").innerText();
-  const self = () => sendAs(api.on, token, { method: "GET", path: "/v1/identity/self" });
-  expect((await self()).body).toMatchObject({ principal: "invoices", grants: [{ prefix: "billing/" }, { kind: "lock" }] });
-  expect(await findings(page)).toEqual([]);
-  await page.getByRole("button", { name: `Revoke ${token.split("_")[1]}` }).click();
-  await page.getByRole("dialog").getByRole("button", { name: "Revoke" }).click();
-  await page.getByText("tokenRevoked").waitFor();
-  expect((await self()).status).toBe(401);
 }

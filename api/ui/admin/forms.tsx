@@ -1,0 +1,179 @@
+import type { ComponentChildren, JSX } from "preact";
+import { useId, useState } from "preact/hooks";
+import { err } from "../../../src/base/result.ts";
+import { refreshSelf } from "../design/permitted.tsx";
+import { Confirm, Problem } from "../parts.tsx";
+import { failedWrite } from "../words.ts";
+import { type Outcome, reload } from "./loading.ts";
+
+/** Closes a dialog. After a successful action it receives a sentence that reports it. */
+export type OnClose = (notice?: string) => void;
+
+/** Holds a page's open dialog, and the result of the last one. */
+export function useDialog() {
+  const [state, setState] = useState<{ readonly dialog?: ComponentChildren; readonly notice?: string | undefined }>({});
+  const close: OnClose = (notice) => setState({ notice });
+  return { dialog: state.dialog, notice: state.notice, close, open: (dialog: ComponentChildren) => setState({ dialog }) };
+}
+
+/** Runs an action after confirmation. If it fails, the dialog stays open with the error and the user's input. */
+export function ActionDialog(props: {
+  readonly title: string;
+  readonly action: string;
+  readonly isDestructive?: boolean;
+  /** A name that the user must type to continue. */
+  readonly name?: string;
+  readonly run: () => Promise<Outcome>;
+  /** Reports the success. */
+  readonly notice: string;
+  readonly onClose: OnClose;
+  readonly children: ComponentChildren;
+}) {
+  const { title, action, isDestructive, name, run, notice, onClose, children } = props;
+  const [problem, setProblem] = useState<string>();
+  const [progress] = useState({ isRunning: false, isCancelled: false });
+  const [isRunning, setRunning] = useState(false);
+  const confirm = async () => {
+    if (progress.isRunning) return;
+    progress.isRunning = true;
+    setRunning(true);
+    setProblem(undefined);
+    const outcome = await run();
+    progress.isRunning = false;
+    setRunning(false);
+    reload();
+    void refreshSelf();
+    // Another dialog may be open by now.
+    if (progress.isCancelled) return;
+    if (!outcome.ok) return setProblem(outcome.error.code === "form" ? outcome.error.detail : failedWrite(outcome.error));
+    onClose(notice);
+    // The button that opened the dialog is about to be removed with its row.
+    if (isDestructive) setTimeout(() => document.getElementById("main")?.focus({ preventScroll: true }));
+  };
+  return (
+    <Confirm
+      title={title}
+      action={action}
+      tone={isDestructive ? "danger" : "primary"}
+      {...(name === undefined ? {} : { name })}
+      onConfirm={() => void confirm()}
+      onCancel={() => {
+        progress.isCancelled = true;
+        onClose();
+      }}
+    >
+      <div class="admin-form">{children}</div>
+      <p class="soft" role="status">
+        {isRunning && "Waiting for the cluster ..."}
+      </p>
+      <Problem text={problem} />
+    </Confirm>
+  );
+}
+
+/** A failure that the form itself reports, in a complete sentence. */
+export function formError(detail: string): Outcome<never> {
+  return err({ code: "form", detail });
+}
+
+type InputAttributes = Pick<JSX.InputHTMLAttributes, "placeholder" | "required" | "maxLength" | "max">;
+
+export function TextField(
+  props: InputAttributes & {
+    readonly label: string;
+    readonly hint?: string;
+    /** Accepts only whole numbers from 0. */
+    readonly isCount?: boolean;
+    readonly value: string;
+    readonly onInput: (value: string) => void;
+    /** Controls beside the field. */
+    readonly children?: ComponentChildren;
+  },
+) {
+  const { label, hint, isCount, onInput, children, ...attributes } = props;
+  const id = useId();
+  return (
+    <div class="field">
+      <label for={id}>{label}</label>
+      <div class="inputs">
+        <input
+          {...attributes}
+          {...(isCount ? { type: "number", min: 0 } : {})}
+          id={id}
+          aria-describedby={hint && `${id}-hint`}
+          autocomplete="off"
+          spellcheck={false}
+          onInput={(event) => onInput(event.currentTarget.value)}
+        />
+        {children}
+      </div>
+      {hint !== undefined && <small id={`${id}-hint`}>{hint}</small>}
+    </div>
+  );
+}
+
+export function Select<Value extends string>(props: {
+  readonly label: string;
+  readonly isLabelHidden?: boolean;
+  /** Pairs of a value and its text. */
+  readonly options: readonly (readonly [Value, string])[];
+  readonly required?: boolean;
+  readonly value: Value;
+  readonly onChange: (value: Value) => void;
+}) {
+  const { label, isLabelHidden, options, required, value, onChange } = props;
+  const id = useId();
+  return (
+    <div class="field">
+      <label for={id} class={isLabelHidden ? "hidden" : ""}>
+        {label}
+      </label>
+      <select id={id} value={value} required={required} onChange={(event) => onChange(event.currentTarget.value as Value)}>
+        {options.map(([option, text]) => (
+          <option value={option} key={option}>
+            {text}
+          </option>
+        ))}
+      </select>
+    </div>
+  );
+}
+
+export function Checkbox(props: {
+  readonly label: string;
+  readonly hint?: string;
+  readonly isChecked: boolean;
+  readonly onChange: (isChecked: boolean) => void;
+}) {
+  const { label, hint, isChecked, onChange } = props;
+  const id = useId();
+  return (
+    <div class="checkbox">
+      <label>
+        <input
+          type="checkbox"
+          checked={isChecked}
+          aria-describedby={hint && id}
+          onChange={(event) => onChange(event.currentTarget.checked)}
+        />
+        {label}
+      </label>
+      {hint !== undefined && <small id={id}>{hint}</small>}
+    </div>
+  );
+}
+
+/** Adds `item` to the list or removes it. */
+export function toggled<Item>(items: readonly Item[], item: Item, isIncluded: boolean): readonly Item[] {
+  return isIncluded ? [...items, item] : items.filter((other) => other !== item);
+}
+
+export const nameHint = "Up to 128 letters, digits and . _ : @ + -, starting with a letter or digit.";
+
+/** Checks the name of a new role or principal. The API would replace an existing one without a warning. */
+export function checkNewName(name: string, taken: readonly { readonly name: string }[]): Outcome<never> | undefined {
+  if (!/^[A-Za-z0-9][\w.:@+-]{0,127}$/.test(name)) return formError(`"${name}" is not a valid name. ${nameHint}`);
+  return taken.some((other) => other.name === name)
+    ? formError(`${name} already exists. Edit it, or choose another name.`)
+    : undefined;
+}

@@ -1,0 +1,279 @@
+import { useState } from "preact/hooks";
+import { type ClusterView, failuresLeft, type MemberView } from "../../../src/doctor/view.ts";
+import { client } from "../cluster.ts";
+import { Badge, Loading } from "../design/labels.tsx";
+import { useDenial } from "../design/permitted.tsx";
+import { counted } from "../words.ts";
+import { ActionDialog, type OnClose, Select, TextField, useDialog } from "./forms.tsx";
+import { clusterView } from "./loading.ts";
+import { Detail, Page, PageAction, RowAction, Table } from "./page.tsx";
+
+const { cluster } = client;
+/** A change of the voters waits for joint consensus, which can outlast the console's usual timeout. */
+const options = { timeoutMs: 30_000 };
+
+type DialogProps = { readonly member: MemberView; readonly view: ClusterView; readonly onClose: OnClose };
+
+export function Members() {
+  const { dialog, notice, open, close } = useDialog();
+  const readDenial = useDenial([{ kind: "cluster", verb: "read" }]);
+  const denial = useDenial([{ kind: "cluster", verb: "manage" }]);
+  const view = clusterView();
+  return (
+    <Page
+      title="Members"
+      summary="A new node joins as a learner. Promote it to a voter once it has caught up."
+      readDenial={readDenial}
+      denial={denial}
+      notice={notice}
+      actions={
+        <PageAction denial={denial} onClick={() => open(<AddLearner onClose={close} />)}>
+          Add learner
+        </PageAction>
+      }
+    >
+      {view === undefined ? (
+        <Loading />
+      ) : (
+        <Table
+          items={view.members}
+          keyOf={({ id }) => id}
+          columns={{
+            Member: ({ id, own }) => (
+              <>
+                {id}
+                {own?.version !== undefined && <Detail>{own.version}</Detail>}
+              </>
+            ),
+            Status: (member) => <Status member={member} isLeader={member.id === view.leaderId} />,
+            URLs: ({ apiUrl, peerUrl }) => (
+              <>
+                <Detail>
+                  API <code>{apiUrl}</code>
+                </Detail>
+                <Detail>
+                  Peer <code>{peerUrl}</code>
+                </Detail>
+              </>
+            ),
+          }}
+          actions={(member) =>
+            actionsOf(member, view).map(([text, Dialog]) => (
+              <RowAction
+                name={member.id}
+                denial={denial}
+                onClick={() => open(<Dialog member={member} view={view} onClose={close} />)}
+                key={text}
+              >
+                {text}
+              </RowAction>
+            ))
+          }
+          empty="The cluster has no members."
+        />
+      )}
+      {dialog}
+    </Page>
+  );
+}
+
+/** The actions that make sense for this member. */
+function actionsOf({ id, kind }: MemberView, { leaderId, members, voters }: ClusterView) {
+  const all = [
+    ["Promote", Promote, kind === "learner"],
+    ["Make leader", Transfer, kind === "voter" && id !== leaderId],
+    ["Replace", Replace, kind === "voter" && members.some((other) => other.kind === "learner")],
+    ["Edit", EditUrls, true],
+    ["Remove", Remove, kind === "learner" || voters > 1],
+  ] as const;
+  return all.filter(([, , applies]) => applies);
+}
+
+function Status({ member, isLeader }: { readonly member: MemberView; readonly isLeader: boolean }) {
+  const { kind, own, version, lagEntries } = member;
+  return (
+    <>
+      {isLeader ? <Badge tone="good">leader</Badge> : <Badge>{kind}</Badge>}
+      {own === undefined && <Badge tone="bad">{kind === "learner" && version === null ? "not joined" : "unreachable"}</Badge>}
+      {own?.quarantined && <Badge tone="warn">recovering</Badge>}
+      {!isLeader && lagEntries !== null && (
+        <Detail>{lagEntries === 0 ? "Caught up" : `Lag: ${lagEntries} ${lagEntries === 1 ? "entry" : "entries"}`}</Detail>
+      )}
+    </>
+  );
+}
+
+type Urls = { readonly peerUrl: string; readonly apiUrl: string };
+
+function UrlFields({ urls, onChange }: { readonly urls: Urls; readonly onChange: (urls: Urls) => void }) {
+  return (
+    <>
+      <TextField
+        label="Peer URL"
+        placeholder="http://10.0.0.4:7101"
+        hint="Where the other nodes reach it."
+        required
+        value={urls.peerUrl}
+        onInput={(text) => onChange({ ...urls, peerUrl: text.trim() })}
+      />
+      <TextField
+        label="API URL"
+        placeholder="http://10.0.0.4:7001"
+        hint="Where clients reach it."
+        required
+        value={urls.apiUrl}
+        onInput={(text) => onChange({ ...urls, apiUrl: text.trim() })}
+      />
+    </>
+  );
+}
+
+function AddLearner({ onClose }: { readonly onClose: OnClose }) {
+  const [id, setId] = useState("");
+  const [urls, setUrls] = useState({ peerUrl: "", apiUrl: "" });
+  return (
+    <ActionDialog
+      title="Add a learner"
+      action="Add"
+      run={() => cluster.addLearner({ id, ...urls }, options)}
+      notice={`Added ${id} as a learner.`}
+      onClose={onClose}
+    >
+      <p>
+        A learner receives all data but does not vote. Start it with <code>keyhold server --join</code>, before or after this
+        step.
+      </p>
+      <TextField
+        label="Node ID"
+        placeholder="n4"
+        hint="In lower case. This cluster must never have used it."
+        required
+        value={id}
+        onInput={setId}
+      />
+      <UrlFields urls={urls} onChange={setUrls} />
+    </ActionDialog>
+  );
+}
+
+function EditUrls({ member, onClose }: DialogProps) {
+  const { id, peerUrl, apiUrl } = member;
+  const [urls, setUrls] = useState({ peerUrl, apiUrl });
+  return (
+    <ActionDialog
+      title={`Change the URLs of ${id}?`}
+      action="Save"
+      run={() => cluster.update(id, urls, options)}
+      notice={`Saved the URLs of ${id}.`}
+      onClose={onClose}
+    >
+      <p>The leader first checks that {id} responds at a new peer URL.</p>
+      <UrlFields urls={urls} onChange={setUrls} />
+    </ActionDialog>
+  );
+}
+
+function Promote({ member, view, onClose }: DialogProps) {
+  const { id } = member;
+  return (
+    <ActionDialog
+      title={`Promote ${id} to a voter?`}
+      action="Promote"
+      run={() => cluster.promote(id, options)}
+      notice={`${id} is a voter.`}
+      onClose={onClose}
+    >
+      <Consequence view={view} added={member} />
+    </ActionDialog>
+  );
+}
+
+function Transfer({ member: { id }, onClose }: DialogProps) {
+  return (
+    <ActionDialog
+      title={`Make ${id} the leader?`}
+      action="Transfer leadership"
+      run={() => cluster.transfer({ to: id, ...options })}
+      notice={`Transferred the leadership to ${id}.`}
+      onClose={onClose}
+    >
+      <p>Writes pause for a few milliseconds.</p>
+    </ActionDialog>
+  );
+}
+
+function Replace({ member, view, onClose }: DialogProps) {
+  const { id } = member;
+  const learners = view.members.filter(({ kind }) => kind === "learner");
+  const [by, setBy] = useState(learners[0]?.id ?? "");
+  return (
+    <ActionDialog
+      title={`Replace ${id}?`}
+      action="Replace"
+      isDestructive
+      name={id}
+      run={() => cluster.replace(id, { by }, options)}
+      notice={`Replaced ${id} with ${by}.`}
+      onClose={onClose}
+    >
+      <Removal member={member} />
+      <Select
+        label="Learner that becomes a voter"
+        options={learners.map(({ id }) => [id, id] as const)}
+        value={by}
+        onChange={setBy}
+      />
+      <Consequence view={view} added={learners.find((learner) => learner.id === by)} removed={member} />
+    </ActionDialog>
+  );
+}
+
+function Remove({ member, view, onClose }: DialogProps) {
+  const { id, kind } = member;
+  return (
+    <ActionDialog
+      title={`Remove ${id}?`}
+      action="Remove"
+      isDestructive
+      name={id}
+      run={() => cluster.remove(id, options)}
+      notice={`Removed ${id}.`}
+      onClose={onClose}
+    >
+      <Removal member={member} />
+      {kind !== "learner" && <Consequence view={view} removed={member} />}
+    </ActionDialog>
+  );
+}
+
+function Removal({ member: { id, apiUrl } }: { readonly member: MemberView }) {
+  return (
+    <>
+      <p>{id} leaves the cluster and exits. Its ID can never be used again.</p>
+      {apiUrl === location.origin && (
+        <p class="violation warn">This node serves the page. Continue on another node afterwards.</p>
+      )}
+    </>
+  );
+}
+
+/** The fault tolerance after a change of the voters. */
+function Consequence({
+  view,
+  added,
+  removed,
+}: {
+  readonly view: ClusterView;
+  readonly added?: MemberView | undefined;
+  readonly removed?: MemberView;
+}) {
+  const voters = view.members.filter((member) => member === added || (member.kind === "voter" && member !== removed));
+  const left = failuresLeft({ voters: voters.length, votersUp: voters.filter(({ own }) => own !== undefined).length });
+  const tolerance =
+    left < 0 ? "too few of them are reachable for a quorum" : `tolerates ${left === 0 ? "no failure" : counted(left, "failure")}`;
+  return (
+    <p class={left > 0 ? "" : "violation warn"}>
+      The cluster then has {counted(voters.length, "voter")} and {tolerance}.
+    </p>
+  );
+}

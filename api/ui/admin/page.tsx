@@ -1,0 +1,165 @@
+import type { ComponentChildren } from "preact";
+import { useState } from "preact/hooks";
+import { Loading } from "../design/labels.tsx";
+import { Action, Denial, self } from "../design/permitted.tsx";
+import { Search } from "../paging.tsx";
+import { Empty, Problem } from "../parts.tsx";
+import { place } from "../place.ts";
+import { count } from "../words.ts";
+import type { Outcome } from "./loading.ts";
+
+/** The id of the page's one explanation of its disabled controls. */
+const reasonId = "admin-denial";
+
+export function Page(props: {
+  readonly title: string;
+  readonly summary: string;
+  /** Why the caller may not see the page. It replaces the content. */
+  readonly readDenial: string | undefined;
+  /** Why some or all controls are disabled. */
+  readonly denial?: string | undefined;
+  readonly actions?: ComponentChildren;
+  /** The result of the last action. */
+  readonly notice?: string | undefined;
+  readonly children: ComponentChildren;
+}) {
+  const { title, summary, readDenial, denial, actions, notice, children } = props;
+  return (
+    <section class="admin-page" aria-label={title}>
+      <header>
+        <div>
+          <h2>{title}</h2>
+          <p class="soft">{summary}</p>
+        </div>
+        {readDenial === undefined && actions}
+      </header>
+      {readDenial === undefined && <Denial id={reasonId} text={denial} />}
+      <div role="status">{notice !== undefined && <p class="notice">{notice}</p>}</div>
+      {readDenial === undefined ? children : <Empty>{readDenial}</Empty>}
+    </section>
+  );
+}
+
+type ActionProps = { readonly denial: string | undefined; readonly onClick: () => void; readonly children: string };
+
+export function PageAction(props: ActionProps) {
+  return <Action {...props} isPrimary reasonId={reasonId} />;
+}
+
+/** `name` tells screen readers which row the button belongs to. */
+export function RowAction({ name, ...props }: ActionProps & { readonly name: string }) {
+  return <Action {...props} isPlain label={`${props.children} ${name}`} reasonId={reasonId} />;
+}
+
+export function Loaded<Value>(props: {
+  readonly outcome: Outcome<Value> | undefined;
+  readonly children: (value: Value) => ComponentChildren;
+}) {
+  const { outcome, children } = props;
+  if (outcome === undefined) return <Loading />;
+  return outcome.ok ? children(outcome.value) : <Problem text={`Cannot load this page: ${outcome.error.detail}`} />;
+}
+
+export function AuthenticationNotice() {
+  return self.value?.principal !== null ? null : (
+    <p class="notice">
+      <span>
+        Authentication is off on this node. These settings take effect when it runs with <code>KEYHOLD_AUTH=required</code>.
+      </span>
+    </p>
+  );
+}
+
+const rowsPerStep = 100;
+
+/** A table whose first column names the row. On a narrow screen each row is a card. */
+export function Table<Item>(props: {
+  readonly items: readonly Item[];
+  readonly keyOf: (item: Item) => string | number;
+  /** The cells by column heading. */
+  readonly columns: Readonly<Record<string, (item: Item) => ComponentChildren>>;
+  readonly actions?: (item: Item) => ComponentChildren;
+  /** Adds a search field, which looks in this text. */
+  readonly textOf?: (item: Item) => string;
+  readonly empty: string;
+}) {
+  const { items, keyOf, actions, textOf, empty } = props;
+  const [rowsMax, setRowsMax] = useState(rowsPerStep);
+  if (items.length === 0) return <Empty>{empty}</Empty>;
+  const columns = Object.entries(props.columns);
+  const query = place.value.parameters.get("q") ?? "";
+  const found = items.filter((item) => textOf?.(item).toLowerCase().includes(query.toLowerCase()) ?? true);
+  return (
+    <>
+      {textOf !== undefined && (
+        <div class="toolbar">
+          <Search label="Search" />
+        </div>
+      )}
+      {found.length === 0 ? (
+        <Empty>Nothing matches the search.</Empty>
+      ) : (
+        <div class="scroll">
+          <table class="records">
+            <thead>
+              <tr>
+                {columns.map(([head]) => (
+                  <th scope="col" key={head}>
+                    {head}
+                  </th>
+                ))}
+                {actions && (
+                  <th scope="col">
+                    <span class="hidden">Actions</span>
+                  </th>
+                )}
+              </tr>
+            </thead>
+            <tbody>
+              {found.slice(0, rowsMax).map((item) => (
+                <tr key={keyOf(item)}>
+                  {columns.map(([head, cell], index) =>
+                    index === 0 ? (
+                      <th scope="row" key={head}>
+                        {cell(item)}
+                      </th>
+                    ) : (
+                      <td data-label={head} key={head}>
+                        <div>{cell(item)}</div>
+                      </td>
+                    ),
+                  )}
+                  {actions && (
+                    <td class="row-actions">
+                      <div>{actions(item)}</div>
+                    </td>
+                  )}
+                </tr>
+              ))}
+            </tbody>
+          </table>
+        </div>
+      )}
+      {found.length > rowsMax && (
+        <button type="button" class="more" onClick={() => setRowsMax(rowsMax + rowsPerStep)}>
+          Show more ({count(found.length - rowsMax)} left)
+        </button>
+      )}
+    </>
+  );
+}
+
+/** A second, quieter line in a cell. */
+export function Detail({ children }: { readonly children: ComponentChildren }) {
+  return <small class="detail">{children}</small>;
+}
+
+export function Usage(props: { readonly used: number; readonly max: number; readonly label: string; readonly text: string }) {
+  const { used, max, label, text } = props;
+  return (
+    <span class="usage">
+      <meter min={0} max={1} high={0.8} value={used >= max ? 1 : used / max} aria-label={label} />
+      {text}
+    </span>
+  );
+}

@@ -1,0 +1,196 @@
+import { useState } from "preact/hooks";
+import type { Policy, Policies as PolicyList } from "../../../openapi/generated/types.ts";
+import { policyRoot } from "../../../src/machine/rule-keys.ts";
+import { textOf } from "../changes/changes.ts";
+import { client } from "../cluster.ts";
+import { Badge } from "../design/labels.tsx";
+import { self, usePartialDenial } from "../design/permitted.tsx";
+import { count, counted, size } from "../words.ts";
+import { ActionDialog, Checkbox, type OnClose, TextField, useDialog } from "./forms.tsx";
+import { both, readAll, useLoaded } from "./loading.ts";
+import { Detail, Loaded, Page, PageAction, Table, Usage } from "./page.tsx";
+import { duration, numberOf, QuantityField, quantityOf, sizeUnits, timeUnits } from "./quantities.tsx";
+import {
+  CommentField,
+  DeleteRule,
+  nameOf,
+  PrefixField,
+  type Rule,
+  RuleActions,
+  RuleLink,
+  saveRule,
+  Updated,
+  useRulesDenial,
+} from "./rules.tsx";
+
+type PolicyUsage = PolicyList["items"][number];
+
+const requirements = [
+  { field: "approvalRequired", name: "approval", hint: "A second principal must approve each change." },
+  { field: "commentRequired", name: "comment", hint: "Every value needs a comment for the history." },
+  { field: "preconditionRequired", name: "precondition", hint: "Every write must state the version that it expects." },
+] as const;
+
+export function Policies() {
+  const { dialog, notice, open, close } = useDialog();
+  const readDenial = usePartialDenial("read", policyRoot);
+  const { policies } = client.config;
+  const loaded = useLoaded(() => both(readAll(policies.list), policies.usage()), readDenial);
+  return (
+    <Page
+      title="Policies"
+      summary="A policy sets requirements, quotas and history retention for the keys under a prefix."
+      readDenial={readDenial}
+      denial={useRulesDenial(policyRoot)}
+      notice={notice}
+      actions={
+        <PageAction
+          denial={usePartialDenial("write", policyRoot)}
+          onClick={() => open(<PolicyForm rule={undefined} onClose={close} />)}
+        >
+          New policy
+        </PageAction>
+      }
+    >
+      <Loaded outcome={loaded}>
+        {([rules, usage]) => (
+          <Table
+            items={rules}
+            keyOf={({ key }) => key}
+            textOf={({ prefix }) => prefix}
+            columns={{
+              Prefix: ({ prefix }) => <RuleLink root={policyRoot} prefix={prefix} />,
+              Rules: (rule) => <Summary policy={policyOf(rule)} />,
+              Usage: (rule) => <Quotas usage={usage.items.find(({ prefix }) => prefix === rule.prefix)} />,
+              Updated: (rule) => <Updated rule={rule} />,
+            }}
+            actions={(rule) => (
+              <RuleActions
+                rule={rule}
+                onEdit={() => open(<PolicyForm rule={rule} onClose={close} />)}
+                onDelete={() =>
+                  open(
+                    <DeleteRule
+                      noun="policy"
+                      rule={rule}
+                      effect="Its requirements and quotas end immediately. Old versions that only this policy retains will be compacted."
+                      onClose={close}
+                    />,
+                  )
+                }
+              />
+            )}
+            empty="There are no policies yet."
+          />
+        )}
+      </Loaded>
+      {dialog}
+    </Page>
+  );
+}
+
+/** The client keeps the spelling of a number such as 1e3, so the value is parsed again. */
+function policyOf(rule: Rule): Policy {
+  return JSON.parse(textOf(rule)) as Policy;
+}
+
+function Summary({ policy }: { readonly policy: Policy }) {
+  const { keptVersionsMax, keptMsMax } = policy;
+  const required = requirements.filter(({ field }) => policy[field]);
+  const versions = keptVersionsMax === undefined ? "versions" : counted(keptVersionsMax, "version");
+  return (
+    <>
+      {required.length === 0 && <span class="soft">No requirements</span>}
+      {required.map(({ name }) => (
+        <Badge key={name}>needs {name}</Badge>
+      ))}
+      {(keptVersionsMax ?? keptMsMax) !== undefined && (
+        <Detail>
+          Keeps {versions}
+          {keptMsMax !== undefined && ` for ${duration(keptMsMax)}`}
+        </Detail>
+      )}
+    </>
+  );
+}
+
+function Quotas({ usage }: { readonly usage: PolicyUsage | undefined }) {
+  if (usage === undefined) return <span class="soft">Needs read permission on the prefix</span>;
+  const { policy, keys, bytes, counting } = usage;
+  const { keysMax, bytesMax } = policy;
+  return (
+    <>
+      {keysMax === undefined ? (
+        <span class="usage">{counted(keys, "key")}</span>
+      ) : (
+        <Usage used={keys} max={keysMax} label="Key quota used" text={`${count(keys)} of ${counted(keysMax, "key")}`} />
+      )}
+      {bytesMax === undefined ? (
+        <span class="usage">{size(bytes)}</span>
+      ) : (
+        <Usage used={bytes} max={bytesMax} label="Size quota used" text={`${size(bytes)} of ${size(bytesMax)}`} />
+      )}
+      {counting && <Detail>Still counting the existing keys</Detail>}
+    </>
+  );
+}
+
+function PolicyForm({ rule, onClose }: { readonly rule: Rule | undefined; readonly onClose: OnClose }) {
+  const [policy, setPolicy] = useState(rule === undefined ? {} : policyOf(rule));
+  const [prefix, setPrefix] = useState(rule?.prefix ?? "");
+  const [keys, setKeys] = useState(String(policy.keysMax ?? ""));
+  const [bytes, setBytes] = useState(quantityOf(policy.bytesMax, sizeUnits, "megabyte"));
+  const [versions, setVersions] = useState(String(policy.keptVersionsMax ?? ""));
+  const [time, setTime] = useState(quantityOf(policy.keptMsMax, timeUnits, "day"));
+  const [comment, setComment] = useState("");
+  const run = () => {
+    const json = JSON.stringify({
+      ...policy,
+      keysMax: keys === "" ? undefined : Number(keys),
+      bytesMax: numberOf(bytes, sizeUnits),
+      keptVersionsMax: versions === "" ? undefined : Number(versions),
+      keptMsMax: numberOf(time, timeUnits),
+    });
+    return saveRule(policyRoot + prefix, json, { before: rule, comment });
+  };
+  return (
+    <ActionDialog
+      title={rule === undefined ? "New policy" : `Edit the policy for ${nameOf(prefix)}`}
+      action="Save"
+      run={run}
+      notice={`Saved the policy for ${nameOf(prefix)}.`}
+      onClose={onClose}
+    >
+      {rule === undefined && <PrefixField value={prefix} onInput={setPrefix} />}
+      <fieldset class="wide">
+        <legend>Requirements</legend>
+        {requirements.map(({ field, name, hint }) => (
+          <Checkbox
+            label={`Needs ${name}`}
+            hint={hint}
+            isChecked={policy[field] === true}
+            onChange={(isChecked) => setPolicy({ ...policy, [field]: isChecked || undefined })}
+            key={field}
+          />
+        ))}
+        {policy.approvalRequired && self.value?.principal === null && (
+          <p class="violation warn" role="status">
+            With authentication off there is no second principal, so these keys cannot be changed until you remove the
+            requirement.
+          </p>
+        )}
+      </fieldset>
+      <fieldset class="pair">
+        <legend>Quotas</legend>
+        <TextField label="Maximum keys" placeholder="No limit" isCount value={keys} onInput={setKeys} />
+        <QuantityField label="Maximum size" placeholder="No limit" units={sizeUnits} value={bytes} onChange={setBytes} />
+      </fieldset>
+      <fieldset class="pair">
+        <legend>History retention</legend>
+        <TextField label="Versions of each key" placeholder="Not set" isCount value={versions} onInput={setVersions} />
+        <QuantityField label="Keep for" placeholder="Not set" units={timeUnits} value={time} onChange={setTime} />
+      </fieldset>
+      <CommentField value={comment} onInput={setComment} />
+    </ActionDialog>
+  );
+}

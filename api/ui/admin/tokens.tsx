@@ -1,0 +1,191 @@
+import { useEffect, useRef, useState } from "preact/hooks";
+import type { Principal, Token, TokenCreated } from "../../../openapi/generated/types.ts";
+import { client } from "../cluster.ts";
+import { Ago, Badge } from "../design/labels.tsx";
+import { self, useDenial } from "../design/permitted.tsx";
+import { moment } from "../words.ts";
+import { ActionDialog, formError, type OnClose, Select, TextField, useDialog } from "./forms.tsx";
+import { both, readAll, useLoaded } from "./loading.ts";
+import { AuthenticationNotice, Detail, Loaded, Page, PageAction, RowAction, Table } from "./page.tsx";
+
+const { identity } = client;
+const dayMs = 86_400_000;
+
+export function Tokens() {
+  const { dialog, notice, open, close } = useDialog();
+  const [created, setCreated] = useState<TokenCreated>();
+  const readDenial = useDenial([{ kind: "identity", verb: "read" }]);
+  const denial = useDenial([{ kind: "identity", verb: "manage" }]);
+  const loaded = useLoaded(() => both(readAll(identity.tokens), readAll(identity.principals)), readDenial);
+  const ownId = self.value?.token?.id;
+  const revoke = ({ id, principal, label }: Token) =>
+    open(
+      <ActionDialog
+        title={`Revoke this token of ${principal}?`}
+        action="Revoke"
+        isDestructive
+        run={() => identity.revokeToken(id)}
+        notice={`Revoked the token ${id}.`}
+        onClose={close}
+      >
+        <p>
+          All nodes reject <code>{id}</code>
+          {label && ` (${label})`} immediately and close its watches. You cannot undo this.
+        </p>
+        {id === ownId && <p class="violation warn">You are signed in with this token.</p>}
+      </ActionDialog>,
+    );
+  return (
+    <Page
+      title="Tokens"
+      summary="To rotate a token without downtime, create a new one, distribute it, then revoke the old one."
+      readDenial={readDenial}
+      denial={denial}
+      notice={notice}
+      actions={
+        loaded?.ok && (
+          <PageAction
+            denial={denial}
+            onClick={() => open(<TokenForm principals={loaded.value[1]} onCreated={setCreated} onClose={close} />)}
+          >
+            New token
+          </PageAction>
+        )
+      }
+    >
+      <AuthenticationNotice />
+      {created !== undefined && dialog === undefined && (
+        <Secret created={created} onDone={() => setCreated(undefined)} key={created.id} />
+      )}
+      <Loaded outcome={loaded}>
+        {([tokens]) => (
+          <Table
+            items={tokens.toSorted((a, b) => b.createdAt.localeCompare(a.createdAt))}
+            keyOf={({ id }) => id}
+            textOf={({ id, principal, label }) => `${id} ${principal} ${label ?? ""}`}
+            columns={{
+              Principal: ({ id, principal }) => (
+                <>
+                  {principal} {id === ownId && <Badge tone="good">this tab</Badge>}
+                  <Detail>{id}</Detail>
+                </>
+              ),
+              Label: ({ label }) => label || <span class="soft">None</span>,
+              Created: ({ createdAt }) => <Ago time={createdAt} />,
+              Expires: ({ expiresAt }) => <Expiry time={expiresAt} />,
+            }}
+            actions={(token) => (
+              <RowAction name={token.id} denial={denial} onClick={() => revoke(token)}>
+                Revoke
+              </RowAction>
+            )}
+            empty="There are no tokens yet."
+          />
+        )}
+      </Loaded>
+      {dialog}
+    </Page>
+  );
+}
+
+function Expiry({ time }: { readonly time: string | null }) {
+  if (time === null) return <span class="soft">Never</span>;
+  const leftMs = Date.parse(time) - Date.now();
+  return (
+    <>
+      <time dateTime={time}>{moment(time)}</time>{" "}
+      {leftMs <= 0 ? <Badge tone="bad">expired</Badge> : leftMs < 3 * dayMs && <Badge tone="warn">soon</Badge>}
+    </>
+  );
+}
+
+function TokenForm(props: {
+  readonly principals: readonly Principal[];
+  readonly onCreated: (created: TokenCreated) => void;
+  readonly onClose: OnClose;
+}) {
+  const { principals, onCreated, onClose } = props;
+  const [principal, setPrincipal] = useState("");
+  const [label, setLabel] = useState("");
+  const [days, setDays] = useState("30");
+  const run = async () => {
+    const created = await identity.createToken({
+      principal,
+      ...(label === "" ? {} : { label }),
+      ...(days === "" ? {} : { expiresInMs: Number(days) * dayMs }),
+    });
+    if (created.ok) onCreated(created.value);
+    // The first attempt created a token, but its response was lost.
+    return !created.ok && created.error.code === "request_mismatch"
+      ? formError("A token may have been created, but its secret was lost on the way. Revoke it in the list, and create another.")
+      : created;
+  };
+  return (
+    <ActionDialog title="New token" action="Create" run={run} notice={`Created a token for ${principal}.`} onClose={onClose}>
+      <Select
+        label="Principal"
+        options={[
+          ["", principals.length === 0 ? "Create a principal first" : "Select a principal"],
+          ...principals.map(({ name }) => [name, name] as const),
+        ]}
+        required
+        value={principal}
+        onChange={setPrincipal}
+      />
+      <TextField label="Label (optional)" hint="Where the token is used." maxLength={256} value={label} onInput={setLabel} />
+      <Select
+        label="Expires"
+        options={[
+          ...["1", "7", "30", "90", "365"].map((days) => [days, days === "1" ? "In 1 day" : `In ${days} days`] as const),
+          ["", "Never"],
+        ]}
+        value={days}
+        onChange={setDays}
+      />
+    </ActionDialog>
+  );
+}
+
+/** The secret lives only in this component's props, so leaving the page forgets it. */
+function Secret({ created, onDone }: { readonly created: TokenCreated; readonly onDone: () => void }) {
+  const field = useRef<HTMLInputElement>(null);
+  const [isCopied, setCopied] = useState(false);
+  useEffect(() => field.current?.focus(), []);
+  const copy = async () => {
+    await navigator.clipboard.writeText(created.token);
+    setCopied(true);
+  };
+  return (
+    <div class="secret">
+      <label for="secret">
+        <strong>Copy the new token of {created.principal} now.</strong> It is shown only once.
+      </label>
+      <div class="inputs">
+        <input
+          id="secret"
+          ref={field}
+          readOnly
+          value={created.token}
+          autocomplete="off"
+          spellcheck={false}
+          onFocus={(event) => event.currentTarget.select()}
+        />
+        {/* Browsers offer the clipboard only over https or on localhost. */}
+        {isSecureContext && (
+          <button type="button" class="primary" onClick={() => void copy()}>
+            {isCopied ? "Copied" : "Copy"}
+          </button>
+        )}
+        <button
+          type="button"
+          onClick={() => {
+            onDone();
+            document.getElementById("main")?.focus();
+          }}
+        >
+          Done
+        </button>
+      </div>
+    </div>
+  );
+}
