@@ -1,9 +1,11 @@
-import { useState } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
 import { signIn, token } from "./session.ts";
 
 /** The token prompt. It replaces every view until the user enters a valid token. */
 export function SignIn() {
   const [text, setText] = useState("");
+  const field = useRef<HTMLInputElement>(null);
+  useEffect(() => field.current?.focus(), []);
   const submit = (event: Event) => {
     event.preventDefault();
     signIn(text);
@@ -16,14 +18,24 @@ export function SignIn() {
           This token is invalid, expired or revoked.
         </p>
       )}
-      <label>
-        Token{" "}
-        <input type="password" autocomplete="off" required value={text} onInput={(event) => setText(event.currentTarget.value)} />
+      <label class="field">
+        Token
+        <input
+          type="password"
+          autocomplete="off"
+          required
+          ref={field}
+          value={text}
+          onInput={(event) => setText(event.currentTarget.value)}
+        />
       </label>
-      <button type="submit">Sign in</button>
+      <button type="submit" class="primary">
+        Sign in
+      </button>
+      <p class="soft">This tab keeps the token until you close it.</p>
       <p class="soft">
-        <code>keyhold token create NAME --role admin</code> creates a token. The first admin token is in the file{" "}
-        <code>admin-token</code> in one node's data directory. This tab keeps the token until you close it.
+        An administrator can create one for you. The first admin token is in the file <code>admin-token</code> in one node's data
+        directory.
       </p>
     </form>
   );

@@ -40,3 +40,8 @@ test("a rollout is running and a lock is contended", async () => {
   expect(unwrap(await config.get("prod/flags/new-checkout")).rollout).toMatchObject({ percent: 10, value: true });
   expect(unwrap(await locks.inspect("inventory/sku-20417")).queueLength).toBe(3);
 });
+
+test("there is a verified backup", async () => {
+  const { cluster } = demo.clients["support-team"];
+  await expect.poll(async () => unwrap(await cluster.backups()).backups.length).toBeGreaterThan(0);
+});
