@@ -1,3 +1,5 @@
+import { promisify } from "node:util";
+import { gzip } from "node:zlib";
 import type { Express, Response } from "express";
 import { parseTagList } from "../contract/entity-tags.ts";
 import type { AppResponse } from "./native-classes.ts";
@@ -22,15 +24,36 @@ export function bindPages(app: Express, pages: Pages, responder: Responder): voi
   }
   // There are hundreds of files. A route for each would slow down the routes after them, and add a metric series for each.
   for (const route of ["/ui", "/docs", "/sdk"]) {
-    app.get(new RegExp(`^${route}(?:/|$)`), (request, response, next) => {
+    app.get(new RegExp(`^${route}(?:/|$)`), async (request, response, next) => {
       const page = pages.get(request.path);
       if (page === undefined) return next();
       const tags = parseTagList(request.headers["if-none-match"] ?? "") ?? [];
       const isCached = tags === "*" || tags.some(({ opaque }) => `"${opaque}"` === page.etag);
-      const headers = ["Content-Type", page.contentType, "ETag", page.etag];
-      send(response, route, { status: isCached ? 304 : 200, headers, body: isCached ? "" : page.bytes });
+      const isCompressed = page.bytes.length >= compressedBytesMin && request.acceptsEncodings("gzip", "identity") === "gzip";
+      // The two encodings of a file must not share a strong ETag.
+      const headers = [
+        "Content-Type",
+        page.contentType,
+        "ETag",
+        isCompressed ? `W/${page.etag}` : page.etag,
+        "Vary",
+        "Accept-Encoding",
+      ];
+      if (isCached) return send(response, route, { status: 304, headers, body: "" });
+      if (isCompressed) headers.push("Content-Encoding", "gzip");
+      send(response, route, { status: 200, headers, body: isCompressed ? await compressed(page) : page.bytes });
     });
   }
+}
+
+const compressedBytesMin = 1_024;
+const compressedFiles = new WeakMap<PageFile, Promise<Uint8Array>>();
+
+/** Compresses a file once, off the main thread. */
+function compressed(page: PageFile): Promise<Uint8Array> {
+  const bytes = compressedFiles.get(page) ?? promisify(gzip)(page.bytes);
+  compressedFiles.set(page, bytes);
+  return bytes;
 }
 
 export type PageFile = {

@@ -3,10 +3,11 @@ import { startApi, type TestApi } from "./harness.ts";
 
 const bytes = Buffer.from("<!doctype html><title>x</title>");
 const page = { contentType: "text/html; charset=utf-8", bytes, etag: '"1"' };
+const script = { contentType: "text/javascript", bytes: Buffer.from("run();".repeat(1_000)), etag: '"2"' };
 let api: TestApi;
 
 beforeAll(async () => {
-  api = await startApi({ pages: new Map(["/ui", "/docs", "/sdk/"].map((path) => [path, page])) });
+  api = await startApi({ pages: new Map([...["/ui", "/docs", "/sdk/"].map((path) => [path, page]), ["/ui/main.js", script]]) });
 });
 afterAll(() => api.stop());
 
@@ -27,6 +28,20 @@ test("a cached UI page gets 304", async () => {
   const known = await get("/ui", { "if-none-match": '"1"' });
   expect([known.status, await known.text()]).toEqual([304, ""]);
   expect((await get("/ui", { "if-none-match": '"2"' })).status).toBe(200);
+});
+
+test("a large file is compressed only for a client that accepts gzip", async () => {
+  for (const [accepted, encoding, etag] of [
+    ["br, gzip", "gzip", 'W/"2"'],
+    ["identity", null, '"2"'],
+    ["gzip;q=0", null, '"2"'],
+  ]) {
+    const response = await get("/ui/main.js", { "accept-encoding": accepted });
+    const headers = ["content-encoding", "etag", "vary"].map((name) => response.headers.get(name));
+    expect(headers).toEqual([encoding, etag, "Accept-Encoding"]);
+    expect(await response.text()).toBe(script.bytes.toString());
+    expect((await get("/ui/main.js", { "accept-encoding": accepted, "if-none-match": etag })).status).toBe(304);
+  }
 });
 
 test("the root path redirects to the web UI", async () => {
