@@ -96,6 +96,10 @@ paths:
             List one level of a hierarchy. Keys that have this text after the prefix are returned as `prefixes`, up to and
             including it, and the cursor skips the rest of such a prefix.
           schema: { type: string, minLength: 1, maxLength: 16 }
+        - name: after
+          in: query
+          description: Start after this key, which need not exist. A cursor takes precedence.
+          schema: { $ref: "#/components/schemas/Key" }
         - name: revision
           in: query
           description: List the keys as of this revision. A cursor carries its own revision.
@@ -4039,6 +4043,7 @@ components:
         ttlMs: { $ref: "#/components/schemas/TtlMs" }
         remainingMs: { $ref: "#/components/schemas/RemainingMs" }
         owner: { type: [string, "null"] }
+        principal: { type: string, description: "The principal that the lease belongs to. Absent if authentication was off, and in snapshots." }
         grantRevision: { $ref: "#/components/schemas/Revision" }
         ownedByLock: { type: [string, "null"], description: The lock whose hold or wait owns this lease. The lease is revoked when that hold or wait ends. }
         holdings: { type: array, items: { $ref: "#/components/schemas/LeaseHolding" } }

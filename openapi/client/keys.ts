@@ -89,6 +89,8 @@ export type List = (
     readonly search?: string;
     /** List one level: keys that have this text after the prefix are returned as `prefixes`, up to and including it. */
     readonly delimiter?: string;
+    /** Start after this key, which need not exist. A `cursor` takes precedence. */
+    readonly after?: string;
   },
 ) => Promise<Result<ConfigPage & { readonly prefixes?: readonly string[] }, ProblemOf<"listConfig"> | ClientError>>;
 

@@ -109,6 +109,14 @@ export const document: Record<string, unknown> = {
             }
           },
           {
+            "name": "after",
+            "in": "query",
+            "description": "Start after this key, which need not exist. A cursor takes precedence.",
+            "schema": {
+              "$ref": "#/components/schemas/Key"
+            }
+          },
+          {
             "name": "revision",
             "in": "query",
             "description": "List the keys as of this revision. A cursor carries its own revision.",
@@ -12050,6 +12058,10 @@ export const document: Record<string, unknown> = {
               "string",
               "null"
             ]
+          },
+          "principal": {
+            "type": "string",
+            "description": "The principal that the lease belongs to. Absent if authentication was off, and in snapshots."
           },
           "grantRevision": {
             "$ref": "#/components/schemas/Revision"

@@ -2078,6 +2078,8 @@ export interface components {
             readonly ttlMs: components["schemas"]["TtlMs"];
             readonly remainingMs: components["schemas"]["RemainingMs"];
             readonly owner: string | null;
+            /** @description The principal that the lease belongs to. Absent if authentication was off, and in snapshots. */
+            readonly principal?: string;
             readonly grantRevision: components["schemas"]["Revision"];
             /** @description The lock whose hold or wait owns this lease. The lease is revoked when that hold or wait ends. */
             readonly ownedByLock: string | null;
@@ -5755,6 +5757,8 @@ export interface operations {
                  *     including it, and the cursor skips the rest of such a prefix.
                  */
                 readonly delimiter?: string;
+                /** @description Start after this key, which need not exist. A cursor takes precedence. */
+                readonly after?: components["schemas"]["Key"];
                 /** @description List the keys as of this revision. A cursor carries its own revision. */
                 readonly revision?: components["schemas"]["Revision"];
                 /**

@@ -35,6 +35,17 @@ test("a delimiter lists one level, and skips the rest of a large folder", async 
   expect(pages).toBe(3);
 });
 
+test("`after` starts a list behind a key, and never leaves the prefix or the caller's permissions", async () => {
+  const keysAfter = async (after: string, token?: string) => (await list({ prefix: "app/", after, limit: "2" }, token)).keys;
+  expect(await keysAfter("app/big0")).toEqual(["app/needle/x", "app/secret/x", "app/z"]);
+  expect(await keysAfter("app/o")).toEqual(["app/secret/x", "app/z"]);
+  expect(await keysAfter("b")).toEqual([]);
+  expect((await list({ prefix: "app/s", after: "a" })).keys).toEqual(["app/secret/x"]);
+  const token = await api.principal([{ kind: "config", verbs: ["read"], prefix: "app/needle/" }]);
+  expect(await keysAfter("app/a", token)).toEqual(["app/needle/x"]);
+  expect((await sendAs(api.on, api.admin, { method: "GET", path: "/v1/config?after=%00" })).status).toBe(400);
+});
+
 test("a search matches names and values in any case, and examines at most `limit` keys per request", async () => {
   const { keys, pages } = await list({ prefix: "app/", search: "NEEDLE", limit: "10" });
   expect(keys).toEqual(["app/a", "app/needle/x", "app/secret/x"]);

@@ -194,12 +194,14 @@ async function listConfig(exchange: Exchange<"listConfig">, context: RouteContex
   const { query } = exchange;
   const cursor = decodeCursor("config", query.cursor);
   if (!cursor.ok) return cursor;
+  const start = query.after === undefined ? ok(null) : keyOf(query.after, "query/after");
+  if (!start.ok) return start;
   const options = readOptionsOf(exchange);
   const page = await context.service.read(
     {
       kind: "configList",
       prefix: query.prefix ?? "",
-      after: cursor.value?.after ?? null,
+      after: cursor.value?.after ?? start.value,
       revision: cursor.value?.revision ?? (query.revision === undefined ? null : toRevision(query.revision)),
       limit: pageLimitOf(query),
       bytesMax: context.limits.pageBytesMax,

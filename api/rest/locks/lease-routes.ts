@@ -1,9 +1,9 @@
 import { at } from "../../../src/base/at.ts";
 import { extended } from "../../../src/base/extended.ts";
 import { ok } from "../../../src/base/result.ts";
-import type { WriteOptions } from "../../../src/service/service.ts";
+import type { LeaseView, WriteOptions } from "../../../src/service/service.ts";
 import type { RouteContext } from "../../context.ts";
-import type { BodyOf } from "../../contract/contract.ts";
+import type { BodyOf, Schemas } from "../../contract/contract.ts";
 import { decodeCursor } from "../../contract/cursor.ts";
 import { allLeaseIds, leaseIdOf, ownerOf } from "../../contract/fields.ts";
 import { leaseShape, renewalsShape } from "../../contract/wire-format.ts";
@@ -70,7 +70,7 @@ async function getLease(exchange: Exchange<"getLease">, context: Context): Promi
   const found = await context.service.read({ kind: "lease", leaseId }, options);
   if (!found.ok) return fail(found.error, context);
   if (found.value === null) return fail({ kind: "leaseNotFound", leaseId }, context);
-  return json(leaseShape(found.value), { headers: readHeaders(options, context) });
+  return json(withPrincipal(found.value), { headers: readHeaders(options, context) });
 }
 
 /** Revokes a lease. Batches share it. */
@@ -96,5 +96,11 @@ async function listLeases(exchange: Exchange<"listLeases">, context: Context): P
     options,
   );
   if (!page.ok) return fail(page.error, context);
-  return json(pageShape("leases", page.value, page.value.items.map(leaseShape)), { headers: readHeaders(options, context) });
+  return json(pageShape("leases", page.value, page.value.items.map(withPrincipal)), { headers: readHeaders(options, context) });
+}
+
+/** Snapshots share `leaseShape`, and their format has no principal. */
+function withPrincipal(view: LeaseView): Schemas["Lease"] {
+  const { principal } = view.record;
+  return principal === null ? leaseShape(view) : { ...leaseShape(view), principal };
 }
