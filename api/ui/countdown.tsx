@@ -5,7 +5,7 @@
 import { signal, useComputed } from "@preact/signals";
 import { useEffect, useState } from "preact/hooks";
 import { repeat } from "./cluster.ts";
-import { span } from "./words.ts";
+import { moment, span } from "./words.ts";
 
 /** A response and the page time at which it was requested, so a countdown never overstates. */
 export type Received<Value> = { readonly value: Value; readonly atMs: number };
@@ -50,4 +50,31 @@ export function Remaining(props: { readonly remainingMs: number; readonly heardA
       {text}
     </span>
   );
+}
+
+/** The time since a Unix time of the leader, by the browser's clock. */
+export function Elapsed({ sinceMs }: { readonly sinceMs: number }) {
+  const text = useComputed(() => span(Math.max(0, Date.now() - sinceMs - (performance.now() - nowMs.value))));
+  return (
+    <span class="remaining" title={`Since ${moment(sinceMs)}`}>
+      {text}
+    </span>
+  );
+}
+
+/** Runs `task` at once, and then at most once a frame of the clock. A watch can deliver thousands of revisions a second. */
+export function throttled(task: () => void): () => void {
+  let state: "idle" | "resting" | "due" = "idle";
+  const run = () => {
+    state = "resting";
+    task();
+    setTimeout(() => {
+      if (state === "due") run();
+      else state = "idle";
+    }, frameMs);
+  };
+  return () => {
+    if (state === "idle") run();
+    else state = "due";
+  };
 }

@@ -1,21 +1,20 @@
-import { useEffect, useMemo, useState } from "preact/hooks";
+import { useMemo, useState } from "preact/hooks";
 import type { ConfigItem } from "../../../openapi/client/index.ts";
 import { type Outcome, stagedRoot, textOf } from "../changes/changes.ts";
 import { client } from "../cluster.ts";
 import { usePolled } from "../countdown.tsx";
 import { Ago, Badge } from "../design/labels.tsx";
 import { lazy } from "../design/lazy.tsx";
+import { Pager, Search } from "../paging.tsx";
 import { Empty, Problem } from "../parts.tsx";
-import { linkTo, place, setParameter } from "../place.ts";
+import { linkTo, place } from "../place.ts";
 import { count, counted } from "../words.ts";
 import { type Row, useFolder } from "./use-folder.ts";
 
 const ImportDialog = lazy(async () => (await import("../files/file-dialog.tsx")).ImportDialog);
 const ExportDialog = lazy(async () => (await import("../files/file-dialog.tsx")).ExportDialog);
 
-const pageRows = 100;
 const previewMax = 200;
-const systemPrefix = /^_(schemas|policies|staged)\//;
 
 type Marks = { readonly schemas: readonly string[]; readonly policies: readonly string[]; readonly pending: readonly string[] };
 
@@ -25,14 +24,16 @@ export function FolderView(props: {
   readonly onOutcome: (outcome: Outcome | undefined) => void;
 }) {
   const { prefix, onNew, onOutcome } = props;
-  const search = place.value.parameters.get("q") ?? "";
-  const [rowsMax, setRowsMax] = useState(pageRows);
+  const { q: search = "", after = "" } = Object.fromEntries(place.value.parameters);
   const [hasSystem, setSystem] = useState(false);
   const [dialog, setDialog] = useState<"import" | "export">();
-  const { rows: all, state, problem } = useFolder({ prefix, search, rowsMax });
+  const { rows, isLoading, next, problem } = useFolder({ prefix, search, after, hidesSystem: prefix === "" && !hasSystem });
   const marks = usePolled(() => readMarks(prefix), prefix)?.value;
-  const rows = prefix !== "" || hasSystem ? all : all.filter(({ path }) => !systemPrefix.test(path));
-  const hasMore = rows.length > rowsMax || state === "partial";
+  // Every poll returns new arrays. Given the same element, Preact skips the table, until the relative times are due.
+  const table = useMemo(
+    () => <Table prefix={prefix} rows={rows} marks={marks} />,
+    [rows, JSON.stringify(marks), Math.floor(Date.now() / 30_000)],
+  );
   const close = (outcome?: Outcome) => {
     setDialog(undefined);
     onOutcome(outcome);
@@ -41,7 +42,7 @@ export function FolderView(props: {
     <section>
       <h1 class={prefix === "" ? "" : "key"}>{prefix === "" ? "Keys" : prefix}</h1>
       <div class="toolbar">
-        <Search search={search} />
+        <Search label="Search names and values" />
         <button type="button" onClick={() => setDialog("import")}>
           Import
         </button>
@@ -53,23 +54,25 @@ export function FolderView(props: {
         </button>
       </div>
       <Problem text={problem} />
-      {rows.length > 0 && <Table prefix={prefix} rows={rows.slice(0, rowsMax)} marks={marks} />}
-      {rows.length === 0 && state === "complete" && problem === undefined && (
-        <Empty>{search === "" ? "There are no keys here yet." : "No name or value matches the search."}</Empty>
+      {rows.length > 0 && table}
+      {rows.length === 0 && !isLoading && problem === undefined && (
+        <Empty>
+          {after !== ""
+            ? "There are no more keys."
+            : search === ""
+              ? "There are no keys here yet."
+              : "No name or value matches the search."}
+        </Empty>
       )}
       <div class="toolbar summary soft">
-        {hasMore && (
-          <button type="button" onClick={() => setRowsMax(rowsMax + 4 * pageRows)}>
-            Show more
-          </button>
-        )}
-        <span role="status">{state === "loading" ? "Loading ..." : summaryOf(rows.slice(0, rowsMax), hasMore)}</span>
+        <span role="status">{isLoading ? "Loading ..." : summaryOf(rows, after !== "" || next !== null)}</span>
         {prefix === "" && (
           <label>
             <input type="checkbox" checked={hasSystem} onChange={() => setSystem(!hasSystem)} />
             Show system prefixes
           </label>
         )}
+        <Pager next={next} />
       </div>
       {dialog === "import" && <ImportDialog prefix={prefix} onClose={close} />}
       {dialog === "export" && <ExportDialog prefix={prefix} onClose={close} />}
@@ -77,77 +80,57 @@ export function FolderView(props: {
   );
 }
 
-/** Puts the search into the URL once typing pauses. */
-function Search({ search }: { readonly search: string }) {
-  const [typed, setTyped] = useState(search);
-  useEffect(() => setTyped(search), [search]);
-  useEffect(() => {
-    const timer = setTimeout(() => setParameter("q", typed), 200);
-    return () => clearTimeout(timer);
-  }, [typed]);
-  const label = "Search names and values";
-  return (
-    <input
-      type="search"
-      id="search"
-      placeholder={label}
-      aria-label={label}
-      maxLength={256}
-      value={typed}
-      onInput={(event) => setTyped(event.currentTarget.value)}
-    />
-  );
-}
-
-function summaryOf(rows: readonly Row[], hasMore: boolean): string {
+function summaryOf(rows: readonly Row[], isPaged: boolean): string {
   const keys = rows.filter(({ item }) => item !== undefined).length;
   const parts = [rows.length > keys && counted(rows.length - keys, "folder"), keys > 0 && counted(keys, "key")];
-  return `${parts.filter(Boolean).join(" and ")}${hasMore ? " so far" : ""}`;
+  return `${parts.filter(Boolean).join(" and ")}${isPaged && rows.length > 0 ? " on this page" : ""}`;
 }
 
 function Table(props: { readonly prefix: string; readonly rows: readonly Row[]; readonly marks: Marks | undefined }) {
   const { prefix, rows, marks } = props;
   return (
-    <table class="folder">
-      <thead>
-        <tr>
-          {["Name", "Value", "Version", "Author", "Updated"].map((head) => (
-            <th scope="col" key={head}>
-              {head}
-            </th>
-          ))}
-        </tr>
-      </thead>
-      <tbody>
-        {rows.map(({ path, item }) => (
-          <tr key={path}>
-            <th scope="row">
-              <a
-                href={linkTo("config", path, item !== undefined && path.endsWith("/") ? { as: "key" } : {})}
-                data-testid={`key-${path}`}
-              >
-                {path.slice(prefix.length) || path}
-              </a>
-              {marks?.schemas.some((ruled) => path.startsWith(ruled)) && <Badge>schema</Badge>}
-              {marks?.policies.some((ruled) => path.startsWith(ruled)) && <Badge>policy</Badge>}
-              {marks?.pending.some((key) => (item === undefined ? key.startsWith(path) : key === path)) && (
-                <Badge tone="warn">pending</Badge>
-              )}
-              {item?.leaseId && <Badge>lease</Badge>}
-              {item?.rollout && <Badge tone="good">rollout</Badge>}
-            </th>
-            {item === undefined ? (
-              <>
-                <td class="soft">Folder</td>
-                <td colSpan={3} />
-              </>
-            ) : (
-              <KeyCells item={item} />
-            )}
+    <div class="scroll">
+      <table class="folder">
+        <thead>
+          <tr>
+            {["Name", "Value", "Version", "Author", "Updated"].map((head) => (
+              <th scope="col" key={head}>
+                {head}
+              </th>
+            ))}
           </tr>
-        ))}
-      </tbody>
-    </table>
+        </thead>
+        <tbody>
+          {rows.map(({ path, item }) => (
+            <tr key={path}>
+              <th scope="row">
+                <a
+                  href={linkTo("config", path, item !== undefined && path.endsWith("/") ? { as: "key" } : {})}
+                  data-testid={`key-${path}`}
+                >
+                  {path.slice(prefix.length) || path}
+                </a>
+                {marks?.schemas.some((ruled) => path.startsWith(ruled)) && <Badge>schema</Badge>}
+                {marks?.policies.some((ruled) => path.startsWith(ruled)) && <Badge>policy</Badge>}
+                {marks?.pending.some((key) => (item === undefined ? key.startsWith(path) : key === path)) && (
+                  <Badge tone="warn">pending</Badge>
+                )}
+                {item?.leaseId && <Badge>lease</Badge>}
+                {item?.rollout && <Badge tone="good">rollout</Badge>}
+              </th>
+              {item === undefined ? (
+                <>
+                  <td class="soft">Folder</td>
+                  <td colSpan={3} />
+                </>
+              ) : (
+                <KeyCells item={item} />
+              )}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </div>
   );
 }
 

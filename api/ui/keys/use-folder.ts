@@ -3,6 +3,7 @@ import type { ConfigItem, WatchEvent } from "../../../openapi/client/index.ts";
 import { isJson } from "../../../openapi/client/value.ts";
 import { jsonAsWritten } from "../../../src/base/exact-json.ts";
 import { client } from "../cluster.ts";
+import { throttled } from "../countdown.tsx";
 
 /** A key, or a subfolder if there is no `item`. */
 export type Row = { readonly path: string; readonly item?: ConfigItem };
@@ -10,42 +11,46 @@ export type Row = { readonly path: string; readonly item?: ConfigItem };
 export type Folder = {
   /** Subfolders first, and then keys. */
   readonly rows: readonly Row[];
-  /** `partial`: the listing stopped at the row limit, so more may follow. */
-  readonly state: "loading" | "complete" | "partial";
+  readonly isLoading: boolean;
+  /** The path after which the next page starts, or null on the last page. */
+  readonly next: string | null;
   readonly problem?: string;
 };
 
-type Query = { readonly prefix: string; readonly search: string; readonly rowsMax: number };
+/** `after` is empty for the first page. */
+type Query = { readonly prefix: string; readonly search: string; readonly after: string; readonly hidesSystem: boolean };
 
-const initial: Folder = { rows: [], state: "loading" };
+const pageRows = 100;
+const systemPrefix = /^_(schemas|policies|staged)\//;
+const initial: Folder = { rows: [], isLoading: true, next: null };
 
-/** Lists a folder, or searches everything under it, and then watches for changes. */
+/** Lists one page of a folder, or of a search under it, and then watches for changes. */
 export function useFolder(query: Query): Folder {
   const [folder, setFolder] = useState(initial);
   useEffect(() => {
     const ended = new AbortController();
     const { signal } = ended;
-    setFolder(({ rows }) => ({ rows, state: "loading" }));
+    setFolder((before) => ({ ...before, isLoading: true }));
     void (async () => {
-      // A watch ends by itself only after compaction or a store replacement. Then the listing starts again.
       while (!signal.aborted) {
         await new Listing(query, signal, setFolder).follow();
         await new Promise((resolve) => setTimeout(resolve, 2_000));
       }
     })();
     return () => ended.abort();
-  }, [query.prefix, query.search, query.rowsMax]);
+  }, [JSON.stringify(query)]);
   return folder;
 }
 
-/** Keeps only the rows to display, so memory does not grow with the store. */
+/** Keeps only the rows of one page, so neither memory nor rendering grows with the store. */
 class Listing {
   readonly #query: Query;
   readonly #signal: AbortSignal;
   readonly #show: (folder: Folder) => void;
-  readonly #items = new Map<string, ConfigItem>();
-  readonly #folders = new Set<string>();
-  #state: Folder["state"] = "loading";
+  readonly #rows = new Map<string, Row>();
+  /** The last path that belongs to this page, if more follow. */
+  #last: string | null = null;
+  #isLoading = true;
 
   constructor(query: Query, signal: AbortSignal, show: (folder: Folder) => void) {
     this.#query = query;
@@ -53,57 +58,63 @@ class Listing {
     this.#show = (folder) => !signal.aborted && show(folder);
   }
 
+  /** Resolves when the page must be listed again: after an error, compaction, a store replacement, or many deletions. */
   async follow(): Promise<void> {
     const revision = await this.#load();
     if (revision === undefined) return;
+    const publish = throttled(() => this.#publish());
     const watch = client.watch({ prefix: this.#query.prefix, from: { revision: revision + 1 }, signal: this.#signal });
     for await (const batch of watch) {
       if (batch.kind !== "events") continue;
-      for (const event of batch.events) this.#apply(event);
-      const deleted = batch.events.flatMap((event) => (event.kind === "configDeleted" ? (this.#folderOf(event.key) ?? []) : []));
+      const events = batch.events.filter((event) => "key" in event && this.#covers(this.#pathOf(event.key)));
+      if (events.length === 0) continue;
+      for (const event of events) this.#apply(event);
+      const deleted = events.flatMap((event) => (event.kind === "configDeleted" ? (this.#folderOf(event.key) ?? []) : []));
       await Promise.all([...new Set(deleted)].map((folder) => this.#dropIfEmpty(folder)));
-      this.#publish();
+      publish();
+      if (this.#last !== null && this.#rows.size < pageRows / 2) return;
     }
   }
 
   async #load(): Promise<number | undefined> {
-    const { prefix, search } = this.#query;
-    const filter = search === "" ? { delimiter: "/", limit: 250 } : { search, limit: 1_000 };
-    let next: { readonly cursor?: string } = {};
-    for (;;) {
-      const page = await client.config.list({ prefix, ...filter, signal: this.#signal, ...next });
+    const { prefix, search, after } = this.#query;
+    const filter = search === "" ? { delimiter: "/", limit: pageRows + 1 } : { search, limit: 1_000 };
+    for (let start: { readonly after?: string; readonly cursor?: string } = after === "" ? {} : { after }; ; ) {
+      const page = await client.config.list({ prefix, ...filter, signal: this.#signal, ...start });
       if (!page.ok)
-        return void this.#show({ rows: [], state: "complete", problem: `Cannot list the keys: ${page.error.detail}` });
+        return void this.#show({ ...initial, isLoading: false, problem: `Cannot list the keys: ${page.error.detail}` });
       const { items, prefixes = [], cursor, revision } = page.value;
-      for (const item of items) this.#items.set(item.key, item);
-      for (const folder of prefixes) this.#folders.add(folder);
-      if (cursor === null) this.#state = "complete";
-      else if (this.#isFull()) this.#state = "partial";
+      for (const row of [...items.map((item) => ({ path: item.key, item })), ...prefixes.map((path) => ({ path }))]) {
+        if (this.#covers(row.path)) this.#rows.set(row.path, row);
+      }
+      this.#isLoading = cursor !== null && this.#rows.size <= pageRows;
       this.#publish();
-      if (cursor === null || this.#state === "partial") return revision;
-      next = { cursor };
+      if (cursor === null || !this.#isLoading) return revision;
+      start = { cursor };
     }
   }
 
   #apply(event: WatchEvent): void {
-    if (event.kind === "configDeleted") this.#items.delete(event.key);
-    if (event.kind !== "configPut") return;
+    if (event.kind !== "configPut" && event.kind !== "configDeleted") return;
     const folder = this.#folderOf(event.key);
-    if (!this.#matches(event)) return void this.#items.delete(event.key);
-    const isListed = folder === undefined ? this.#items.has(event.key) : this.#folders.has(folder);
-    if (!isListed && this.#isFull()) this.#state = "partial";
-    else if (folder === undefined) this.#items.set(event.key, event);
-    else this.#folders.add(folder);
+    if (event.kind === "configPut" && this.#matches(event)) {
+      this.#rows.set(folder ?? event.key, folder === undefined ? { path: event.key, item: event } : { path: folder });
+    } else if (folder === undefined) this.#rows.delete(event.key);
   }
 
   async #dropIfEmpty(folder: string): Promise<void> {
-    if (!this.#folders.has(folder)) return;
+    if (!this.#rows.has(folder)) return;
     const page = await client.config.list({ prefix: folder, limit: 1, keysOnly: true, signal: this.#signal });
-    if (page.ok && page.value.items.length === 0 && page.value.cursor === null) this.#folders.delete(folder);
+    if (page.ok && page.value.items.length === 0 && page.value.cursor === null) this.#rows.delete(folder);
   }
 
-  #isFull(): boolean {
-    return this.#items.size + this.#folders.size > this.#query.rowsMax;
+  #covers(path: string): boolean {
+    if (this.#query.hidesSystem && systemPrefix.test(path)) return false;
+    return comparePaths(path, this.#query.after) > 0 && (this.#last === null || comparePaths(path, this.#last) <= 0);
+  }
+
+  #pathOf(key: string): string {
+    return this.#folderOf(key) ?? key;
   }
 
   #folderOf(key: string): string | undefined {
@@ -118,9 +129,20 @@ class Listing {
     return typeof text === "string" && text.toLowerCase().includes(needle);
   }
 
+  /** Leaves the rows that do not fit to the next page, and shows the rest. */
   #publish(): void {
-    const items = [...this.#items.values()].sort((a, b) => (a.key < b.key ? -1 : 1));
-    const rows = [...[...this.#folders].sort().map((path) => ({ path })), ...items.map((item) => ({ path: item.key, item }))];
-    this.#show({ rows, state: this.#state });
+    const rows = [...this.#rows.values()].sort((a, b) => comparePaths(a.path, b.path));
+    const excess = rows.splice(pageRows);
+    for (const { path } of excess) this.#rows.delete(path);
+    if (excess.length > 0) this.#last = rows.at(-1)?.path ?? null;
+    const foldersFirst = rows.sort((a, b) => Number("item" in a) - Number("item" in b));
+    this.#show({ rows: foldersFirst, isLoading: this.#isLoading, next: this.#last });
   }
+}
+
+/** Orders by code point, as the node does. With `<`, which orders by UTF-16 unit, a key could fall between two pages. */
+function comparePaths(a: string, b: string): number {
+  let at = 0;
+  while (at < a.length && a[at] === b[at]) at++;
+  return (a.codePointAt(at) ?? -1) - (b.codePointAt(at) ?? -1);
 }
