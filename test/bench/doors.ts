@@ -6,7 +6,6 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { gzipSync } from "node:zlib";
 import { secondsOfChildren } from "../cluster/cpu-time.ts";
 import { call } from "../cluster/rest.ts";
 import { TestCluster } from "../cluster/test-cluster.ts";
@@ -24,7 +23,7 @@ export async function runDoors({ times, json }: { readonly times: number; readon
     const lines = [
       ...installed.map(({ name, packages, mib }) => `npm install ${name}: ${packages} packages, ${mib} MiB`),
       `keyhold get: ${started.processorMs} ms more processor time than node -e 0, ${started.wallMs} ms more by the clock`,
-      `/ui: ${page.packedKb} kB packed${page.usableMs === null ? "" : `, can be used after ${page.usableMs} ms`}`,
+      ...(page.usableMs === null ? [] : [`/ui can be used after ${page.usableMs} ms`]),
     ];
     process.stdout.write(`${lines.join("\n")}\n`);
   } finally {
@@ -78,14 +77,9 @@ function timesOf(args: readonly string[]): { readonly processor: number; readonl
   return { processor: 1000 * (secondsOfChildren() - processor), wall: performance.now() - wall };
 }
 
-/**
- * The bytes that a browser loads, and the time until the cluster is shown and the page is idle.
- * Null without a browser.
- */
+/** The time until the cluster is shown and the page is idle. Null without a browser. */
 async function pageOf(cluster: TestCluster, times: number) {
-  const files = ["ui.html", "main.js", "style.css", "icon.svg"].map((name) => readFileSync(join(projectRoot(), "dist/ui", name)));
-  const packedKb = Math.round(files.reduce((sum, file) => sum + gzipSync(file).length, 0) / 100) / 10;
-  if (!hasBrowser) return { packedKb, usableMs: null };
+  if (!hasBrowser) return { usableMs: null };
   const browser = await startBrowser();
   try {
     const usable: number[] = [];
@@ -95,7 +89,7 @@ async function pageOf(cluster: TestCluster, times: number) {
       usable.push(Number(await page.evaluate(untilUsable)));
       await page.close();
     }
-    return { packedKb, usableMs: Math.round(median(usable)) };
+    return { usableMs: Math.round(median(usable)) };
   } finally {
     await browser.close();
   }

@@ -5,6 +5,7 @@
 import { Command, InvalidArgumentError, Option } from "commander";
 import { runCompare } from "./compare/compare.ts";
 import { systemNames } from "./compare/systems.ts";
+import { runConsole } from "./console.ts";
 import { runHandoffs, runRenewals, runSizes } from "./crowds.ts";
 import { runDoors } from "./doors.ts";
 import { runEndurance } from "./endurance.ts";
@@ -136,6 +137,13 @@ bench
   .option("--times <count>", "runs of each short measurement; medians are printed", count, 20)
   .option("--json", "print one JSON object")
   .action(runDoors);
+
+bench
+  .command("console")
+  .description("the bytes of each first view of the web console, and its speed with a large folder; needs Chromium")
+  .option("--keys <count>", "keys in the folder", count, 100_000)
+  .option("--times <count>", "runs of each measurement; medians are printed", count, 5)
+  .action(runConsole);
 
 bench
   .command("snapshot")
