@@ -17,8 +17,9 @@ const parts: Readonly<Record<ViewName, preact.ComponentType>> = {
   compare: lazy(async () => (await import("./compare/compare-view.tsx")).CompareView),
   review: lazy(async () => (await import("./review/review-view.tsx")).ReviewView),
   activity: lazy(async () => (await import("./live-view.tsx")).LiveView),
-  locks: lazy(async () => (await import("./locks-view.tsx")).LocksView),
-  leases: lazy(async () => (await import("./leases-view.tsx")).LeasesView),
+  locks: lazy(async () => (await import("./locks/locks-view.tsx")).LocksView),
+  elections: lazy(async () => (await import("./elections/elections-view.tsx")).ElectionsView),
+  leases: lazy(async () => (await import("./leases/leases-view.tsx")).LeasesView),
   cluster: lazy(async () => (await import("./cluster-view.tsx")).ClusterView),
   admin: lazy(async () => (await import("./admin/admin-view.tsx")).AdminView),
 };

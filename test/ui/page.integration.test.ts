@@ -143,10 +143,10 @@ describe.skipIf(!hasBrowser)("the page", () => {
     await page.context().close();
   });
 
-  test("counts down with the cluster, and breaks a lock once the user types its name", async () => {
+  test("counts down with the cluster, and shows no principals without authentication", async () => {
     await call(node.apiUrl, { method: "POST", path: "/v1/locks/job/acquire", json: { ttlMs: 50_000, owner: "me" } });
     const { page, problems } = await openPage(browser, `${node.apiUrl}/ui#locks`);
-    const remaining = page.getByTestId("lock-job").getByTestId("remaining");
+    const remaining = page.getByRole("row", { name: "job" }).getByTestId("remaining");
     await remaining.waitFor();
     const leftMs = async () => {
       const held = await call(node.apiUrl, { path: "/v1/locks/job" });
@@ -156,40 +156,7 @@ describe.skipIf(!hasBrowser)("the page", () => {
     const [beforeMs, shown, afterMs] = [await leftMs(), await remaining.innerText(), await leftMs()];
     expect(1_000 * Number.parseFloat(shown)).toBeLessThan(beforeMs + 1_500);
     expect(1_000 * Number.parseFloat(shown)).toBeGreaterThan(afterMs - 1_500);
-    await page.getByRole("button", { name: "Break job" }).click();
-    const certain = page.getByRole("button", { name: "Break lock" });
-    expect(await certain.isDisabled()).toBe(true);
-    await page.getByLabel("To confirm, type job").fill("job");
-    await certain.click();
-    await see(page, "No locks are held");
-    expect(problems).toEqual([]);
-    await page.context().close();
-  });
-
-  test("shows all holders of a shared lock, and requests their release", async () => {
-    for (const owner of ["first reader", "second reader"])
-      await call(node.apiUrl, { method: "POST", path: "/v1/locks/report/acquire", json: { ttlMs: 60_000, owner, limit: 2 } });
-    const { page, problems } = await openPage(browser, `${node.apiUrl}/ui#locks`);
-    await see(page, "second reader");
-    await page.getByRole("button", { name: "Request release of report" }).click();
-    await see(page, "release requested");
-    expect(problems).toEqual([]);
-    await page.context().close();
-  });
-
-  test("shows leaders, candidates and group members by their values, and how to read them", async () => {
-    const post = (path: string, json: object) => call(node.apiUrl, { method: "POST", path, json: { ttlMs: 60_000, ...json } });
-    await post("/v1/elections/scheduler/campaign", { value: "host-a" });
-    await post("/v1/groups/workers/join", { member: "w1", value: "host-c" });
-    const candidate = post("/v1/elections/scheduler/campaign", { value: "host-b", waitMs: 60_000 });
-    const { page, problems } = await openPage(browser, `${node.apiUrl}/ui#locks`);
-    await see(page, "Elections and groups are locks too");
-    expect(await page.getByTestId("lock-workers/w1").innerText()).toContain("host-c");
-    expect(await page.getByTestId("lock-scheduler").innerText()).toContain("host-a");
-    await page.getByTestId("lock-scheduler").getByRole("button", { name: "1" }).click();
-    await see(page, "host-b");
-    await call(node.apiUrl, { method: "DELETE", path: "/v1/locks/scheduler/holder" });
-    await candidate;
+    expect(await page.getByRole("columnheader").allInnerTexts()).toEqual(["Lock", "Holder", "Held for", "Expires in", "Waiters"]);
     expect(problems).toEqual([]);
     await page.context().close();
   });

@@ -1,0 +1,152 @@
+import type { Lock } from "../../../openapi/client/index.ts";
+import { client } from "../cluster.ts";
+import { Elapsed, Remaining, usePolled } from "../countdown.tsx";
+import { Badge, Loading } from "../design/labels.tsx";
+import { Problem, Ways } from "../parts.tsx";
+import { linkTo } from "../place.ts";
+import { count, quoted } from "../words.ts";
+import { cellsOf, hasPrincipals, LeaseLink, ownerOf, type Principals, PrincipalsNote, principalsOf } from "./holders.tsx";
+import { LockActions } from "./lock-actions.tsx";
+import { Table } from "./table.tsx";
+import { Timeline } from "./timeline.tsx";
+import { type History, useHistory } from "./use-history.ts";
+
+const wordings = {
+  lock: {
+    view: "locks",
+    holders: "Holders",
+    free: "The lock is free.",
+    held: "Held for",
+    waiters: "Waiters",
+    owner: "Owner",
+    command: "keyhold lock show",
+    method: "locks.inspect",
+  },
+  election: {
+    view: "elections",
+    holders: "Leader",
+    free: "There is no leader.",
+    held: "Leading for",
+    waiters: "Other candidates",
+    owner: "Candidate",
+    command: "keyhold elect leader",
+    method: "elections.leader",
+  },
+} as const;
+
+type Kind = keyof typeof wordings;
+type Shown = { readonly lock: Lock; readonly principals: Principals; readonly atMs: number; readonly kind: Kind };
+
+/** A lock's holders, waiters and history. An election is a lock, and differs only in its wording. */
+export function LockDetail({ name, kind }: { readonly name: string; readonly kind: Kind }) {
+  const { view, owner, command, method } = wordings[kind];
+  const received = usePolled(async () => {
+    const lock = await client.locks.inspect(name);
+    return { lock, principals: await principalsOf(lock.ok ? [...lock.value.holders, ...lock.value.queue] : []) };
+  }, name);
+  const history = useHistory({ key: name });
+  const read = received?.value.lock;
+  const shown = received && read?.ok ? { ...received.value, lock: read.value, atMs: received.atMs, kind } : undefined;
+  return (
+    <article class="entry">
+      <nav class="crumbs" aria-label="Parent view">
+        <a href={linkTo(view)}>All {view}</a>
+      </nav>
+      <LockActions name={name} holders={shown?.lock.holders ?? []}>
+        <h1 class="key">{name}</h1>
+      </LockActions>
+      {read === undefined && <Loading />}
+      {read?.ok === false && <Problem text={`Cannot read the ${kind}: ${read.error.detail}`} />}
+      {shown && (
+        <>
+          <Holders {...shown} />
+          {shown.lock.queue.length > 0 && <Waiters {...shown} history={history} />}
+          {shown.lock.holders.length > 0 && <PrincipalsNote />}
+          <Timeline history={history} locks={[shown.lock]} head={owner} labelOf={(attempt) => attempt.owner} />
+        </>
+      )}
+      <Ways
+        title="Do the same with"
+        ways={[
+          { name: "keyhold", text: `${command} ${quoted(name)}` },
+          { name: "SDK", text: `const ${kind} = await client.${method}(${JSON.stringify(name)});` },
+        ]}
+      />
+    </article>
+  );
+}
+
+function Holders({ lock: { holders, delayMs }, principals, atMs, kind }: Shown) {
+  const words = wordings[kind];
+  const cells = cellsOf(principals, atMs);
+  const limit = Math.min(...holders.map((holder) => holder.limit));
+  return (
+    <section class="part">
+      <h2>
+        {words.holders}
+        {holders.length > 0 && limit > 1 && (
+          <Badge>
+            {holders.length} of {limit}
+          </Badge>
+        )}
+      </h2>
+      {delayMs !== undefined && (
+        <p class="notice">
+          A hold was lost. Its lock-delay ends in <Remaining remainingMs={delayMs} heardAtMs={atMs} />
+        </p>
+      )}
+      {holders.length === 0 && delayMs === undefined && <p class="soft">{words.free}</p>}
+      {holders.length > 0 && (
+        <Table
+          label={words.holders}
+          items={holders}
+          keyOf={({ fence }) => fence}
+          columns={{
+            [words.owner]: (holder) => (
+              <>
+                {ownerOf(holder)}
+                {holder.releaseAsked && <Badge tone="warn">release requested</Badge>}
+              </>
+            ),
+            Principal: hasPrincipals() && cells.principal,
+            Lease: ({ leaseId }) => <LeaseLink leaseId={leaseId} />,
+            Fence: ({ fence }) => fence,
+            [words.held]: cells.held,
+            "Expires in": cells.left,
+          }}
+        />
+      )}
+    </section>
+  );
+}
+
+function Waiters({ lock: { queue, queueLength }, principals, atMs, kind, history }: Shown & { readonly history: History }) {
+  const words = wordings[kind];
+  const queuedAt = new Map(history.attempts?.map(({ ticket, queuedAtMs }) => [ticket, queuedAtMs]));
+  return (
+    <section class="part">
+      <h2>
+        {words.waiters}
+        <Badge>{count(queueLength)}</Badge>
+      </h2>
+      <Table
+        label={words.waiters}
+        items={queue}
+        keyOf={({ ticket }) => ticket}
+        columns={{
+          [words.owner]: ownerOf,
+          Principal: hasPrincipals() && cellsOf(principals, atMs).principal,
+          Lease: ({ leaseId }) => <LeaseLink leaseId={leaseId} />,
+          Position: ({ position }) => position,
+          Waited: ({ ticket }) => {
+            const sinceMs = queuedAt.get(ticket);
+            if (sinceMs !== undefined) return <Elapsed sinceMs={sinceMs} />;
+            return <span class="soft">{ticket < (history.from ?? 0) ? "unknown" : "–"}</span>;
+          },
+          "Times out in": ({ remainingMs }) => <Remaining remainingMs={remainingMs} heardAtMs={atMs} />,
+        }}
+      />
+      {queueLength > queue.length && <p class="soft note">Showing the first {queue.length}.</p>}
+    </section>
+  );
+}

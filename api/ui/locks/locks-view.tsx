@@ -1,0 +1,109 @@
+import type { ComponentChildren } from "preact";
+import type { Lock } from "../../../openapi/client/index.ts";
+import { base, client } from "../cluster.ts";
+import { usePolled } from "../countdown.tsx";
+import { Badge, Loading } from "../design/labels.tsx";
+import { Pager, Search } from "../paging.tsx";
+import { Empty, Problem, Ways } from "../parts.tsx";
+import { linkTo, place } from "../place.ts";
+import { count, quoted } from "../words.ts";
+import { cellsOf, type Holder, hasPrincipals, ownerOf, type Principals, PrincipalsNote, principalsOf } from "./holders.tsx";
+import { LockDetail } from "./lock-detail.tsx";
+import { Table } from "./table.tsx";
+
+const limit = 50;
+/** Holders listed for each lock. The rest are only counted. */
+const holdersShown = 3;
+
+export function LocksView() {
+  const name = place.value.what;
+  return name === "" ? <LockList /> : <LockDetail name={name} kind="lock" key={name} />;
+}
+
+function LockList() {
+  const { q: prefix = "", after: cursor } = Object.fromEntries(place.value.parameters);
+  const received = usePolled(async () => {
+    const page = await client.locks.list({ prefix, limit, ...(cursor && { cursor }) });
+    const shown = page.ok ? page.value.items.flatMap(({ holders }) => holders.slice(0, holdersShown)) : [];
+    return { page, principals: await principalsOf(shown) };
+  }, `${cursor} ${prefix}`);
+  const page = received?.value.page;
+  return (
+    <section>
+      <h1>Locks</h1>
+      <p class="soft">Locks that are held now. Open one to see its waiters and its recent holders.</p>
+      <div class="toolbar">
+        <Search label="Filter by prefix" />
+      </div>
+      {page === undefined && <Loading />}
+      {page?.ok === false && <Problem text={`Cannot list the locks: ${page.error.detail}`} />}
+      {page?.ok && page.value.items.length === 0 && <NoLocks prefix={prefix} />}
+      {received && page?.ok && page.value.items.length > 0 && (
+        <LockTable locks={page.value.items} principals={received.value.principals} atMs={received.atMs} />
+      )}
+      <div class="toolbar">
+        <Pager next={page?.ok ? page.value.cursor : null} />
+      </div>
+      <Ways
+        title="Do the same with"
+        ways={[
+          { name: "keyhold", text: `keyhold lock ls ${quoted(prefix)}`.replace(/ ''$/, "") },
+          { name: "curl", text: `curl ${quoted(`${base}/v1/locks?prefix=${encodeURIComponent(prefix)}`)}` },
+          { name: "SDK", text: `const page = await client.locks.list({ prefix: ${JSON.stringify(prefix)} });` },
+        ]}
+      />
+    </section>
+  );
+}
+
+function NoLocks({ prefix }: { readonly prefix: string }) {
+  return prefix === "" ? (
+    <Empty command="keyhold lock run reports/nightly -- node report.js">No locks are held. Run a command under a lock:</Empty>
+  ) : (
+    <Empty>
+      No held lock has this prefix. <a href={linkTo("locks", prefix)}>Show the recent holders of {prefix}</a>
+    </Empty>
+  );
+}
+
+function LockTable(props: { readonly locks: readonly Lock[]; readonly principals: Principals; readonly atMs: number }) {
+  const cells = cellsOf(props.principals, props.atMs);
+  const each = (cellOf: (holder: Holder) => ComponentChildren) => (lock: Lock) =>
+    lock.holders.slice(0, holdersShown).map((holder) => (
+      <div class="line" key={holder.fence}>
+        {cellOf(holder)}
+      </div>
+    ));
+  return (
+    <>
+      <Table
+        label="Locks"
+        items={props.locks}
+        keyOf={({ name }) => name}
+        columns={{
+          Lock: ({ name, holders, delayMs }) => (
+            <>
+              <a href={linkTo("locks", name)}>{name}</a>
+              {holders.some((holder) => holder.limit > 1) && <Badge>shared</Badge>}
+              {holders.some(({ releaseAsked }) => releaseAsked) && <Badge tone="warn">release requested</Badge>}
+              {delayMs !== undefined && <Badge tone="warn">lock-delay</Badge>}
+            </>
+          ),
+          Holder: (lock) => (
+            <>
+              {each((holder) => <span title={ownerOf(holder)}>{ownerOf(holder)}</span>)(lock)}
+              {lock.holders.length === 0 && <span class="soft">none</span>}
+              {lock.holders.length > holdersShown && <span class="soft">and {lock.holders.length - holdersShown} more</span>}
+            </>
+          ),
+          Principal: hasPrincipals() && each(cells.principal),
+          "Held for": each(cells.held),
+          "Expires in": each(cells.left),
+          Waiters: ({ queueLength }) =>
+            queueLength === 0 ? <span class="soft">none</span> : <Badge tone="warn">{count(queueLength)} waiting</Badge>,
+        }}
+      />
+      <PrincipalsNote />
+    </>
+  );
+}

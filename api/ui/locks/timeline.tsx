@@ -1,0 +1,150 @@
+import type { Lock } from "../../../openapi/client/index.ts";
+import { Loading } from "../design/labels.tsx";
+import { Problem } from "../parts.tsx";
+import { clock, count, moment, span } from "../words.ts";
+import { type Attempt, heldMs, lanesOf, startOf, waitedMs } from "./attempts.ts";
+import { Table } from "./table.tsx";
+import type { History } from "./use-history.ts";
+
+const waitersDrawnMax = 10;
+
+type Labels = {
+  /** The heading of the column that `labelOf` fills. */
+  readonly head: string;
+  readonly labelOf: (attempt: Attempt) => string;
+};
+
+/** Recent holds and waits as a chart and a table. `locks` adds the current holds that are older than the history. */
+export function Timeline(props: Labels & { readonly history: History; readonly locks: readonly Lock[] }) {
+  const { history, locks, ...labels } = props;
+  const { attempts, from = 1, problem, lookBack } = history;
+  const shown = attempts && [
+    ...holdsBefore(from, locks),
+    ...attempts.filter(({ hold, end }) => hold !== undefined || end !== undefined),
+    ...attempts.filter(({ hold, end }) => hold === undefined && end === undefined).slice(0, waitersDrawnMax),
+  ];
+  const ended = attempts?.filter(({ end }) => end !== undefined).reverse() ?? [];
+  return (
+    <section class="part" aria-label="Timeline">
+      <h2>Timeline</h2>
+      <Problem text={problem && `Cannot read the history: ${problem}`} />
+      {shown === undefined && problem === undefined && <Loading />}
+      {shown?.length === 0 && <p class="soft">No recent holds.</p>}
+      {shown !== undefined && shown.length > 0 && <Chart attempts={shown} {...labels} />}
+      {ended.length > 0 && <Ended attempts={ended} {...labels} />}
+      {from > 1 && (
+        <p class="soft note">
+          The timeline starts at revision {count(from)}.{" "}
+          {lookBack === undefined ? (
+            "Earlier revisions were compacted."
+          ) : (
+            <button type="button" class="plain" onClick={lookBack}>
+              Look further back
+            </button>
+          )}
+        </p>
+      )}
+    </section>
+  );
+}
+
+function holdsBefore(revision: number, locks: readonly Lock[]): readonly Attempt[] {
+  return locks.flatMap(({ name, holders }) =>
+    holders
+      .filter(({ fence }) => fence < revision)
+      .map(({ fence, owner, leaseId, grantedAt }) => ({
+        name,
+        owner: owner ?? leaseId,
+        ticket: null,
+        hold: { fence, sinceMs: Date.parse(grantedAt) },
+      })),
+  );
+}
+
+function Chart({ attempts, labelOf }: Labels & { readonly attempts: readonly Attempt[] }) {
+  const isOpen = attempts.some(({ end }) => end === undefined);
+  const startMs = Math.min(...attempts.map(startOf));
+  // An idle lock's chart ends with its last hold, which would otherwise shrink to nothing.
+  const lastMs = Math.max(...attempts.map((attempt) => attempt.end?.atMs ?? attempt.hold?.sinceMs ?? startOf(attempt)));
+  const endMs = Math.max(isOpen ? Date.now() : 0, lastMs, startMs + 1);
+  const bar = (fromMs: number, ms: number) => ({
+    x: `${Math.min(99.6, (100 * (fromMs - startMs)) / (endMs - startMs))}%`,
+    width: `${Math.max(0.4, (100 * ms) / (endMs - startMs))}%`,
+  });
+  return (
+    <div class="card timeline">
+      <Figures attempts={attempts} nowMs={endMs} />
+      {lanesOf(attempts, labelOf).map((lane, index) => (
+        <div class="lane" key={`${index} ${lane.label}`}>
+          <span title={lane.label}>{lane.label}</span>
+          {/* The tables on the page have the same data as text. */}
+          <svg aria-hidden="true">
+            {lane.attempts.map((attempt) => {
+              const { queuedAtMs, hold, end, ticket } = attempt;
+              const [waited = 0, held = 0] = [waitedMs(attempt, endMs), heldMs(attempt, endMs)];
+              const ending = end?.isFailure ? "failed" : "";
+              return (
+                <g key={hold?.fence ?? ticket}>
+                  <title>
+                    {[`Waited ${span(waited)}`, hold && `Held ${span(held)}`, end?.outcome].filter(Boolean).join("\n")}
+                  </title>
+                  {queuedAtMs !== undefined && (
+                    <rect class={`wait ${hold ? "" : ending}`} y={9} height={4} {...bar(queuedAtMs, waited)} />
+                  )}
+                  {hold && <rect class={`hold ${ending}`} y={3} height={16} rx={3} {...bar(hold.sinceMs, held)} />}
+                </g>
+              );
+            })}
+          </svg>
+        </div>
+      ))}
+      <p class="axis soft">
+        <span>{moment(startMs)}</span>
+        <span>{isOpen ? "now" : clock(endMs)}</span>
+      </p>
+      <p class="legend soft">
+        <span class="hold">Holding</span>
+        <span class="wait">Waiting</span>
+        <span class="failed">Lost or given up</span>
+      </p>
+    </div>
+  );
+}
+
+function Figures({ attempts, nowMs }: { readonly attempts: readonly Attempt[]; readonly nowMs: number }) {
+  const longest = (msOf: typeof heldMs) => span(Math.max(...attempts.map((attempt) => msOf(attempt, nowMs) ?? 0)));
+  const figures = {
+    "Had to wait": `${attempts.filter(({ ticket }) => ticket !== null).length} of ${attempts.length}`,
+    "Longest wait": longest(waitedMs),
+    "Longest hold": longest(heldMs),
+  };
+  return (
+    <dl class="figures">
+      {Object.entries(figures).map(([term, text]) => (
+        <div key={term}>
+          <dt>{term}</dt>
+          <dd>{text}</dd>
+        </div>
+      ))}
+    </dl>
+  );
+}
+
+function Ended({ attempts, head, labelOf }: Labels & { readonly attempts: readonly Attempt[] }) {
+  const time = (ms: number | undefined) => (ms === undefined ? "–" : span(ms));
+  return (
+    <Table
+      label="Recently ended"
+      items={attempts}
+      keyOf={({ name, hold, ticket }) => `${hold?.fence ?? ticket} ${name}`}
+      columns={{
+        [head]: labelOf,
+        Fence: ({ hold }) => hold?.fence ?? "–",
+        Waited: (attempt) => (attempt.ticket === null ? "–" : time(waitedMs(attempt, 0))),
+        Held: (attempt) => time(heldMs(attempt, 0)),
+        Ended: ({ end }) => end && <time title={moment(end.atMs)}>{clock(end.atMs)}</time>,
+        Outcome: ({ end }) => <span class={end?.isFailure ? "failed" : "soft"}>{end?.outcome}</span>,
+      }}
+    />
+  );
+}
