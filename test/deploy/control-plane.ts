@@ -29,7 +29,8 @@ export async function startControlPlane(directory: string) {
     generateKeyPairSync("ec", { namedCurve: "P-256" }).privateKey.export({ type: "sec1", format: "pem" }),
   );
   const kubeconfig = writeKubeconfig(directory, { server, "certificate-authority": tls.ca }, token);
-  const agent = new Agent({ keepAlive: true, ca: readFileSync(tls.ca) });
+  // The API server closes a connection that is idle for 90 s, which would fail a request that reuses it at that moment.
+  const agent = new Agent({ keepAlive: true, timeout: 20_000, ca: readFileSync(tls.ca) });
 
   const children: ChildProcess[] = [];
   function start(name: string, flags: Record<string, unknown>) {

@@ -48,7 +48,7 @@ async function startPrometheus(urls: readonly string[]) {
 }
 
 test.skipIf(lacks("prometheus"))("every query of the dashboard returns data for the selected one of two clusters", async () => {
-  await using cluster = await TestCluster.start();
+  await using cluster = await TestCluster.start({ environment: { KEYHOLD_BACKUP_TO: temporaryDirectory() } });
   await using other = await createTestCluster();
   await using prometheus = await startPrometheus([...cluster.urls, ...other.endpoints]);
   const client = createClient({ endpoints: cluster.urls });
@@ -72,8 +72,7 @@ test.skipIf(lacks("prometheus"))("every query of the dashboard returns data for 
       const series = await query(expr);
       if (series.length === 0 || series.some(({ metric }) => labels.some((label) => !(label in metric)))) missing.push(title);
     }
-    // This cluster makes no scheduled backups.
-    return missing.filter((title) => !title.includes("backup"));
+    return missing;
   };
   await expect.poll(withoutData, { interval: 500, timeout: 100_000 }).toEqual([]);
 
@@ -88,7 +87,7 @@ test.skipIf(lacks("prometheus"))("every query of the dashboard returns data for 
   // The unit tests of the rules use invented series, so they cannot notice a wrong name.
   const names = await prometheus.get("label/__name__/values");
   const { rules } = parse(readFileSync(rulesFile, "utf8")).groups[0];
-  expect(names).toEqual(expect.arrayContaining(rules.flatMap(({ expr }) => expr.match(/keyhold_(?!backup)\w+/g))));
+  expect(names).toEqual(expect.arrayContaining(rules.flatMap(({ expr }) => expr.match(/keyhold_\w+/g))));
   const evaluated = (await prometheus.get("rules")).groups[0].rules;
   expect(evaluated.filter(({ health, state }) => health !== "ok" || state === "firing")).toEqual([]);
 });

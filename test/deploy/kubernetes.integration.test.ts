@@ -142,6 +142,10 @@ describe.skipIf(lacks(...controlPlanePrograms))("on Kubernetes", () => {
       kubelet = new Kubelet(cluster.api, containers, { namespace: "prod", directory });
       const stringData = { keys: randomBytes(32).toString("hex") };
       await cluster.api("POST", `${base}/secrets`, { metadata: { name: "master-keys" }, stringData });
+      await cluster.api("POST", `${base}/persistentvolumeclaims`, {
+        metadata: { name: "backups" },
+        spec: { accessModes: ["ReadWriteMany"], resources: { requests: { storage: "1Gi" } } },
+      });
     });
 
     let hasFailed = false;
@@ -196,7 +200,7 @@ describe.skipIf(lacks(...controlPlanePrograms))("on Kubernetes", () => {
 
     step("restarts every pod in an upgrade, and keeps its secrets and members", async () => {
       const [pods, before] = [await podIds(), await secrets()];
-      await apply("upgrade", { podAnnotations: { restarted: "once" } });
+      await apply("upgrade", { backup: { existingClaim: "backups" } });
       expect((await podIds()).filter((id) => pods.includes(id))).toEqual([]);
       expect(await secrets()).toEqual(before);
       expect(await settled(3)).toEqual(["keyhold-0", "keyhold-1", "keyhold-2"]);
@@ -235,6 +239,29 @@ describe.skipIf(lacks(...controlPlanePrograms))("on Kubernetes", () => {
       writer.stdin.end();
       expect(await once(writer, "close")).toEqual([0, null]);
       expect(writes.filter(({ error }) => error !== undefined)).toEqual([]);
+      await expectAllWrites();
+    });
+
+    async function uninstall() {
+      await cluster.helm(["uninstall", "keyhold", "--namespace", "prod"]);
+      await until("the pods are gone", waitMs, async () => (await podIds()).length === 0 || undefined);
+    }
+
+    step("comes back with its data and its token after it is uninstalled and installed again", async () => {
+      await uninstall();
+      await apply("install", {});
+      await expectAllWrites();
+    });
+
+    step("starts from its encrypted backup after all volumes are lost", async () => {
+      await keyhold("snapshot", "save", "/backups/last.keyhold");
+      const { storeId } = JSON.parse(await get("/v1/cluster"));
+      expect(JSON.parse(await get("/v1/backups"))).toMatchObject({ encrypted: true, backups: [expect.anything()] });
+      await uninstall();
+      for (const ordinal of [0, 1, 2, 3, 4])
+        await cluster.api("DELETE", `${base}/persistentvolumeclaims/data-keyhold-${ordinal}`);
+      await apply("install", { replicaCount: 3, restoreFrom: "/backups/last.keyhold" });
+      expect(JSON.parse(await get("/v1/cluster")).storeId).not.toBe(storeId);
       await expectAllWrites();
     });
   });
