@@ -66,10 +66,12 @@ export function Confirm(props: {
   /** The label of the button that closes the dialog. Default: Cancel. */
   readonly dismissal?: string;
   readonly tone?: "danger" | "primary";
+  /** Disables the action. The dialog's content should give the reason. */
+  readonly isDisabled?: boolean;
   readonly onConfirm: () => void;
   readonly onCancel: () => void;
 }) {
-  const { title, children, action, name, tone = "danger", onConfirm, onCancel } = props;
+  const { title, children, action, name, tone = "danger", isDisabled, onConfirm, onCancel } = props;
   const dialog = useRef<HTMLDialogElement>(null);
   const [typed, setTyped] = useState("");
   useEffect(() => {
@@ -102,7 +104,7 @@ export function Confirm(props: {
           <button type="button" onClick={() => dialog.current?.close()}>
             {props.dismissal ?? "Cancel"}
           </button>
-          <button type="submit" class={tone} disabled={name !== undefined && typed !== name}>
+          <button type="submit" class={tone} disabled={isDisabled || (name !== undefined && typed !== name)}>
             {action}
           </button>
         </div>

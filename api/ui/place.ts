@@ -2,7 +2,18 @@
 import { computed, signal } from "@preact/signals";
 
 /** The views, in the order of the navigation. */
-export const views = ["config", "compare", "review", "activity", "locks", "elections", "leases", "cluster", "admin"] as const;
+export const views = [
+  "config",
+  "compare",
+  "review",
+  "rollouts",
+  "activity",
+  "locks",
+  "elections",
+  "leases",
+  "cluster",
+  "admin",
+] as const;
 export type ViewName = (typeof views)[number];
 
 /** Names from earlier releases, which bookmarks still use. */

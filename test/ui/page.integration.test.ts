@@ -91,7 +91,7 @@ describe.skipIf(!hasBrowser)("the page", () => {
     await expect.poll(stored, { timeout: 10_000 }).toBe("proposed");
     const json = { value: "rolled out", steps: [{ percent: 5 }] };
     await call(node.apiUrl, { method: "POST", path: "/v1/rollouts/app/decided/start", json });
-    await see(page, "5 % of all clients");
+    await see(page, "New value: 5% of clients");
     expect(await findings(page)).toEqual([]);
     await page.getByRole("button", { name: "Promote" }).click();
     await page.getByRole("dialog").getByRole("button", { name: "Promote" }).click();
@@ -106,17 +106,17 @@ describe.skipIf(!hasBrowser)("the page", () => {
     for (let size = 1; size <= 10; size++) await put("app/past", { size });
     const look = { colorScheme: "dark", width: 390 } as const;
     const { page, problems } = await openPage(browser, `${node.apiUrl}/ui#config/app/past`, look);
-    const rows = () => page.getByRole("region", { name: "Diff" }).locator("tbody tr").allInnerTexts();
+    const rows = () => page.getByRole("dialog").locator("del, ins").allTextContents();
     const stored = async () => (await call(node.apiUrl, { path }))?.body;
     await page.getByRole("button", { name: "Older versions" }).click();
     await see(page, "to begin");
-    await page.getByRole("button", { name: `Compare revision ${first?.body["modRevision"]}` }).click();
-    await expect.poll(rows).toEqual(["/size\t0\t10"]);
+    await page.getByRole("button", { name: `Roll back to this version (revision ${first?.body["modRevision"]})` }).click();
+    await expect.poll(rows).toEqual(['{ "size": 10 }\n', '{ "size": 0 }\n']);
     await put("app/past", { size: 11, idle: 5 });
     await see(page, '"idle"');
     await rollBack(page);
-    await see(page, "the key changed after you compared it");
-    await expect.poll(rows).toEqual(["/size\t0\t11", "/idle\tnot set\t5"]);
+    await see(page, "the key changed after the preview");
+    await expect.poll(rows).toEqual(['{ "size": 11, "idle": 5 }\n', '{ "size": 0 }\n']);
     expect(await stored()).toMatchObject({ version: 12 });
     expect(await findings(page)).toEqual([]);
     expect(await page.evaluate("document.documentElement.scrollWidth")).toBeLessThanOrEqual(390);
@@ -132,7 +132,7 @@ describe.skipIf(!hasBrowser)("the page", () => {
     await call(node.apiUrl, { method: "DELETE", path: "/v1/config/app/gone/pool" });
     await put("_schemas/app/gone/", { type: "integer" });
     const { page, problems } = await openPage(browser, `${node.apiUrl}/ui#config/app/gone/pool`);
-    await page.getByRole("button", { name: "Compare" }).click();
+    await page.getByRole("button", { name: "Restore this version" }).click();
     await rollBack(page);
     await see(page, /Nothing was written: .* must be integer/);
     expect(await findings(page)).toEqual([]);
@@ -162,12 +162,12 @@ describe.skipIf(!hasBrowser)("the page", () => {
   });
 
   test("shows a change of a kind that a newer node added", async () => {
-    const { page, problems } = await openPage(browser, `${node.apiUrl}/ui#live`);
+    const { page, problems } = await openPage(browser, `${node.apiUrl}/ui#live/app/renamed`);
     await page.routeWebSocket(/socket\.io/, (socket) => {
       socket.connectToServer().onMessage((message) => socket.send(String(message).replace('"configPut"', '"configRenamed"')));
     });
     await page.reload();
-    await see(page, "New changes appear here");
+    await see(page, "New ones appear here");
     await put("app/renamed", 1);
     await see(page, /configRenamed.*"key":"app\/renamed"/);
     expect(problems).toEqual([]);
@@ -249,9 +249,11 @@ test.skipIf(!hasBrowser)(
   },
 );
 
-/** Rolls back to the version that is compared. */
+/** Confirms the rollback that is previewed. */
 async function rollBack(page: Page): Promise<void> {
-  await page.getByRole("button", { name: "Roll back to version" }).click();
   await page.getByRole("dialog").getByLabel("Comment").fill("it was better");
-  await page.getByRole("dialog").getByRole("button", { name: "Roll back" }).click();
+  await page
+    .getByRole("dialog")
+    .getByRole("button", { name: /Roll back|Restore/ })
+    .click();
 }

@@ -15,7 +15,7 @@ import { bodyOf, converted, type Input, inputOf, type Notation } from "./input.t
 import { useViolation } from "./use-violation.ts";
 import { ValueField } from "./value-field.tsx";
 
-const notations: Readonly<Record<Notation, string>> = {
+export const notations: Readonly<Record<Notation, string>> = {
   string: "String",
   json: "JSON",
   yaml: "JSON, written as YAML",

@@ -1,8 +1,7 @@
-/** Shows a key's value, last writer and history, with an edit mode. */
-
 import { useEffect, useState } from "preact/hooks";
 import type { ConfigItem } from "../../../openapi/client/index.ts";
 import { type Outcome, save, stagedRoot } from "../changes/changes.ts";
+import { isSystemKey } from "../changes/protection.ts";
 import { base, client } from "../cluster.ts";
 import { usePolled } from "../countdown.tsx";
 import { lazy } from "../design/lazy.tsx";
@@ -11,9 +10,9 @@ import { isJson, tokensOf } from "../json-text.ts";
 import { Confirm, Problem, Ways } from "../parts.tsx";
 import { goTo } from "../place.ts";
 import { Proposal } from "../review/proposal.tsx";
+import { KeyRollout } from "../rollouts/key-rollout.tsx";
 import { count, keyUrl, moment, quoted, size } from "../words.ts";
 import { History } from "./history.tsx";
-import { RolloutOf } from "./rollout.tsx";
 import { readStored, type Stored } from "./stored.ts";
 
 const Editor = lazy(async () => (await import("../editor/editor.tsx")).Editor);
@@ -40,8 +39,9 @@ export function EntryView(props: { readonly name: string; readonly onOutcome: (o
   const [mode, setMode] = useState<"view" | "edit" | "delete">("view");
   const [problem, setProblem] = useState<string>();
   const [refusal, setRefusal] = useState<string>();
-  // A rollback reloads the value without waiting for the next poll.
-  const [rollbacks, setRollbacks] = useState(0);
+  // A rollback or a rollout reloads the value without waiting for the next poll.
+  const [writes, setWrites] = useState(0);
+  const reload = () => setWrites((before) => before + 1);
   const modRevision = info?.modRevision;
   useEffect(() => {
     // An edit or a deletion keeps its base version. Saving detects the conflict.
@@ -55,7 +55,7 @@ export function EntryView(props: { readonly name: string; readonly onOutcome: (o
     return () => {
       isWanted = false;
     };
-  }, [name, modRevision, mode, rollbacks]);
+  }, [name, modRevision, mode, writes]);
 
   const remove = async () => {
     if (stored === undefined) return;
@@ -104,7 +104,6 @@ export function EntryView(props: { readonly name: string; readonly onOutcome: (o
       ) : (
         stored !== undefined && <Value name={name} stored={stored} />
       )}
-      {stored !== undefined && <RolloutOf name={name} revision={stored.revision} key={stored.revision} />}
       {pending !== undefined && (
         <Proposal
           change={pending}
@@ -113,7 +112,10 @@ export function EntryView(props: { readonly name: string; readonly onOutcome: (o
         />
       )}
       {info !== undefined && <Facts info={info} />}
-      {mode !== "edit" && <History name={name} revision={stored?.revision} onWritten={() => setRollbacks(rollbacks + 1)} />}
+      {stored !== undefined && !isSystemKey(name) && (
+        <KeyRollout name={name} revision={stored.revision} isEditing={mode === "edit"} onWritten={reload} />
+      )}
+      {mode !== "edit" && <History name={name} revision={stored?.revision} onWritten={reload} />}
       <Ways
         title="Do the same with"
         ways={[

@@ -1,0 +1,222 @@
+import { Fragment } from "preact";
+import { useMemo, useRef, useState } from "preact/hooks";
+import { stagedRoot } from "../changes/changes.ts";
+import { Loading } from "../design/labels.tsx";
+import { Action, usePartialDenial } from "../design/permitted.tsx";
+import { useFollowed } from "../design/use-followed.ts";
+import { Empty, Problem, Ways } from "../parts.tsx";
+import { goTo, linkTo, place } from "../place.ts";
+import { clock, count, moment, quoted } from "../words.ts";
+import { ChangeLine } from "./change-line.tsx";
+import { EventLine } from "./event-line.tsx";
+import { type Feed, type FeedItem, followFeed } from "./feed.ts";
+import { defaultPeriod, type Filter, type FilterText, isLiveOnly, parseFilter } from "./filter.ts";
+import { FilterForm } from "./filter-form.tsx";
+import type { Rollback } from "./rollback.ts";
+import { RollbackDialog, RollbackNotice, type RolledBack } from "./rollback-dialog.tsx";
+import type { KeyChange } from "./versions.ts";
+
+const pageItems = 200;
+/** A revision with more lines than this is shortened until the user expands it. */
+const linesMax = 6;
+
+type Shared = { readonly text: FilterText; readonly onRollback: (rollback: Rollback) => void };
+
+export function ActivityView() {
+  const { what: prefix, parameters } = place.value;
+  const read = (name: string) => parameters.get(name) ?? "";
+  const text = {
+    prefix,
+    author: read("author"),
+    kind: read("kind"),
+    since: read("since") || defaultPeriod,
+    until: read("until"),
+  };
+  const subject = JSON.stringify(text);
+  const filter = useMemo(() => parseFilter(text), [subject]);
+  const [isPaused, setPaused] = useState(false);
+  const [asked, setAsked] = useState<Rollback | string>();
+  const [result, setResult] = useState<RolledBack>();
+  const [cannotWrite, cannotPropose] = [usePartialDenial("write", prefix), usePartialDenial("write", stagedRoot + prefix)];
+  const since = text.since === "all" ? "" : ` --since ${quoted(text.since)}`;
+  return (
+    <section class="activity">
+      <header class="titled">
+        <div>
+          <h1>Activity</h1>
+          <p class="soft">What changed, when and by whom. New changes appear as they are committed.</p>
+        </div>
+        <div class="actions">
+          <button type="button" onClick={() => setPaused(!isPaused)}>
+            {isPaused ? "Resume updates" : "Pause updates"}
+          </button>
+          <Action denial={cannotPropose && cannotWrite} onClick={() => setAsked(prefix)}>
+            Roll back to a time
+          </Action>
+        </div>
+      </header>
+      <FilterForm applied={text} onApply={(next) => goTo("activity", next.prefix, parametersOf(next))} />
+      <RollbackNotice result={result} />
+      {filter.ok ? (
+        <Timeline filter={filter.value} isPaused={isPaused} text={text} onRollback={setAsked} key={subject} />
+      ) : (
+        <Problem text={filter.error} />
+      )}
+      <Ways
+        title="Do the same with"
+        ways={[
+          { name: "keyhold", text: `keyhold history --prefix ${quoted(prefix)}${since}` },
+          { name: "SDK", text: `const page = await client.config.changes(${JSON.stringify(prefix)});` },
+        ]}
+      />
+      {asked !== undefined && (
+        <RollbackDialog
+          subject={asked}
+          onDone={(done) => {
+            setAsked(undefined);
+            setPaused(false);
+            setResult(done);
+          }}
+          onCancel={() => setAsked(undefined)}
+        />
+      )}
+    </section>
+  );
+}
+
+function parametersOf({ prefix: _, since, ...others }: FilterText): Readonly<Record<string, string>> {
+  const all = { ...others, since: since === defaultPeriod ? "" : since };
+  return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== ""));
+}
+
+function Timeline({ filter, isPaused, ...shared }: Shared & { readonly filter: Filter; readonly isPaused: boolean }) {
+  const [itemsMax, setItemsMax] = useState(pageItems);
+  const { state, problem } = useFollowed<Feed>(
+    (show, signal) => followFeed({ filter, itemsMax }, show, signal),
+    String(itemsMax),
+  );
+  // The list stays as it is during a pause, and while a longer one loads.
+  const kept = useRef<{ readonly feed: Feed; readonly itemsMax: number }>();
+  const isFrozen = kept.current?.feed.isLive && (kept.current.itemsMax === itemsMax ? isPaused : !state?.isLive);
+  if (state !== undefined && !isFrozen) kept.current = { feed: state, itemsMax };
+  const { items = [], isLive = false, hasMore = false, isComplete = true } = kept.current?.feed ?? {};
+  const revisions = byRevision(items);
+  const dayOf = (group: readonly FeedItem[] | undefined) => group?.[0] && moment(group[0].at).split(",")[0];
+  return (
+    <>
+      <Problem text={problem} />
+      {!state?.isLive && problem === undefined && <Loading />}
+      {isLive && items.length === 0 && (
+        <Empty>
+          {isLiveOnly(filter.kind) ? "These events have no history." : "No change matches the filters."} New ones appear here as
+          they are committed.
+        </Empty>
+      )}
+      {revisions.map((group, index) => (
+        <Fragment key={group[0].revision}>
+          {dayOf(group) !== dayOf(revisions[index - 1]) && <h2 class="day">{dayOf(group)}</h2>}
+          <Revision items={group} {...shared} key="revision" />
+        </Fragment>
+      ))}
+      {hasMore && !isLiveOnly(filter.kind) && (
+        <div class="toolbar">
+          <button type="button" onClick={() => setItemsMax(2 * itemsMax)}>
+            Show older changes
+          </button>
+        </div>
+      )}
+      {!isComplete && !hasMore && <p class="soft note">Some older changes were compacted, and are missing here.</p>}
+    </>
+  );
+}
+
+type Group = [FeedItem, ...FeedItem[]];
+
+function byRevision(items: readonly FeedItem[]): readonly Group[] {
+  const groups: Group[] = [];
+  for (const item of items) {
+    const last = groups.at(-1);
+    if (last?.[0].revision === item.revision) last.push(item);
+    else groups.push([item]);
+  }
+  return groups;
+}
+
+/** The changes that one write made. */
+function Revision({ items, text, onRollback }: Shared & { readonly items: Readonly<Group> }) {
+  const [isWhole, setWhole] = useState(false);
+  const { revision, at } = items[0];
+  const changes = items.filter((item) => item.kind !== "other");
+  const author = changes.find((change) => change.author !== null)?.author ?? undefined;
+  const comments = new Set(changes.flatMap((change) => commentOf(change) ?? []));
+  return (
+    <article class="revision-entry" aria-label={`Revision ${revision}`}>
+      <time dateTime={at}>{clock(at)}</time>
+      <div>
+        <p class="byline">
+          {author !== undefined && (
+            <a href={linkTo("activity", text.prefix, parametersOf({ ...text, author }))} title="Show only this author's changes">
+              {author}
+            </a>
+          )}
+          {comments.size === 1 && <span>{[...comments]}</span>}
+          <span class="soft revision-number">revision {count(revision)}</span>
+        </p>
+        <ul class="change-lines">
+          {items
+            .slice(0, isWhole ? undefined : linesMax)
+            .map((item) =>
+              item.kind === "other" ? (
+                <EventLine event={item.event} key={item.index} />
+              ) : (
+                <Line change={item} hasComment={comments.size > 1} text={text} onRollback={onRollback} key={item.key} />
+              ),
+            )}
+        </ul>
+        {items.length > linesMax && (
+          <button type="button" class="plain" aria-expanded={isWhole} onClick={() => setWhole(!isWhole)}>
+            {isWhole ? "Show fewer" : `Show ${count(items.length - linesMax)} more`}
+          </button>
+        )}
+      </div>
+    </article>
+  );
+}
+
+function Line({ change, hasComment, text, onRollback }: Shared & { readonly change: KeyChange; readonly hasComment: boolean }) {
+  const { key, revision } = change;
+  const undo = (scope: Rollback["scope"], path: string) => () => onRollback({ scope, path, to: { toRevision: revision - 1 } });
+  // Rollbacks skip staged changes. They also skip keys on a lease, which signal that a client is alive.
+  const isLeased = change.kind === "configPut" ? change.leaseId !== null : change.reason === "leaseEnded";
+  const canUndo = !key.startsWith(stagedRoot) && !isLeased;
+  const folder = text.prefix.endsWith("/") ? text.prefix : key.slice(0, key.lastIndexOf("/") + 1);
+  const restore = canUndo && change.kind === "configDeleted" && (
+    <button type="button" class="plain" aria-label={`Restore ${key}`} onClick={undo("restore", key)}>
+      Restore
+    </button>
+  );
+  const hasOlderVersion = change.kind === "configPut" && change.version > 1;
+  return (
+    <ChangeLine change={change} showsKey comment={hasComment ? commentOf(change) : undefined} action={restore}>
+      {canUndo && (hasOlderVersion || folder !== "") && (
+        <>
+          <span class="soft">Return to just before this change:</span>
+          {hasOlderVersion && (
+            <button type="button" onClick={undo("key", key)}>
+              Roll back this key
+            </button>
+          )}
+          {folder !== "" && (
+            <button type="button" onClick={undo("prefix", folder)}>
+              Roll back all of {folder}
+            </button>
+          )}
+        </>
+      )}
+    </ChangeLine>
+  );
+}
+
+function commentOf(change: KeyChange): string | undefined {
+  return (change.kind === "configPut" && change.comment) || undefined;
+}

@@ -1,0 +1,66 @@
+import type { ComponentChildren } from "preact";
+import { useMemo, useState } from "preact/hooks";
+import { ContentDiff } from "../changes/save-dialog.tsx";
+import { Badge, Loading } from "../design/labels.tsx";
+import { useResponse } from "../design/use-response.ts";
+import { KeyLink } from "../keys/key-link.tsx";
+import { Problem } from "../parts.tsx";
+import { summaryOf } from "./summary.ts";
+import { type KeyChange, versionAt } from "./versions.ts";
+
+/** A change to a key in one line, which expands to a diff. */
+export function ChangeLine(props: {
+  readonly change: KeyChange;
+  readonly showsKey: boolean;
+  readonly comment?: string | undefined;
+  /** A button at the end of the line. */
+  readonly action?: ComponentChildren;
+  /** Buttons below the diff. */
+  readonly children?: ComponentChildren;
+}) {
+  const { change, showsKey, comment, action, children } = props;
+  const { key, revision } = change;
+  const [isOpen, setOpen] = useState(false);
+  const isKnown = change.before !== undefined;
+  const read = useResponse(async () => (isKnown ? undefined : versionAt(key, revision - 1)), String(isKnown));
+  const before = isKnown ? change.before : read?.ok ? read.value : undefined;
+  const { verb, tone, text, sides, labels } = useMemo(() => summaryOf({ ...change, before }), [before]);
+  const isLost = sides[0] === undefined && (change.kind === "configDeleted" || change.version > 1);
+  return (
+    <li class="change-line">
+      <span class="change-verb">
+        <Badge {...(tone && { tone })}>{verb}</Badge>
+      </span>
+      <div class="change-text">
+        {showsKey && <KeyLink name={key} />} <code class={showsKey ? "soft" : ""}>{text}</code>
+        {comment !== undefined && <p>{comment}</p>}
+      </div>
+      <span class="change-buttons">
+        {action}
+        <button
+          type="button"
+          class="plain"
+          aria-label={`Diff of ${key} at revision ${revision}`}
+          aria-expanded={isOpen}
+          onClick={() => setOpen(!isOpen)}
+        >
+          Diff
+        </button>
+      </span>
+      {isOpen && (
+        <div class="change-detail">
+          {read?.ok === false ? (
+            <Problem text={read.error} />
+          ) : before === undefined ? (
+            <Loading />
+          ) : isLost ? (
+            <p class="soft note">The version before this change is no longer in the history.</p>
+          ) : (
+            <ContentDiff before={sides[0]} after={sides[1]} labels={labels} />
+          )}
+          {children && <div class="actions">{children}</div>}
+        </div>
+      )}
+    </li>
+  );
+}

@@ -1,0 +1,96 @@
+import { type ConfigChange, type EventsItem, pagesOf, type WatchEvent, type WatchTarget } from "../../../openapi/client/index.ts";
+import { client } from "../cluster.ts";
+import { type Filter, isLiveOnly, matches } from "./filter.ts";
+import { changesOfKey, type KeyChange, withBefore } from "./versions.ts";
+
+/** An event that is not a change to a key. `index` is its position in its revision. */
+export type OtherEvent = {
+  readonly kind: "other";
+  readonly revision: number;
+  readonly at: string;
+  readonly index: number;
+  readonly event: WatchEvent;
+};
+export type FeedItem = KeyChange | OtherEvent;
+
+export type Feed = {
+  /** Newest first. */
+  readonly items: readonly FeedItem[];
+  /** Whether the history has been read and the watch has caught up. */
+  readonly isLive: boolean;
+  /** Whether older items were dropped to stay within the limit. */
+  readonly hasMore: boolean;
+  /** False if compaction has removed changes that may match. */
+  readonly isComplete: boolean;
+};
+
+/** Reads the newest `itemsMax` changes that match, and then watches for more. Resolves with the reason if it fails. */
+export async function followFeed(
+  { filter, itemsMax }: { readonly filter: Filter; readonly itemsMax: number },
+  show: (feed: Feed) => void,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  let feed: Feed = { items: [], isLive: false, hasMore: false, isComplete: true };
+  const add = (found: readonly FeedItem[]) => {
+    const wanted = found.filter((item) => item.kind === "other" || matches(item, filter));
+    if (wanted.length === 0) return;
+    const items = [...feed.items, ...wanted].sort((a, b) => b.revision - a.revision);
+    feed = { ...feed, items: items.slice(0, itemsMax), hasMore: feed.hasMore || items.length > itemsMax };
+  };
+
+  let listedRevision: number | undefined;
+  if (!isLiveOnly(filter.kind)) {
+    // Only the version before it shows that a change ended a rollout, and that version may be of any age.
+    const since = filter.kind === "rollouts" || filter.sinceMs === 0 ? {} : { sinceMs: filter.sinceMs - 1 };
+    // The last change of a page waits for the next page, which may have the version that it replaced.
+    let carried: readonly ConfigChange[] = [];
+    for await (const page of pagesOf((next) =>
+      client.config.changes(filter.prefix, { ...since, limit: 1_000, signal, ...next }),
+    )) {
+      if (!page.ok) return `Cannot list the changes: ${page.error.detail}`;
+      const { items, revision, cursor, complete } = page.value;
+      // Each page is read at the latest revision. The watch delivers whatever is newer than the first page.
+      const newest = listedRevision ?? revision;
+      listedRevision = newest;
+      const changes = [...carried, ...items.filter((change) => change.revision <= newest)];
+      carried = cursor === null ? [] : changes.slice(-1);
+      add(changes.slice(0, changes.length - carried.length).map((change, index) => withBefore(change, changes[index + 1])));
+      feed = { ...feed, isComplete: feed.isComplete && complete };
+      show(feed);
+    }
+  }
+
+  const from = listedRevision === undefined ? "now" : { revision: listedRevision + 1 };
+  for await (const item of client.watch({ targets: [targetOf(filter)], from, signal })) {
+    if (item.kind === "failed") return `Cannot watch for changes: ${item.error.detail}`;
+    const shown = feed;
+    if (item.kind === "synced") feed = { ...feed, isLive: true };
+    if (item.kind === "events") add(await itemsOf(item));
+    if (feed !== shown) show(feed);
+  }
+  return undefined;
+}
+
+function targetOf({ kind, prefix }: Filter): WatchTarget {
+  if (kind === "members") return { kind: "member" };
+  return kind === "locks" ? { kind: "lock", prefix } : { kind: "config", prefix, previous: true };
+}
+
+async function itemsOf({ revision, wallTimeMs, events }: EventsItem): Promise<readonly FeedItem[]> {
+  const at = new Date(wallTimeMs).toISOString();
+  const deleter = await deleterOf(events, revision);
+  return events.map((event, index): FeedItem => {
+    if (event.kind !== "configPut" && event.kind !== "configDeleted") return { kind: "other", revision, at, index, event };
+    const before = event.previous === "omitted" ? undefined : event.previous;
+    if (event.kind === "configPut") return { ...event, revision, at, before };
+    return { ...event, revision, at, before, author: event.reason === "deleted" ? deleter : null };
+  });
+}
+
+/** A watch does not name the author of a deletion, but the history does. All deletions of a revision have one author. */
+async function deleterOf(events: readonly WatchEvent[], revision: number): Promise<string | null> {
+  const deletion = events.find((event) => event.kind === "configDeleted" && event.reason === "deleted");
+  if (deletion?.kind !== "configDeleted") return null;
+  const changes = await changesOfKey(deletion.key, { sinceRevision: revision - 1 });
+  return (changes.ok ? changes.value.find((change) => change.revision === revision)?.author : null) ?? null;
+}

@@ -1,0 +1,170 @@
+import { useEffect, useRef, useState } from "preact/hooks";
+import { type Change, changesMax, type Outcome, stagedRoot } from "../changes/changes.ts";
+import { useProtection } from "../changes/protection.ts";
+import { ContentDiff } from "../changes/save-dialog.tsx";
+import { Badge, Loading } from "../design/labels.tsx";
+import { useDenial } from "../design/permitted.tsx";
+import { ResultNotice } from "../design/result-notice.tsx";
+import { useResponse } from "../design/use-response.ts";
+import { Confirm, Problem } from "../parts.tsx";
+import { linkTo } from "../place.ts";
+import { counted } from "../words.ts";
+import { localTime } from "./filter.ts";
+import { applyRollback, type Plan, planRollback, type Rollback } from "./rollback.ts";
+
+export type RolledBack = Rollback & { readonly outcome: Outcome };
+
+const hourMs = 3_600_000;
+
+/**
+ * Previews a rollback and applies it. Given only a path, it first asks for the time. The preview does not follow the keys,
+ * because it could then change just before a click.
+ */
+export function RollbackDialog(props: {
+  readonly subject: Rollback | string;
+  readonly onDone: (result: RolledBack) => void;
+  readonly onCancel: () => void;
+}) {
+  const { subject, onDone, onCancel } = props;
+  const isOpenEnded = typeof subject === "string";
+  const [rollback, setRollback] = useState(isOpenEnded ? undefined : subject);
+  const [form, setForm] = useState({ path: isOpenEnded ? subject : "", time: localTime(Date.now() - hourMs) });
+  const [comment, setComment] = useState("");
+  const [failure, setFailure] = useState<{ readonly count: number; readonly text?: string }>({ count: 0 });
+  const [isBusy, setBusy] = useState(false);
+  const planned = useResponse(async () => rollback && planRollback(rollback), JSON.stringify([rollback, failure.count]));
+  const plan = planned?.ok && planned.value.changes.length > 0 ? planned.value : undefined;
+  const { denial, proposalReason } = useRoute(plan?.changes ?? []);
+  const isProposal = proposalReason !== undefined;
+  const verb = rollback?.scope === "restore" ? "Restore" : "Roll back";
+
+  const edit = (fields: Partial<typeof form>) => {
+    setForm({ ...form, ...fields });
+    setRollback(undefined);
+    setFailure({ count: failure.count + 1 });
+  };
+  const preview = () => {
+    const toTimeMs = Math.max(0, new Date(form.time).getTime());
+    if (toTimeMs > Date.now()) return setFailure({ ...failure, text: "That time is in the future." });
+    setRollback({ scope: form.path.endsWith("/") ? "prefix" : "key", path: form.path, to: { toTimeMs } });
+  };
+  const apply = async () => {
+    if (rollback === undefined || plan === undefined) return;
+    setBusy(true);
+    const done = await applyRollback(rollback, plan, { comment, isProposal });
+    setBusy(false);
+    if (done.ok) onDone({ ...rollback, outcome: done.value });
+    else setFailure({ count: failure.count + 1, text: done.error });
+  };
+
+  return (
+    <Confirm
+      title={isOpenEnded ? "Roll back to a point in time" : `${verb} ${subject.path}?`}
+      action={rollback === undefined ? "Preview" : isProposal && denial === undefined ? "Propose" : verb}
+      tone={rollback === undefined || isProposal || verb === "Restore" ? "primary" : "danger"}
+      isDisabled={rollback !== undefined && (plan === undefined || denial !== undefined || isBusy)}
+      onConfirm={() => (rollback === undefined ? preview() : void apply())}
+      onCancel={onCancel}
+    >
+      {isOpenEnded && (
+        <div class="toolbar">
+          <label class="field">
+            Key, or prefix that ends with /
+            <input required spellcheck={false} value={form.path} onInput={(event) => edit({ path: event.currentTarget.value })} />
+          </label>
+          <label class="field">
+            Point in time (local)
+            <input
+              type="datetime-local"
+              step={1}
+              max="9999-12-31T00:00"
+              required
+              defaultValue={form.time}
+              onInput={(event) => edit({ time: event.currentTarget.value })}
+            />
+          </label>
+        </div>
+      )}
+      {rollback !== undefined && planned === undefined && <Loading />}
+      {planned?.ok === false && <Problem text={planned.error} />}
+      {planned?.ok && plan === undefined && (
+        <p class="notice" role="status">
+          There is nothing to change: {rollback?.path} is already as it was then.
+        </p>
+      )}
+      {rollback !== undefined && plan !== undefined && (
+        <>
+          <Preview plan={plan} scope={rollback.scope} />
+          {denial === undefined && (
+            <label class="field">
+              Comment (optional)
+              <input value={comment} maxLength={300} onInput={(event) => setComment(event.currentTarget.value)} />
+            </label>
+          )}
+          {(denial ?? proposalReason) && (
+            <p class="notice caution">{denial ?? `${proposalReason} Nothing changes until another principal approves.`}</p>
+          )}
+        </>
+      )}
+      <Problem text={failure.text} />
+    </Confirm>
+  );
+}
+
+/** Says why the changes must be proposed, and why the caller can neither write nor propose them. */
+function useRoute(changes: readonly Change[]): Readonly<Record<"denial" | "proposalReason", string | undefined>> {
+  const protection = useProtection(changes.map(({ key }) => key));
+  const cannotWrite = useDenial(changes.map(({ key, after }) => ({ verb: after === undefined ? "delete" : "write", name: key })));
+  const cannotPropose = useDenial(changes.map(({ key }) => ({ verb: "write", name: stagedRoot + key })));
+  const proposalReason = protection ?? cannotWrite;
+  if (proposalReason === undefined) return { denial: undefined, proposalReason };
+  if (cannotPropose !== undefined)
+    return { denial: protection === undefined ? cannotWrite : `${protection} ${cannotPropose}`, proposalReason };
+  const tooMany = `${proposalReason} A proposal has at most ${changesMax} keys, so roll back longer prefixes one at a time.`;
+  return { denial: changes.length > changesMax ? tooMany : undefined, proposalReason };
+}
+
+function Preview({ plan, scope }: { readonly plan: Plan; readonly scope: Rollback["scope"] }) {
+  const { changes, toRevision, cancelsRollout } = plan;
+  const section = useRef<HTMLElement>(null);
+  // Otherwise a second Enter in the form would confirm a preview that the user has not read.
+  useEffect(() => section.current?.focus(), []);
+  return (
+    <section class="rollback-preview" aria-label="Preview" tabIndex={-1} ref={section}>
+      <p class="soft">
+        {scope === "prefix"
+          ? `This changes ${counted(changes.length, "key")} in one transaction. It skips keys on a lease.`
+          : "This writes the earlier value as a new version, without a lease."}
+        {cancelsRollout && " It cancels a rollout that is in progress."}
+      </p>
+      {changes.map(({ key, before, after }) => (
+        <div class="change" key={key}>
+          {scope === "prefix" && (
+            <h3>
+              {key}
+              {after === undefined && <Badge tone="bad">will be deleted</Badge>}
+              {before === undefined && <Badge tone="good">will be restored</Badge>}
+            </h3>
+          )}
+          <ContentDiff before={before} after={after} labels={["Current", `New (as at revision ${toRevision})`]} />
+        </div>
+      ))}
+    </section>
+  );
+}
+
+export function RollbackNotice({ result }: { readonly result: RolledBack | undefined }) {
+  if (result === undefined) return null;
+  const { scope, path, outcome } = result;
+  return (
+    <ResultNotice result={result}>
+      {outcome === "saved" ? (
+        `${scope === "restore" ? "Restored" : "Rolled back"} ${path}.`
+      ) : (
+        <>
+          Proposed. Nothing changes until another principal approves. <a href={linkTo("review", path)}>See pending changes</a>
+        </>
+      )}
+    </ResultNotice>
+  );
+}

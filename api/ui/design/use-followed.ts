@@ -1,0 +1,35 @@
+import { useEffect, useState } from "preact/hooks";
+
+/** Lists and then watches. It resolves with the reason if it cannot continue. */
+type Follow<State> = (show: (state: State) => void, signal: AbortSignal) => Promise<string | undefined>;
+type Followed<State> = { readonly subject: string; readonly state?: State; readonly problem?: string };
+
+const frameMs = 100;
+const retryMs = 5_000;
+
+/** Runs `follow` until `subject` changes, and again after a failure. A busy watch causes at most ten renders a second. */
+export function useFollowed<State>(follow: Follow<State>, subject: string): Followed<State> {
+  const [followed, setFollowed] = useState<Followed<State>>({ subject });
+  useEffect(() => {
+    const ended = new AbortController();
+    const { signal } = ended;
+    let latest: Followed<State> = { subject };
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    const publish = (next: Followed<State>) => {
+      latest = next;
+      timer ??= setTimeout(() => {
+        timer = undefined;
+        if (!signal.aborted) setFollowed(latest);
+      }, frameMs);
+    };
+    void (async () => {
+      while (!signal.aborted) {
+        const problem = await follow((state) => publish({ subject, state }), signal);
+        if (problem !== undefined) publish({ ...latest, problem });
+        await new Promise((resolve) => setTimeout(resolve, retryMs));
+      }
+    })();
+    return () => ended.abort();
+  }, [subject]);
+  return followed.subject === subject ? followed : { subject };
+}

@@ -1,0 +1,121 @@
+import { useId, useState } from "preact/hooks";
+import { useProtection } from "../changes/protection.ts";
+import { ContentDiff } from "../changes/save-dialog.tsx";
+import { client } from "../cluster.ts";
+import { Badge } from "../design/labels.tsx";
+import { Action, Denial, useDenial } from "../design/permitted.tsx";
+import { KeyLink } from "../keys/key-link.tsx";
+import { Confirm, Problem } from "../parts.tsx";
+import { failedWrite, moment } from "../words.ts";
+import type { Running } from "./running.ts";
+import { NextStep, Steps } from "./steps.tsx";
+
+/** A decision names the revision at which the user was asked, so it never applies to a rollout that they have not seen. */
+type Question = { readonly action: "Promote" | "Abort"; readonly item: Running };
+
+/** `onEnded` receives a sentence that says what was done. */
+export function RolloutCard(props: {
+  readonly item: Running;
+  readonly showsKey: boolean;
+  readonly onEnded: (text: string) => void;
+}) {
+  const { item, showsKey, onEnded } = props;
+  const { key, rollout, author, comment } = item;
+  const [asked, setAsked] = useState<Question>();
+  const [problem, setProblem] = useState<string>();
+  const reasonId = useId();
+  const denial = useDenial([{ verb: "write", name: key }]);
+  const protection = useProtection([key]);
+  const promoteDenial = denial ?? (protection && `${protection} Abort the rollout, and propose the value on the key's page.`);
+  const labels = Object.entries(rollout.labels).map((label) => label.join("="));
+
+  const decide = async ({ action, item: { modRevision: revision } }: Question) => {
+    setAsked(undefined);
+    const done = await client.config.rollouts[action === "Promote" ? "promote" : "abort"](key, { expect: { revision } });
+    if (done.ok) {
+      setProblem(undefined);
+      return onEnded(`${action === "Promote" ? "Promoted" : "Aborted"} the rollout of ${key}.`);
+    }
+    const isStale = done.error.code === "revision_mismatch";
+    setProblem(isStale ? "Nothing was written: the rollout changed in the meantime. Review it again." : failedWrite(done.error));
+  };
+
+  return (
+    <section class="card rollout" aria-label={`Rollout of ${key}`}>
+      <h2>
+        {showsKey ? <KeyLink name={key} /> : "Rollout in progress"}
+        <Badge tone="good">
+          step {rollout.step + 1} of {rollout.steps.length}
+        </Badge>
+      </h2>
+      {(author !== null || comment !== null) && (
+        <p class="byline">
+          {author !== null && <span class="soft">Started by {author}</span>}
+          {comment !== null && <span>{comment}</span>}
+        </p>
+      )}
+      <Steps item={item} />
+      <Values item={item} />
+      <dl>
+        <div>
+          <dt>This step</dt>
+          <dd>Since {moment(item.updatedAt)}</dd>
+        </div>
+        <div>
+          <dt>Next step</dt>
+          <dd>
+            <NextStep item={item} />
+          </dd>
+        </div>
+        {labels.length > 0 && (
+          <div>
+            <dt>Labels</dt>
+            <dd>
+              Clients with <code>{labels.join(" and ")}</code> use the new value in every step.
+            </dd>
+          </div>
+        )}
+        <div>
+          <dt>Health key</dt>
+          <dd>
+            {rollout.healthKey === null ? (
+              "None"
+            ) : (
+              <>
+                The rollout aborts as soon as <KeyLink name={rollout.healthKey} /> is not <code>true</code>.
+              </>
+            )}
+          </dd>
+        </div>
+      </dl>
+      <Problem text={problem} />
+      <div class="actions">
+        <Action denial={promoteDenial} reasonId={reasonId} isPrimary onClick={() => setAsked({ action: "Promote", item })}>
+          Promote
+        </Action>
+        <Action denial={denial} reasonId={reasonId} onClick={() => setAsked({ action: "Abort", item })}>
+          Abort
+        </Action>
+        <Denial id={reasonId} text={promoteDenial} />
+      </div>
+      {asked !== undefined && (
+        <Confirm
+          title={`${asked.action} the rollout of ${key}?`}
+          action={asked.action}
+          tone={asked.action === "Promote" ? "primary" : "danger"}
+          onConfirm={() => void decide(asked)}
+          onCancel={() => setAsked(undefined)}
+        >
+          <p>All clients will use the {asked.action === "Promote" ? "new" : "old"} value at once, and the rollout ends.</p>
+          <Values item={asked.item} />
+        </Confirm>
+      )}
+    </section>
+  );
+}
+
+function Values({ item }: { readonly item: Running }) {
+  const { value, percent } = item.rollout;
+  const labels = [`Old value: ${100 - percent}% of clients`, `New value: ${percent}% of clients`] as const;
+  return <ContentDiff before={item} after={{ value, contentType: "application/json" }} labels={labels} />;
+}

@@ -1,0 +1,91 @@
+import { useRef, useState } from "preact/hooks";
+import { Loading } from "../design/labels.tsx";
+import { lazy } from "../design/lazy.tsx";
+import { Denial, usePartialDenial } from "../design/permitted.tsx";
+import { ResultNotice } from "../design/result-notice.tsx";
+import { useFollowed } from "../design/use-followed.ts";
+import { KeyLink } from "../keys/key-link.tsx";
+import { Empty, Problem, Ways } from "../parts.tsx";
+import { goTo, linkTo, place } from "../place.ts";
+import { quoted } from "../words.ts";
+import { RolloutCard } from "./rollout-card.tsx";
+import { followRollouts, type Rollouts } from "./running.ts";
+
+const StartForm = lazy(async () => (await import("./start-form.tsx")).StartForm);
+
+export function RolloutsView() {
+  const prefix = place.value.what;
+  const [isStarting, setStarting] = useState(false);
+  const [result, setResult] = useState<{ readonly text: string }>();
+  const { state, problem } = useFollowed<Rollouts>((show, signal) => followRollouts(prefix, show, signal), prefix);
+  const denial = usePartialDenial("write", prefix);
+  const opener = useRef<HTMLButtonElement>(null);
+  const finish = (text: string | undefined) => {
+    if (text === undefined) opener.current?.focus();
+    setStarting(false);
+    setResult(text === undefined ? undefined : { text });
+  };
+  return (
+    <section>
+      <header class="titled">
+        <div>
+          <h1>Rollouts</h1>
+          <p class="soft">A rollout gives a key's new value to some clients first, and to more in each step.</p>
+        </div>
+        <div class="actions">
+          <Denial id="start-denial" text={denial} />
+          <button
+            type="button"
+            class={isStarting ? "" : "primary"}
+            ref={opener}
+            disabled={denial !== undefined}
+            aria-describedby={denial && "start-denial"}
+            aria-expanded={isStarting}
+            onClick={() => setStarting(!isStarting)}
+          >
+            Start a rollout
+          </button>
+        </div>
+      </header>
+      {isStarting && <StartForm name={prefix} isFixed={false} onDone={finish} />}
+      <form
+        class="toolbar"
+        onSubmit={(event) => {
+          event.preventDefault();
+          goTo("rollouts", String(new FormData(event.currentTarget).get("prefix")));
+        }}
+      >
+        <input
+          id="search"
+          name="prefix"
+          aria-label="Prefix"
+          placeholder="Prefix, such as prod/"
+          defaultValue={prefix}
+          key={prefix}
+        />
+        <button type="submit">Filter</button>
+      </form>
+      {result !== undefined && <ResultNotice result={result}>{result.text}</ResultNotice>}
+      <Problem text={problem} />
+      {state?.running.map((item) => (
+        <RolloutCard item={item} showsKey onEnded={(text) => setResult({ text })} key={item.key} />
+      ))}
+      {!state?.isComplete && problem === undefined && <Loading />}
+      {state?.isComplete && state.running.length === 0 && <Empty>No rollouts are in progress.</Empty>}
+      <div class="ended-rollouts" role="log" aria-label="Rollouts that just ended">
+        {state?.ended.map(({ key, revision, how }) => (
+          <p class="note" key={`${revision} ${key}`}>
+            The rollout of <KeyLink name={key} /> was {how}.
+          </p>
+        ))}
+      </div>
+      <p class="note">
+        <a href={linkTo("activity", prefix, { kind: "rollouts" })}>See past rollouts in Activity</a>
+      </p>
+      <Ways
+        title="Do the same with"
+        ways={[{ name: "keyhold", text: `keyhold rollout ls ${prefix && quoted(prefix)}`.trim() }]}
+      />
+    </section>
+  );
+}

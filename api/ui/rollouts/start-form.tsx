@@ -1,0 +1,226 @@
+import { useEffect, useId, useMemo, useRef, useState } from "preact/hooks";
+import type { ConfigEntry } from "../../../openapi/client/index.ts";
+import { isJson } from "../../../openapi/client/value.ts";
+import { jsonAsWritten } from "../../../src/base/exact-json.ts";
+import { textOf } from "../changes/changes.ts";
+import { client } from "../cluster.ts";
+import { useDenial } from "../design/permitted.tsx";
+import { useResponse } from "../design/use-response.ts";
+import { notations } from "../editor/editor.tsx";
+import { bodyOf, converted, type Input, inputOf, type Notation } from "../editor/input.ts";
+import { useViolation } from "../editor/use-violation.ts";
+import { ValueField } from "../editor/value-field.tsx";
+import { KeyLink } from "../keys/key-link.tsx";
+import { Problem } from "../parts.tsx";
+import { failedWrite } from "../words.ts";
+import { initialSteps, LabelFields, type LabelInput, StepFields, stepOf } from "./plan-fields.tsx";
+import { useStartDenial } from "./start-denial.ts";
+
+/** Receives a sentence that says what was done, or undefined if the user cancelled. */
+type Done = (text: string | undefined) => void;
+
+/** Starts a rollout of `name`. Unless `isFixed`, the user chooses the key, and `name` is the initial text. */
+export function StartForm(props: { readonly name: string; readonly isFixed: boolean; readonly onDone: Done }) {
+  const { isFixed, onDone } = props;
+  const [name, setName] = useState(props.name);
+  const [reloads, setReloads] = useState(0);
+  const listId = useId();
+  const field = useRef<HTMLInputElement>(null);
+  useEffect(() => field.current?.focus(), []);
+  const found = useResponse(() => lookUp(name), `${reloads} ${name}`);
+  // The plan stays on screen while its key is read again after a conflict.
+  const latest = useRef<ConfigEntry>();
+  if (found !== undefined || latest.current?.key !== name) latest.current = found?.entry;
+  const entry = latest.current;
+  return (
+    <section class="card rollout-start" aria-label="Start a rollout">
+      <h2>Start a rollout</h2>
+      {!isFixed && (
+        <label class="field">
+          Key
+          <input
+            ref={field}
+            list={listId}
+            placeholder="prod/flags/new-checkout"
+            autocomplete="off"
+            spellcheck={false}
+            value={name}
+            onInput={(event) => setName(event.currentTarget.value)}
+          />
+        </label>
+      )}
+      <datalist id={listId}>
+        {found?.suggestions.map((key) => (
+          <option value={key} key={key} />
+        ))}
+      </datalist>
+      {entry === undefined ? (
+        <>
+          <p class="soft note" role="status">
+            {found?.problem ?? "Enter the name of an existing key."}
+          </p>
+          <button type="button" onClick={() => onDone(undefined)}>
+            Cancel
+          </button>
+        </>
+      ) : (
+        <Plan entry={entry} takesFocus={isFixed} onStale={() => setReloads(reloads + 1)} onDone={onDone} key={name} />
+      )}
+    </section>
+  );
+}
+
+type Found = { readonly suggestions: readonly string[]; readonly entry?: ConfigEntry; readonly problem?: string };
+
+async function lookUp(name: string): Promise<Found> {
+  const page = await client.config.list({ prefix: name, keysOnly: true, limit: 20 });
+  if (!page.ok) return { suggestions: [], problem: `Cannot find the key: ${page.error.detail}` };
+  const suggestions = page.value.items.map(({ key }) => key);
+  if (suggestions.length === 0 && name !== "") return { suggestions, problem: "There is no such key. Create it first." };
+  if (suggestions[0] !== name) return { suggestions };
+  const read = await client.config.get(name);
+  return read.ok ? { suggestions, entry: read.value } : { suggestions, problem: `Cannot read the key: ${read.error.detail}` };
+}
+
+function Plan(props: {
+  readonly entry: ConfigEntry;
+  readonly takesFocus: boolean;
+  readonly onStale: () => void;
+  readonly onDone: Done;
+}) {
+  const { entry, takesFocus, onStale, onDone } = props;
+  const { key, contentType, modRevision: revision } = entry;
+  const [input, setInput] = useState(() => initialInput(entry));
+  const [conversions, setConversions] = useState(0);
+  const [steps, setSteps] = useState(initialSteps);
+  const [labels, setLabels] = useState<readonly LabelInput[]>([]);
+  const [healthKey, setHealthKey] = useState("");
+  const [comment, setComment] = useState("");
+  const [problem, setProblem] = useState<string>();
+  const isStarting = useRef(false);
+  const body = useMemo(() => bodyOf(input), [input]);
+  const violation = useViolation(key, body.ok ? body.value.text : undefined, "application/json");
+  const error = body.ok ? violation : body.error;
+  const denial = useStartDenial(key);
+  const healthDenial = useDenial(healthKey === "" ? [] : [{ verb: "read", name: healthKey }]);
+
+  const start = async () => {
+    if (!body.ok || isStarting.current) return;
+    const repeated = labels.find(({ name }, index) => labels.findIndex((other) => other.name === name) < index);
+    if (repeated !== undefined) return setProblem(`The label ${repeated.name} is listed twice. A client has one value for it.`);
+    isStarting.current = true;
+    const started = await client.config.rollouts.start(key, jsonAsWritten.parse(body.value.text), {
+      steps: steps.map(stepOf),
+      labels: Object.fromEntries(labels.map(({ name, value }) => [name, value])),
+      ...(healthKey === "" ? {} : { healthKey }),
+      ...(comment === "" ? {} : { comment }),
+      expect: { revision },
+    });
+    isStarting.current = false;
+    if (started.ok) return onDone(`Started the rollout of ${key}.`);
+    if (started.error.code !== "revision_mismatch") return setProblem(failedWrite(started.error));
+    setProblem("Nothing was written: the key changed after you loaded it. Review its value above, and start again.");
+    onStale();
+  };
+
+  const cancel = (
+    <button type="button" onClick={() => onDone(undefined)}>
+      Cancel
+    </button>
+  );
+  if (denial !== undefined) {
+    return (
+      <>
+        <p class="notice caution" role="status">
+          {denial} <KeyLink name={key} />
+        </p>
+        <div class="actions">
+          <button type="button" disabled>
+            Start rollout
+          </button>
+          {cancel}
+        </div>
+      </>
+    );
+  }
+  return (
+    <form
+      onSubmit={(event) => {
+        event.preventDefault();
+        void start();
+      }}
+    >
+      <div class="rollout-values">
+        <fieldset>
+          <legend>Old value</legend>
+          <div class="field">
+            Value ({contentType})<pre class="value">{textOf(entry)}</pre>
+          </div>
+        </fieldset>
+        <fieldset>
+          <legend>New value</legend>
+          <ValueField
+            input={input}
+            contentType="application/json"
+            takesFocus={takesFocus && conversions === 0}
+            onInput={(text) => setInput({ ...input, text })}
+            key={conversions}
+          />
+          <p class={error === undefined ? "violation warn" : "violation"} role="status">
+            {error ?? (body.ok && body.value.warning)}
+          </p>
+          <label class="field">
+            Type
+            <select
+              value={input.notation}
+              onChange={(event) => {
+                setInput(converted(input, event.currentTarget.value as Notation));
+                setConversions(conversions + 1);
+              }}
+            >
+              {(["string", "json", "yaml"] as const).map((notation) => (
+                <option value={notation} key={notation}>
+                  {notations[notation]}
+                </option>
+              ))}
+            </select>
+          </label>
+        </fieldset>
+      </div>
+      {!isJson(contentType) && (
+        <p class="notice caution">
+          A rollout's value is JSON. Promotion changes this key's content type from {contentType} to JSON.
+        </p>
+      )}
+      {entry.rollout !== undefined && <p class="notice caution">This replaces the rollout that is in progress.</p>}
+      <StepFields rows={steps} onChange={setSteps} />
+      <LabelFields rows={labels} onChange={setLabels} />
+      <label class="field">
+        Health key (optional). The rollout aborts as soon as this key is not true.
+        <input
+          placeholder="health/checkout"
+          spellcheck={false}
+          value={healthKey}
+          onInput={(event) => setHealthKey(event.currentTarget.value)}
+        />
+      </label>
+      <label class="field">
+        Comment (optional)
+        <input value={comment} maxLength={300} onInput={(event) => setComment(event.currentTarget.value)} />
+      </label>
+      <Problem text={problem} />
+      <div class="actions">
+        <button type="submit" class="primary" disabled={!body.ok || healthDenial !== undefined}>
+          Start rollout
+        </button>
+        {cancel}
+        <span class="soft denial">{healthDenial}</span>
+      </div>
+    </form>
+  );
+}
+
+function initialInput(entry: ConfigEntry): Input {
+  if (entry.value instanceof Uint8Array) return { text: "", notation: "string" };
+  return inputOf(jsonAsWritten.stringify(entry.value), true);
+}
