@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { createClient } from "../../openapi/client/index.ts";
 import { memberName } from "../../src/raft/member-names.ts";
+import { keyhold } from "../cli/command.ts";
 import { lab } from "../security/tls/lab.ts";
 import { freePorts } from "./ports.ts";
 import { TestNode } from "./test-node.ts";
@@ -66,7 +67,14 @@ test("nodes with one configuration form a cluster, replace a lost disk, and scal
   await nodes[2].kill();
   rmSync(nodes[2].dataDir, { recursive: true });
   await scaleTo(3);
-  expect(await voters("abc", ["c"])).toEqual(["a", "b", expect.stringMatching(/^c\.i[0-9a-f]{8}$/)]);
+  const replaced = await voters("abc", ["c"]);
+  expect(replaced).toEqual(["a", "b", expect.stringMatching(/^c\.i[0-9a-f]{8}$/)]);
+  writeFileSync(join(directory, "ca.crt"), lab.cert);
+  const env = { KEYHOLD_ENDPOINTS: nodes[2].apiUrl, KEYHOLD_CA_FILE: join(directory, "ca.crt"), KEYHOLD_TOKEN: token };
+  expect(await keyhold(["member", "remove", "c"], { env })).toMatchObject({
+    status: 2,
+    stderr: `keyhold: c is a node's name. Use its member ID: ${replaced[2]}\n`,
+  });
 
   await scaleTo(5);
   const [d, e] = (await voters("abcde")).slice(3);

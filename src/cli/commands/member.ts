@@ -1,5 +1,6 @@
 import type { Command } from "commander";
 import type { ClusterStatus } from "../../../openapi/client/index.ts";
+import { rejectNames } from "../cluster/member-ids.ts";
 import { onCluster, withClusterFlags } from "../cluster/session.ts";
 import { urls } from "../terminal/flag-values.ts";
 import { examples, failWith } from "../terminal/messages.ts";
@@ -52,6 +53,8 @@ export function define(command: Command): void {
     .action(
       onCluster<Force & { readonly peerUrl?: readonly string[]; readonly apiUrl?: readonly string[] }, [string]>(
         async ({ client, flags, print }, id) => {
+          const rejected = await rejectNames(client, id);
+          if (rejected !== undefined) return rejected;
           const address = { peerUrl: flags.peerUrl?.join(), apiUrl: flags.apiUrl?.join() };
           const changed = await client.cluster.update(id, address, { force: flags.force === true });
           if (!changed.ok) return failWith(id, changed.error);
@@ -68,6 +71,8 @@ export function define(command: Command): void {
     .addHelpText("after", examples("keyhold member replace n3 --by n4"))
     .action(
       onCluster<Force & { readonly by: string }, [string]>(async ({ client, flags, print }, id) => {
+        const rejected = await rejectNames(client, id, flags.by);
+        if (rejected !== undefined) return rejected;
         const changed = await client.cluster.replace(id, { by: flags.by }, { force: flags.force === true });
         if (!changed.ok) return failWith(id, changed.error);
         await print(reportOf(changed.value.members));
@@ -85,6 +90,8 @@ export function define(command: Command): void {
       .addHelpText("after", examples(`keyhold member ${name} n4`))
       .action(
         onCluster<Force, [string]>(async ({ client, flags, print }, id) => {
+          const rejected = await rejectNames(client, id);
+          if (rejected !== undefined) return rejected;
           const changed = await client.cluster[name](id, { force: flags.force === true });
           if (!changed.ok) return failWith(id, changed.error);
           await print(reportOf(changed.value.members));
