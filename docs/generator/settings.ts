@@ -34,8 +34,8 @@ or JSON. Write sizes in bytes and durations in milliseconds, without a unit. The
 
 An invalid or unknown setting stops the start with [exit code](exit-codes.md) 2, and an unsafe one with 78.
 
-- \`keyhold config check\` validates the settings and prints warnings. It opens no port and no data directory, so only a start
-  finds a port in use or a directory that is unusable.
+- \`keyhold config check\` validates the settings, and warns about an unusable certificate, encryption key or token file. It
+  opens no port and no data directory, and contacts no other service, so only a start finds problems there.
 - \`keyhold config print\` shows every value and its source.
 
 ## Node settings

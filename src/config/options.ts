@@ -39,7 +39,7 @@ const file = { kind: "text", pattern: /^[^\0]*$/, bound: "empty, or a path", def
 const word = { kind: "text", pattern: /^[\x21-\x7e]{0,1024}$/, bound: "empty, or text without spaces", default: "" } as const;
 const location = {
   kind: "text",
-  pattern: /^(?![\w+.-]+:\/\/)[^\0]*$|^s3:\/\/[\w.-]{3,63}(\/[\w.=/-]*)?$/,
+  pattern: /^(?![\w+.-]+:\/)[^\0]*$|^s3:\/\/[\w.-]{3,63}(\/[\w.=/-]*)?$/,
   bound: "empty, a path, or s3://bucket/prefix with letters, digits and _ . = - /",
   default: "",
 } as const;

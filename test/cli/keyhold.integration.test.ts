@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -99,6 +99,29 @@ describe("config", () => {
     const { status, stderr } = keyhold(["server", "--api-host", "0.0.0.0"]);
     expect(status).toBe(78);
     expect(stderr).toContain("--insecure");
+  });
+
+  test("config check warns about each file that a start would reject", () => {
+    const [absent, token] = [join(directory, "absent"), join(directory, "token")];
+    writeFileSync(token, "changeme");
+    const { status, stderr } = keyhold(["config", "check"], {
+      KEYHOLD_AUTH: "required",
+      KEYHOLD_API_CERT_FILE: absent,
+      KEYHOLD_API_KEY_FILE: absent,
+      KEYHOLD_ENCRYPTION_KEY_FILE: absent,
+      KEYHOLD_ADMIN_TOKEN_FILE: token,
+    });
+    expect(status).toBe(0);
+    expect(stderr.match(/(?<=would not start on this machine: ).*?(?= cannot be used)/g)).toEqual([
+      "the certificate for api",
+      "KEYHOLD_ENCRYPTION_KEY_FILE",
+      "KEYHOLD_ADMIN_TOKEN_FILE",
+    ]);
+  });
+
+  test("a mistyped S3 URL is not taken for a directory", () => {
+    const { status, stderr } = keyhold(["config", "check"], { KEYHOLD_BACKUP_TO: "s3:/backups/keyhold" });
+    expect([status, stderr]).toEqual([2, expect.stringContaining("s3://bucket/prefix")]);
   });
 
   test("config print shows each value's source, and only whether a secret is set", () => {

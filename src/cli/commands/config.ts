@@ -12,7 +12,7 @@ export function define(command: Command): void {
       .addHelpText("after", examples(`keyhold config ${name} --config n1.yaml`))
       .action(async (flags: Record<string, unknown>) => {
         const { checkConfig, printConfig } = await import("../node/config.ts");
-        process.exitCode = name === "check" ? checkConfig(flags) : printConfig(flags);
+        process.exitCode = await (name === "check" ? checkConfig(flags) : printConfig(flags));
       });
   }
 }

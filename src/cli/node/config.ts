@@ -5,7 +5,7 @@ import { reachabilityWarning } from "../../config/address-warnings.ts";
 import type { ConfigError } from "../../config/config.ts";
 import { type Config, loadConfig } from "../../config/config.ts";
 import { type OptionName, options } from "../../config/options.ts";
-import { fail, say } from "../terminal/messages.ts";
+import { fail, reasonOf, say } from "../terminal/messages.ts";
 import { writeLines } from "../terminal/output.ts";
 
 /** Loads a node's settings from the parsed flags, the environment and the settings file. */
@@ -32,16 +32,36 @@ function homeDirectory(): string | undefined {
 }
 
 /** `keyhold config check`. Returns the exit code. */
-export function checkConfig(flags: Record<string, unknown>): number {
+export async function checkConfig(flags: Record<string, unknown>): Promise<number> {
   const config = configOf(flags);
   if (config.ok) {
     writeLines([`ok: node ${config.value.nodeId} ${planOf(config.value)}`]);
-    for (const warning of [...config.value.warnings, reachabilityWarning(config.value)])
+    for (const warning of [...config.value.warnings, reachabilityWarning(config.value), ...(await fileWarnings(config.value))])
       if (warning !== undefined) say(`keyhold: warning: ${warning}`);
     return 0;
   }
   fail("usage", config.error.message);
   return config.error.exitCode;
+}
+
+/** These are not errors, because the settings may be checked on a machine that lacks the node's files. */
+async function fileWarnings(config: Config): Promise<readonly string[]> {
+  const [{ openCertificates }, { openMasterKeys }, { readSuppliedToken }] = await Promise.all([
+    import("../../server/certificates.ts"),
+    import("../../server/master-keys.ts"),
+    import("../../server/first-admin.ts"),
+  ]);
+  const warnings: string[] = [];
+  const ignore = (): void => {};
+  const warn = (_: object, message: string): void => void warnings.push(message);
+  const logger = { debug: ignore, info: ignore, warn, error: warn };
+  for (const read of [
+    async () => (await openCertificates(config, logger)).close(),
+    async () => (await openMasterKeys(config.encryptionKeyFile, logger)).close(),
+    async () => void readSuppliedToken(config),
+  ])
+    await read().catch((error: unknown) => warnings.push(`the node would not start on this machine: ${reasonOf(error)}`));
+  return warnings;
 }
 
 function planOf({ members, clusterName, join, discovery }: Config): string {
@@ -55,7 +75,7 @@ function planOf({ members, clusterName, join, discovery }: Config): string {
 }
 
 /** `keyhold config print`. Secrets are shown only as set or not set. Returns the exit code. */
-export function printConfig(flags: Record<string, unknown>): number {
+export async function printConfig(flags: Record<string, unknown>): Promise<number> {
   const config = configOf(flags);
   if (!config.ok) return checkConfig(flags);
   for (const name of Object.keys(options) as OptionName[]) {
