@@ -263,7 +263,9 @@ export function waitingMessage({ plan, standing }: Pick<Formation, "plan" | "sta
         "--initial-cluster on every node and add it later with keyhold member add",
     );
   } else if (silent !== "") {
-    texts.push(`waiting for ${silent} to finish forming the cluster. Start ${silent} with its original data directory`);
+    texts.push(
+      `waiting for ${silent} to finish forming the cluster. If it is down, start ${silent} with its original data directory`,
+    );
   }
   if (replaced !== "") {
     texts.push(`${replaced} changed its data directory while the cluster was forming. ${startOver}`);

@@ -30,8 +30,8 @@ export function findingsOf(view: ClusterView, endpoints: readonly string[]): rea
   // A membership change needs a quorum.
   const ifLost =
     left < 0
-      ? "regain a quorum first, or rebuild the cluster from `keyhold snapshot save --stale`"
-      : "use `keyhold member replace`";
+      ? "regain a quorum first, or run `keyhold recover-cluster` on a survivor"
+      : "start it empty with KEYHOLD_PEERS, or use `keyhold member replace`";
   return [
     {
       level: leaderId === null || left < 0 ? "wrong" : left === 0 && voters > 1 ? "warning" : "ok",

@@ -43,7 +43,7 @@ export async function restoreIfFounder(config: Config, established: Bootstrapped
     const why = error instanceof InvalidSnapshot ? `the snapshot ${error.message}` : messageOf(error);
     const message =
       `cannot restore from KEYHOLD_RESTORE_FROM=${config.restoreFrom}: ${why}. Correct that and start this node again. ` +
-      "To start an empty cluster instead, remove the setting and the data directories of all nodes";
+      "To turn encryption on or off, or to start without the backup, stop all nodes and empty their data directories first";
     throw new SettingContradicted({ message, exitCode: 78 });
   }
 }

@@ -266,7 +266,7 @@ describe("the message for the operator", () => {
       "lock",
     );
     const lockedFormation = lockedOn(formation, { n1: "a", n2: "b", n3: "c" });
-    expect(textOfOrder(lockedFormation)).toContain("Start n3 with its original data directory");
+    expect(textOfOrder(lockedFormation)).toContain("start n3 with its original data directory");
     const replaced = withResponse(lockedFormation, n3, { kind: "new", instanceId: "d", clusterName: "c", members });
     expect(textOfOrder(replaced)).toContain("n3 changed its data directory");
   });

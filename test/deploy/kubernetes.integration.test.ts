@@ -254,7 +254,7 @@ describe.skipIf(lacks(...controlPlanePrograms))("on Kubernetes", () => {
     });
 
     step("starts from its encrypted backup after all volumes are lost", async () => {
-      await keyhold("snapshot", "save", "/backups/last.keyhold");
+      await keyhold("snapshot", "save", "--stale", "/backups/last.keyhold");
       const { storeId } = JSON.parse(await get("/v1/cluster"));
       expect(JSON.parse(await get("/v1/backups"))).toMatchObject({ encrypted: true, backups: [expect.anything()] });
       await uninstall();

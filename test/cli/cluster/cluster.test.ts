@@ -128,7 +128,7 @@ describe("cluster health", () => {
   test("doctor suggests replacing a member only while there is a quorum", () => {
     const advice = (seen: ClusterView) => findingsOf(seen, ["http://n1"])[1]?.help;
     expect(advice(view([true, true, false]))).toContain("member replace");
-    expect(advice(view([true, false, false], null))).toContain("snapshot save --stale");
+    expect(advice(view([true, false, false], null))).toContain("recover-cluster");
   });
 
   test("doctor warns about http:// peer URLs only when a node has a peer certificate", () => {
