@@ -133,7 +133,7 @@ describe.skipIf(!hasBrowser)("administration with authentication", () => {
     await type("Prefix", hostile);
     await activate(field(page, "write"), "Space");
     await activate(button(page, "Save"));
-    await see(row(page, "billing"), `${hostile}*`);
+    await see(row(page, "billing"), `Keys under ${hostile}`);
     await checkLooks(page, "admin-roles");
 
     await visit("Principals");
@@ -191,13 +191,18 @@ describe.skipIf(!hasBrowser)("administration with authentication", () => {
     await field(page, "Name").fill("odd");
     await submitInvalid(page, "Save", "odd already exists");
     await button(page, "Cancel").click();
+    await see(row(page, "odd"), "Keys named stars/*");
     await button(page, "Edit odd").click();
+    unwrap(await admin.identity.putRole("odd", []));
+    await submitInvalid(page, "Save", "odd changed after you loaded it");
+    unwrap(await admin.identity.putRole("odd", grants));
     await button(page, "Add permission").click();
     const third = page.getByRole("group", { name: "Permission 3" });
     await third.getByLabel("Resource").selectOption("Leases");
     await third.getByLabel("read").uncheck();
     await submitInvalid(page, "Save", "Permission 3 has no action");
     await third.getByLabel("manage").check();
+    await dialog(page).getByRole("alert").waitFor({ state: "detached" });
     await checkLooks(page, "admin-role-form");
     await button(page, "Remove permission 2").click();
     await submit(page, "Save", "Saved the role odd.");
@@ -211,10 +216,19 @@ describe.skipIf(!hasBrowser)("administration with authentication", () => {
     await button(page, "Cancel").click();
 
     await goTo(page, "Principals");
+    await button(page, "New principal").click();
+    await field(page, "Name").fill(hostile);
+    await submitInvalid(page, "Save", `"${hostile}" is not a valid name`);
+    await field(page, "Name").fill("odd");
+    await submitInvalid(page, "Save", "odd already exists");
+    await button(page, "Cancel").click();
     await button(page, "Edit admin").click();
     await field(page, "admin").uncheck();
     await submitInvalid(page, "Save", "Nothing was written");
     await button(page, "Cancel").click();
+    await page.getByRole("searchbox").fill(hostile);
+    await see(page, "Nothing matches the search.");
+    await page.getByRole("searchbox").fill("ODD");
     await button(page, "Delete odd").click();
     await field(page, "To confirm, type odd").fill("odd");
     await submit(page, "Delete", "Deleted the principal odd.");

@@ -53,7 +53,7 @@ function Caller() {
         "Authentication is off, so everything is allowed."
       ) : (
         <>
-          Signed in as <strong>{principal}</strong> ({roles.join(", ") || "no role"})
+          Signed in as <strong>{principal}</strong>. Roles: {roles.join(", ") || "none"}.
         </>
       )}
     </p>

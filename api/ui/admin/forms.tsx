@@ -24,8 +24,8 @@ export function ActionDialog(props: {
   /** A name that the user must type to continue. */
   readonly name?: string;
   readonly run: () => Promise<Outcome>;
-  /** Reports the success. */
-  readonly notice: string;
+  /** Reports the success, unless the page shows it in another way. */
+  readonly notice?: string;
   readonly onClose: OnClose;
   readonly children: ComponentChildren;
 }) {
@@ -62,7 +62,9 @@ export function ActionDialog(props: {
         onClose();
       }}
     >
-      <div class="admin-form">{children}</div>
+      <div class="admin-form" onInput={() => setProblem(undefined)}>
+        {children}
+      </div>
       <p class="soft" role="status">
         {isRunning && "Waiting for the cluster ..."}
       </p>
@@ -170,10 +172,27 @@ export function toggled<Item>(items: readonly Item[], item: Item, isIncluded: bo
 
 export const nameHint = "Up to 128 letters, digits and . _ : @ + -, starting with a letter or digit.";
 
-/** Checks the name of a new role or principal. The API would replace an existing one without a warning. */
-export function checkNewName(name: string, taken: readonly { readonly name: string }[]): Outcome<never> | undefined {
+/**
+ * Returns the reason not to save a role or principal, if there is one. The API has no precondition for them: it would replace
+ * one with the same name, or undo a change that was made while the form was open.
+ */
+export async function checkUnchanged<Item extends { readonly name: string }>(
+  name: string,
+  before: Item | undefined,
+  read: Promise<Outcome<readonly Item[]>>,
+  field: keyof Item,
+): Promise<Outcome<never> | undefined> {
   if (!/^[A-Za-z0-9][\w.:@+-]{0,127}$/.test(name)) return formError(`"${name}" is not a valid name. ${nameHint}`);
-  return taken.some((other) => other.name === name)
-    ? formError(`${name} already exists. Edit it, or choose another name.`)
-    : undefined;
+  const all = await read;
+  if (!all.ok) return formError(`Nothing was written: ${all.error.detail}`);
+  const current = all.value.find((item) => item.name === name);
+  return JSON.stringify(current?.[field]) === JSON.stringify(before?.[field]) ? undefined : conflict(name, before === undefined);
+}
+
+export function conflict(name: string, isNew: boolean): Outcome<never> {
+  return formError(
+    isNew
+      ? `Nothing was written: ${name} already exists. Edit it instead.`
+      : `Nothing was written: ${name} changed after you loaded it. Cancel, and review it first.`,
+  );
 }

@@ -42,7 +42,7 @@ export function Members() {
             Member: ({ id, own }) => (
               <>
                 {id}
-                {own?.version !== undefined && <Detail>{own.version}</Detail>}
+                {own?.version !== undefined && <Detail>Version {own.version}</Detail>}
               </>
             ),
             Status: (member) => <Status member={member} isLeader={member.id === view.leaderId} />,

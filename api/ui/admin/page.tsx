@@ -27,10 +27,8 @@ export function Page(props: {
   return (
     <section class="admin-page" aria-label={title}>
       <header>
-        <div>
-          <h2>{title}</h2>
-          <p class="soft">{summary}</p>
-        </div>
+        <h2>{title}</h2>
+        <p class="soft">{summary}</p>
         {readDenial === undefined && actions}
       </header>
       {readDenial === undefined && <Denial id={reasonId} text={denial} />}

@@ -41,7 +41,7 @@ export function Policies() {
       title="Policies"
       summary="A policy sets requirements, quotas and history retention for the keys under a prefix."
       readDenial={readDenial}
-      denial={useRulesDenial(policyRoot)}
+      denial={useRulesDenial("policy", policyRoot)}
       notice={notice}
       actions={
         <PageAction

@@ -8,7 +8,7 @@ import { count } from "../words.ts";
 import {
   ActionDialog,
   Checkbox,
-  checkNewName,
+  checkUnchanged,
   formError,
   nameHint,
   type OnClose,
@@ -27,8 +27,7 @@ export function Principals() {
   const denial = useDenial([{ kind: "identity", verb: "manage" }]);
   const loaded = useLoaded(() => both(readAll(identity.principals), readAll(identity.roles)), readDenial);
   const [principals = [], roles = []] = loaded?.ok ? loaded.value : [];
-  const edit = (principal?: Principal) =>
-    open(<PrincipalForm principal={principal} principals={principals} roles={roles} onClose={close} />);
+  const edit = (principal?: Principal) => open(<PrincipalForm principal={principal} roles={roles} onClose={close} />);
   const remove = ({ name }: Principal) =>
     open(
       <ActionDialog
@@ -106,17 +105,17 @@ export function Principals() {
 
 function PrincipalForm(props: {
   readonly principal: Principal | undefined;
-  readonly principals: readonly Principal[];
   readonly roles: readonly Role[];
   readonly onClose: OnClose;
 }) {
-  const { principal, principals, roles, onClose } = props;
+  const { principal, roles, onClose } = props;
   const initialQuota = String(principal?.leases?.max ?? "");
   const [name, setName] = useState(principal?.name ?? "");
   const [chosen, setChosen] = useState<readonly string[]>(principal?.roles ?? []);
   const [quota, setQuota] = useState(initialQuota);
   const run = async () => {
-    const saved = (principal === undefined && checkNewName(name, principals)) || (await identity.putPrincipal(name, chosen));
+    const problem = await checkUnchanged(name, principal, readAll(identity.principals), "roles");
+    const saved = problem ?? (await identity.putPrincipal(name, chosen));
     if (!saved.ok || quota === initialQuota) return saved;
     const limited = await identity.limitPrincipal(name, { leasesMax: quota === "" ? null : Number(quota) });
     return limited.ok ? limited : formError(`The roles were saved, but setting the lease quota failed: ${limited.error.detail}`);

@@ -10,7 +10,7 @@ import { counted } from "../words.ts";
 import {
   ActionDialog,
   Checkbox,
-  checkNewName,
+  checkUnchanged,
   formError,
   nameHint,
   type OnClose,
@@ -39,7 +39,7 @@ export function Roles() {
   const readDenial = useDenial([{ kind: "identity", verb: "read" }]);
   const denial = useDenial([{ kind: "identity", verb: "manage" }]);
   const loaded = useLoaded(() => both(readAll(identity.roles), readAll(identity.principals)), readDenial);
-  const edit = (role: Role | undefined, roles: readonly Role[]) => open(<RoleForm role={role} roles={roles} onClose={close} />);
+  const edit = (role?: Role) => open(<RoleForm role={role} onClose={close} />);
   const remove = ({ name }: Role) =>
     open(
       <ActionDialog
@@ -61,11 +61,9 @@ export function Roles() {
       denial={denial}
       notice={notice}
       actions={
-        loaded?.ok && (
-          <PageAction denial={denial} onClick={() => edit(undefined, loaded.value[0])}>
-            New role
-          </PageAction>
-        )
+        <PageAction denial={denial} onClick={() => edit()}>
+          New role
+        </PageAction>
       }
     >
       <AuthenticationNotice />
@@ -89,7 +87,7 @@ export function Roles() {
                 <Badge>built in</Badge>
               ) : (
                 <>
-                  <RowAction name={role.name} denial={denial} onClick={() => edit(role, roles)}>
+                  <RowAction name={role.name} denial={denial} onClick={() => edit(role)}>
                     Edit
                   </RowAction>
                   <RowAction name={role.name} denial={denial} onClick={() => remove(role)}>
@@ -114,7 +112,8 @@ function Grants({ grants }: { readonly grants: readonly Grant[] }) {
       {grants.map(({ kind, verbs, exact, prefix }, index) => (
         <li key={`${kind} ${index}`}>
           <span>
-            {resources[kind].title} {(exact || prefix) && <code>{exact ?? `${prefix}*`}</code>}
+            {resources[kind].title} {exact ? "named " : prefix ? "under " : ""}
+            {(exact || prefix) && <code>{exact ?? prefix}</code>}
           </span>
           <span class="soft">{verbs.join(", ")}</span>
         </li>
@@ -143,21 +142,13 @@ function grantOf({ kind, scope, name, ...row }: Row): Grant {
 /** It starts with a required prefix, so that a hasty save cannot grant access to every key. */
 const newRow = (id: number): Row => ({ id, kind: "config", verbs: ["read"], scope: "prefix", name: "" });
 
-function RoleForm({
-  role,
-  roles,
-  onClose,
-}: {
-  readonly role: Role | undefined;
-  readonly roles: readonly Role[];
-  readonly onClose: OnClose;
-}) {
+function RoleForm({ role, onClose }: { readonly role: Role | undefined; readonly onClose: OnClose }) {
   const [name, setName] = useState(role?.name ?? "");
   const [rows, setRows] = useState<readonly Row[]>(role?.grants.map(rowOf) ?? [newRow(0)]);
   const run = async () => {
     const empty = rows.findIndex((row) => row.verbs.length === 0);
     if (empty >= 0) return formError(`Permission ${empty + 1} has no action. Select one, or remove the permission.`);
-    return (role === undefined && checkNewName(name, roles)) || identity.putRole(name, rows.map(grantOf));
+    return (await checkUnchanged(name, role, readAll(identity.roles), "grants")) ?? identity.putRole(name, rows.map(grantOf));
   };
   return (
     <ActionDialog
@@ -205,7 +196,10 @@ function GrantFields(props: {
   const { row, number, onChange, onRemove } = props;
   const hasNames = (kind: ResourceKind) => kind === "config" || kind === "lock";
   // The API accepts any action on any kind, and an existing grant must not lose one unseen.
-  const offered = verbs.filter((verb) => resources[row.kind].verbs.includes(verb) || row.verbs.includes(verb));
+  const [initial] = useState(row);
+  const offered = verbs.filter(
+    (verb) => resources[row.kind].verbs.includes(verb) || (row.kind === initial.kind && initial.verbs.includes(verb)),
+  );
   return (
     <fieldset class="grant wide">
       <legend>Permission {number}</legend>

@@ -5,7 +5,7 @@ import { client } from "../cluster.ts";
 import { Ago } from "../design/labels.tsx";
 import { useDenial } from "../design/permitted.tsx";
 import { linkTo } from "../place.ts";
-import { ActionDialog, formError, type OnClose, TextField } from "./forms.tsx";
+import { ActionDialog, conflict, type OnClose, TextField } from "./forms.tsx";
 import type { Outcome } from "./loading.ts";
 import { Detail, RowAction } from "./page.tsx";
 
@@ -30,16 +30,15 @@ export function Updated({ rule }: { readonly rule: Rule }) {
 }
 
 /** Explains the disabled controls of a caller that may change only some of the rules, or none. */
-export function useRulesDenial(root: string): string | undefined {
+export function useRulesDenial(noun: string, root: string): string | undefined {
   const isLimited = useDenial([
     { verb: "write", prefix: root },
     { verb: "delete", prefix: root },
     { verb: "read", prefix: "" },
   ]);
-  const keys = `its key under ${root}`;
   return (
     isLimited &&
-    `To edit one, you need write permission on ${keys} and read permission on its prefix. To delete one, you need delete permission on its key.`
+    `To save a ${noun}, you need write permission on its key under ${root} and read permission on its prefix. To delete one, you need delete permission on its key.`
   );
 }
 
@@ -93,8 +92,7 @@ export async function saveRule(
     ...(comment === "" ? {} : { comment }),
     ...(force ? { force } : {}),
   });
-  if (written.ok || written.error.code !== "revision_mismatch") return written;
-  return before === undefined ? formError(`Nothing was written: ${key} already exists. Edit it instead.`) : conflict(key);
+  return !written.ok && written.error.code === "revision_mismatch" ? conflict(key, before === undefined) : written;
 }
 
 export function DeleteRule(props: {
@@ -107,15 +105,11 @@ export function DeleteRule(props: {
   const what = `the ${noun} for ${nameOf(rule.prefix)}`;
   const run = async () => {
     const deleted = await client.config.delete(rule.key, { expect: { revision: rule.modRevision } });
-    return !deleted.ok && deleted.error.code === "revision_mismatch" ? conflict(rule.key) : deleted;
+    return !deleted.ok && deleted.error.code === "revision_mismatch" ? conflict(rule.key, false) : deleted;
   };
   return (
     <ActionDialog title={`Delete ${what}?`} action="Delete" isDestructive run={run} notice={`Deleted ${what}.`} onClose={onClose}>
       <p>{effect}</p>
     </ActionDialog>
   );
-}
-
-function conflict(key: string): Outcome {
-  return formError(`Nothing was written: ${key} changed after you loaded it. Cancel, and review its current value first.`);
 }

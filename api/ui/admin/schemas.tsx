@@ -37,7 +37,7 @@ export function Schemas() {
       title="Schemas"
       summary="The cluster rejects a value that violates the JSON Schema of its prefix."
       readDenial={readDenial}
-      denial={useRulesDenial(schemaRoot)}
+      denial={useRulesDenial("schema", schemaRoot)}
       notice={notice}
       actions={
         <PageAction

@@ -67,7 +67,7 @@ export function Tokens() {
               Principal: ({ id, principal }) => (
                 <>
                   {principal} {id === ownId && <Badge tone="good">this tab</Badge>}
-                  <Detail>{id}</Detail>
+                  <Detail>ID {id}</Detail>
                 </>
               ),
               Label: ({ label }) => label || <span class="soft">None</span>,
@@ -121,7 +121,7 @@ function TokenForm(props: {
       : created;
   };
   return (
-    <ActionDialog title="New token" action="Create" run={run} notice={`Created a token for ${principal}.`} onClose={onClose}>
+    <ActionDialog title="New token" action="Create" run={run} onClose={onClose}>
       <Select
         label="Principal"
         options={[
@@ -158,7 +158,7 @@ function Secret({ created, onDone }: { readonly created: TokenCreated; readonly 
   return (
     <div class="secret">
       <label for="secret">
-        <strong>Copy the new token of {created.principal} now.</strong> It is shown only once.
+        <strong>Copy the new token for {created.principal} now.</strong> It is shown only once.
       </label>
       <div class="inputs">
         <input

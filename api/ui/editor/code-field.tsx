@@ -21,7 +21,8 @@ const theme = EditorView.theme({
   "&": { maxHeight: "60vh", color: "var(--ink)", fontSize: "12.5px" },
   "&.cm-focused": { outline: "none" },
   ".cm-scroller": { fontFamily: "var(--mono)", lineHeight: "1.55" },
-  ".cm-content": { minHeight: "136px", padding: "10px 0", caretColor: "var(--ink)" },
+  ".cm-content, .cm-gutter": { minHeight: "136px" },
+  ".cm-content": { padding: "10px 0", caretColor: "var(--ink)" },
   ".cm-gutters": { border: "none", backgroundColor: "var(--tint)", color: "var(--soft)" },
   ".cm-specialChar": { color: "var(--bad)" },
 });
