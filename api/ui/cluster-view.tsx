@@ -1,8 +1,10 @@
 /** Shows cluster health, every node, and this node's current activity. */
 import { useEffect } from "preact/hooks";
-import { followRates, history, nodes } from "./cluster.ts";
+import { base, followRates, history, nodes } from "./cluster.ts";
 import { healthOf, leaderOf, type NodeView } from "./health.ts";
 import { Ways } from "./parts.tsx";
+import { linkTo } from "./place.ts";
+import { token } from "./session.ts";
 import { Sparkline } from "./sparkline.tsx";
 import { count, size } from "./words.ts";
 
@@ -20,17 +22,25 @@ export function ClusterView() {
         </div>
       </section>
       <Nodes />
-      <section class="sparklines" aria-label="Metrics of this node">
+      <p class="soft note">
+        Administration has the <a href={linkTo("admin", "members")}>members</a>, the{" "}
+        <a href={linkTo("admin", "backups")}>backups</a> and the <a href={linkTo("admin", "doctor")}>findings of doctor</a>.
+      </p>
+      <h2 class="metrics-title">Metrics of the node that serves this page</h2>
+      <div class="sparklines">
         <Sparkline name="Changes" unit="/s" values={rates.map((rate) => rate.changesPerSecond)} />
         <Sparkline name="Write latency" unit="ms" values={rates.map((rate) => rate.writeMs)} />
         <Sparkline name="Disk sync latency" unit="ms" values={rates.map((rate) => rate.diskMs)} />
         <Sparkline name="Event loop lag, p99" unit="ms" values={rates.map((rate) => rate.eventLoopMs)} />
-      </section>
+      </div>
       <Ways
         title="Do the same with"
         ways={[
           { name: "keyhold", text: "keyhold status --watch" },
-          { name: "curl", text: `curl ${location.origin}/v1/cluster/nodes` },
+          {
+            name: "curl",
+            text: `curl ${token === null ? "" : '-H "Authorization: Bearer $KEYHOLD_TOKEN" '}${base}/v1/cluster/nodes`,
+          },
           { name: "SDK", text: "const status = await client.cluster.status();" },
         ]}
       />
@@ -102,7 +112,9 @@ function NodeRow({ node, last }: { readonly node: NodeView; readonly last: numbe
         <meter min={0} max={1} high={0.8} value={stateBytes / stateBytesMax} aria-label={`Storage used by ${id}`} />{" "}
         {size(stateBytes)} <span class="soft">of {size(stateBytesMax)}</span>
       </td>
-      <td data-label="Version">{version ?? "unknown"}</td>
+      <td data-label="Version">
+        {status.version} <span class="soft">(cluster version {version ?? "unknown"})</span>
+      </td>
     </tr>
   );
 }

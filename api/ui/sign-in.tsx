@@ -34,7 +34,7 @@ export function SignIn() {
       </button>
       <p class="soft">This tab keeps the token until you close it.</p>
       <p class="soft">
-        An administrator can create one for you. The first admin token is in the file <code>admin-token</code> in one node's data
+        An administrator creates tokens. The first admin token is in the file <code>admin-token</code> in one node's data
         directory.
       </p>
     </form>

@@ -32,6 +32,8 @@ export async function buildSdkPages(to: string): Promise<void> {
     excludeInternal: true,
     disableSources: true,
     hideGenerator: true,
+    // The README has its own title.
+    headings: { readme: false },
     searchInComments: true,
     highlightLanguages: ["typescript", "shellscript"],
     lightHighlightTheme: "github-light-high-contrast",
