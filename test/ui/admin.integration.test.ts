@@ -288,7 +288,7 @@ describe.skipIf(!hasBrowser)("administration with authentication", () => {
     const token = await site.api.principal([...reads, { kind: "config", verbs: ["write"], prefix: "_policies/mine/" }], "team");
     const page = await site.openWith(token, "admin/policies");
     const enabled = () =>
-      page.locator("main button:enabled").evaluateAll((all) => all.map((one) => one.ariaLabel ?? one.textContent));
+      page.locator(".admin-page button:enabled").evaluateAll((all) => all.map((one) => one.ariaLabel ?? one.textContent));
     await see(page, "you need write permission on its key under _policies/");
     await row(page, "theirs/").waitFor();
     expect(await enabled()).toEqual(["New policy", "Edit mine/"]);

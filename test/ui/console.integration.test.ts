@@ -6,7 +6,7 @@ import { projectRoot } from "../cluster/test-node.ts";
 import { hasBrowser } from "./browser.ts";
 import { checkLooks, hostile, startConsole, type TestConsole } from "./console.ts";
 
-test.each(["keys", "compare", "review", "cluster"])("opening the %s view loads at most 100 kB compressed", (view) => {
+test.each(["keys", "compare", "review", "cluster", "admin"])("opening the %s view loads at most 100 kB compressed", (view) => {
   const read = (name: string) => readFileSync(join(projectRoot(), "dist/ui", name));
   const loaded = new Set(["ui.html", "style.css", "icon.svg", "main.js"]);
   for (const name of loaded) {

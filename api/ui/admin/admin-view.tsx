@@ -1,4 +1,5 @@
 import { self } from "../design/permitted.tsx";
+import { Ways } from "../parts.tsx";
 import { linkTo, place } from "../place.ts";
 import { Audit } from "./audit.tsx";
 import { Backups } from "./backups.tsx";
@@ -11,15 +12,15 @@ import { Schemas } from "./schemas.tsx";
 import { Tokens } from "./tokens.tsx";
 
 const pages = [
-  { path: "schemas", title: "Schemas", Page: Schemas },
-  { path: "policies", title: "Policies", Page: Policies },
-  { path: "roles", title: "Roles", Page: Roles },
-  { path: "principals", title: "Principals", Page: Principals },
-  { path: "tokens", title: "Tokens", Page: Tokens },
-  { path: "audit", title: "Audit log", Page: Audit },
-  { path: "members", title: "Members", Page: Members },
-  { path: "backups", title: "Backups", Page: Backups },
-  { path: "doctor", title: "Doctor", Page: Doctor },
+  { path: "schemas", title: "Schemas", Page: Schemas, command: "schema set payments/db/ pool.schema.json" },
+  { path: "policies", title: "Policies", Page: Policies, command: "policy set prod/ --needs-approval" },
+  { path: "roles", title: "Roles", Page: Roles, command: "role set billing 'read,write:config:billing/*'" },
+  { path: "principals", title: "Principals", Page: Principals, command: "principal set invoices billing" },
+  { path: "tokens", title: "Tokens", Page: Tokens, command: "token create invoices --expires 30d" },
+  { path: "audit", title: "Audit log", Page: Audit, command: "audit" },
+  { path: "members", title: "Members", Page: Members, command: "member ls" },
+  { path: "backups", title: "Backups", Page: Backups, command: "snapshot save store.keyhold" },
+  { path: "doctor", title: "Doctor", Page: Doctor, command: "doctor" },
 ] as const;
 
 export function AdminView() {
@@ -40,6 +41,7 @@ export function AdminView() {
         ))}
       </nav>
       <current.Page />
+      <Ways title="In a terminal, use" ways={[{ name: "keyhold", text: `keyhold ${current.command}` }]} />
     </div>
   );
 }
