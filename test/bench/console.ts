@@ -12,65 +12,80 @@ const busyMs = 3_000;
 const keyAt = (index: number) => `large/key-${String(index).padStart(7, "0")}`;
 const print = (line: string) => process.stdout.write(`${line}\n`);
 
+type Sample = { readonly ms: number; readonly cpuMs: number; readonly taskMs: number };
+
 export async function runConsole({ keys, times }: { readonly keys: number; readonly times: number }): Promise<void> {
   await using cluster = await TestCluster.start({ nodes: 1 });
   const { apiUrl } = await cluster.leader();
   await using browser = await startBrowser();
-  await using client = createClient(apiUrl);
-  for (const view of views)
-    print(`first view, ${view}: ${((await bytesOf(browser, `${apiUrl}/ui#${view}`)) / 1000).toFixed(1)} kB`);
+  const client = createClient({ endpoints: [apiUrl], requestTimeoutMs: 60_000 });
+  for (const view of views) {
+    const bytes = await bytesOf(browser, `${apiUrl}/ui#${view}`);
+    print(`first view, ${view}: ${(bytes / 1000).toFixed(1)} kB`);
+  }
 
-  let written = 0;
-  const writeWhile = (goesOn: () => boolean, indexOf: (count: number) => number) =>
-    Promise.all(
-      Array.from({ length: writers }, async () => {
-        while (goesOn()) {
-          const index = indexOf(written++);
-          unwrap(await client.config.put(keyAt(index), { host: `db-${index}.internal`, pool: 20, written }));
-        }
-      }),
-    );
-  await writeWhile(
-    () => written < keys,
-    (count) => count,
-  );
+  /** Cycles through the first `keyCount` keys, and returns the number of puts. */
+  const write = async (keyCount: number, isDone: (written: number) => boolean) => {
+    let written = 0;
+    const writer = async () => {
+      while (!isDone(written)) {
+        const index = written++ % keyCount;
+        unwrap(await client.config.put(keyAt(index), { host: `db-${index}.internal`, pool: 20, written }));
+      }
+    };
+    await Promise.all(Array.from({ length: writers }, writer));
+    return written;
+  };
+  await write(keys, (written) => written >= keys);
 
-  const results = new Map<string, { readonly ms: number; readonly taskMs: number }[]>();
+  const results = new Map<string, Sample[]>();
+  const rates: number[] = [];
   for (let run = 0; run < times; run++) {
     await using page = await browser.newPage();
     await page.addInitScript(observeTasks);
-    const measure = async (name: string, script: string) => {
-      const ms = Number(await page.evaluate(script));
-      results.set(name, [...(results.get(name) ?? []), { ms, taskMs: await longestTask(page) }]);
+    const cpuSinceLast = await cpuMeter(page);
+    const measure = async (name: string, work: () => Promise<unknown>) => {
+      const ms = Number(await work());
+      const sample = { ms, cpuMs: await cpuSinceLast(), taskMs: await longestTask(page) };
+      results.set(name, [...(results.get(name) ?? []), sample]);
+      await cpuSinceLast();
     };
+    const show = (index: number, action: string) => page.evaluate(untilRow(keyAt(index), action));
     await page.goto(`${apiUrl}/ui#config/large/`, { waitUntil: "commit" });
-    await measure("table, from navigation", untilRow(keyAt(0), "start = 0"));
-    await measure("next page", untilRow(keyAt(100), clickNext));
+    await measure("table, from navigation", () => show(0, "start = 0"));
+    await measure("continuous puts to the first 1,000 keys", async () => {
+      const startMs = performance.now();
+      const written = await write(1_000, () => performance.now() > startMs + busyMs);
+      rates.push((1000 * written) / (performance.now() - startMs));
+      return performance.now() - startMs;
+    });
+    await measure("next page", () => show(100, clickNext));
     // Both include the 200 ms for which the search field waits for more input.
-    await measure("search, many matches", untilRow(keyAt(1), type("internal")));
-    await measure("search, only the last key", untilRow(keyAt(keys - 1), type(`db-${keys - 1}.`)));
+    await measure("search, many matches", () => show(1, type("internal")));
+    await measure("search, only the last key", () => show(keys - 1, type(`db-${keys - 1}.`)));
   }
-  for (const [name, runs] of results) {
-    const medianMs = percentile(Float64Array.from(runs, ({ ms }) => ms).sort(), 0.5);
-    print(
-      `${keys} keys, ${name}: ${medianMs.toFixed(0)} ms, longest task ${taskText(Math.max(...runs.map(({ taskMs }) => taskMs)))}`,
-    );
+  for (const [name, samples] of results) {
+    const [ms, cpuMs, taskMs] = (["ms", "cpuMs", "taskMs"] as const).map((field) => median(samples.map((each) => each[field])));
+    print(`${keys} keys, ${name}: ${ms} ms, ${cpuMs} ms of main-thread CPU, longest task ${taskMs || "under 50"} ms`);
   }
+  print(`The continuous puts ran at ${median(rates)} a second.`);
+}
 
-  await using page = await browser.newPage();
-  await page.addInitScript(observeTasks);
-  await page.goto(`${apiUrl}/ui#config/large/`);
-  await page.evaluate(untilRow(keyAt(0), ""));
-  await longestTask(page);
-  const endMs = performance.now() + busyMs;
-  written = 0;
-  await writeWhile(
-    () => performance.now() < endMs,
-    (count) => count % 1_000,
-  );
-  print(
-    `${keys} keys, ${Math.round((1000 * written) / busyMs)} puts/s to the open folder: longest task ${taskText(await longestTask(page))}`,
-  );
+function median(values: readonly number[]): number {
+  return Math.round(percentile(Float64Array.from(values).sort(), 0.5));
+}
+
+/** Returns a function that reads the CPU time of the page's main thread since its last call, which other load does not inflate. */
+async function cpuMeter(page: Page): Promise<() => Promise<number>> {
+  const session = await page.context().newCDPSession(page);
+  await session.send("Performance.enable", { timeDomain: "threadTicks" });
+  let totalMs = 0;
+  return async () => {
+    const { metrics } = await session.send("Performance.getMetrics");
+    const beforeMs = totalMs;
+    totalMs = 1000 * (metrics.find(({ name }) => name === "TaskDuration")?.value ?? Number.NaN);
+    return totalMs - beforeMs;
+  };
 }
 
 /** The bytes on the wire, with headers, of every file that a view loads into an empty cache. API responses are not counted. */
@@ -95,10 +110,6 @@ const observeTasks = `globalThis.tasks = [];
 /** The longest main-thread task since the last call. */
 async function longestTask(page: Page): Promise<number> {
   return Number(await page.evaluate("new Promise((resolve) => setTimeout(() => resolve(Math.max(0, ...tasks.splice(0))), 300))"));
-}
-
-function taskText(ms: number): string {
-  return ms === 0 ? "under 50 ms" : `${ms.toFixed(0)} ms`;
 }
 
 /** A script that runs `action`, and resolves with the time until the key's row has been painted. */
