@@ -69,6 +69,7 @@ export async function runConsole({ keys, times }: { readonly keys: number; reado
     print(`${keys} keys, ${name}: ${ms} ms, ${cpuMs} ms of main-thread CPU, longest task ${taskMs || "under 50"} ms`);
   }
   print(`The continuous puts ran at ${median(rates)} a second.`);
+  client.close();
 }
 
 function median(values: readonly number[]): number {

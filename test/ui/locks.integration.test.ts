@@ -168,6 +168,19 @@ describe.skipIf(!hasBrowser)("the console", () => {
     await expect.poll(shown, { timeout: 10_000 }).toEqual(["k100"]);
   });
 
+  test("offers new keys and imports only where the caller may write or propose", async () => {
+    const grants = [
+      { kind: "config", verbs: ["read"], prefix: "" },
+      { kind: "config", verbs: ["write"], prefix: "_staged/proposed/" },
+    ];
+    const page = await site.openWith(await site.api.principal(grants), "config/other/");
+    const disabled = () => Promise.all(["New key", "Import", "Export"].map((name) => button(page, name).isDisabled()));
+    await page.getByText("You need write permission under other/.").waitFor();
+    expect(await disabled()).toEqual([true, true, false]);
+    await page.evaluate('location.hash = "config/proposed/"');
+    await expect.poll(disabled).toEqual([false, false, false]);
+  });
+
   test("navigates by shortcut, by the hashes of earlier releases, and by a menu on a narrow screen", async () => {
     const page = await open("admin", "live");
     const expectView = (title: string) =>

@@ -15,7 +15,7 @@ export function CompareView() {
   const [source, target] = [parameters.get("source") ?? "", parameters.get("target") ?? ""];
   const [runs, setRuns] = useState<{ readonly count: number; readonly outcome?: Outcome }>({ count: 0 });
   return (
-    <section>
+    <section class="compare">
       <h1>Compare</h1>
       <form
         class="toolbar"

@@ -64,6 +64,7 @@ export function Group({ name }: { readonly name: string }) {
           history={history}
           locks={page.value.items}
           head="Member"
+          hasFigures={false}
           labelOf={(attempt) => attempt.name.slice(prefix.length) || prefix}
         />
       )}

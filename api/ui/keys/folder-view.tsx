@@ -5,6 +5,7 @@ import { client } from "../cluster.ts";
 import { usePolled } from "../countdown.tsx";
 import { Ago, Badge } from "../design/labels.tsx";
 import { lazy } from "../design/lazy.tsx";
+import { Action, Denial, usePartialDenial } from "../design/permitted.tsx";
 import { Pager, Search } from "../paging.tsx";
 import { Empty, Problem } from "../parts.tsx";
 import { linkTo, place } from "../place.ts";
@@ -15,6 +16,7 @@ const ImportDialog = lazy(async () => (await import("../files/file-dialog.tsx"))
 const ExportDialog = lazy(async () => (await import("../files/file-dialog.tsx")).ExportDialog);
 
 const previewMax = 200;
+const reasonId = "cannot-write";
 
 type Marks = { readonly schemas: readonly string[]; readonly policies: readonly string[]; readonly pending: readonly string[] };
 
@@ -29,6 +31,8 @@ export function FolderView(props: {
   const [dialog, setDialog] = useState<"import" | "export">();
   const { rows, isLoading, next, problem } = useFolder({ prefix, search, after, hidesSystem: prefix === "" && !hasSystem });
   const marks = usePolled(() => readMarks(prefix), prefix)?.value;
+  const [cannotWrite, cannotPropose] = [usePartialDenial("write", prefix), usePartialDenial("write", stagedRoot + prefix)];
+  const denial = cannotPropose && cannotWrite;
   // Every poll returns new arrays. Given the same element, Preact skips the table, until the relative times are due.
   const table = useMemo(
     () => <Table prefix={prefix} rows={rows} marks={marks} />,
@@ -43,16 +47,17 @@ export function FolderView(props: {
       <h1 class={prefix === "" ? "" : "key"}>{prefix === "" ? "Keys" : prefix}</h1>
       <div class="toolbar">
         <Search label="Search names and values" />
-        <button type="button" onClick={() => setDialog("import")}>
+        <Action denial={denial} reasonId={reasonId} onClick={() => setDialog("import")}>
           Import
-        </button>
+        </Action>
         <button type="button" onClick={() => setDialog("export")}>
           Export
         </button>
-        <button type="button" class="primary" onClick={onNew}>
+        <Action denial={denial} reasonId={reasonId} isPrimary onClick={onNew}>
           New key
-        </button>
+        </Action>
       </div>
+      <Denial id={reasonId} text={denial} />
       <Problem text={problem} />
       {rows.length > 0 && table}
       {rows.length === 0 && !isLoading && problem === undefined && (

@@ -4,7 +4,7 @@ import { ok } from "../../../src/base/result.ts";
 import { base, client } from "../cluster.ts";
 import { Remaining, usePolled } from "../countdown.tsx";
 import { Loading } from "../design/labels.tsx";
-import { Action, Denial, useDenial, useLeaseDenial } from "../design/permitted.tsx";
+import { Action, Denial, self, useDenial, useLeaseDenial } from "../design/permitted.tsx";
 import { hasPrincipals, LeaseLink } from "../locks/holders.tsx";
 import { Table } from "../locks/table.tsx";
 import { Pager, Search } from "../paging.tsx";
@@ -93,7 +93,7 @@ function Head({ id }: { readonly id: string }) {
       <h1>{id === "" ? "Leases" : `Lease ${id}`}</h1>
       <p class="soft">
         When a lease ends, its keys are deleted and its locks are released.
-        {cannotRead && ` You see only your own leases. ${cannotRead}`}
+        {cannotRead && " Without read permission on leases, you see only your own."}
       </p>
       <div class="toolbar">{id === "" && <Search label="Filter by exact owner" />}</div>
     </>
@@ -118,9 +118,12 @@ function LeaseTable(props: {
   const { leases, atMs, attachedMax, onRevoke } = props;
   // No caller owns a lease without a principal, so this is the reason for every lease of another principal.
   const cannotRevokeOthers = useLeaseDenial(null);
+  const hasOthers = leases.some(({ principal }) => principal !== self.value?.principal);
   return (
     <>
-      <Denial id={reasonId} text={cannotRevokeOthers && `You can revoke only your own leases. ${cannotRevokeOthers}`} />
+      {hasOthers && (
+        <Denial id={reasonId} text={cannotRevokeOthers && `You can revoke only your own leases. ${cannotRevokeOthers}`} />
+      )}
       <Table
         label="Leases"
         items={leases}

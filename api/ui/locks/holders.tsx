@@ -44,7 +44,11 @@ export function ownerOf({ owner, leaseId }: Leased & { readonly owner: string | 
 }
 
 export function LeaseLink({ leaseId }: Leased) {
-  return <a href={linkTo("leases", leaseId)}>{leaseId}</a>;
+  return (
+    <a href={linkTo("leases", leaseId)}>
+      <code>{leaseId}</code>
+    </a>
+  );
 }
 
 /** The cells of a holder. `atMs` is the page time of the response. */

@@ -81,7 +81,7 @@ function Holders({ lock: { holders, delayMs }, principals, atMs, kind }: Shown) 
   const cells = cellsOf(principals, atMs);
   const limit = Math.min(...holders.map((holder) => holder.limit));
   return (
-    <section class="part">
+    <section class="part queue">
       <h2>
         {words.holders}
         {holders.length > 0 && limit > 1 && (
@@ -124,7 +124,7 @@ function Waiters({ lock: { queue, queueLength }, principals, atMs, kind, history
   const words = wordings[kind];
   const queuedAt = new Map(history.attempts?.map(({ ticket, queuedAtMs }) => [ticket, queuedAtMs]));
   return (
-    <section class="part">
+    <section class="part queue">
       <h2>
         {words.waiters}
         <Badge>{count(queueLength)}</Badge>

@@ -8,15 +8,17 @@ import type { History } from "./use-history.ts";
 
 const waitersDrawnMax = 10;
 
-type Labels = {
+type Options = {
   /** The heading of the column that `labelOf` fills. */
   readonly head: string;
   readonly labelOf: (attempt: Attempt) => string;
+  /** Whether to summarize the contention. Default: true. */
+  readonly hasFigures?: boolean;
 };
 
 /** Recent holds and waits as a chart and a table. `locks` adds the current holds that are older than the history. */
-export function Timeline(props: Labels & { readonly history: History; readonly locks: readonly Lock[] }) {
-  const { history, locks, ...labels } = props;
+export function Timeline(props: Options & { readonly history: History; readonly locks: readonly Lock[] }) {
+  const { history, locks, ...options } = props;
   const { attempts, from = 1, problem, lookBack } = history;
   const shown = attempts && [
     ...holdsBefore(from, locks),
@@ -30,8 +32,13 @@ export function Timeline(props: Labels & { readonly history: History; readonly l
       <Problem text={problem && `Cannot read the history: ${problem}`} />
       {shown === undefined && problem === undefined && <Loading />}
       {shown?.length === 0 && <p class="soft">No recent holds.</p>}
-      {shown !== undefined && shown.length > 0 && <Chart attempts={shown} {...labels} />}
-      {ended.length > 0 && <Ended attempts={ended} {...labels} />}
+      {shown !== undefined && shown.length > 0 && <Chart attempts={shown} {...options} />}
+      {ended.length > 0 && (
+        <div class="part">
+          <h2>Recently ended</h2>
+          <Ended attempts={ended} {...options} />
+        </div>
+      )}
       {from > 1 && (
         <p class="soft note">
           The timeline starts at revision {count(from)}.{" "}
@@ -61,7 +68,7 @@ function holdsBefore(revision: number, locks: readonly Lock[]): readonly Attempt
   );
 }
 
-function Chart({ attempts, labelOf }: Labels & { readonly attempts: readonly Attempt[] }) {
+function Chart({ attempts, labelOf, hasFigures = true }: Options & { readonly attempts: readonly Attempt[] }) {
   const isOpen = attempts.some(({ end }) => end === undefined);
   const startMs = Math.min(...attempts.map(startOf));
   // An idle lock's chart ends with its last hold, which would otherwise shrink to nothing.
@@ -73,35 +80,37 @@ function Chart({ attempts, labelOf }: Labels & { readonly attempts: readonly Att
   });
   return (
     <div class="card timeline">
-      <Figures attempts={attempts} nowMs={endMs} />
-      {lanesOf(attempts, labelOf).map((lane, index) => (
-        <div class="lane" key={`${index} ${lane.label}`}>
-          <span title={lane.label}>{lane.label}</span>
-          {/* The tables on the page have the same data as text. */}
-          <svg aria-hidden="true">
-            {lane.attempts.map((attempt) => {
-              const { queuedAtMs, hold, end, ticket } = attempt;
-              const [waited = 0, held = 0] = [waitedMs(attempt, endMs), heldMs(attempt, endMs)];
-              const ending = end?.isFailure ? "failed" : "";
-              return (
-                <g key={hold?.fence ?? ticket}>
-                  <title>
-                    {[`Waited ${span(waited)}`, hold && `Held ${span(held)}`, end?.outcome].filter(Boolean).join("\n")}
-                  </title>
-                  {queuedAtMs !== undefined && (
-                    <rect class={`wait ${hold ? "" : ending}`} y={9} height={4} {...bar(queuedAtMs, waited)} />
-                  )}
-                  {hold && <rect class={`hold ${ending}`} y={3} height={16} rx={3} {...bar(hold.sinceMs, held)} />}
-                </g>
-              );
-            })}
-          </svg>
-        </div>
-      ))}
-      <p class="axis soft">
-        <span>{moment(startMs)}</span>
-        <span>{isOpen ? "now" : clock(endMs)}</span>
-      </p>
+      {hasFigures && <Figures attempts={attempts} nowMs={endMs} />}
+      <div class="lanes">
+        {lanesOf(attempts, labelOf).map((lane, index) => (
+          <div class="lane" key={`${index} ${lane.label}`}>
+            <span title={lane.label}>{lane.label}</span>
+            {/* The tables on the page have the same data as text. */}
+            <svg aria-hidden="true">
+              {lane.attempts.map((attempt) => {
+                const { queuedAtMs, hold, end, ticket } = attempt;
+                const [waited = 0, held = 0] = [waitedMs(attempt, endMs), heldMs(attempt, endMs)];
+                const ending = end?.isFailure ? "failed" : "";
+                return (
+                  <g key={hold?.fence ?? ticket}>
+                    <title>
+                      {[`Waited ${span(waited)}`, hold && `Held ${span(held)}`, end?.outcome].filter(Boolean).join("\n")}
+                    </title>
+                    {queuedAtMs !== undefined && (
+                      <rect class={`wait ${hold ? "" : ending}`} y={9} height={4} {...bar(queuedAtMs, waited)} />
+                    )}
+                    {hold && <rect class={`hold ${ending}`} y={3} height={16} rx={3} {...bar(hold.sinceMs, held)} />}
+                  </g>
+                );
+              })}
+            </svg>
+          </div>
+        ))}
+        <p class="axis soft">
+          <span>{moment(startMs)}</span>
+          <span>{isOpen ? "now" : clock(endMs)}</span>
+        </p>
+      </div>
       <p class="legend soft">
         <span class="hold">Holding</span>
         <span class="wait">Waiting</span>
@@ -130,8 +139,8 @@ function Figures({ attempts, nowMs }: { readonly attempts: readonly Attempt[]; r
   );
 }
 
-function Ended({ attempts, head, labelOf }: Labels & { readonly attempts: readonly Attempt[] }) {
-  const time = (ms: number | undefined) => (ms === undefined ? "–" : span(ms));
+function Ended({ attempts, head, labelOf }: Options & { readonly attempts: readonly Attempt[] }) {
+  const time = (ms: number | undefined) => (ms === undefined ? "–" : <span class="remaining">{span(ms)}</span>);
   return (
     <Table
       label="Recently ended"
