@@ -11,11 +11,12 @@ test.each(["keys", "compare", "review", "cluster", "admin"])("opening the %s vie
   const loaded = new Set(["ui.html", "style.css", "icon.svg", "main.js"]);
   for (const name of loaded) {
     for (const [, isDynamic, imported] of String(read(name)).matchAll(/(\()?"\.\/([\w-]+\.js)"/g)) {
-      // `esm` is Socket.IO, which a view loads as soon as it watches.
-      if (!isDynamic || imported.startsWith(`${view}-view-`) || imported.startsWith("esm-")) loaded.add(imported);
+      // `esm` is Socket.IO, which a view loads as soon as it watches. A link to a key also loads `entry-view`.
+      if (!isDynamic || [`${view}-view-`, "entry-view-", "esm-"].some((start) => imported.startsWith(start)))
+        loaded.add(imported);
     }
   }
-  expect([...loaded].filter((name) => name.includes("-view-"))).toHaveLength(1);
+  expect([...loaded].filter((name) => name.startsWith(`${view}-view-`))).toHaveLength(1);
   expect([...loaded].reduce((sum, name) => sum + gzipSync(read(name)).length, 0)).toBeLessThanOrEqual(100_000);
 });
 

@@ -1,10 +1,13 @@
 import { useEffect, useState } from "preact/hooks";
 import { type Change, draft, type Outcome } from "../changes/changes.ts";
 import { OutcomeNotice, SaveDialog } from "../changes/save-dialog.tsx";
+import { lazy } from "../design/lazy.tsx";
 import { goTo, linkTo, place } from "../place.ts";
 import { counted } from "../words.ts";
-import { EntryView, NewEntry } from "./entry-view.tsx";
 import { FolderView } from "./folder-view.tsx";
+
+const EntryView = lazy(async () => (await import("./entry-view.tsx")).EntryView);
+const NewEntry = lazy(async () => (await import("./entry-view.tsx")).NewEntry);
 
 addEventListener("beforeunload", (event) => {
   if (draft.value.size > 0) event.preventDefault();
