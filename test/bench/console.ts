@@ -1,11 +1,23 @@
 // Measures the web console in Chromium: the bytes of a first view, and its speed with a large folder.
-import type { Browser, Page } from "playwright-core";
+import type { Browser, Page, Request } from "playwright-core";
 import { createClient, unwrap } from "../../openapi/client/index.ts";
 import { TestCluster } from "../cluster/test-cluster.ts";
 import { startBrowser } from "../ui/browser.ts";
 import { percentile } from "./closed-loop.ts";
 
-const views = ["config", "compare", "review", "rollouts", "activity", "locks", "elections", "leases", "cluster", "admin"];
+const views = [
+  "config",
+  "config/a-key",
+  "compare",
+  "review",
+  "rollouts",
+  "activity",
+  "locks",
+  "elections",
+  "leases",
+  "cluster",
+  "admin",
+];
 const writers = 256;
 const busyMs = 3_000;
 
@@ -20,8 +32,8 @@ export async function runConsole({ keys, times }: { readonly keys: number; reado
   await using browser = await startBrowser();
   const client = createClient({ endpoints: [apiUrl], requestTimeoutMs: 60_000 });
   for (const view of views) {
-    const bytes = await bytesOf(browser, `${apiUrl}/ui#${view}`);
-    print(`first view, ${view}: ${(bytes / 1000).toFixed(1)} kB`);
+    const { bodies, headers } = await bytesOf(browser, `${apiUrl}/ui#${view}`);
+    print(`first view, ${view}: ${(bodies / 1000).toFixed(1)} kB, and ${(headers / 1000).toFixed(1)} kB of HTTP headers`);
   }
 
   /** Cycles through the first `keyCount` keys, and returns the number of puts. */
@@ -89,19 +101,22 @@ async function cpuMeter(page: Page): Promise<() => Promise<number>> {
   };
 }
 
-/** The bytes on the wire, with headers, of every file that a view loads into an empty cache. API responses are not counted. */
-async function bytesOf(browser: Browser, url: string): Promise<number> {
+/** The bytes on the wire of every file that a view loads into an empty cache. API responses are not counted. */
+async function bytesOf(browser: Browser, url: string): Promise<{ readonly bodies: number; readonly headers: number }> {
   await using page = await browser.newPage();
-  const sizes: Promise<number>[] = [];
+  const pending: ReturnType<Request["sizes"]>[] = [];
   page.on("requestfinished", (request) => {
-    if (!new URL(request.url()).pathname.startsWith("/ui")) return;
-    sizes.push(request.sizes().then(({ responseBodySize, responseHeadersSize }) => responseBodySize + responseHeadersSize));
+    if (new URL(request.url()).pathname.startsWith("/ui")) pending.push(request.sizes());
   });
   await page.goto(url);
   await page.locator("main h1").waitFor();
   // Socket.IO is loaded only once a view starts to watch.
   await page.waitForTimeout(1_000);
-  return (await Promise.all(sizes)).reduce((sum, size) => sum + size, 0);
+  const sizes = await Promise.all(pending);
+  return {
+    bodies: sizes.reduce((sum, { responseBodySize }) => sum + responseBodySize, 0),
+    headers: sizes.reduce((sum, { responseHeadersSize }) => sum + responseHeadersSize, 0),
+  };
 }
 
 /** Browsers report only tasks of 50 ms and more. */
