@@ -127,24 +127,31 @@ describe.skipIf(!hasBrowser)("activity in the console", () => {
     expect(await site.get("time-key")).toBe('"good"');
   });
 
-  test("proposes the rollback of protected keys, and tells a reader which permission it needs", async () => {
+  test("proposes the rollback of protected keys, and names the permission that a caller lacks", async () => {
     await site.put("prod/pool", "1");
     await transact(site.api.admin, [
       { key: "prod/pool", value: 2 },
       { key: "prod/new", value: 3 },
     ]);
-    const ask = async (principal: "ann" | "reader") => {
-      const page = await site.open(principal, "activity/prod/");
+    const open = async (token: string) => {
+      const page = await site.openWith(token, "activity/prod/");
       await button(page, /^Diff of prod\/new/).click();
-      await button(page, "Roll back all of prod/").click();
       return page;
     };
-    const reader = await ask("reader");
-    await reader.getByRole("dialog").getByText("You need delete permission on prod/new").waitFor();
-    for (const name of ["Roll back", "Roll back to a time"]) expect(await button(reader, name).isDisabled(), name).toBe(true);
+    const grant = (verbs, prefix: string) => ({ kind: "config", verbs, prefix });
+    const [reader, writer] = await Promise.all(
+      [["read"], ["read", "write"]].map(async (verbs) => open(await site.api.principal([grant(verbs, "prod/")]))),
+    );
+    await reader.getByText("You need write permission under prod/").waitFor();
+    for (const name of ["Roll back all of prod/", "Roll back to a time"])
+      expect(await button(reader, name).isDisabled(), name).toBe(true);
+    await button(writer, "Roll back all of prod/").click();
+    await writer.getByRole("dialog").getByText("You need delete permission on prod/new").waitFor();
+    expect(await button(writer, "Roll back").isDisabled()).toBe(true);
 
     await site.put("_policies/prod/", '{"approvalRequired":true}');
-    const ann = await ask("ann");
+    const ann = await open(await site.api.principal([grant(["read", "write", "delete"], "")]));
+    await button(ann, "Roll back all of prod/").click();
     await ann.getByText("Changes under prod/ need approval").waitFor();
     await confirm(ann, "Propose");
     await ann.getByRole("link", { name: "See pending changes" }).click();

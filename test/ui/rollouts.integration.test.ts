@@ -139,6 +139,9 @@ describe.skipIf(!hasBrowser)("rollouts in the console", () => {
     await reader.getByText("You need write permission on prod/flag").waitFor();
     for (const name of ["Start a rollout", "Promote", "Abort"]) expect(await button(reader, name).isDisabled(), name).toBe(true);
 
+    await reader.getByRole("link", { name: "prod/flag" }).click();
+    await reader.getByRole("button", { name: "Roll back to this version", disabled: true }).waitFor();
+
     await site.put("_policies/prod/", '{"approvalRequired":true}');
     const ann = await site.open("ann", "config/prod/flag");
     await ann.getByText("Changes under prod/ need approval. Abort the rollout").waitFor();

@@ -2,7 +2,7 @@ import { Fragment } from "preact";
 import { useMemo, useRef, useState } from "preact/hooks";
 import { stagedRoot } from "../changes/changes.ts";
 import { Loading } from "../design/labels.tsx";
-import { Action, usePartialDenial } from "../design/permitted.tsx";
+import { Action, Denial, usePartialDenial } from "../design/permitted.tsx";
 import { useFollowed } from "../design/use-followed.ts";
 import { Empty, Problem, Ways } from "../parts.tsx";
 import { goTo, linkTo, place } from "../place.ts";
@@ -20,7 +20,14 @@ const pageItems = 200;
 /** A revision with more lines than this is shortened until the user expands it. */
 const linesMax = 6;
 
-type Shared = { readonly text: FilterText; readonly onRollback: (rollback: Rollback) => void };
+const reasonId = "rollback-denial";
+
+type Shared = {
+  readonly text: FilterText;
+  /** Set if the caller may change no key under the prefix. For single keys, the rollback's preview gives the reason. */
+  readonly denial: string | undefined;
+  readonly onRollback: (rollback: Rollback) => void;
+};
 
 export function ActivityView() {
   const { what: prefix, parameters } = place.value;
@@ -38,6 +45,7 @@ export function ActivityView() {
   const [asked, setAsked] = useState<Rollback | string>();
   const [result, setResult] = useState<RolledBack>();
   const [cannotWrite, cannotPropose] = [usePartialDenial("write", prefix), usePartialDenial("write", stagedRoot + prefix)];
+  const denial = cannotPropose && cannotWrite;
   const since = text.since === "all" ? "" : ` --since ${quoted(text.since)}`;
   return (
     <section class="activity">
@@ -50,15 +58,16 @@ export function ActivityView() {
           <button type="button" onClick={() => setPaused(!isPaused)}>
             {isPaused ? "Resume updates" : "Pause updates"}
           </button>
-          <Action denial={cannotPropose && cannotWrite} onClick={() => setAsked(prefix)}>
+          <Action denial={denial} reasonId={reasonId} onClick={() => setAsked(prefix)}>
             Roll back to a time
           </Action>
         </div>
+        <Denial id={reasonId} text={denial} />
       </header>
       <FilterForm applied={text} onApply={(next) => goTo("activity", next.prefix, parametersOf(next))} />
       <RollbackNotice result={result} />
       {filter.ok ? (
-        <Timeline filter={filter.value} isPaused={isPaused} text={text} onRollback={setAsked} key={subject} />
+        <Timeline filter={filter.value} isPaused={isPaused} text={text} denial={denial} onRollback={setAsked} key={subject} />
       ) : (
         <Problem text={filter.error} />
       )}
@@ -143,7 +152,8 @@ function byRevision(items: readonly FeedItem[]): readonly Group[] {
 }
 
 /** The changes that one write made. */
-function Revision({ items, text, onRollback }: Shared & { readonly items: Readonly<Group> }) {
+function Revision({ items, ...shared }: Shared & { readonly items: Readonly<Group> }) {
+  const { text } = shared;
   const [isWhole, setWhole] = useState(false);
   const { revision, at } = items[0];
   const changes = items.filter((item) => item.kind !== "other");
@@ -169,7 +179,7 @@ function Revision({ items, text, onRollback }: Shared & { readonly items: Readon
               item.kind === "other" ? (
                 <EventLine event={item.event} key={item.index} />
               ) : (
-                <Line change={item} hasComment={comments.size > 1} text={text} onRollback={onRollback} key={item.key} />
+                <Line change={item} hasComment={comments.size > 1} {...shared} key={item.key} />
               ),
             )}
         </ul>
@@ -183,7 +193,8 @@ function Revision({ items, text, onRollback }: Shared & { readonly items: Readon
   );
 }
 
-function Line({ change, hasComment, text, onRollback }: Shared & { readonly change: KeyChange; readonly hasComment: boolean }) {
+function Line(props: Shared & { readonly change: KeyChange; readonly hasComment: boolean }) {
+  const { change, hasComment, text, denial, onRollback } = props;
   const { key, revision } = change;
   const undo = (scope: Rollback["scope"], path: string) => () => onRollback({ scope, path, to: { toRevision: revision - 1 } });
   // Rollbacks skip staged changes. They also skip keys on a lease, which signal that a client is alive.
@@ -191,9 +202,9 @@ function Line({ change, hasComment, text, onRollback }: Shared & { readonly chan
   const canUndo = !key.startsWith(stagedRoot) && !isLeased;
   const folder = text.prefix.endsWith("/") ? text.prefix : key.slice(0, key.lastIndexOf("/") + 1);
   const restore = canUndo && change.kind === "configDeleted" && (
-    <button type="button" class="plain" aria-label={`Restore ${key}`} onClick={undo("restore", key)}>
+    <Action denial={denial} reasonId={reasonId} isPlain label={`Restore ${key}`} onClick={undo("restore", key)}>
       Restore
-    </button>
+    </Action>
   );
   const hasOlderVersion = change.kind === "configPut" && change.version > 1;
   return (
@@ -202,14 +213,14 @@ function Line({ change, hasComment, text, onRollback }: Shared & { readonly chan
         <>
           <span class="soft">Return to just before this change:</span>
           {hasOlderVersion && (
-            <button type="button" onClick={undo("key", key)}>
+            <Action denial={denial} reasonId={reasonId} onClick={undo("key", key)}>
               Roll back this key
-            </button>
+            </Action>
           )}
           {folder !== "" && (
-            <button type="button" onClick={undo("prefix", folder)}>
+            <Action denial={denial} reasonId={reasonId} onClick={undo("prefix", folder)}>
               Roll back all of {folder}
-            </button>
+            </Action>
           )}
         </>
       )}

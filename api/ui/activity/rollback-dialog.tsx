@@ -67,7 +67,7 @@ export function RollbackDialog(props: {
       onCancel={onCancel}
     >
       {isOpenEnded && (
-        <div class="toolbar">
+        <div class="toolbar rollback-target">
           <label class="field">
             Key, or prefix that ends with /
             <input required spellcheck={false} value={form.path} onInput={(event) => edit({ path: event.currentTarget.value })} />

@@ -41,7 +41,7 @@ export function usePartialDenial(verb: Verb, prefix: string): string | undefined
   const permissions = granted();
   const names = [prefix, ...permissions.grants.map(nameOfScope).filter((name) => name.startsWith(prefix))];
   const isAllowed = names.some((exact) => covers(permissions, { kind: "config", verb, exact }));
-  return isAllowed ? undefined : `You need ${verb} permission under ${prefix}.`;
+  return isAllowed ? undefined : `You need ${verb} permission ${prefix === "" ? "on a key" : `under ${prefix}`}.`;
 }
 
 /** Says why the caller may not revoke a lease of `principal`. */

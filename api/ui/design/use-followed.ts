@@ -14,11 +14,13 @@ export function useFollowed<State>(follow: Follow<State>, subject: string): Foll
     const ended = new AbortController();
     const { signal } = ended;
     let latest: Followed<State> = { subject };
-    let timer: ReturnType<typeof setTimeout> | undefined;
+    let isScheduled = false;
     const publish = (next: Followed<State>) => {
       latest = next;
-      timer ??= setTimeout(() => {
-        timer = undefined;
+      if (isScheduled) return;
+      isScheduled = true;
+      setTimeout(() => {
+        isScheduled = false;
         if (!signal.aborted) setFollowed(latest);
       }, frameMs);
     };

@@ -4,6 +4,7 @@ import type { Rollback } from "../activity/rollback.ts";
 import { RollbackDialog, RollbackNotice, type RolledBack } from "../activity/rollback-dialog.tsx";
 import { changesOfKey, withBefore } from "../activity/versions.ts";
 import { stagedRoot } from "../changes/changes.ts";
+import { Action, Denial, useDenial } from "../design/permitted.tsx";
 import { useResponse } from "../design/use-response.ts";
 import { Problem } from "../parts.tsx";
 import { count, moment } from "../words.ts";
@@ -16,6 +17,9 @@ export function History(props: { readonly name: string; readonly revision: numbe
   const [shown, setShown] = useState(pageChanges);
   const [asked, setAsked] = useState<Rollback>();
   const [result, setResult] = useState<RolledBack>();
+  const cannotWrite = useDenial([{ verb: "write", name }]);
+  const cannotPropose = useDenial([{ verb: "write", name: stagedRoot + name }]);
+  const denial = cannotPropose && cannotWrite;
   const response = useResponse(() => changesOfKey(name, {}, shown + 1), `${revision} ${shown}`);
   const latest = useRef(response);
   latest.current = response ?? latest.current;
@@ -28,6 +32,7 @@ export function History(props: { readonly name: string; readonly revision: numbe
   return (
     <section class="key-section" aria-label="History">
       <h2>History</h2>
+      {changes.length > 1 && <Denial id="history-denial" text={denial} />}
       <RollbackNotice result={result} />
       {!read.ok && <Problem text={read.error} />}
       {changes.slice(0, shown).map((change, index) => (
@@ -49,14 +54,15 @@ export function History(props: { readonly name: string; readonly revision: numbe
                   index > 0 &&
                   !name.startsWith(stagedRoot) &&
                   change.kind === "configPut" && (
-                    <button
-                      type="button"
-                      class="plain"
-                      aria-label={`${action} (revision ${change.revision})`}
+                    <Action
+                      denial={denial}
+                      reasonId="history-denial"
+                      isPlain
+                      label={`${action} (revision ${change.revision})`}
                       onClick={ask(change.revision)}
                     >
                       {action}
-                    </button>
+                    </Action>
                   )
                 }
               />

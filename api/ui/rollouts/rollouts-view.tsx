@@ -32,20 +32,19 @@ export function RolloutsView() {
           <h1>Rollouts</h1>
           <p class="soft">A rollout gives a key's new value to some clients first, and to more in each step.</p>
         </div>
-        <div class="actions">
-          <Denial id="start-denial" text={denial} />
-          <button
-            type="button"
-            class={isStarting ? "" : "primary"}
-            ref={opener}
-            disabled={denial !== undefined}
-            aria-describedby={denial && "start-denial"}
-            aria-expanded={isStarting}
-            onClick={() => setStarting(!isStarting)}
-          >
-            Start a rollout
-          </button>
-        </div>
+
+        <button
+          type="button"
+          class={isStarting ? "" : "primary"}
+          ref={opener}
+          disabled={denial !== undefined}
+          aria-describedby={denial && "start-denial"}
+          aria-expanded={isStarting}
+          onClick={() => setStarting(!isStarting)}
+        >
+          Start a rollout
+        </button>
+        <Denial id="start-denial" text={denial} />
       </header>
       {isStarting && <StartForm name={prefix} isFixed={false} onDone={finish} />}
       <form
@@ -55,14 +54,10 @@ export function RolloutsView() {
           goTo("rollouts", String(new FormData(event.currentTarget).get("prefix")));
         }}
       >
-        <input
-          id="search"
-          name="prefix"
-          aria-label="Prefix"
-          placeholder="Prefix, such as prod/"
-          defaultValue={prefix}
-          key={prefix}
-        />
+        <label class="field">
+          Prefix
+          <input id="search" name="prefix" placeholder="prod/" spellcheck={false} defaultValue={prefix} key={prefix} />
+        </label>
         <button type="submit">Filter</button>
       </form>
       {result !== undefined && <ResultNotice result={result}>{result.text}</ResultNotice>}
