@@ -120,6 +120,7 @@ describe.skipIf(!hasBrowser)("rollouts in the console", () => {
     await site.put("page/id", "1");
     const page = await site.open("ann", "config/page/id");
     await button(page, "Start a rollout").press("Enter");
+    await focused(page).and(page.getByLabel("Value (JSON)")).waitFor();
     await button(page, "Cancel").press("Enter");
     await focused(page).and(button(page, "Start a rollout")).press("Enter");
     await page.getByRole("textbox", { name: /^Value/ }).fill("12345678901234567891");

@@ -4,6 +4,7 @@ import { isJson } from "../../../openapi/client/value.ts";
 import { jsonAsWritten } from "../../../src/base/exact-json.ts";
 import { textOf } from "../changes/changes.ts";
 import { client } from "../cluster.ts";
+import { Loading } from "../design/labels.tsx";
 import { useDenial } from "../design/permitted.tsx";
 import { useResponse } from "../design/use-response.ts";
 import { notations } from "../editor/editor.tsx";
@@ -32,6 +33,7 @@ export function StartForm(props: { readonly name: string; readonly isFixed: bool
   const latest = useRef<ConfigEntry>();
   if (found !== undefined || latest.current?.key !== name) latest.current = found?.entry;
   const entry = latest.current;
+  if (isFixed && entry === undefined && found === undefined) return <Loading />;
   return (
     <section class="card rollout-start" aria-label="Start a rollout">
       <h2>Start a rollout</h2>
