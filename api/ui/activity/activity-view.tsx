@@ -62,7 +62,7 @@ export function ActivityView() {
             Roll back to a time
           </Action>
         </div>
-        <Denial id={reasonId} text={denial} />
+        <Denial id={reasonId} text={denial && `You cannot roll back or restore keys. ${denial}`} />
       </header>
       <FilterForm applied={text} onApply={(next) => goTo("activity", next.prefix, parametersOf(next))} />
       <RollbackNotice result={result} />

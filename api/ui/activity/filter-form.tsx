@@ -40,7 +40,7 @@ export function FilterForm(props: { readonly applied: FilterText; readonly onApp
         Prefix
         <input
           id="search"
-          placeholder="prod/"
+          placeholder="Any prefix"
           spellcheck={false}
           disabled={filter.kind === "members"}
           value={filter.prefix}

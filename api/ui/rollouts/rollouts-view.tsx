@@ -44,7 +44,7 @@ export function RolloutsView() {
         >
           Start a rollout
         </button>
-        <Denial id="start-denial" text={denial} />
+        <Denial id="start-denial" text={denial && `You cannot start a rollout. ${denial}`} />
       </header>
       {isStarting && <StartForm name={prefix} isFixed={false} onDone={finish} />}
       <form
@@ -56,7 +56,7 @@ export function RolloutsView() {
       >
         <label class="field">
           Prefix
-          <input id="search" name="prefix" placeholder="prod/" spellcheck={false} defaultValue={prefix} key={prefix} />
+          <input id="search" name="prefix" placeholder="Any prefix" spellcheck={false} defaultValue={prefix} key={prefix} />
         </label>
         <button type="submit">Filter</button>
       </form>
