@@ -51,7 +51,7 @@ describe.skipIf(!hasBrowser)("the page", () => {
   test("saves only over the version that the user saw, and shows both changes on a conflict", async () => {
     await put("app/edited", { size: 20, idle: 5 });
     const { page, problems } = await openPage(browser, `${node.apiUrl}/ui#config/app/edited`);
-    await page.getByRole("button", { name: "Edit" }).click();
+    await page.getByRole("button", { name: "Edit", exact: true }).click();
     await page.getByLabel("Value (JSON)").fill('{ "size": 50, "idle": 5 }');
     await put("app/edited", { size: 20, idle: 7 });
     await page.getByRole("button", { name: "Save" }).click();
@@ -71,7 +71,7 @@ describe.skipIf(!hasBrowser)("the page", () => {
     await put("app/strict/pool", { size: 20 });
     await put("_schemas/app/strict/", { properties: { size: { type: "integer" } } });
     const { page, problems } = await openPage(browser, `${node.apiUrl}/ui#config/app/strict/pool`);
-    await page.getByRole("button", { name: "Edit" }).click();
+    await page.getByRole("button", { name: "Edit", exact: true }).click();
     const value = page.getByLabel("Value (JSON)");
     await value.fill('{ "size": "many" }');
     await page.getByRole("button", { name: "Save" }).click();
