@@ -7,8 +7,8 @@ import { Loading } from "./design/labels.tsx";
 import { lazy } from "./design/lazy.tsx";
 import { leaderOf } from "./health.ts";
 import { Navigation, shortcuts, titleOf } from "./navigation.tsx";
-import { Empty } from "./parts.tsx";
-import { goTo, place, type ViewName, views } from "./place.ts";
+import { Confirm, Empty } from "./parts.tsx";
+import { goTo, isLeaving, leave, place, stay, type ViewName, views } from "./place.ts";
 import { access } from "./session.ts";
 import { SignIn } from "./sign-in.tsx";
 
@@ -42,6 +42,11 @@ function Page() {
         {!isReached.value && <Unreached />}
         <Content />
       </main>
+      {isLeaving.value && (
+        <Confirm title="Discard your edits?" action="Discard" dismissal="Keep editing" onConfirm={leave} onCancel={stay}>
+          <p>This view has edits that you have not saved.</p>
+        </Confirm>
+      )}
     </>
   );
 }

@@ -2,6 +2,7 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
+import { Busy, useBusy } from "./design/busy.tsx";
 
 /** An equivalent command for another tool. */
 export type Way = { readonly name: string; readonly text: string };
@@ -68,15 +69,25 @@ export function Confirm(props: {
   readonly tone?: "danger" | "primary";
   /** Disables the action. The dialog's content should give the reason. */
   readonly isDisabled?: boolean;
-  readonly onConfirm: () => void;
+  /** If it returns a promise, the dialog shows that it is working until that settles. */
+  readonly onConfirm: () => unknown;
   readonly onCancel: () => void;
 }) {
   const { title, children, action, name, tone = "danger", isDisabled, onConfirm, onCancel } = props;
   const dialog = useRef<HTMLDialogElement>(null);
   const [typed, setTyped] = useState("");
+  const heading = useRef<HTMLHeadingElement>(null);
+  const [isBusy, run] = useBusy();
   useEffect(() => {
     const opener = document.activeElement;
     dialog.current?.showModal();
+    // Set before `showModal`, this would take the focus from the first field.
+    heading.current?.setAttribute("tabindex", "-1");
+    // The browser scrolls to the first control, which may come after a long preview.
+    if (dialog.current?.scrollTop) {
+      heading.current?.focus();
+      dialog.current.scrollTop = 0;
+    }
     // The browser restores the focus when a dialog is closed, but not when it is removed.
     return () =>
       void setTimeout(() => document.activeElement === document.body && opener instanceof HTMLElement && opener.focus());
@@ -87,10 +98,10 @@ export function Confirm(props: {
         method="dialog"
         onSubmit={(event) => {
           event.preventDefault();
-          onConfirm();
+          run(onConfirm);
         }}
       >
-        <h2>{title}</h2>
+        <h2 ref={heading}>{title}</h2>
         {children}
         {name !== undefined && (
           <label>
@@ -101,10 +112,16 @@ export function Confirm(props: {
           </label>
         )}
         <div class="actions">
+          <Busy isBusy={isBusy} />
           <button type="button" onClick={() => dialog.current?.close()}>
             {props.dismissal ?? "Cancel"}
           </button>
-          <button type="submit" class={tone} disabled={isDisabled || (name !== undefined && typed !== name)}>
+          <button
+            type="submit"
+            class={tone}
+            aria-disabled={isBusy}
+            disabled={isDisabled || (name !== undefined && typed !== name)}
+          >
             {action}
           </button>
         </div>

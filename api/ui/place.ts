@@ -1,5 +1,6 @@
 /** Hash routing, so that every view has a link and the browser's back button works. */
 import { computed, signal } from "@preact/signals";
+import { hasUnsavedEdits } from "./unsaved.ts";
 
 /** The views, in the order of the navigation. */
 export const views = [
@@ -23,9 +24,23 @@ const aliases = new Map<string, ViewName>([
 ]);
 
 const hash = signal(location.hash);
+/** Whether the URL has changed, but the view stays until the user decides about its unsaved edits. */
+export const isLeaving = signal(false);
 addEventListener("hashchange", () => {
-  hash.value = location.hash;
+  isLeaving.value = hasUnsavedEdits() && location.hash !== hash.value;
+  if (!isLeaving.value) hash.value = location.hash;
 });
+
+export function leave(): void {
+  hash.value = location.hash;
+  isLeaving.value = false;
+}
+
+/** A hash change cannot be cancelled, so this puts the view's URL back. */
+export function stay(): void {
+  history.pushState(null, "", hash.value);
+  isLeaving.value = false;
+}
 
 type Place = { readonly view: ViewName; readonly what: string; readonly parameters: URLSearchParams };
 type Parameters = Readonly<Record<string, string>>;

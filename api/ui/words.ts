@@ -58,9 +58,16 @@ export function keyUrl(key: string, ...query: readonly string[]): string {
   return `/v1/config/${isSafe ? key : "-"}${search === "" ? "" : `?${search}`}`;
 }
 
-/** Describes a failed write. It claims that nothing was written only if that is certain. */
-export function failedWrite(error: { readonly code: string; readonly detail: string }): string {
-  return `${isUnknown(error) ? "The write may or may not have been applied" : "Nothing was written"}: ${error.detail}`;
+/**
+ * Describes a failed write. It claims that nothing was written only if that is certain. If a policy requires a comment,
+ * `commentAdvice` replaces the API's advice to send a header.
+ */
+export function failedWrite(
+  error: { readonly code: string; readonly detail: string },
+  commentAdvice = "Enter one in the Comment field.",
+): string {
+  const detail = error.detail.replace(/Send one in Keyhold-Comment\.$/, commentAdvice);
+  return `${isUnknown(error) ? "The write may or may not have been applied" : "Nothing was written"}: ${detail}`;
 }
 
 /** Whether a failed write may still have been applied. */

@@ -87,6 +87,8 @@ describe.skipIf(!hasBrowser)("administration with authentication", () => {
     await field(page, "Keep for").fill("90");
     await field(page, "Comment (optional)").fill(hostile);
     await checkLooks(page, "admin-policy-form");
+    await page.evaluate('location.hash = "locks"');
+    await button(page, "Keep editing").click();
     await submit(page, "Save", "Saved the policy");
     unwrap(await admin.config.put(`${prefix}a`, 1, { comment: "first" }));
     await button(page, `Edit ${prefix}`).click();

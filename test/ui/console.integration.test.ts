@@ -34,6 +34,24 @@ describe.skipIf(!hasBrowser)("the console", () => {
   const button = (scope, name: string) => scope.getByRole("button", { name, exact: true });
   const value = (page) => page.getByRole("textbox", { name: /^Value/ });
   const confirm = (page, name: string) => button(page.getByRole("dialog"), name).click();
+  const post = async (path: string, json: object) => {
+    const headers = { authorization: `Bearer ${site.api.admin}`, "content-type": "application/json" };
+    const response = await fetch(`${site.api.on.url}/v1/${path}`, { method: "POST", headers, body: JSON.stringify(json) });
+    expect(response.ok, path).toBe(true);
+    return response.json();
+  };
+  const entry = async (key: string) =>
+    (await fetch(`${site.api.on.url}/v1/config/${key}`, { headers: { authorization: `Bearer ${site.api.admin}` } })).json();
+  /** Holds back the writes that `submit` causes until the page shows that it is waiting. */
+  const expectBusy = async (page, submit: () => Promise<void>) => {
+    const shown = page.getByText("Waiting for the cluster").waitFor();
+    await page.route("**/v1/**", async (route) => {
+      if (route.request().method() !== "GET") await shown;
+      await route.continue();
+    });
+    await Promise.all([submit(), shown]);
+    await page.unrouteAll({ behavior: "wait" });
+  };
 
   test("lists a folder with values and marks, and searches names and values", async () => {
     await site.put("shop/db/host", '"db-77"');
@@ -61,8 +79,9 @@ describe.skipIf(!hasBrowser)("the console", () => {
     expect(await page.getByTestId("value").innerText()).toBe("12345678901234567890");
   });
 
-  test("shows schema errors while typing, and saves a draft atomically", async () => {
+  test("shows schema errors while typing, and saves a draft atomically once its conflicts are resolved", async () => {
     await site.put("draft/name", '"old"');
+    await site.put("draft/dropped", "1");
     await site.put("draft/pool", '{"size":1}');
     await site.put("_schemas/draft/pool", '{"properties":{"size":{"type":"integer"}}}');
     const page = await site.open("ann", "config/draft/pool");
@@ -76,27 +95,54 @@ describe.skipIf(!hasBrowser)("the console", () => {
     await page.getByText("must be integer").waitFor();
     await checkLooks(page, "editor");
     await value(page).fill('{"size":2,"id":12345678901234567890}');
+    await page.getByLabel("Comment (optional)").fill("more load");
     await button(page, "Add to draft").click();
-    await edit("draft/name", hostile);
+    await button(page, "Edit").click();
+    expect(await value(page).innerText()).toBe('{ "size": 2, "id": 12345678901234567890 }');
+    expect(await page.getByLabel("Comment").inputValue()).toBe("more load");
     await button(page, "Add to draft").click();
-    await site.put("draft/name", '"meanwhile"');
-    await button(page, "Review draft").click();
-    await confirm(page, "Save");
-    await page.getByText("draft/name changed after you loaded it").waitFor();
-    await checkLooks(page, "draft");
-    expect(await site.get("draft/pool")).toBe('{"size":1}');
+    for (const [key, text] of [
+      ["draft/name", hostile],
+      ["draft/dropped", "2"],
+    ]) {
+      await edit(key, text);
+      await button(page, "Add to draft").click();
+    }
+    await button(page, "Discard draft").click();
     await confirm(page, "Cancel");
-    await page.getByTestId("value").getByText("meanwhile").waitFor();
-    await edit("draft/name", hostile);
+
+    // Editing a drafted key again must not hide that it changed.
+    await site.put("draft/dropped", "77");
+    await page.getByTestId("value").getByText("77").waitFor();
+    await edit("draft/dropped", "3");
     await button(page, "Add to draft").click();
     await button(page, "Review draft").click();
+    const dialog = page.getByRole("dialog");
+    await dialog.locator("del").getByText("77").waitFor();
+    expect(await button(dialog, "Save").isDisabled()).toBe(true);
+    await checkLooks(page, "draft");
+    await confirm(page, "Drop my change");
+    await page.getByText("2 unsaved changes").waitFor();
+    await site.put("draft/name", '"meanwhile"');
+    await page.getByLabel("Comment").fill("the rest");
     await confirm(page, "Save");
+    await dialog.locator("del").getByText("meanwhile").waitFor();
+    await page.locator(":focus").getByText("This key was changed").waitFor();
+    expect(await site.get("draft/pool")).toBe('{"size":1}');
+    await confirm(page, "Keep my change");
+    await expectBusy(page, () => confirm(page, "Save"));
     await page.getByText("Saved.", { exact: true }).waitFor();
     expect(await site.get("draft/pool")).toBe('{"size":2,"id":12345678901234567890}');
     expect(await site.get("draft/name")).toBe(JSON.stringify(hostile));
+    expect(await Promise.all(["draft/pool", "draft/name", "draft/dropped"].map(entry))).toMatchObject([
+      { comment: "more load" },
+      { comment: "the rest" },
+      { value: 77 },
+    ]);
+    expect(await page.getByRole("region", { name: "Draft" }).count()).toBe(0);
   });
 
-  test("edits JSON as YAML by keyboard, creates a string, and keeps the line endings of text", async () => {
+  test("edits JSON as YAML by keyboard, creates a string, and checks YAML text and keeps its line endings", async () => {
     await site.put("edit/pool", '{"id":12345678901234567890,"ratio":1.10}');
     const page = await site.open("ann", "config/edit/pool");
     await button(page, "Edit").press("Enter");
@@ -122,14 +168,25 @@ describe.skipIf(!hasBrowser)("the console", () => {
     await page.getByTestId("value").waitFor();
     expect(await site.get("edit/greeting")).toBe(JSON.stringify(hostile));
 
-    await site.put("edit/notes", "a\r\nb\r\n", "text/plain");
+    await site.put("edit/notes", "a: !Ref 1\r\nb: 2\r\n", "text/yaml");
     await page.evaluate('location.hash = "config/edit/notes"');
     await page.getByRole("heading", { name: "edit/notes" }).waitFor();
     await button(page, "Edit").click();
     await value(page).press("Control+End");
-    await page.keyboard.type("c");
-    await button(page, "Save").click();
-    await expect.poll(() => site.get("edit/notes")).toBe("a\r\nb\r\nc");
+    await page.keyboard.type("c: [");
+    const warning = page.getByText(/edit\/notes is not valid YAML: .* line 3/);
+    await warning.waitFor();
+    await page.keyboard.type("]");
+    await warning.waitFor({ state: "detached" });
+
+    await page.goBack();
+    await confirm(page, "Keep editing");
+    await page.waitForURL(/#config\/edit\/notes$/);
+    const asked = page.waitForEvent("dialog").then(async (prompt) => prompt.dismiss().then(() => prompt.type()));
+    await page.evaluate("setTimeout(() => location.reload())");
+    expect(await asked).toBe("beforeunload");
+    await expectBusy(page, () => button(page, "Save").click());
+    await expect.poll(() => site.get("edit/notes")).toBe("a: !Ref 1\r\nb: 2\r\nc: []");
   });
 
   test("imports files after a preview, and imports its own export into another folder", async () => {
@@ -145,6 +202,8 @@ describe.skipIf(!hasBrowser)("the console", () => {
     const many = Array.from({ length: 38 }, (_, n) => `k${n}: ${n}\n`).join("");
     await preview("app.yaml", `\uFEFFid: 12345678901234567890\r\nnote: ${JSON.stringify(hostile)}\r\n${many}`);
     await page.getByRole("heading", { name: "Save 40 changes?" }).waitFor();
+    await page.locator("dialog :focus").waitFor();
+    expect(await page.getByRole("dialog").evaluate(({ scrollTop }) => scrollTop)).toBe(0);
     expect(await site.get("from/id")).toBeUndefined();
     await confirm(page, "Save");
     await page.getByText("40 keys", { exact: true }).waitFor();
@@ -175,10 +234,12 @@ describe.skipIf(!hasBrowser)("the console", () => {
     expect(copied).toEqual(["12345678901234567890", JSON.stringify(hostile), "37", "\u0001é"]);
   });
 
-  test("copies only the chosen differences between two prefixes", async () => {
+  test("copies only the chosen differences between two prefixes, and warns of a rollout that this cancels", async () => {
     const values = { "a/same": "1", "b/same": "1", "a/id": "12345678901234567891", "b/id": "12345678901234567890" };
     for (const [key, json] of Object.entries({ ...values, "a/new": JSON.stringify(hostile), "b/extra": "2", "b/kept": "3" }))
       await site.put(key, json);
+    await post("rollouts/b/id/start", { value: 1, steps: [{ percent: 10 }] });
+    await site.put("_policies/b/", '{"commentRequired":true}');
     const page = await site.open("ann", "compare");
     await page.getByLabel("Source prefix").fill("a/");
     await page.getByLabel("Target prefix").fill("b/");
@@ -187,6 +248,9 @@ describe.skipIf(!hasBrowser)("the console", () => {
     for (const name of ["id", "new", "extra"]) await page.getByRole("checkbox", { name }).press("Space");
     await checkLooks(page, "compare");
     await button(page, "Copy 3 selected").click();
+    await page.getByText("Saving cancels the rollout of b/id, which is at 10%").waitFor();
+    await page.getByLabel("Comment (required)").fill("promote");
+    await checkLooks(page, "copy");
     await confirm(page, "Save");
     await page.getByText("1 difference, 3 equal keys").waitFor();
     const copied = await Promise.all(["b/id", "b/new", "b/extra", "b/kept"].map(site.get));
@@ -194,14 +258,16 @@ describe.skipIf(!hasBrowser)("the console", () => {
   });
 
   test("proposes changes to protected keys, which only another principal can approve", async () => {
-    await site.put("prod/pool", '{"size":2077}');
+    const { leaseId } = await post("leases", { ttlMs: 600_000 });
+    await post("txn", { writes: [{ key: "prod/pool", value: { size: 2077 }, leaseId }] });
     await site.put("prod/flag", "true");
-    await site.put("_policies/prod/", '{"approvalRequired":true}');
+    await site.put("_policies/prod/", '{"approvalRequired":true,"commentRequired":true}');
     const ann = await site.open("ann", "config/prod/pool");
     const propose = async (text: string) => {
       await button(ann, "Edit").click();
       await value(ann).fill(text);
-      await ann.getByLabel("Comment").fill(hostile);
+      await ann.getByLabel("Comment (required)").fill(hostile);
+      await ann.getByText("If the change needs approval, approving detaches it").waitFor();
       await button(ann, "Save").click();
     };
     await propose('{"size":3599}');
@@ -210,9 +276,18 @@ describe.skipIf(!hasBrowser)("the console", () => {
     await propose('{"size":1}');
     await ann.getByText("already has a pending change").waitFor();
     await ann.evaluate('location.hash = "config/prod/flag"');
+    await confirm(ann, "Discard");
     await button(ann, "Delete").click();
+    await ann.getByLabel("Comment (optional)").fill("unused");
     await confirm(ann, "Delete");
     await ann.getByText("Nothing changes until").waitFor();
+
+    // This caller may not read the policy, so only the refusal can ask for the comment.
+    const narrow = await site.api.principal([{ kind: "config", verbs: ["read", "write"], prefix: "prod/flag" }], "narrow");
+    const limited = await site.openWith(narrow, "config/prod/flag");
+    await button(limited, "Edit").click();
+    await button(limited, "Save").click();
+    await limited.getByText("requires a comment on every write. Enter one in the Comment field.").waitFor();
 
     const reader = await site.open("reader", "review/prod/pool");
     await reader.getByText("You need delete permission on _staged/prod/pool").first().waitFor();
@@ -223,10 +298,13 @@ describe.skipIf(!hasBrowser)("the console", () => {
     for (const text of ["2077", "3599", "by ann", hostile]) await pool.getByText(text).waitFor();
     await checkLooks(bob, "review");
     await button(pool, "Approve").click();
-    await confirm(bob, "Approve");
+    await bob.getByText(`Approving detaches prod/pool from the lease ${leaseId}`).waitFor();
+    await expectBusy(bob, () => confirm(bob, "Approve"));
+    await flag.getByText("unused").waitFor();
     await button(flag, "Reject").click();
     await confirm(bob, "Reject");
     await bob.getByText("No changes are waiting").waitFor();
     expect([await site.get("prod/pool"), await site.get("prod/flag")]).toEqual(['{"size":3599}', "true"]);
+    expect(await entry("prod/pool")).toMatchObject({ leaseId: null });
   });
 });

@@ -39,8 +39,8 @@ export async function startConsole() {
     async put(key: string, body: string, contentType = "application/json") {
       const send = () => fetch(url(key), { method: "PUT", headers: { ...headers, "content-type": contentType }, body });
       let response = await send();
-      // The first schema starts a process. On a busy machine the node asks for a retry meanwhile.
-      while (response.status === 503 && key.startsWith("_schemas/")) response = await send();
+      // The first schema or policy starts a process. On a busy machine the node asks for a retry meanwhile.
+      while (response.status === 503 && /^_(schemas|policies)\//.test(key)) response = await send();
       expect(response.ok, await response.text()).toBe(true);
     },
     async remove(key: string) {

@@ -118,17 +118,24 @@ describe.skipIf(!hasBrowser)("rollouts in the console", () => {
 
   test("starts a rollout on a key's page with every digit, and warns that an edit cancels it", async () => {
     await site.put("page/id", "1");
+    await site.put("_policies/page/", '{"commentRequired":true}');
     const page = await site.open("ann", "config/page/id");
     await button(page, "Start a rollout").press("Enter");
     await focused(page).and(page.getByLabel("Value (JSON)")).waitFor();
     await button(page, "Cancel").press("Enter");
     await focused(page).and(button(page, "Start a rollout")).press("Enter");
     await page.getByRole("textbox", { name: /^Value/ }).fill("12345678901234567891");
+    await page.getByLabel("Comment (required)").fill("longer ids");
+    await page.getByRole("link", { name: "All keys" }).click();
+    await button(page.getByRole("dialog"), "Keep editing").click();
     await button(page, "Start rollout").click();
     await cardOf(page, "page/id").getByText("12345678901234567891").waitFor();
     await checkLooks(page, "key-rollout");
     await button(page, "Edit").click();
     await page.getByText("Saving cancels the rollout").waitFor();
+    await button(page, "Cancel").click();
+    await button(page, "Delete").click();
+    await page.getByText("Deleting cancels the rollout").waitFor();
     await send("POST", "/v1/rollouts/page/id/promote", {});
     expect(await site.get("page/id")).toBe("12345678901234567891");
   });

@@ -3,6 +3,7 @@ import { useId, useState } from "preact/hooks";
 import { err } from "../../../src/base/result.ts";
 import { refreshSelf } from "../design/permitted.tsx";
 import { Confirm, Problem } from "../parts.tsx";
+import { useUnsaved } from "../unsaved.ts";
 import { failedWrite } from "../words.ts";
 import { type Outcome, reload } from "./loading.ts";
 
@@ -31,16 +32,12 @@ export function ActionDialog(props: {
 }) {
   const { title, action, isDestructive, name, run, notice, onClose, children } = props;
   const [problem, setProblem] = useState<string>();
-  const [progress] = useState({ isRunning: false, isCancelled: false });
-  const [isRunning, setRunning] = useState(false);
+  const [progress] = useState({ isCancelled: false });
+  const [isEdited, setEdited] = useState(false);
+  useUnsaved(isEdited);
   const confirm = async () => {
-    if (progress.isRunning) return;
-    progress.isRunning = true;
-    setRunning(true);
     setProblem(undefined);
     const outcome = await run();
-    progress.isRunning = false;
-    setRunning(false);
     reload();
     void refreshSelf();
     // Another dialog may be open by now.
@@ -56,18 +53,21 @@ export function ActionDialog(props: {
       action={action}
       tone={isDestructive ? "danger" : "primary"}
       {...(name === undefined ? {} : { name })}
-      onConfirm={() => void confirm()}
+      onConfirm={confirm}
       onCancel={() => {
         progress.isCancelled = true;
         onClose();
       }}
     >
-      <div class="admin-form" onInput={() => setProblem(undefined)}>
+      <div
+        class="admin-form"
+        onInput={() => {
+          setProblem(undefined);
+          setEdited(true);
+        }}
+      >
         {children}
       </div>
-      <p class="soft" role="status">
-        {isRunning && "Waiting for the cluster ..."}
-      </p>
       <Problem text={problem} />
     </Confirm>
   );

@@ -7,6 +7,7 @@ import { lazy } from "../design/lazy.tsx";
 import { usePartialDenial } from "../design/permitted.tsx";
 import { useViolation } from "../editor/use-violation.ts";
 import { isJson } from "../json-text.ts";
+import { useUnsaved } from "../unsaved.ts";
 import { ActionDialog, Checkbox, formError, type OnClose, useDialog } from "./forms.tsx";
 import { readAll, useLoaded } from "./loading.ts";
 import { Loaded, Page, PageAction, Table } from "./page.tsx";
@@ -93,6 +94,7 @@ function SchemaForm({ rule, onClose }: { readonly rule: Rule | undefined; readon
   const [key, isEdited, isValid] = [schemaRoot + prefix, text !== initialText, isJson(text)];
   // A check reads every value under the prefix, so the template is not checked.
   const violation = useViolation(key, isValid && (isEdited || rule !== undefined) ? text : undefined, "application/json");
+  useUnsaved(isEdited);
   useEffect(() => {
     // Escape must not discard what was typed.
     const keepOpen = (event: KeyboardEvent) => isEdited && event.key === "Escape" && event.preventDefault();

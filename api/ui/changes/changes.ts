@@ -12,8 +12,10 @@ export type Content = Pick<ConfigItem, "value" | "contentType">;
 /** A write that applies only while the key is still as in `before`. An undefined side means that the key is not set. */
 export type Change = {
   readonly key: string;
-  readonly before: (Content & Pick<ConfigItem, "modRevision" | "leaseId">) | undefined;
+  readonly before: (Content & Pick<ConfigItem, "modRevision" | "leaseId" | "rollout">) | undefined;
   readonly after: Content | undefined;
+  /** Unless it is empty, it takes the place of the transaction's comment. */
+  readonly comment?: string;
 };
 
 /** `mixed`: of several transactions, some were saved and some proposed. */
@@ -27,6 +29,14 @@ export const changesMax = 32;
 /** Unsaved edits by key. They last until the page is reloaded. */
 export const draft = signal<ReadonlyMap<string, Change>>(new Map());
 
+/** Puts a change to `key` into the draft, or with `undefined` takes it out. */
+export function setDrafted(key: string, change: Change | undefined): void {
+  const next = new Map(draft.value);
+  if (change === undefined) next.delete(key);
+  else next.set(key, change);
+  draft.value = next;
+}
+
 /** The value as text. Contents that differ in value have different texts. */
 export function textOf({ value, contentType }: Content): string {
   if (value instanceof Uint8Array) return `base64: ${encodeBase64(value)}`;
@@ -39,10 +49,10 @@ export function isSame(a: Content, b: Content): boolean {
 
 /** Saves all changes in one transaction, or proposes them all if the caller cannot write them directly. */
 export async function save(changes: readonly Change[], comment: string): Promise<Result<Outcome, string>> {
-  const writes = changes.map(({ key, before, after }) =>
+  const writes = changes.map(({ key, before, after, comment: own }) =>
     after === undefined
       ? { key, delete: true as const }
-      : { key, ...written(after, comment), ...(before?.leaseId ? { leaseId: before.leaseId } : {}) },
+      : { key, ...written(after, own || comment), ...(before?.leaseId ? { leaseId: before.leaseId } : {}) },
   );
   const done = await client.config.transact({ conditions: changes.map(unchanged), writes });
   if (!done.ok) return proposeInstead(done.error, changes, comment);
@@ -59,7 +69,10 @@ export async function proposeInstead(
   const deletion = { value: null, contentType: "application/vnd.keyhold.deletion+json" };
   const done = await client.config.transact({
     conditions: [...changes.map(unchanged), ...changes.map(({ key }) => ({ key: stagedRoot + key, expect: "absent" as const }))],
-    writes: changes.map(({ key, after }) => ({ key: stagedRoot + key, ...written(after ?? deletion, comment) })),
+    writes: changes.map(({ key, after, comment: own }) => ({
+      key: stagedRoot + key,
+      ...written(after ?? deletion, own || comment),
+    })),
   });
   if (!done.ok) return err(failedWrite(done.error.code === refusal.code ? refusal : done.error));
   const { unmet } = done.value;

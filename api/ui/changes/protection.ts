@@ -1,3 +1,4 @@
+import { isUnder } from "../../../src/machine/rule-keys.ts";
 import { client } from "../cluster.ts";
 import { useResponse } from "../design/use-response.ts";
 
@@ -7,13 +8,29 @@ export function isSystemKey(key: string): boolean {
 }
 
 /**
- * Says which policy requires approval for one of `keys`. The caller sees only the policies of prefixes that it may read in
- * full, so a write must still expect `approval_required`.
+ * The caller sees only the policies of prefixes that it may read in full, so a write must still expect a policy to refuse it.
  */
-export function useProtection(keys: readonly string[]): string | undefined {
+function usePolicies() {
   const policies = useResponse(() => client.config.policies.usage(), "");
-  const found = (policies?.ok ? policies.value.items : []).find(
+  return policies?.ok ? policies.value.items : [];
+}
+
+/** Says which policy requires approval for one of `keys`. */
+export function useProtection(keys: readonly string[]): string | undefined {
+  const found = usePolicies().find(
     ({ prefix, policy }) => policy.approvalRequired === true && keys.some((key) => key.startsWith(prefix) && !isSystemKey(key)),
   );
-  return found && `Changes ${found.prefix === "" ? "to all keys" : `under ${found.prefix}`} need approval.`;
+  return found && `${changesUnder(found.prefix)} need approval.`;
+}
+
+/** Says which policy requires a comment on a new value of one of `keys`. */
+export function useCommentRule(keys: readonly string[]): string | undefined {
+  const found = usePolicies().find(
+    ({ prefix, policy }) => policy.commentRequired === true && keys.some((key) => isUnder(key, prefix)),
+  );
+  return found && `${changesUnder(found.prefix)} need a comment.`;
+}
+
+function changesUnder(prefix: string): string {
+  return prefix === "" ? "Changes to all keys" : `Changes under ${prefix}`;
 }

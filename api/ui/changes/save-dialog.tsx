@@ -1,52 +1,84 @@
-import { useRef, useState } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
+import type { ConfigItem } from "../../../openapi/client/index.ts";
+import { client } from "../cluster.ts";
 import { Diff } from "../design/diff.tsx";
+import { useResponse } from "../design/use-response.ts";
 import { Confirm, Problem } from "../parts.tsx";
 import { linkTo } from "../place.ts";
+import { useUnsaved } from "../unsaved.ts";
 import { counted } from "../words.ts";
 import { type Change, type Content, changesMax, type Outcome, save, textOf } from "./changes.ts";
+import { CommentField } from "./comment-field.tsx";
+import { ChangeWarnings } from "./warnings.tsx";
 
-/** Shows the changes as one diff, and saves them with a comment, in one transaction for each `changesMax` of them. */
+/**
+ * Shows the changes as one diff, and saves them with a comment, in one transaction for each `changesMax` of them. If a key
+ * changed after it was loaded, the user first keeps or drops their change to it.
+ */
 export function SaveDialog(props: {
   readonly changes: readonly Change[];
   readonly warnings?: readonly string[];
-  /** Receives the changes of each transaction but the last, because a later one may fail. */
-  readonly onProgress?: (saved: readonly Change[]) => void;
+  /** Called for each change that was saved or dropped, and with `next` for one that was kept over a newer value. */
+  readonly onReplace?: (change: Change, next?: Change) => void;
   readonly onDone: (outcome: Outcome) => void;
   readonly onCancel: () => void;
 }) {
-  const { warnings = [], onProgress, onDone, onCancel } = props;
+  const { warnings, onReplace, onDone, onCancel } = props;
   const [comment, setComment] = useState("");
   const [problem, setProblem] = useState<string>();
   const [changes, setChanges] = useState(props.changes);
-  const progress = useRef({ isSaving: false, outcomes: new Set<Outcome>() }).current;
+  const [failures, setFailures] = useState(0);
+  const progress = useRef({ saved: 0, hasActed: false, outcomes: new Set<Outcome>() }).current;
+  const list = useRef<HTMLDivElement>(null);
+  const newer = useResponse(() => readNewer(changes.slice(0, changesMax)), String(failures));
+  const conflicts = changes.filter((change) => newer?.has(change));
+  const rebased = (change: Change) => (newer?.has(change) ? { ...change, before: newer.get(change) } : change);
+  const uncommented = changes.filter((change) => !change.comment);
+  useUnsaved(comment !== "");
+  useEffect(() => {
+    // The button that the user pressed is now disabled or gone.
+    if (!progress.hasActed) return;
+    const next = list.current?.querySelector<HTMLElement>(".conflict") ?? list.current?.closest("dialog")?.querySelector("h2");
+    next?.focus();
+  }, [conflicts.length]);
+
   const saveAll = async () => {
+    progress.hasActed = true;
+    setProblem(undefined);
     for (let rest = changes; rest.length > 0; ) {
       const group = rest.slice(0, changesMax);
       const saved = await save(group, comment);
-      const done = props.changes.length - rest.length;
-      if (!saved.ok)
-        return setProblem(
-          done === 0 ? saved.error : `The first ${done} changes went through. The next transaction failed. ${saved.error}`,
-        );
+      if (!saved.ok) {
+        setFailures(failures + 1);
+        const earlier = `The first ${progress.saved} changes went through. The next transaction failed. `;
+        return setProblem((progress.saved === 0 ? "" : earlier) + saved.error);
+      }
       progress.outcomes.add(saved.value);
+      progress.saved += group.length;
+      for (const change of group) onReplace?.(change);
       rest = rest.slice(changesMax);
       if (rest.length === 0) return onDone(progress.outcomes.size > 1 ? "mixed" : saved.value);
       setChanges(rest);
-      onProgress?.(group);
     }
   };
-  const confirm = async () => {
-    if (progress.isSaving) return;
-    progress.isSaving = true;
-    await saveAll();
-    progress.isSaving = false;
+  const resolve = (change: Change, next?: Change) => {
+    const rest = changes.flatMap((other) => (other === change ? (next ?? []) : other));
+    progress.hasActed = true;
+    onReplace?.(change, next);
+    setChanges(rest);
+    setProblem(undefined);
+    if (rest.length > 0) return;
+    const [outcome] = progress.outcomes;
+    if (outcome === undefined) onCancel();
+    else onDone(progress.outcomes.size > 1 ? "mixed" : outcome);
   };
   return (
     <Confirm
       title={`Save ${counted(changes.length, "change")}?`}
       action="Save"
       tone="primary"
-      onConfirm={() => void confirm()}
+      isDisabled={conflicts.length > 0}
+      onConfirm={saveAll}
       onCancel={onCancel}
     >
       <p class="soft">
@@ -54,25 +86,81 @@ export function SaveDialog(props: {
           ? `They are saved ${changesMax} at a time. If a transaction fails, the earlier ones remain. One that needs approval is proposed for review.`
           : "All are saved or none. If one of them needs approval, all are proposed for review."}
       </p>
-      {warnings.length > 0 && (
-        <ul class="warnings" aria-label="Warnings">
-          {warnings.map((warning) => (
-            <li key={warning}>{warning}</li>
-          ))}
-        </ul>
+      <ChangeWarnings changes={changes.map(rebased)} verb="Saving" others={warnings} />
+      <div ref={list}>
+        {changes.map((change) => (
+          <div class="change" key={change.key}>
+            <h3>{change.key}</h3>
+            {newer?.has(change) && (
+              <Conflict
+                change={change}
+                current={newer.get(change)}
+                onKeep={() => resolve(change, rebased(change))}
+                onDrop={() => resolve(change)}
+              />
+            )}
+            <ContentDiff before={rebased(change).before} after={change.after} labels={["Current", "New"]} />
+            {change.comment && <p class="soft">Comment: {change.comment}</p>}
+          </div>
+        ))}
+      </div>
+      {uncommented.length > 0 && (
+        <CommentField
+          keys={uncommented.filter(({ after }) => after !== undefined).map(({ key }) => key)}
+          hint={uncommented.length < changes.length ? "It applies to the changes that have no comment of their own." : undefined}
+          value={comment}
+          onInput={setComment}
+        />
       )}
-      {changes.map((change) => (
-        <div class="change" key={change.key}>
-          <h3>{change.key}</h3>
-          <ContentDiff before={change.before} after={change.after} labels={["Current", "New"]} />
-        </div>
-      ))}
-      <label class="field">
-        Comment (optional)
-        <input value={comment} maxLength={300} onInput={(event) => setComment(event.currentTarget.value)} />
-      </label>
-      <Problem text={problem} />
+      <Problem
+        text={
+          problem ??
+          (conflicts[0] && `Before you save, keep or drop your change to ${conflicts.map(({ key }) => key).join(", ")}.`)
+        }
+      />
     </Confirm>
+  );
+}
+
+/** The current version for each change whose key is no longer as in `before`. An unreadable key is left to the transaction. */
+async function readNewer(changes: readonly Change[]): Promise<ReadonlyMap<Change, ConfigItem | undefined>> {
+  const newer = new Map<Change, ConfigItem | undefined>();
+  await Promise.all(
+    changes.map(async (change) => {
+      const read = await client.config.get(change.key);
+      if (!read.ok && read.error.code !== "key_not_found") return;
+      const current = read.ok ? read.value : undefined;
+      if (current?.modRevision !== change.before?.modRevision) newer.set(change, current);
+    }),
+  );
+  return newer;
+}
+
+function Conflict(props: {
+  readonly change: Change;
+  readonly current: ConfigItem | undefined;
+  readonly onKeep: () => void;
+  readonly onDrop: () => void;
+}) {
+  const { change, current, onKeep, onDrop } = props;
+  const verb = current === undefined ? "deleted" : change.before === undefined ? "created" : "changed";
+  return (
+    <section class="conflict" aria-label={`Conflict on ${change.key}`} tabIndex={-1}>
+      <p>
+        This key was {verb} {current?.author && `by ${current.author} `}after you loaded it.
+        {current !== undefined && " Keeping your change overwrites the current value below."}
+      </p>
+      <div class="actions">
+        {(current ?? change.after) !== undefined && (
+          <button type="button" onClick={onKeep}>
+            Keep my change
+          </button>
+        )}
+        <button type="button" onClick={onDrop}>
+          Drop my change
+        </button>
+      </div>
+    </section>
   );
 }
 

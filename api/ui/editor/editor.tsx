@@ -4,13 +4,19 @@
  */
 
 import { useMemo, useState } from "preact/hooks";
+import type { ConfigItem } from "../../../openapi/client/index.ts";
+import { isJson as isJsonType } from "../../../openapi/client/value.ts";
 import { jsonAsWritten } from "../../../src/base/exact-json.ts";
 import { merged, threeWay } from "../../../src/editing/three-way.ts";
-import { type Change, draft, type Outcome, proposeInstead } from "../changes/changes.ts";
+import { type Change, type Content, draft, type Outcome, proposeInstead, setDrafted, textOf } from "../changes/changes.ts";
+import { CommentField } from "../changes/comment-field.tsx";
+import { ChangeWarnings } from "../changes/warnings.tsx";
 import { client } from "../cluster.ts";
+import { Busy, useBusy } from "../design/busy.tsx";
 import { isJson } from "../json-text.ts";
 import { readStored, type Stored } from "../keys/stored.ts";
 import { Problem } from "../parts.tsx";
+import { useUnsaved } from "../unsaved.ts";
 import { bodyOf, converted, type Input, inputOf, type Notation } from "./input.ts";
 import { useViolation } from "./use-violation.ts";
 import { ValueField } from "./value-field.tsx";
@@ -25,54 +31,75 @@ export const notations: Readonly<Record<Notation, string>> = {
 /** `theirs` was written after this edit started. It is undefined if the key was deleted. */
 type Conflict = { readonly theirs: Stored | undefined };
 
-/** An editor for `name`; `stored` undefined creates the key. */
+/** The version that an edit started from. */
+type Base = Pick<Stored, "text" | "contentType" | "revision">;
+
+/** An editor for `name`; `stored` undefined creates the key. It continues the key's change in the draft, if there is one. */
 export function Editor(props: {
   readonly name: string;
   readonly stored: Stored | undefined;
-  readonly leaseId: string | null;
+  /** The key as it is now. */
+  readonly info: ConfigItem | undefined;
+  /** Whether the user is still choosing the name. */
+  readonly isNew?: boolean;
   readonly onDone: (outcome: Outcome | undefined) => void;
 }) {
-  const { name, stored, leaseId, onDone } = props;
-  const [base, setBase] = useState(stored);
-  const [input, setInput] = useState(inputOf(stored?.text ?? "", stored?.isJson ?? true));
+  const { name, stored, info, isNew, onDone } = props;
+  const leaseId = info?.leaseId ?? null;
+  const [initial] = useState(() => initialState(stored, isNew ? undefined : draft.value.get(name)));
+  const [base, setBase] = useState(initial.base);
+  const [input, setInput] = useState(initial.input);
   // The value field is replaced when its text changes other than by typing.
   const [replacements, setReplacements] = useState(0);
   const replace = (next: Input) => {
     setInput(next);
     setReplacements(replacements + 1);
   };
-  const [comment, setComment] = useState("");
+  const [comment, setComment] = useState(initial.comment);
+  const [isBusy, run] = useBusy();
   const [conflict, setConflict] = useState<Conflict>();
   const [problem, setProblem] = useState<string>();
   const wantsJson = input.notation !== "text";
-  const contentType = stored?.contentType ?? (wantsJson ? "application/json" : "text/plain");
+  const contentType = initial.contentType ?? (wantsJson ? "application/json" : "text/plain");
   const read = useMemo(() => bodyOf(input), [input]);
   const body = read.ok ? read.value.text : undefined;
   const violation = useViolation(name, body, contentType);
   const error = read.ok ? violation : input.text === "" ? undefined : read.error;
   const isReady = read.ok && name !== "" && conflict === undefined;
+  const isEdited = input.text !== initial.input.text || comment !== initial.comment;
+  useUnsaved(isEdited);
 
-  const change = (): Change => {
-    const content = (source: string | undefined) => ({ value: wantsJson ? parsed(source) : source, contentType });
-    return { key: name, before: base && { ...content(base.text), modRevision: base.revision, leaseId }, after: content(body) };
-  };
+  const change = useMemo((): Change => {
+    const before = base && { ...contentOf(base.text, base.contentType), modRevision: base.revision, leaseId };
+    return {
+      key: name,
+      before: before && info?.rollout !== undefined ? { ...before, rollout: info.rollout } : before,
+      after: contentOf(body, contentType),
+      comment,
+    };
+  }, [name, base, info, body, contentType, comment]);
   const addToDraft = () => {
-    draft.value = new Map(draft.value).set(name, change());
+    setDrafted(name, change);
     onDone(undefined);
+  };
+  const finish = (outcome: Outcome) => {
+    setDrafted(name, undefined);
+    onDone(outcome);
   };
 
   const save = async () => {
     if (!isReady) return;
+    setProblem(undefined);
     const written = await client.config.put(name, new TextEncoder().encode(body), {
       contentType,
       expect: base === undefined ? "absent" : { revision: base.revision },
       ...(comment === "" ? {} : { comment }),
       ...(leaseId === null ? {} : { leaseId }),
     });
-    if (written.ok) return onDone("saved");
+    if (written.ok) return finish("saved");
     if (written.error.code !== "revision_mismatch") {
-      const proposed = await proposeInstead(written.error, [change()], comment);
-      return proposed.ok ? onDone(proposed.value) : setProblem(proposed.error);
+      const proposed = await proposeInstead(written.error, [change], comment);
+      return proposed.ok ? finish(proposed.value) : setProblem(proposed.error);
     }
     const now = await readStored(name);
     setConflict({ theirs: now.ok ? now.value : undefined });
@@ -83,12 +110,12 @@ export function Editor(props: {
       class="editor"
       onSubmit={(event) => {
         event.preventDefault();
-        void save();
+        run(save);
       }}
       onKeyDown={(event) => {
         // Escape must not discard what was typed.
-        if (event.key === "Escape" && input.text === inputOf(stored?.text ?? "", wantsJson).text) onDone(undefined);
-        if (event.key === "Enter" && (event.ctrlKey || event.metaKey)) void save();
+        if (event.key === "Escape" && !isEdited) onDone(undefined);
+        if (event.key === "Enter" && (event.ctrlKey || event.metaKey)) event.currentTarget.requestSubmit();
       }}
     >
       {conflict !== undefined && (
@@ -103,12 +130,12 @@ export function Editor(props: {
           }}
         />
       )}
-      {stored?.isJson !== false && (
+      {(initial.contentType === undefined || wantsJson) && (
         <label class="field">
           Type
           <select value={input.notation} onChange={(event) => replace(converted(input, event.currentTarget.value as Notation))}>
             {Object.entries(notations)
-              .filter(([notation]) => stored === undefined || notation !== "text")
+              .filter(([notation]) => initial.contentType === undefined || notation !== "text")
               .map(([notation, label]) => (
                 <option value={notation} key={notation}>
                   {label}
@@ -120,35 +147,53 @@ export function Editor(props: {
       <ValueField
         input={input}
         contentType={contentType}
-        takesFocus={stored !== undefined && replacements === 0}
+        takesFocus={!isNew && replacements === 0}
         onInput={(text) => setInput({ ...input, text })}
         key={replacements}
       />
       <p class={error === undefined ? "violation warn" : "violation"} role="status">
         {error ?? (read.ok && read.value.warning)}
       </p>
-      <label class="field">
-        Comment (optional)
-        <input value={comment} onInput={(event) => setComment(event.currentTarget.value)} maxLength={300} />
-      </label>
+      <ChangeWarnings
+        changes={[change]}
+        verb="Saving"
+        others={isNew && draft.value.has(name) ? [`This replaces the change to ${name} that is already in the draft.`] : []}
+      />
+      <CommentField keys={[name]} value={comment} onInput={setComment} />
       <Problem text={problem} />
       <div class="actions">
-        <button type="submit" class="primary" disabled={!isReady}>
+        <button type="submit" class="primary" disabled={!isReady} aria-disabled={isBusy}>
           Save
         </button>
-        <button type="button" disabled={!isReady} onClick={addToDraft}>
+        <button type="button" disabled={!isReady || isBusy} onClick={addToDraft}>
           Add to draft
         </button>
         <button type="button" onClick={() => onDone(undefined)}>
           Cancel
         </button>
+        <Busy isBusy={isBusy} />
       </div>
     </form>
   );
 }
 
+/** A drafted change keeps its base version, so that editing it again cannot hide a conflict. */
+function initialState(stored: Stored | undefined, drafted: Change | undefined) {
+  const asText = (content: Content) => ({ text: textOf(content), contentType: content.contentType });
+  const base: Base | undefined = drafted
+    ? drafted.before && { ...asText(drafted.before), revision: drafted.before.modRevision }
+    : stored;
+  const shown = drafted?.after ? asText(drafted.after) : stored;
+  const input = inputOf(shown?.text ?? "", shown === undefined || isJsonType(shown.contentType));
+  return { base, input, contentType: shown?.contentType, comment: drafted?.comment ?? "" };
+}
+
+function contentOf(text: string | undefined, contentType: string): Content {
+  return { value: isJsonType(contentType) ? parsed(text) : text, contentType };
+}
+
 function ConflictView(props: {
-  readonly base: Stored | undefined;
+  readonly base: Base | undefined;
   readonly theirs: Stored | undefined;
   readonly yours: string;
   /** Rebases on `theirs`, using their text or, if undefined, the user's text. */

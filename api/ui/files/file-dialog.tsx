@@ -26,7 +26,7 @@ export function ImportDialog({ prefix, onClose }: Props) {
       title={prefix === "" ? "Import a file" : `Import a file into ${prefix}`}
       action="Preview"
       tone="primary"
-      onConfirm={() => void preview()}
+      onConfirm={preview}
       onCancel={() => onClose()}
     >
       <p class="soft">You see the changes before they are saved. An import deletes no keys.</p>
@@ -61,7 +61,7 @@ export function ExportDialog({ prefix, onClose }: Props) {
       action="Download"
       dismissal="Close"
       tone="primary"
-      onConfirm={() => void download(prefix, format).then(setResult)}
+      onConfirm={() => download(prefix, format).then(setResult)}
       onCancel={() => onClose()}
     >
       <p class="soft">

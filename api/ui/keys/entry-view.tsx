@@ -1,11 +1,15 @@
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
 import type { ConfigItem } from "../../../openapi/client/index.ts";
-import { type Outcome, save, stagedRoot } from "../changes/changes.ts";
-import { isSystemKey } from "../changes/protection.ts";
+import type { Result } from "../../../src/base/result.ts";
+import { type Change, draft, type Outcome, save, stagedRoot } from "../changes/changes.ts";
+import { CommentField } from "../changes/comment-field.tsx";
+import { isSystemKey, useProtection } from "../changes/protection.ts";
+import { ChangeWarnings } from "../changes/warnings.tsx";
 import { base, client } from "../cluster.ts";
 import { usePolled } from "../countdown.tsx";
 import { lazy } from "../design/lazy.tsx";
 import { Action, useDenial } from "../design/permitted.tsx";
+import { useResponse } from "../design/use-response.ts";
 import { isJson, tokensOf } from "../json-text.ts";
 import { Confirm, Problem, Ways } from "../parts.tsx";
 import { goTo } from "../place.ts";
@@ -32,6 +36,7 @@ export function EntryView(props: { readonly name: string; readonly onOutcome: (o
       name,
     )?.value ?? [];
   const info = listed?.ok ? listed.value.items.find(({ key }) => key === name) : undefined;
+  const isDrafted = draft.value.has(name);
   const pending = staged?.ok ? staged.value.items.find(({ key }) => key === target) : undefined;
   const [cannotWrite, cannotDelete] = [useDenial([{ verb: "write", name }]), useDenial([{ verb: "delete", name }])];
   const cannotPropose = useDenial([{ verb: "write", name: stagedRoot + name }]);
@@ -43,6 +48,13 @@ export function EntryView(props: { readonly name: string; readonly onOutcome: (o
   const [writes, setWrites] = useState(0);
   const reload = () => setWrites((before) => before + 1);
   const modRevision = info?.modRevision;
+  // The listing omits the rollout. The last entry stays while the next one loads or the node is down, so that an open
+  // confirmation does not vanish and an edit keeps the key's lease.
+  const read = useResponse(() => client.config.get(name), String(Math.max(stored?.revision ?? 0, modRevision ?? 0)));
+  const latest = useRef<ConfigItem>();
+  if (read?.ok) latest.current = read.value;
+  else if (read?.error.code === "key_not_found") latest.current = undefined;
+  const entry = latest.current;
   useEffect(() => {
     // An edit or a deletion keeps its base version. Saving detects the conflict.
     if (mode !== "view") return;
@@ -57,10 +69,7 @@ export function EntryView(props: { readonly name: string; readonly onOutcome: (o
     };
   }, [name, modRevision, mode, writes]);
 
-  const remove = async () => {
-    if (stored === undefined) return;
-    const before = { contentType: stored.contentType, modRevision: stored.revision, leaseId: null };
-    const removed = await save([{ key: name, before, after: undefined }], "");
+  const finishDeletion = (removed: Result<Outcome, string>) => {
     setMode("view");
     setRefusal(removed.ok ? undefined : removed.error);
     if (!removed.ok) return;
@@ -77,25 +86,34 @@ export function EntryView(props: { readonly name: string; readonly onOutcome: (o
     <article>
       <header>
         <h1 class="key">{name}</h1>
-        {stored !== undefined && mode === "view" && (
+        {(stored !== undefined || isDrafted) && mode === "view" && (
           <div class="actions">
-            {stored.text !== undefined && (
+            {(stored?.text !== undefined || isDrafted) && (
               <Action denial={cannotPropose && cannotWrite} onClick={() => start("edit")}>
                 Edit
               </Action>
             )}
-            <Action denial={cannotPropose && cannotDelete} onClick={() => start("delete")}>
-              Delete
-            </Action>
+            {stored !== undefined && (
+              <Action denial={cannotPropose && cannotDelete} onClick={() => start("delete")}>
+                Delete
+              </Action>
+            )}
           </div>
         )}
       </header>
       <Problem text={refusal ?? problem} />
-      {mode === "edit" && stored !== undefined ? (
+      {isDrafted && (
+        <p class="notice">
+          {mode === "edit"
+            ? "You are editing this key's change in the draft."
+            : "The draft has a change to this key. Edit opens it."}
+        </p>
+      )}
+      {mode === "edit" ? (
         <Editor
           name={name}
           stored={stored}
-          leaseId={info?.leaseId ?? null}
+          info={entry ?? info}
           onDone={(outcome) => {
             setMode("view");
             onOutcome(outcome);
@@ -112,8 +130,8 @@ export function EntryView(props: { readonly name: string; readonly onOutcome: (o
         />
       )}
       {info !== undefined && <Facts info={info} />}
-      {stored !== undefined && !isSystemKey(name) && (
-        <KeyRollout name={name} revision={stored.revision} isEditing={mode === "edit"} onWritten={reload} />
+      {stored !== undefined && entry !== undefined && !isSystemKey(name) && (
+        <KeyRollout item={entry} isEditing={mode === "edit"} onWritten={reload} />
       )}
       {mode !== "edit" && <History name={name} revision={stored?.revision} onWritten={reload} />}
       <Ways
@@ -124,14 +142,37 @@ export function EntryView(props: { readonly name: string; readonly onOutcome: (o
           { name: "SDK", text: `const entry = await client.config.get(${JSON.stringify(name)});` },
         ]}
       />
-      {mode === "delete" && (
-        <Confirm title="Delete this key?" action="Delete" onConfirm={() => void remove()} onCancel={() => setMode("view")}>
-          <p>
-            This deletes <code>{name}</code> and its value. Clients that watch it are notified immediately.
-          </p>
-        </Confirm>
+      {mode === "delete" && stored !== undefined && (
+        <DeleteDialog name={name} stored={stored} info={entry} onDone={finishDeletion} onCancel={() => setMode("view")} />
       )}
     </article>
+  );
+}
+
+function DeleteDialog(props: {
+  readonly name: string;
+  readonly stored: Stored;
+  readonly info: ConfigItem | undefined;
+  readonly onDone: (result: Result<Outcome, string>) => void;
+  readonly onCancel: () => void;
+}) {
+  const { name, stored, info, onDone, onCancel } = props;
+  const [comment, setComment] = useState("");
+  const protection = useProtection([name]);
+  const before = { leaseId: null, ...info, contentType: stored.contentType, modRevision: stored.revision };
+  const changes: readonly Change[] = [{ key: name, before, after: undefined }];
+  return (
+    <Confirm title="Delete this key?" action="Delete" onConfirm={() => save(changes, comment).then(onDone)} onCancel={onCancel}>
+      <p>
+        This deletes <code>{name}</code> and its value.{" "}
+        {protection === undefined
+          ? "Clients that watch it are notified immediately."
+          : `${protection} The deletion is proposed for review.`}
+      </p>
+      <ChangeWarnings changes={changes} verb="Deleting" />
+      {/* Only a proposed deletion stores a comment. */}
+      {protection !== undefined && <CommentField keys={[stagedRoot + name]} value={comment} onInput={setComment} />}
+    </Confirm>
   );
 }
 
@@ -157,7 +198,7 @@ export function NewEntry(props: {
           spellcheck={false}
         />
       </label>
-      <Editor name={name} stored={undefined} leaseId={null} onDone={(outcome) => onDone(name, outcome)} />
+      <Editor name={name} stored={undefined} info={undefined} isNew onDone={(outcome) => onDone(name, outcome)} />
     </article>
   );
 }

@@ -1,7 +1,8 @@
 import { useEffect, useState } from "preact/hooks";
-import { type Change, draft, type Outcome } from "../changes/changes.ts";
+import { type Change, draft, type Outcome, setDrafted } from "../changes/changes.ts";
 import { OutcomeNotice, SaveDialog } from "../changes/save-dialog.tsx";
 import { lazy } from "../design/lazy.tsx";
+import { Confirm } from "../parts.tsx";
 import { goTo, linkTo, place } from "../place.ts";
 import { counted } from "../words.ts";
 import { FolderView } from "./folder-view.tsx";
@@ -65,10 +66,7 @@ function Crumbs({ path }: { readonly path: string }) {
 
 function Draft({ onDone }: { readonly onDone: (outcome: Outcome) => void }) {
   const [reviewed, setReviewed] = useState<readonly Change[]>();
-  const clear = () => {
-    draft.value = new Map();
-    setReviewed(undefined);
-  };
+  const [isDiscarding, setDiscarding] = useState(false);
   if (draft.value.size === 0) return null;
   return (
     <section class="notice" aria-label="Draft">
@@ -76,18 +74,32 @@ function Draft({ onDone }: { readonly onDone: (outcome: Outcome) => void }) {
       <button type="button" class="primary" onClick={() => setReviewed([...draft.value.values()])}>
         Review draft
       </button>
-      <button type="button" onClick={clear}>
+      <button type="button" onClick={() => setDiscarding(true)}>
         Discard draft
       </button>
+      {isDiscarding && (
+        <Confirm
+          title="Discard the draft?"
+          action="Discard"
+          onConfirm={() => {
+            draft.value = new Map();
+            setDiscarding(false);
+          }}
+          onCancel={() => setDiscarding(false)}
+        >
+          <p>This discards {counted(draft.value.size, "unsaved change")}.</p>
+        </Confirm>
+      )}
       {reviewed !== undefined && (
         <SaveDialog
           changes={reviewed}
           onDone={(outcome) => {
-            clear();
+            setReviewed(undefined);
             onDone(outcome);
           }}
-          onProgress={(saved) => {
-            draft.value = new Map([...draft.value].filter(([, change]) => !saved.includes(change)));
+          onReplace={(change, next) => {
+            // The user can close the dialog while it saves, and edit the key again.
+            if (draft.value.get(change.key) === change) setDrafted(change.key, next);
           }}
           onCancel={() => setReviewed(undefined)}
         />

@@ -31,11 +31,11 @@ function Leases({ id }: { readonly id: string }) {
   );
   const page = received?.value;
   const revoke = async ({ leaseId }: Lease) => {
-    setRevoking(undefined);
     const revoked = await client.leases.revoke(leaseId);
+    setRevoking(undefined);
     setOutcome(revoked.ok ? { done: `Revoked ${leaseId}.` } : { problem: failedWrite(revoked.error) });
-    // The focused button is about to be removed.
-    if (revoked.ok) document.getElementById("main")?.focus();
+    // The focused button is about to be removed, and the page is inert until the dialog is.
+    if (revoked.ok) setTimeout(() => document.getElementById("main")?.focus());
   };
   return (
     <section>
@@ -63,7 +63,7 @@ function Leases({ id }: { readonly id: string }) {
         <Confirm
           title={`Revoke the lease ${revoking.leaseId}?`}
           action="Revoke"
-          onConfirm={() => void revoke(revoking)}
+          onConfirm={() => revoke(revoking)}
           onCancel={() => setRevoking(undefined)}
         >
           <p>This deletes its keys, releases its locks and cancels its waits. It cannot be undone.</p>

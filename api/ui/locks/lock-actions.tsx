@@ -24,16 +24,16 @@ export function LockActions(props: {
     setDialog(next);
   };
   const confirm = async () => {
-    setDialog(undefined);
     const why = reason === "" ? {} : { reason };
     const by = self.value?.principal;
     const result = await (dialog === "ask"
       ? client.locks.askForRelease(name, { ...why, ...(by && { by }) })
       : client.locks.break(name, why));
+    setDialog(undefined);
     if (!result.ok) return setOutcome({ problem: failedWrite(result.error) });
     setOutcome({ done: "fence" in result.value ? `Broke the hold with fence ${result.value.fence}.` : "Requested the release." });
   };
-  const shared = { onConfirm: () => void confirm(), onCancel: () => setDialog(undefined) };
+  const shared = { onConfirm: confirm, onCancel: () => setDialog(undefined) };
   const reasonField = (label: string) => (
     <label class="field">
       {label}

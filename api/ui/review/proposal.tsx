@@ -2,6 +2,7 @@ import { useState } from "preact/hooks";
 import type { StagedPage } from "../../../openapi/client/staged.ts";
 import { stagedRoot } from "../changes/changes.ts";
 import { ContentDiff } from "../changes/save-dialog.tsx";
+import { ChangeWarnings } from "../changes/warnings.tsx";
 import { client } from "../cluster.ts";
 import { usePolled } from "../countdown.tsx";
 import { Ago, Badge, Loading } from "../design/labels.tsx";
@@ -38,11 +39,11 @@ export function Proposal(props: {
   if (current === undefined) return <Loading />;
 
   const decide = async () => {
-    setAsked(undefined);
     const { approve, reject } = client.config.staged;
     const done = await (asked === "Approve" ? approve(key, { revision }) : reject(key, { expect: { revision } }));
+    setAsked(undefined);
     if (done.ok) onDecided(asked === "Approve");
-    else setProblem(failedWrite(done.error));
+    else setProblem(failedWrite(done.error, "Reject this change, and propose it again with a comment."));
   };
   const before = current.ok ? current.value : undefined;
   const unread =
@@ -78,9 +79,12 @@ export function Proposal(props: {
           title={`${asked} the change to ${key}?`}
           action={asked}
           tone={asked === "Approve" ? "primary" : "danger"}
-          onConfirm={() => void decide()}
+          onConfirm={decide}
           onCancel={() => setAsked(undefined)}
         >
+          {asked === "Approve" && (
+            <ChangeWarnings changes={[{ key, before, after: deletes ? undefined : change }]} verb="Approving" />
+          )}
           {diff}
         </Confirm>
       )}

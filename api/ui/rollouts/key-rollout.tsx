@@ -1,34 +1,23 @@
 import { useRef, useState } from "preact/hooks";
-import { client } from "../cluster.ts";
+import type { ConfigItem } from "../../../openapi/client/index.ts";
 import { lazy } from "../design/lazy.tsx";
 import { Action } from "../design/permitted.tsx";
 import { ResultNotice } from "../design/result-notice.tsx";
-import { useResponse } from "../design/use-response.ts";
 import { RolloutCard } from "./rollout-card.tsx";
 import { isRunning } from "./running.ts";
 import { useStartDenial } from "./start-denial.ts";
 
 const StartForm = lazy(async () => (await import("./start-form.tsx")).StartForm);
 
-/** The rollout section of a key's page. Reloads when the key's `revision` changes. */
-export function KeyRollout(props: {
-  readonly name: string;
-  readonly revision: number;
-  readonly isEditing: boolean;
-  readonly onWritten: () => void;
-}) {
-  const { name, revision, isEditing, onWritten } = props;
+/** The rollout section of a key's page. */
+export function KeyRollout(props: { readonly item: ConfigItem; readonly isEditing: boolean; readonly onWritten: () => void }) {
+  const { item, isEditing, onWritten } = props;
+  const name = item.key;
   const [isStarting, setStarting] = useState(false);
   const [result, setResult] = useState<{ readonly text: string }>();
   const section = useRef<HTMLDivElement>(null);
   const denial = useStartDenial(name);
-  const read = useResponse(() => client.config.get(name), String(revision));
-  // The card stays while the next version loads, so that an open confirmation does not vanish.
-  const latest = useRef(read);
-  latest.current = read ?? latest.current;
-  if (!latest.current?.ok) return null;
-  const item = latest.current.value;
-  if (isEditing) return isRunning(item) ? <p class="notice caution">Saving cancels the rollout that is in progress.</p> : null;
+  if (isEditing && !isStarting) return null;
   const finish = (text: string | undefined) => {
     setStarting(false);
     setResult(text === undefined ? undefined : { text });

@@ -30,8 +30,8 @@ export function RolloutCard(props: {
   const labels = Object.entries(rollout.labels).map((label) => label.join("="));
 
   const decide = async ({ action, item: { modRevision: revision } }: Question) => {
-    setAsked(undefined);
     const done = await client.config.rollouts[action === "Promote" ? "promote" : "abort"](key, { expect: { revision } });
+    setAsked(undefined);
     if (done.ok) {
       setProblem(undefined);
       return onEnded(`${action === "Promote" ? "Promoted" : "Aborted"} the rollout of ${key}.`);
@@ -103,7 +103,7 @@ export function RolloutCard(props: {
           title={`${asked.action} the rollout of ${key}?`}
           action={asked.action}
           tone={asked.action === "Promote" ? "primary" : "danger"}
-          onConfirm={() => void decide(asked)}
+          onConfirm={() => decide(asked)}
           onCancel={() => setAsked(undefined)}
         >
           <p>All clients will use the {asked.action === "Promote" ? "new" : "old"} value at once, and the rollout ends.</p>

@@ -3,7 +3,9 @@ import type { ConfigEntry } from "../../../openapi/client/index.ts";
 import { isJson } from "../../../openapi/client/value.ts";
 import { jsonAsWritten } from "../../../src/base/exact-json.ts";
 import { textOf } from "../changes/changes.ts";
+import { CommentField } from "../changes/comment-field.tsx";
 import { client } from "../cluster.ts";
+import { Busy, useBusy } from "../design/busy.tsx";
 import { Loading } from "../design/labels.tsx";
 import { useDenial } from "../design/permitted.tsx";
 import { useResponse } from "../design/use-response.ts";
@@ -13,6 +15,7 @@ import { useViolation } from "../editor/use-violation.ts";
 import { ValueField } from "../editor/value-field.tsx";
 import { KeyLink } from "../keys/key-link.tsx";
 import { Problem } from "../parts.tsx";
+import { useUnsaved } from "../unsaved.ts";
 import { failedWrite } from "../words.ts";
 import { initialSteps, LabelFields, type LabelInput, StepFields, stepOf } from "./plan-fields.tsx";
 import { useStartDenial } from "./start-denial.ts";
@@ -99,7 +102,9 @@ function Plan(props: {
   const [healthKey, setHealthKey] = useState("");
   const [comment, setComment] = useState("");
   const [problem, setProblem] = useState<string>();
-  const isStarting = useRef(false);
+  const [isBusy, run] = useBusy();
+  const [initialText] = useState(input.text);
+  useUnsaved(input.text !== initialText || steps !== initialSteps || labels.length > 0 || healthKey !== "" || comment !== "");
   const body = useMemo(() => bodyOf(input), [input]);
   const violation = useViolation(key, body.ok ? body.value.text : undefined, "application/json");
   const error = body.ok ? violation : body.error;
@@ -107,10 +112,10 @@ function Plan(props: {
   const healthDenial = useDenial(healthKey === "" ? [] : [{ verb: "read", name: healthKey }]);
 
   const start = async () => {
-    if (!body.ok || isStarting.current) return;
+    if (!body.ok) return;
     const repeated = labels.find(({ name }, index) => labels.findIndex((other) => other.name === name) < index);
     if (repeated !== undefined) return setProblem(`The label ${repeated.name} is listed twice. A client has one value for it.`);
-    isStarting.current = true;
+    setProblem(undefined);
     const started = await client.config.rollouts.start(key, jsonAsWritten.parse(body.value.text), {
       steps: steps.map(stepOf),
       labels: Object.fromEntries(labels.map(({ name, value }) => [name, value])),
@@ -118,7 +123,6 @@ function Plan(props: {
       ...(comment === "" ? {} : { comment }),
       expect: { revision },
     });
-    isStarting.current = false;
     if (started.ok) return onDone(`Started the rollout of ${key}.`);
     if (started.error.code !== "revision_mismatch") return setProblem(failedWrite(started.error));
     setProblem("Nothing was written: the key changed after you loaded it. Review its value above, and start again.");
@@ -149,7 +153,7 @@ function Plan(props: {
     <form
       onSubmit={(event) => {
         event.preventDefault();
-        void start();
+        run(start);
       }}
     >
       <div class="rollout-values">
@@ -206,16 +210,14 @@ function Plan(props: {
           onInput={(event) => setHealthKey(event.currentTarget.value)}
         />
       </label>
-      <label class="field">
-        Comment (optional)
-        <input value={comment} maxLength={300} onInput={(event) => setComment(event.currentTarget.value)} />
-      </label>
+      <CommentField keys={[key]} value={comment} onInput={setComment} />
       <Problem text={problem} />
       <div class="actions">
-        <button type="submit" class="primary" disabled={!body.ok || healthDenial !== undefined}>
+        <button type="submit" class="primary" disabled={!body.ok || healthDenial !== undefined} aria-disabled={isBusy}>
           Start rollout
         </button>
         {cancel}
+        <Busy isBusy={isBusy} />
         <span class="soft denial">{healthDenial}</span>
       </div>
     </form>
