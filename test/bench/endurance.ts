@@ -30,6 +30,7 @@ export async function runEndurance({ minutes }: { readonly minutes: number }): P
       const result = await running;
       operations += Math.round(result.perSecond * scale.seconds);
       errors += result.errors;
+      if (result.errors > 0) process.stdout.write(`${load.adapter} ${load.work} failed: ${result.firstError}\n`);
     }
     const range = `${Math.min(...samples).toFixed(0)} to ${Math.max(...samples).toFixed(0)} MB`;
     process.stdout.write(

@@ -11,11 +11,13 @@ import { runDoors } from "./doors.ts";
 import { runEndurance } from "./endurance.ts";
 import { runFailover } from "./failover.ts";
 import { runFirstLock } from "./first-lock.ts";
+import { runLearners } from "./learners.ts";
 import { runLeaseEnds } from "./lease-ends.ts";
 import { runLiveness } from "./liveness.ts";
 import { runLoad } from "./load.ts";
 import { runOverload } from "./overload.ts";
 import { runProtectionCost } from "./protection-cost.ts";
+import { runSizing } from "./sizing.ts";
 import { runSnapshotBench } from "./snapshot-bench.ts";
 import { runStart } from "./start.ts";
 import { runStateBench } from "./state-bench.ts";
@@ -83,6 +85,18 @@ bench
   .option("--rounds <count>", "measurements of each", count, 7)
   .option("--seconds <count>", "how long each is measured", count, 4)
   .action(runStoreSize);
+
+bench
+  .command("sizing")
+  .description("memory, disk, restart time and backup size of a node, as a store grows")
+  .option("--keys <counts>", "rising, and separated by commas", (text) => text.split(",").map(count), [10_000, 1_000_000])
+  .action(runSizing);
+
+bench
+  .command("learners")
+  .description("the CPU time of the leader and of a learner, for reads and watches that either serves")
+  .option("--seconds <count>", "how long each is measured", count, 5)
+  .action(runLearners);
 
 bench
   .command("endurance")
