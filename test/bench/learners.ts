@@ -16,7 +16,8 @@ const changesPerSecond = 20;
 /** Prints the CPU microseconds of the leader and of a learner for each operation, with clients on one and then on the other. */
 export async function runLearners({ seconds }: { readonly seconds: number }): Promise<void> {
   await using cluster = await TestCluster.start({ steady: true, environment: { KEYHOLD_LOG_LEVEL: "warn" } });
-  using client = createClient({ endpoints: cluster.urls });
+  const client = createClient({ endpoints: cluster.urls });
+  using _ = { [Symbol.dispose]: () => client.close() };
   using pool = new LoadPool(1);
   const leader = await cluster.leader();
   const { node: learner, member } = await cluster.newcomer("n4");
@@ -58,7 +59,7 @@ async function watch(client: KeyholdClient, node: TestNode, seconds: number): Pr
   };
   const open = Array.from({ length: watchers }, () => new RawWatcher(options));
   try {
-    await until("every watch is open", 60_000, () => open.every((watcher) => watcher.synced) || undefined);
+    await until("every watch is open", 60_000, () => open.every(({ synced, ended }) => synced || ended !== null) || undefined);
     const changes = changesPerSecond * seconds;
     for (let change = 0; change < changes; change += 1) {
       const [put] = await Promise.all([client.config.put("watched/key", change), delay(1000 / changesPerSecond)]);

@@ -16,7 +16,8 @@ const restMs = 45_000;
 /** Grows one cluster through the given key counts, and prints what its largest node needs at each. */
 export async function runSizing({ keys }: { readonly keys: readonly number[] }): Promise<void> {
   await using cluster = await TestCluster.start({ environment: { KEYHOLD_LOG_LEVEL: "warn" } });
-  using client = createClient({ endpoints: cluster.urls, requestTimeoutMs: 60_000 });
+  const client = createClient({ endpoints: cluster.urls, requestTimeoutMs: 60_000 });
+  using _ = { [Symbol.dispose]: () => client.close() };
   let written = 0;
   for (const count of keys) {
     const { use } = await measureUse(cluster, () => write(client, written, count));

@@ -158,6 +158,16 @@ describe.skipIf(!hasBrowser)("activity in the console", () => {
     for (const key of ["prod/pool", "prod/new"]) await ann.getByRole("region", { name: `Change to ${key}` }).waitFor();
     const values = await Promise.all(["prod/pool", "prod/new", "_staged/prod/pool", "_staged/prod/new"].map(site.get));
     expect(values).toEqual(["2", "3", "1", "null"]);
+
+    const proposals = await site.open("admin", "activity/prod/?kind=proposals");
+    const verbs = () => proposals.locator(".change-verb").allTextContents();
+    await expect.poll(verbs).toEqual(["proposed", "proposed"]);
+    await transact(site.api.admin, [{ key: "_staged/prod/new", delete: true }]);
+    await transact(site.api.admin, [
+      { key: "prod/pool", value: 1 },
+      { key: "_staged/prod/pool", delete: true },
+    ]);
+    await expect.poll(verbs).toEqual(["approved", "rejected", "proposed", "proposed"]);
   });
 
   test("pauses, expands a long transaction, loads older changes, and shows lock events", async () => {

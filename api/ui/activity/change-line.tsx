@@ -6,7 +6,7 @@ import { useResponse } from "../design/use-response.ts";
 import { KeyLink } from "../keys/key-link.tsx";
 import { Problem } from "../parts.tsx";
 import { summaryOf } from "./summary.ts";
-import { type KeyChange, versionAt } from "./versions.ts";
+import { decisionOf, type KeyChange, versionAt } from "./versions.ts";
 
 /** A change to a key in one line, which expands to a diff. */
 export function ChangeLine(props: {
@@ -25,11 +25,12 @@ export function ChangeLine(props: {
   const read = useResponse(async () => (isKnown ? undefined : versionAt(key, revision - 1)), String(isKnown));
   const before = isKnown ? change.before : read?.ok ? read.value : undefined;
   const { verb, tone, text, sides, labels } = useMemo(() => summaryOf({ ...change, before }), [before]);
+  const decision = useResponse(() => decisionOf(change), "");
   const isLost = sides[0] === undefined && (change.kind === "configDeleted" || change.version > 1);
   return (
     <li class="change-line">
       <span class="change-verb">
-        <Badge {...(tone && { tone })}>{verb}</Badge>
+        <Badge {...(tone && { tone })}>{decision ?? verb}</Badge>
       </span>
       <div class="change-text">
         {showsKey && <KeyLink name={key} />} <code class={showsKey ? "soft" : ""}>{text}</code>

@@ -1,4 +1,5 @@
 import { type ConfigChange, type EventsItem, pagesOf, type WatchEvent, type WatchTarget } from "../../../openapi/client/index.ts";
+import { stagedRoot } from "../changes/changes.ts";
 import { client } from "../cluster.ts";
 import { type Filter, isLiveOnly, matches } from "./filter.ts";
 import { changesOfKey, type KeyChange, withBefore } from "./versions.ts";
@@ -39,14 +40,14 @@ export async function followFeed(
   };
 
   let listedRevision: number | undefined;
-  if (!isLiveOnly(filter.kind)) {
-    // Only the version before it shows that a change ended a rollout, and that version may be of any age.
-    const since = filter.kind === "rollouts" || filter.sinceMs === 0 ? {} : { sinceMs: filter.sinceMs - 1 };
+  const listed: string[] = [];
+  // Only the version before it shows that a change ended a rollout, and that version may be of any age.
+  const since = filter.kind === "rollouts" || filter.sinceMs === 0 ? {} : { sinceMs: filter.sinceMs - 1 };
+  for (const prefix of isLiveOnly(filter.kind) ? [] : withProposals(filter.prefix)) {
     // The last change of a page waits for the next page, which may have the version that it replaced.
     let carried: readonly ConfigChange[] = [];
-    for await (const page of pagesOf((next) =>
-      client.config.changes(filter.prefix, { ...since, limit: 1_000, signal, ...next }),
-    )) {
+    for await (const page of pagesOf((next) => client.config.changes(prefix, { ...since, limit: 1_000, signal, ...next }))) {
+      if (!page.ok && page.error.code === "permission_denied" && prefix !== filter.prefix) break;
       if (!page.ok) return `Cannot list the changes: ${page.error.detail}`;
       const { items, revision, cursor, complete } = page.value;
       // Each page is read at the latest revision. The watch delivers whatever is newer than the first page.
@@ -57,11 +58,12 @@ export async function followFeed(
       add(changes.slice(0, changes.length - carried.length).map((change, index) => withBefore(change, changes[index + 1])));
       feed = { ...feed, isComplete: feed.isComplete && complete };
       show(feed);
+      if (cursor === null) listed.push(prefix);
     }
   }
 
   const from = listedRevision === undefined ? "now" : { revision: listedRevision + 1 };
-  for await (const item of client.watch({ targets: [targetOf(filter)], from, signal })) {
+  for await (const item of client.watch({ targets: targetsOf(filter, listed), from, signal })) {
     if (item.kind === "failed") return `Cannot watch for changes: ${item.error.detail}`;
     const shown = feed;
     if (item.kind === "synced") feed = { ...feed, isLive: true };
@@ -71,9 +73,14 @@ export async function followFeed(
   return undefined;
 }
 
-function targetOf({ kind, prefix }: Filter): WatchTarget {
-  if (kind === "members") return { kind: "member" };
-  return kind === "locks" ? { kind: "lock", prefix } : { kind: "config", prefix, previous: true };
+/** The prefix, and the prefix of the proposals for its keys unless it covers them. */
+function withProposals(prefix: string): readonly string[] {
+  return stagedRoot.startsWith(prefix) || prefix.startsWith(stagedRoot) ? [prefix] : [prefix, stagedRoot + prefix];
+}
+
+function targetsOf({ kind, prefix }: Filter, listed: readonly string[]): readonly WatchTarget[] {
+  if (kind === "members") return [{ kind: "member" }];
+  return kind === "locks" ? [{ kind: "lock", prefix }] : listed.map((each) => ({ kind: "config", prefix: each, previous: true }));
 }
 
 async function itemsOf({ revision, wallTimeMs, events }: EventsItem): Promise<readonly FeedItem[]> {

@@ -1,5 +1,6 @@
 import { type ConfigChange, type ConfigEntry, pagesOf } from "../../../openapi/client/index.ts";
 import { err, ok, type Result } from "../../../src/base/result.ts";
+import { stagedRoot } from "../changes/changes.ts";
 import { client } from "../cluster.ts";
 
 /** The version that a key had at a revision. Null if the key was not set then, or that version is no longer retained. */
@@ -34,6 +35,20 @@ export async function changesOfKey(
     }
   }
   return ok(changes);
+}
+
+/**
+ * How a proposal ended. An approval changes the key in the revision that deletes the proposal. Undefined for any other change, and
+ * if the key's history cannot tell.
+ */
+export async function decisionOf({ kind, key, revision }: ConfigChange): Promise<"approved" | "rejected" | undefined> {
+  if (kind !== "configDeleted" || !key.startsWith(stagedRoot)) return undefined;
+  const target = key.slice(stagedRoot.length);
+  const page = await client.config.changes(target, { sinceRevision: revision - 1, limit: 100 });
+  if (!page.ok) return undefined;
+  const { items, cursor, complete } = page.value;
+  if (items.some((change) => change.key === target && change.revision === revision)) return "approved";
+  return complete && (cursor === null || items.some((change) => change.key !== target)) ? "rejected" : undefined;
 }
 
 /** A change with the version that it replaced: null if there was none, and undefined if it has not been read. */
