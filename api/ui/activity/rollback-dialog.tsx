@@ -8,6 +8,7 @@ import { ResultNotice } from "../design/result-notice.tsx";
 import { useResponse } from "../design/use-response.ts";
 import { Confirm, Problem } from "../parts.tsx";
 import { linkTo } from "../place.ts";
+import { useUnsaved } from "../unsaved.ts";
 import { counted } from "../words.ts";
 import { localTime } from "./filter.ts";
 import { applyRollback, type Plan, planRollback, type Rollback } from "./rollback.ts";
@@ -31,7 +32,7 @@ export function RollbackDialog(props: {
   const [form, setForm] = useState({ path: isOpenEnded ? subject : "", time: localTime(Date.now() - hourMs) });
   const [comment, setComment] = useState("");
   const [failure, setFailure] = useState<{ readonly count: number; readonly text?: string }>({ count: 0 });
-  const [isBusy, setBusy] = useState(false);
+  useUnsaved(comment !== "");
   const planned = useResponse(async () => rollback && planRollback(rollback), JSON.stringify([rollback, failure.count]));
   const plan = planned?.ok && planned.value.changes.length > 0 ? planned.value : undefined;
   const { denial, proposalReason } = useRoute(plan?.changes ?? []);
@@ -50,9 +51,7 @@ export function RollbackDialog(props: {
   };
   const apply = async () => {
     if (rollback === undefined || plan === undefined) return;
-    setBusy(true);
     const done = await applyRollback(rollback, plan, { comment, isProposal });
-    setBusy(false);
     if (done.ok) onDone({ ...rollback, outcome: done.value });
     else setFailure({ count: failure.count + 1, text: done.error });
   };
@@ -62,8 +61,8 @@ export function RollbackDialog(props: {
       title={isOpenEnded ? "Roll back to a point in time" : `${verb} ${subject.path}?`}
       action={rollback === undefined ? "Preview" : isProposal && denial === undefined ? "Propose" : verb}
       tone={rollback === undefined || isProposal || verb === "Restore" ? "primary" : "danger"}
-      isDisabled={rollback !== undefined && (plan === undefined || denial !== undefined || isBusy)}
-      onConfirm={() => (rollback === undefined ? preview() : void apply())}
+      isDisabled={rollback !== undefined && (plan === undefined || denial !== undefined)}
+      onConfirm={() => (rollback === undefined ? preview() : apply())}
       onCancel={onCancel}
     >
       {isOpenEnded && (
@@ -128,7 +127,7 @@ function Preview({ plan, scope }: { readonly plan: Plan; readonly scope: Rollbac
   const { changes, toRevision, cancelsRollout } = plan;
   const section = useRef<HTMLElement>(null);
   // Otherwise a second Enter in the form would confirm a preview that the user has not read.
-  useEffect(() => section.current?.focus(), []);
+  useEffect(() => section.current?.focus({ preventScroll: true }), []);
   return (
     <section class="rollback-preview" aria-label="Preview" tabIndex={-1} ref={section}>
       <p class="soft">

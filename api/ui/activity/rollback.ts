@@ -24,7 +24,8 @@ export function planRollback(rollback: Rollback): Promise<Result<Plan, string>> 
 
 async function planPrefix({ path, to }: Rollback): Promise<Result<Plan, string>> {
   const planned = await client.config.rollbackPrefix(path, { ...to, dryRun: true });
-  if (!planned.ok) return err(`Cannot roll back ${path}: ${planned.error.detail}`);
+  // The API's advice to send a DELETE request is of no use in a form.
+  if (!planned.ok) return err(`Cannot roll back ${path}: ${planned.error.detail.replace(/ To delete a prefix, .*/, "")}`);
   const { restored, deleted, fromRevision } = planned.value;
   const toRevision = "toRevision" in to ? to.toRevision : (planned.value.toRevision ?? fromRevision);
   const changes: Change[] = [];
