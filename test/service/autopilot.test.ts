@@ -22,7 +22,7 @@ test.each([
 });
 
 /** The leader of five voters, of which `outdated` have published version 5. */
-function upgrading({ outdated, silent, learners = [] }) {
+function upgrading({ outdated, silent, learners = [], clusterSize = () => 5 }) {
   const started = [];
   const membership = { voters: [..."abcde"], votersOutgoing: [], learners, learnersNext: [] };
   const driver = {
@@ -35,7 +35,7 @@ function upgrading({ outdated, silent, learners = [] }) {
     tables: { get: (_table, id) => ({ version: outdated.includes(id) ? 5 : 6 }) },
     changeMembership: ({ change }) => started.push(change),
   };
-  const autopilot = new Autopilot({ isEnabled: true, clusterSize: () => 5, deadMs: 1000, onChanged: () => {} }, driver as never);
+  const autopilot = new Autopilot({ isEnabled: true, clusterSize, deadMs: 1000, onChanged: () => {} }, driver as never);
   const register = (id) => {
     autopilot.check(1, 0);
     return autopilot.register(id, { peerUrl: "http://d:1", apiUrl: "http://d:2" }, 0);
@@ -63,6 +63,28 @@ test("an outdated member that responds blocks a node of the same name", () => {
   expect(upgrading({ outdated: ["d"], silent: [] }).register(learner)).toMatch(/^d runs an earlier release/);
   const joined = upgrading({ outdated: ["d"], silent: [], learners: [learner] });
   expect(joined.register("f.i0123abcd")).toMatch(/^d runs an earlier release/);
+});
+
+test("a voter that was dead before a scale-down is removed only after a further silence", () => {
+  let size = 5;
+  const { autopilot, started } = upgrading({ outdated: [], silent: ["b"], clusterSize: () => size });
+  autopilot.check(100, 0);
+  size = 3;
+  autopilot.check(19, 0);
+  expect(started).toEqual([]);
+  autopilot.check(1, 0);
+  expect(started).toEqual([{ kind: "remove", id: "b" }]);
+});
+
+test("a silent learner is removed early only if a namesake responds or joined later", () => {
+  const later = toNodeId("d.i4567abcd");
+  const changeWith = (learners, silent) => {
+    const silentMs = new Map(silent.map((id) => [id, 1000]));
+    return nextChange({ voters: [..."abd"].map(toNodeId), learners, caughtUp: [], clusterSize: 3, deadMs: 1000, silentMs });
+  };
+  expect(changeWith([learner], ["d", learner])).toBe(undefined);
+  expect(changeWith([learner], [learner])).toEqual({ kind: "remove", id: learner });
+  expect(changeWith([learner, later], ["d", learner, later])).toEqual({ kind: "remove", id: learner });
 });
 
 test("no change lowers the number of further failures that a cluster of up to seven voters survives", () => {

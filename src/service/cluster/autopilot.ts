@@ -52,8 +52,10 @@ export function nextChange(health: MemberHealth): MembershipChange | undefined {
   const dead = voters.find((id) => isSilentFor(id, deadMs));
   if (dead !== undefined && voters.length > clusterSize) return { kind: "remove", id: dead };
   if (dead !== undefined && spare !== undefined) return { kind: "replace", id: dead, by: spare };
-  const abandoned = learners.find((id) => {
-    const isSuperseded = [...voters, ...learners].some((other) => isNamesake(other, id));
+  const responding = [...voters, ...learners].filter((id) => !silentMs.has(id));
+  const abandoned = learners.find((id, index) => {
+    // A silent namesake that joined earlier is the member that this learner is about to replace.
+    const isSuperseded = [...responding, ...learners.slice(index + 1)].some((other) => isNamesake(other, id));
     return wantedRole(id) !== undefined && isSilentFor(id, isSuperseded ? deadMs : learnerDeadFactor * deadMs);
   });
   return abandoned === undefined ? undefined : { kind: "remove", id: abandoned };
@@ -70,6 +72,7 @@ export class Autopilot {
   #silentMs: ReadonlyMap<NodeId, number> = new Map();
   /** The silent members under whose name another node has asked to join. */
   #superseded: readonly NodeId[] = [];
+  #clusterSize = 0;
   #isChanging = false;
   #rejected: { readonly id: NodeId; readonly why: string } | undefined;
 
@@ -84,6 +87,9 @@ export class Autopilot {
     const { raft, tables } = this.#driver;
     const { id: self, tickMs, electionTicks } = raft.options;
     const clusterSize = this.#options.clusterSize();
+    // The nodes that a scale-down stops still look alive. Removing another, dead voter now would make the quorum depend on them.
+    if (clusterSize < this.#clusterSize) this.#silentMs = new Map();
+    this.#clusterSize = clusterSize;
     const silent = raft.progress().filter(({ id, silentTicks }) => id !== self && (silentTicks ?? Infinity) > electionTicks);
     this.#silentMs = new Map(silent.map(({ id }) => [id, (this.#silentMs.get(id) ?? 0) + ticks * tickMs]));
     this.#superseded = this.#superseded.filter((id) => this.#silentMs.has(id));
