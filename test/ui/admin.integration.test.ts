@@ -264,7 +264,7 @@ describe.skipIf(!hasBrowser)("administration with authentication", () => {
   });
 
   test("a principal without permissions is told which one each page needs", async () => {
-    const page = await site.openWith(await site.api.principal([], "stranger"), "admin");
+    const page = await site.openWith(await site.api.principal([], "guest"), "admin");
     const reasons = {
       Schemas: "under _schemas/",
       Policies: "under _policies/",
