@@ -38,6 +38,7 @@ export function countsOf(run: {
     const parts = [
       cluster,
       cluster.threads,
+      cluster.divergence,
       cluster.halfBroken,
       calls.link,
       calls.streams,

@@ -61,6 +61,8 @@ const eventsAtOnceMax = 20_000;
  * connection.
  */
 const connectionsEndMs = 25_000;
+/** Two pauses between comparisons and a repair, on a clock that runs at half speed. */
+const repairMs = 120_000;
 const checkerStepsMax = 100_000_000;
 
 /** Runs and checks `plan`. `fullTrace` keeps every trace line and changes nothing else. */
@@ -260,6 +262,7 @@ class Run {
       );
       return;
     }
+    if (!(await this.#repair())) return;
     const all = new Set(this.#cluster.living.map((node) => node.index));
     if (!(await this.#runUntil(this.#probeWrites.write(this.#cluster, all), 10 * electionMs)))
       this.#report("liveness", `no write after everything was healed: ${this.#positions()}`);
@@ -276,6 +279,21 @@ class Run {
         `nobody tells ${this.#cluster.staleNodes.awaitingRejection.map(({ id }) => id).join(", ")} to stop`,
       );
     else await this.#endWatches();
+  }
+
+  /** Waits until the periodic comparison has had every diverged replica repaired. */
+  async #repair(): Promise<boolean> {
+    const cluster = this.#cluster;
+    const unrepaired = () => {
+      const leader = cluster.leader();
+      return leader && cluster.divergence.unrepaired(leader, cluster.nodes);
+    };
+    if (await this.#runUntil(() => unrepaired()?.length === 0, repairMs)) return true;
+    const ids = unrepaired()?.map(({ id }) => id);
+    if (ids === undefined) this.#report("liveness", `no leader: ${this.#positions()}`);
+    else if (this.#findings.length === 0)
+      this.#report("replica comparison", `${ids} not repaired: ${this.#positions()}`);
+    return false;
   }
 
   /** The nodes outside the core are still down or cut off, so the witness may have to leave one. */

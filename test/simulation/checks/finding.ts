@@ -19,6 +19,7 @@ export const checkNames = [
   "one leader a term",
   "reads are confirmed",
   "quarantine",
+  "replica comparison",
   "liveness",
   // Data directories and membership.
   "one cluster formed",

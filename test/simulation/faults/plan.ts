@@ -16,6 +16,7 @@ import {
 import { drawThreadFaults, type ThreadFault } from "./blocked-threads.ts";
 import { withChurn } from "./churn.ts";
 import { drawDirectoryFaults } from "./directory-plan.ts";
+import { type DivergenceFault, withComparisons } from "./divergence.ts";
 import {
   type HalfBrokenFault,
   type LargeWrites,
@@ -114,6 +115,7 @@ export type Fault =
   /** Starts a second process on a copy of the data directory. */
   | { readonly kind: "clone"; readonly node: number }
   | ThreadFault
+  | DivergenceFault
   | HalfBrokenFault
   | LargeWrites
   /** Writes ever smaller values until the quota rejects even the smallest. */
@@ -199,6 +201,8 @@ export type RunOptions = {
   readonly sdk?: SdkOptions;
   /** Set if the run has the witness. Schedules from before it existed have none. */
   readonly witness?: WitnessOptions;
+  /** The pause between two replica comparisons. Default: there are none. */
+  readonly stateCheckIntervalMs?: number;
   /** The write window of each node. Default: as in production. */
   readonly windowBytesMax?: number;
   /** Clients and watches use the nodes' API instead of calling their services. */
@@ -227,7 +231,7 @@ export function drawPlan(seed: number, limits: PlanLimits): Plan {
   if (limits.churn === true)
     return withChurn(drawPlan(seed, { durationMs: limits.durationMs, serviceOnly: true }));
   const plan = drawBasePlan(seed, limits);
-  return limits.serviceOnly === true ? plan : withHalfBroken(plan);
+  return limits.serviceOnly === true ? plan : withComparisons(withHalfBroken(plan));
 }
 
 /** The plan without the witness and the half-broken faults. */
@@ -427,6 +431,7 @@ type SeparatelyDrawnKind =
   | "largeWrites"
   | "fill"
   | HalfBrokenFault["kind"]
+  | DivergenceFault["kind"]
   | ThreadFault["kind"];
 type TargetedKind = "crashLoop" | "ambush" | "transfer" | "membership" | "rot" | "wipe";
 

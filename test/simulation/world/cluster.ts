@@ -8,6 +8,7 @@ import { BulkWriters } from "../clients/bulk-writers.ts";
 import { ClientPort } from "../clients/client-port.ts";
 import { BlockedThreads } from "../faults/blocked-threads.ts";
 import { DirectoryFaults } from "../faults/directory-faults.ts";
+import { Divergence } from "../faults/divergence.ts";
 import { FaultyPeers } from "../faults/faulty-peers.ts";
 import { HalfBroken } from "../faults/half-broken.ts";
 import { NonMembers } from "../faults/non-members.ts";
@@ -50,6 +51,7 @@ export class Cluster implements ClusterView {
   readonly clients: ClientPort;
   readonly operators: Operators;
   readonly directoryFaults: DirectoryFaults;
+  readonly divergence: Divergence;
   readonly nonMembers: NonMembers;
   readonly faultyPeers: FaultyPeers;
   readonly bulkWriters: BulkWriters;
@@ -106,8 +108,10 @@ export class Cluster implements ClusterView {
       addresses,
       removed: [],
     };
+    this.divergence = new Divergence(world.report);
     const nodeWorld: NodeWorld<SimNode> = {
       ...world,
+      divergence: this.divergence,
       scheduler: this.scheduler,
       streams: this.streams,
       options,
@@ -142,6 +146,7 @@ export class Cluster implements ClusterView {
       nodeWorld: {
         ...nodeWorld,
         invariants: () => noChecks,
+        divergence: undefined,
         report: (_, detail) => log(detail),
         onRole: () => undefined,
         isMuted: true,
@@ -282,6 +287,12 @@ export class Cluster implements ClusterView {
       case "slowDisk":
       case "slowLookup":
         this.halfBroken.inflict(fault);
+        return;
+      case "compare":
+        this.divergence.compare(this.leader());
+        return;
+      case "diverge":
+        this.divergence.diverge(this.#target(fault.node));
         return;
       case "strangers":
         this.nonMembers.send(this.living, fault);

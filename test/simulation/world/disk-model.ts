@@ -49,6 +49,10 @@ export type DiskWorld = {
    * Called just after a snapshot and the entries that follow it have replaced the disk's contents.
    */
   readonly afterInstall: (snapshot: SnapshotMeta, batch: InstallBatch) => void;
+  /** Called when the process marks its state as diverged. */
+  readonly afterMark?: () => void;
+  /** Called after a snapshot has replaced a state, with whether that state was marked. */
+  readonly afterReplace?: (wasMarked: boolean) => void;
   /** A write failed. The process that issued it must crash now. */
   readonly failed: (why: string) => void;
 };
@@ -101,6 +105,7 @@ export class DiskModel implements Disk {
   #hash = new StateHash();
   #received: StateImage | null = null;
   #isInstalling = false;
+  #isDiverged = false;
   #rates: DiskRates;
   #hardState: HardState = { currentTerm: toTerm(0), votedFor: null, lostLog: null };
   readonly #inFlight: Record<Slot, WriteInFlight | null> = { log: null, tables: null };
@@ -143,6 +148,15 @@ export class DiskModel implements Disk {
 
   get isWriting(): boolean {
     return this.#inFlight.log !== null || this.#inFlight.tables !== null;
+  }
+
+  get isDiverged(): boolean {
+    return this.#isDiverged;
+  }
+
+  markDiverged(): void {
+    this.#isDiverged = true;
+    this.#world.afterMark?.();
   }
 
   setRates(rates: DiskRates): void {
@@ -215,6 +229,7 @@ export class DiskModel implements Disk {
     const { lostLog, currentTerm: term } = this.#hardState;
     const lastIndex = toLogIndex(Math.max(this.#image.lastIndex, lostLog?.lastIndex ?? 0));
     this.#image.replaceAll(this.#start);
+    this.#isDiverged = false;
     this.#tables = new MemoryTables();
     this.#hash = new StateHash();
     this.#hardState = { ...this.#hardState, lostLog: { lastIndex, term } };
@@ -387,6 +402,8 @@ export class DiskModel implements Disk {
     if (batch.hardState !== undefined) this.#hardState = batch.hardState;
     if (batch.entries.length > 0) this.#image.replaceFrom(batch.entries);
     this.#before = null;
+    this.#world.afterReplace?.(this.#isDiverged);
+    this.#isDiverged = false;
     this.#world.afterInstall(image.meta, batch);
   }
 

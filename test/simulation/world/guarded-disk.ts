@@ -25,7 +25,11 @@ export class GuardedDisk implements Disk {
   get tables() {
     return this.#disk.tables;
   }
+  get isDiverged() {
+    return this.#disk.isDiverged === true;
+  }
 
+  readonly markDiverged = (): void => this.#disk.markDiverged?.();
   readonly writeLog: Disk["writeLog"] = (write, done) =>
     this.#guard((end) => this.#disk.writeLog(write, end), done);
   readonly writeTables: Disk["writeTables"] = (writes, done) =>

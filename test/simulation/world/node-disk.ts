@@ -25,6 +25,8 @@ export function diskOf<Node extends Machine>(node: Node, world: NodeWorld<Node>)
       afterLogWrite: (write) => invariants().afterLogWrite(node, write),
       afterTablesWrite: (writes) => invariants().afterTablesWrite(node, writes),
       afterInstall: (snapshot, batch) => invariants().afterInstall(node, snapshot, batch),
+      afterMark: () => world.divergence?.onMarked(node),
+      afterReplace: (wasMarked) => world.divergence?.onInstalled(node, wasMarked),
       failed: (why) => {
         trace.log(scheduler.nowMs, `${node.id} dies: ${why}`);
         node.crash({ downMs: streams.disk.magnitude(10, 5000) });

@@ -65,6 +65,10 @@ export type NodeWorld<Node> = {
   readonly statefulSet?: StatefulSet;
   readonly network: () => NetworkModel<Envelope>;
   readonly invariants: () => NodeChecks;
+  /** Observes the verdicts of replica comparisons. Stale nodes have none. */
+  readonly divergence?:
+    | { onMarked(node: Node): void; onInstalled(node: Node, wasMarked: boolean): void }
+    | undefined;
   readonly report: Report;
   readonly onRole: (node: Node, change: RoleChange) => void;
   /**
@@ -215,6 +219,7 @@ export function nodeOptions(
       logBytesCeiling: 2000 * options.logEntriesMax,
       pendingProposalsMax: 1000,
       pendingBytesMax: 1_000_000,
+      stateCheckIntervalMs: options.stateCheckIntervalMs ?? 0,
       pastRowsMax: options.pastRowsMax,
       windowBytesMax: options.windowBytesMax ?? windowBytesDefault,
     },

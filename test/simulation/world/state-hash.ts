@@ -1,6 +1,9 @@
 import { crc32 } from "node:zlib";
 import type { TableWrite } from "../../../src/machine/state/tables.ts";
 
+/** The row by which a replica diverges. `faults/divergence.ts` tracks it, and the hash omits it. */
+export const strayRow = { table: "roles", key: "stray" } as const;
+
 /**
  * An incremental hash of all tables: the sum of the row hashes. It does not depend on the order or
  * batching of writes, so nodes that applied the same entries in different batches agree.
@@ -11,6 +14,7 @@ export class StateHash {
   #high = 0;
 
   update(write: TableWrite): void {
+    if (write.table === strayRow.table && write.key === strayRow.key) return;
     const row = `${write.table}\0${write.key}`;
     const before = this.#rows.get(row);
     if (before !== undefined) this.#add(-1, before);
