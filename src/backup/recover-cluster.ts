@@ -106,24 +106,26 @@ export function recoverCluster(directory: string, plan: RecoveryPlan): Promise<S
 
 /** Writes a member's state as of the end of its log, and resolves with its revision. */
 export async function loadSurvivor(state: NewState, node: StoppedNode): Promise<number> {
-  const { standing } = node.identity;
-  assert(standing.kind === "established", "a survivor belongs to no cluster");
   for (const page of pagesOf(node.tables)) await state.write(page);
-  await state.change(function* (tables) {
-    const { clusterId, genesis: membership, first: instances } = standing;
-    // The node has not written its first checkpoint.
-    if (readMeta(tables).storeId === "")
-      writeInitialState(tables, { storeId: storeIdOf(clusterId), membership, instances });
-    yield* replay(tables, node);
-  });
+  await state.change((tables) => replayLog(tables, node));
   return readMeta(state.tables).revision;
 }
 
 /**
- * Applies the whole log. A node cannot know which of its last entries were acknowledged, so it
- * keeps them all.
+ * Applies the whole log to a copy of the checkpoint. A node cannot know which of its last entries
+ * were acknowledged, so it keeps them all.
  */
-function* replay(tables: TableWriter, { identity, log }: StoppedNode): Generator<void, void> {
+export function* replayLog(
+  tables: TableWriter,
+  { identity, log }: Pick<StoppedNode, "identity" | "log">,
+): Generator<void, void> {
+  const { standing } = identity;
+  assert(standing.kind === "established", "a survivor belongs to no cluster");
+  const { clusterId, genesis: membership, first: instances } = standing;
+  // The node has not written its first checkpoint.
+  if (readMeta(tables).storeId === "")
+    writeInitialState(tables, { storeId: storeIdOf(clusterId), membership, instances });
+
   const versions = new VersionCheck(identity.nodeId, softwareVersion);
   versions.checkState(tables);
   const commands = new Commands(versions);

@@ -29,6 +29,7 @@ import { drawWatchers, leftOpen } from "./clients/watchers.ts";
 import { Witness } from "./clients/witness.ts";
 import { Client, type Workload } from "./clients/workload.ts";
 import type { Plan } from "./faults/plan.ts";
+import { QuorumLoss } from "./faults/quorum-loss.ts";
 import { Recreation } from "./faults/recreation.ts";
 import { countsOf } from "./run-counts.ts";
 import { rateErrorMax } from "./world/clock-model.ts";
@@ -81,6 +82,7 @@ class Run {
   readonly #faultProbes: FaultProbes;
   readonly #watchers: readonly WatchClient[];
   readonly #sdk: SdkClients | null;
+  readonly #quorumLoss: QuorumLoss;
   #witness: Witness | null = null;
   readonly #probeWrites = new ProbeWrites();
   /** The committed entries of all clusters. */
@@ -95,6 +97,11 @@ class Run {
     const report: Report = (check, detail) => this.#report(check, detail);
     const cluster = new Cluster(plan.options, { trace: this.#trace, report });
     this.#clusters.push(cluster);
+    this.#quorumLoss = new QuorumLoss(cluster, {
+      options: plan.options,
+      trace: this.#trace,
+      report,
+    });
     this.#records = {
       operations: [],
       locks: [],
@@ -150,6 +157,7 @@ class Run {
       if (this.#findings.length === 0) await this.#recover();
       if (this.#findings.length === 0) this.#checkHistory();
       if (this.#findings.length === 0 && this.#plan.options.remadeForMs > 0) await this.#recreate();
+      if (this.#findings.length === 0) await this.#quorumLoss.recover();
     } catch (error) {
       // An assertion failed outside a node: in a model, or in the log replay.
       this.#report(
@@ -491,7 +499,7 @@ class Run {
       witness: this.#witness?.counts ?? {},
       records: this.#records,
       facts: this.#facts,
-      recreationCounts: this.#recreationCounts,
+      recreationCounts: { ...this.#recreationCounts, ...this.#quorumLoss.counts },
       audits: this.#audits,
     });
     return {

@@ -26,6 +26,7 @@ export const checkNames = [
   "copies kept out",
   "the log goes on from the tables",
   "one store an id",
+  "recovery",
   "changes of members",
   // Responses to clients.
   "linearizability",

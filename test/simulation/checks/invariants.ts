@@ -56,6 +56,16 @@ export class Invariants {
     return this.#committedTerms.length - 1;
   }
 
+  /** The cluster starts from a restored state. `committedEntries` is then unavailable. */
+  beginAt(base: Pick<SnapshotMeta, "lastIncludedIndex" | "lastIncludedTerm">): void {
+    this.#termsBegun.add(base.lastIncludedTerm);
+    while (this.committedIndex < base.lastIncludedIndex) {
+      this.#committedTerms.push(base.lastIncludedTerm);
+      this.#committedIn.push(base.lastIncludedTerm);
+      this.committedAtMs.push(0);
+    }
+  }
+
   /** Called after each event at `node`. */
   afterEvent(node: NodeView): void {
     if (!node.alive) return;

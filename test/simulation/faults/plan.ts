@@ -203,6 +203,11 @@ export type RunOptions = {
   readonly witness?: WitnessOptions;
   /** The pause between two replica comparisons. Default: there are none. */
   readonly stateCheckIntervalMs?: number;
+  /**
+   * Set if a new cluster is founded from one node's disk as of `atMs`. `recover` makes that node the
+   * only voter, with its whole log. `restore` takes its checkpoint as a backup for three voters.
+   */
+  readonly quorumLoss?: { readonly atMs: number; readonly procedure: "recover" | "restore" };
   /** The write window of each node. Default: as in production. */
   readonly windowBytesMax?: number;
   /** Clients and watches use the nodes' API instead of calling their services. */
@@ -211,6 +216,7 @@ export type RunOptions = {
 
 /** The share of runs whose clients, watches and operators use the API. */
 const wireShare = 0.25;
+const quorumLossShare = 0.3;
 
 /** Everything that is drawn from a seed. `tape` is the fault schedule. */
 export type Plan = { readonly options: RunOptions; readonly tape: readonly ScheduleItem[] };
@@ -305,6 +311,14 @@ export function drawBasePlan(seed: number, limits: PlanLimits): Plan {
     wire: limits.serviceOnly !== true && streams.wire.chance(wireShare),
   };
   if (clockRegime === "bounded" && swarm.chance(0.5)) options = { ...options, readLeases: true };
+  const disasters = randomStreams((seed ^ 0x1b87_3593) >>> 0).swarm;
+  if (limits.serviceOnly !== true && disasters.chance(quorumLossShare)) {
+    const atMs = disasters.between(0.2, 1) * limits.durationMs;
+    options = {
+      ...options,
+      quorumLoss: { atMs, procedure: disasters.pick(["recover", "recover", "restore"] as const) },
+    };
+  }
   const bulkWrites = pressure.bulkWrites.map(
     (bulkWrite) => ({ kind: "fault", ...bulkWrite }) as const,
   );

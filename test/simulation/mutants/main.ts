@@ -17,6 +17,7 @@ import { lockMutants } from "./locks.ts";
 import { membershipMutants } from "./membership.ts";
 import { edited, type Mutant } from "./mutant.ts";
 import { raftMutants } from "./raft.ts";
+import { recoveryMutants } from "./recovery.ts";
 import { ScratchCopy } from "./scratch-copy.ts";
 import { catchInSimulator } from "./simulator.ts";
 import { storageMutants } from "./storage.ts";
@@ -34,6 +35,7 @@ const mutants = [
   ...halfBrokenMutants,
   ...membershipMutants,
   ...storageMutants,
+  ...recoveryMutants,
   ...lockMutants,
   ...authorizationMutants,
 ];

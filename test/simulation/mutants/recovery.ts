@@ -1,0 +1,70 @@
+import type { Mutant } from "./mutant.ts";
+
+const stateCheck = "src/service/cluster/state-check.ts";
+const restore = "src/machine/restore.ts";
+
+export const recoveryMutants: readonly Mutant[] = [
+  {
+    name: "comparison-accuses-on-one-report",
+    why: "A healthy replica takes the word of one diverged replica, and stops applying.",
+    edits: [
+      {
+        file: stateCheck,
+        find: "if (!hasQuorum(membership, (voter) => reported.get(voter) === hash)) return;",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "comparison-skips-a-table",
+    why: "A replica with a wrong role is confirmed, and never repaired.",
+    edits: [
+      {
+        file: stateCheck,
+        find: 'table !== "nodes"',
+        replace: 'table !== "nodes" && table !== "roles"',
+      },
+    ],
+  },
+  {
+    name: "repair-never-sent",
+    why: "A diverged replica waits for its snapshot forever.",
+    edits: [
+      { file: stateCheck, find: "this.#replica.sendSnapshot(command.member);", replace: "return;" },
+    ],
+  },
+  {
+    name: "recovery-ignores-log",
+    why: "A recovery loses the writes after the survivor's last checkpoint.",
+    edits: [
+      {
+        file: "src/backup/recover-cluster.ts",
+        find: "applyEntries(tables, [commands.open(entry)])",
+        replace: "entry",
+      },
+    ],
+  },
+  {
+    name: "recovery-keeps-leases",
+    why: "An old holder renews its lease in the new cluster.",
+    edits: [
+      {
+        file: restore,
+        find: 'for (const [key] of rowsOf(tables, "leases"))',
+        replace: "for (const [key] of [])",
+      },
+    ],
+  },
+  {
+    name: "recovery-frees-locks-at-once",
+    why: "A lock is granted while its old holder is still working.",
+    edits: [{ file: restore, find: "yield delayLock(draft, name, lock);", replace: "yield;" }],
+  },
+  {
+    name: "recovery-repeats-tokens",
+    why: "With a wrong clock, the new cluster issues fencing tokens that the lost majority issued.",
+    edits: [
+      { file: "src/backup/catalog.ts", find: "known + revisionMargin", replace: "known + 1" },
+    ],
+  },
+];
