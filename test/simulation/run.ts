@@ -5,6 +5,7 @@
  */
 
 import { at } from "../../src/base/assert.ts";
+import { storeIdOf } from "../../src/bootstrap/formation.ts";
 import { membersOf } from "../../src/raft/members.ts";
 import { stallMsMax } from "../../src/raft/tick.ts";
 import { type CommittedFact, committedWrites, replay } from "./checks/committed-log.ts";
@@ -430,7 +431,7 @@ class Run {
     const { options } = this.#plan;
     const entries = invariants.committedEntries();
     const start = {
-      storeId: cluster?.clusterId ?? "",
+      storeId: storeIdOf(cluster?.clusterId ?? ""),
       instances: cluster?.first ?? {},
       membership,
     };

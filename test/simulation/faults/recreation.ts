@@ -1,3 +1,4 @@
+import { storeIdOf } from "../../../src/bootstrap/formation.ts";
 import { type LeaseId, parseLeaseId } from "../../../src/machine/types.ts";
 import type { Finding } from "../checks/finding.ts";
 import type { NamedRequest } from "../clients/client-port.ts";
@@ -95,7 +96,7 @@ export class Recreation {
   #renew(leaseId: LeaseId): void {
     const { before, again } = this.#world;
     const node = again.streams.checks.integer(0, again.spareFrom - 1);
-    const oldStore = before.cluster?.clusterId ?? "";
+    const oldStore = storeIdOf(before.cluster?.clusterId ?? "");
     again.clients.renewIn(
       oldStore,
       leaseId,

@@ -1,5 +1,6 @@
 import type { CallNode, NodeCall } from "../../../api/ports.ts";
 import type { Established } from "../../../src/bootstrap/establish.ts";
+import { storeIdOf } from "../../../src/bootstrap/formation.ts";
 import type { Membership, NodeId, Role, Term } from "../../../src/raft/types.ts";
 import { type StateWriteLimits, stateWriteLimits } from "../../../src/replica/checkpointer.ts";
 import type { ProtocolError } from "../../../src/replica/driver.ts";
@@ -205,7 +206,7 @@ export function nodeOptions(
         leasePromiseMs,
         earlierPromiseMs,
       },
-      storeId: clusterId,
+      storeId: storeIdOf(clusterId),
       firstInstances: first,
       forwardBytesMax: options.messageBytesMax,
       renewalsPerCommandMax: 100,
