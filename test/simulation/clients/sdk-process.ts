@@ -17,6 +17,7 @@ export class SdkProcess {
   readonly requests = new Set<Exchange>();
   readonly sockets = new Set<SdkSocket>();
   readonly client: KeyholdClient;
+  readonly environment: Environment;
   /** The number of request ids generated. */
   named = 0;
   readonly #network: SdkNetwork;
@@ -38,16 +39,22 @@ export class SdkProcess {
     this.#network = world.network;
     this.#clientTimers = new TimerSet(machine);
     this.#programTimers = new TimerSet(machine);
-    const environment: Environment = {
+    this.environment = {
       clock: this.#clientTimers.clock,
       random: () => world.random.fraction(),
       newRequestId: () => `${world.name}-${++this.named}`,
       // The real process ID would make a run depend on more than its seed.
       owner: () => undefined,
+      // Nor may the host's variables and files reach it.
+      variable: () => undefined,
+      readFile: (path) => {
+        throw new Error(`a simulated machine has no file ${path}`);
+      },
+      warn: () => undefined,
       fetch: (request) => world.network.fetch(this, request),
       openSocket: (options) => new SdkSocket(world.network, this, options).near,
     };
-    this.client = createClient({ endpoints: world.endpoints, environment });
+    this.client = createClient({ endpoints: world.endpoints, environment: this.environment });
   }
 
   get alive(): boolean {

@@ -10,6 +10,8 @@ import {
   toTerm,
 } from "../../../src/raft/types.ts";
 import type { Disk, LogWrite } from "../../../src/replica/ports.ts";
+import { checkTableWrites } from "../../../src/storage/lmdb-tables.ts";
+import { checkLogWrite } from "../../../src/storage/log/segmented-log.ts";
 import { bytesOf } from "../../contracts/memory-storage.ts";
 import { MemoryTables } from "../../contracts/memory-tables.ts";
 import { ImageLog } from "./image-log.ts";
@@ -270,16 +272,19 @@ export class DiskModel implements Disk {
   }
 
   writeLog(write: LogWrite, done: () => void): void {
+    checkLogWrite(write, this.bare);
     this.#begin("log", () => this.#writeLog(write), done, write.entries);
   }
 
   writeTables(writes: readonly TableWrite[], done: () => void): void {
+    checkTableWrites(writes);
     this.#begin("tables", () => this.#writeTables(writes), done);
   }
 
   installSnapshot(batch: InstallBatch, done: () => void): void {
     const image = this.#received;
-    assert(image !== null, "no snapshot was received");
+    assert(image !== null, "no complete snapshot to install");
+    checkLogWrite({ ...batch, compactTo: undefined }, new ImageLog(image.meta));
     assert(this.#inFlight.tables === null, "a snapshot is installed while the tables are written");
     this.#isInstalling = true;
     this.#begin("log", () => this.#install(image, batch), done);
@@ -343,7 +348,7 @@ export class DiskModel implements Disk {
   }
 
   #begin(slot: Slot, execute: () => void, done: () => void, entries: readonly Entry[] = []): void {
-    assert(this.#inFlight[slot] === null, `one write of the ${slot} at a time`);
+    assert(this.#inFlight[slot] === null, `a write of the ${slot} is in flight`);
     assert(
       !this.#isInstalling || slot === "log",
       "the tables are written while a snapshot is installed",

@@ -38,10 +38,9 @@ export class ImageLog implements LogReader {
     readonly to: LogIndex;
     readonly bytesMax: number;
   }): readonly Entry[] {
-    assert(
-      range.from > this.base.lastIncludedIndex && range.to <= this.lastIndex,
-      `entries ${range.from} to ${range.to} are not all held`,
-    );
+    const { lastIncludedIndex } = this.base;
+    assert(range.from > lastIncludedIndex, `entry ${range.from} was cut at ${lastIncludedIndex}`);
+    assert(range.to <= this.lastIndex, `entry ${range.to} beyond last ${this.lastIndex}`);
     const taken: Entry[] = [];
     let bytes = 0;
     for (

@@ -9,6 +9,7 @@ import { ByteBudget } from "../../../src/flow/limits.ts";
 import type { KeyholdService } from "../../../src/service/service.ts";
 import { testLimits } from "../../api/limits.ts";
 import { exchange, resetConnection } from "./memory-exchange.ts";
+import { silentLog } from "./silent-log.ts";
 import { type Backlog, type SimSocket, type SocketOptions, SocketPair } from "./sim-socket.ts";
 
 export type SimApiWorld = {
@@ -54,7 +55,6 @@ const noMetrics: Metrics = {
   observeRequest: nothing,
   render: () => Promise.resolve({ contentType: "text/plain", text: "" }),
 };
-const noLogger = { debug: nothing, info: nothing, warn: nothing, error: nothing };
 
 /** The OpenAPI spec, compiled once for all nodes and runs. */
 let compiled: Contract | undefined;
@@ -74,6 +74,11 @@ export class SimApi {
 
   constructor(world: SimApiWorld) {
     this.#world = world;
+  }
+
+  /** What the API gets in place of `realApiPorts`, and its view of the service. */
+  get standIns(): Pick<SimApiWorld, "ports" | "service"> {
+    return this.#world;
   }
 
   /**
@@ -176,7 +181,7 @@ export class SimApi {
       document,
       contract: compiled,
       metrics: noMetrics,
-      logger: noLogger,
+      logger: silentLog,
       limits: simApiLimits,
       auth: "off",
       etcdFace: true,

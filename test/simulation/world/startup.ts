@@ -10,6 +10,7 @@ import type { ClockModel } from "./clock-model.ts";
 import { DiedAtWrite } from "./data-directory.ts";
 import { messageOf } from "./node-world.ts";
 import type { Scheduler } from "./scheduler.ts";
+import { silentLog } from "./silent-log.ts";
 import type { StatefulSet } from "./stateful-set.ts";
 
 export const clusterName = "simulated";
@@ -79,11 +80,10 @@ export class Startup {
   begin(): void {
     const { scheduler, onEstablished } = this.#world;
     scheduler.touched();
-    const log = { info: () => undefined, warn: () => undefined };
     establish(this.#config(), {
-      log,
+      log: silentLog,
       signal: new AbortController().signal,
-      ports: this.#ports(),
+      ports: this.ports(),
     }).then(
       (established) => this.#finish(() => onEstablished(established)),
       (error: unknown) => this.#finish(() => this.#fail(error)),
@@ -138,11 +138,16 @@ export class Startup {
     };
   }
 
-  #ports(): BootstrapPorts {
+  /** What bootstrap gets in place of `realPorts`. */
+  ports(): BootstrapPorts {
     const { records, instanceId, runId, clock, firstMembers, joins } = this.#world;
     const addresses = new Map([...firstMembers, ...joins].map(({ id, peerUrl }) => [peerUrl, id]));
     return {
       records,
+      // Without a stateful set, there is no name to resolve and nothing to discover.
+      clusterSize: () => firstMembers.length,
+      resolve: (peerUrl) => Promise.resolve(ok([peerUrl])),
+      discover: () => Promise.resolve(err({ kind: "unreachable", detail: "no response" })),
       ...this.#world.discovery?.ports((run) => this.#later(0, run)),
       setAside: () => undefined,
       newInstanceId: () => {
@@ -159,13 +164,17 @@ export class Startup {
             end.removeEventListener("abort", resume);
             resolve();
           };
+          if (end.aborted) return resolve();
           end.addEventListener("abort", resume);
           this.#later(clock.realMs(delayMs), resume);
         }),
       queryPeer: (peerUrl) =>
         new Promise((resolve) => {
           const to = addresses.get(peerUrl);
-          if (to === undefined) throw new Error(`nobody has the address ${peerUrl}`);
+          if (to === undefined)
+            return resolve(
+              err({ kind: "unreachable", detail: `no node has the address ${peerUrl}` }),
+            );
           this.#world.queryIdentity(to, (answer) =>
             this.#later(0, () =>
               resolve(

@@ -1,0 +1,6 @@
+import type { Logger } from "../../../api/ports.ts";
+
+const nothing = (): void => undefined;
+
+/** The logger of bootstrap and of the API. A run's trace says more than their lines would. */
+export const silentLog: Logger = { debug: nothing, info: nothing, warn: nothing, error: nothing };
