@@ -115,6 +115,11 @@ export class LmdbTables implements TableReader {
           inclusiveEnd: true,
         }
       : { start: lowest, ...(below === undefined ? {} : { end: below }) };
+    if (range.isKeysOnly && limit === 1) {
+      const key = this.#firstKey(table, bounds);
+      if (key !== undefined) yield [key, undefined as never];
+      return;
+    }
     let rowsLeft = limit ?? Number.POSITIVE_INFINITY;
     const environment = this.#environment;
     const reading = environment.beginReading();
@@ -139,6 +144,16 @@ export class LmdbTables implements TableReader {
       }
     } finally {
       reading.end();
+    }
+  }
+
+  #firstKey(table: TableName, bounds: RangeOptions): string | undefined {
+    const { tables, pin } = this.#environment;
+    try {
+      const [key] = tables[table].getKeys({ limit: 1, ...bounds, ...pin });
+      return key;
+    } catch (error) {
+      throw this.#failed(error, table, bounds.start ?? "");
     }
   }
 

@@ -21,7 +21,7 @@ import {
   scanSelected,
 } from "../state/keys.ts";
 import type { Horizon, MetaRecord, PointInHistory } from "../state/records.ts";
-import type { TableReader } from "../state/tables.ts";
+import { seekKey, type TableReader } from "../state/tables.ts";
 import { toRevision } from "../types.ts";
 import { changeAt } from "./change-log.ts";
 
@@ -124,12 +124,10 @@ function firstKey(
 ): string | undefined {
   const { tables } = draft;
   draft.work += 1;
-  if (area === undefined) {
-    const [row] = tables.range("config", { from: isPassed ? keyAfter(start) : start, limit: 1 });
-    return row?.[0];
-  }
-  const [row] = tables.range("history", { ...historyFrom(area, start, isPassed), limit: 1 });
-  return row && parseHistoryName(row[0]);
+  if (area === undefined)
+    return seekKey(tables, "config", { from: isPassed ? keyAfter(start) : start });
+  const row = seekKey(tables, "history", historyFrom(area, start, isPassed));
+  return row && parseHistoryName(row);
 }
 
 /**

@@ -11,7 +11,7 @@ import {
   scanSelected,
 } from "../state/keys.ts";
 import { readMeta } from "../state/meta.ts";
-import { compareKeys, type TableReader } from "../state/tables.ts";
+import { compareKeys, seekKey, type TableReader } from "../state/tables.ts";
 import type { ConfigRecord, Revision } from "../types.ts";
 import { discardedUpTo, nearestVersion } from "./history.ts";
 
@@ -106,14 +106,9 @@ function* keysUnder(
   const live = scanSelected(tables, "config", { scopes: [{ prefix }], after });
   // One seek passes all versions of a key.
   const seek = (area: string, passed: string | null): string | undefined => {
-    for (const [row] of tables.range("history", {
-      ...historyFrom(area, passed ?? prefix, passed !== null),
-      limit: 1,
-    })) {
-      const key = parseHistoryName(row);
-      if (key.startsWith(prefix)) return key;
-    }
-    return undefined;
+    const row = seekKey(tables, "history", historyFrom(area, passed ?? prefix, passed !== null));
+    const key = row && parseHistoryName(row);
+    return key?.startsWith(prefix) ? key : undefined;
   };
   try {
     let liveRow = live.next().value;

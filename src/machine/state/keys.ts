@@ -308,6 +308,16 @@ export function keyAfter(key: string): string {
   return `${key}\u0000`;
 }
 
+/** The smallest key above all that start with `prefix`, or undefined if there is none. */
+export function prefixEnd(prefix: string): string | undefined {
+  const characters = [...prefix];
+  while (characters.at(-1) === "\u{10FFFF}") characters.pop();
+  const last = characters.pop()?.codePointAt(0);
+  if (last === undefined) return undefined;
+  // Surrogates are no code points of their own.
+  return characters.join("") + String.fromCodePoint(last === 0xd7ff ? 0xe000 : last + 1);
+}
+
 function parted(row: string): { readonly before: string; readonly after: string } {
   const position = row.indexOf(separator);
   if (position < 0) violated(`key ${JSON.stringify(row)} has no parts`);
@@ -323,11 +333,15 @@ const pageRowsMax = 256;
 /** Config rows hold values of up to 1 MiB, and a page may be read as a whole. */
 const configPageRows = 16;
 
-/** Yields the rows from the key `from` on. The tables must not be written during the scan. */
+/**
+ * Yields the rows from the key `from` on, up to `below` if there is one. The tables must not be
+ * written during the scan.
+ */
 export function* scan<Name extends TableName>(
   tables: TableReader,
   table: Name,
   from: string,
+  below?: string,
 ): Generator<readonly [key: string, record: Tables[Name]], void> {
   let next: string | undefined = from;
   const [least, most] =
@@ -335,7 +349,8 @@ export function* scan<Name extends TableName>(
   for (let limit = least; next !== undefined; limit = Math.min(2 * limit, most)) {
     let count = 0;
     let last: string = next;
-    for (const row of tables.range(table, { from: next, limit })) {
+    const page = below === undefined ? { from: next, limit } : { from: next, below, limit };
+    for (const row of tables.range(table, page)) {
       yield row;
       last = row[0];
       count += 1;
@@ -373,8 +388,5 @@ function* scanPrefix<Name extends TableName>(
   { prefix, after }: { readonly prefix: string; readonly after: string | null },
 ): Generator<readonly [key: string, record: Tables[Name]], void> {
   const from = after === null || compareKeys(after, prefix) < 0 ? prefix : keyAfter(after);
-  for (const row of scan(tables, table, from)) {
-    if (!row[0].startsWith(prefix)) return;
-    yield row;
-  }
+  yield* scan(tables, table, from, prefixEnd(prefix));
 }

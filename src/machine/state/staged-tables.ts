@@ -1,17 +1,21 @@
 /**
  * Lays the writes of applied entries that are not on disk yet over the tables on disk, in two
  * layers: one accumulates, and the other is being written. A read tries the accumulating layer,
- * then the other, then the cache, and then the disk.
+ * then the other, then the cache, and then the disk. A range read skips the gaps that deletions have
+ * left, so its cost does not depend on how many rows were deleted.
  */
 import { assert } from "../../base/assert.ts";
-import { detached } from "../limits.ts";
-import { memoryBytesOf, valueBytesOf } from "../types.ts";
+import { extended } from "../../base/objects.ts";
+import { valueBytesOf } from "../types.ts";
+import { CachedTables } from "./cached-tables.ts";
+import { Gaps } from "./gaps.ts";
 import { OrderedMap } from "./ordered-map.ts";
 import { PastRows, type PastView, viewedNames } from "./past-rows.ts";
 import { RequestIds } from "./request-ids.ts";
 import {
   compareKeys,
   type KeyRange,
+  seekKey,
   type TableName,
   type TableReader,
   type Tables,
@@ -37,9 +41,13 @@ export const pastRowsMaxDefault = 50_000;
  * for the cost of one other row.
  */
 const leaseRowShare = 1 / 4;
-/** Deletions that the first page of staged rows allows for. */
-const stagedSlack = 2;
 type Layer = { readonly [Name in TableName]: OrderedMap<StagedRow<Name>> };
+type Row<Name extends TableName> = readonly [key: string, record: Tables[Name]];
+/** A part of a range between two gaps, and the rows that were staged in it when the read began. */
+type Part<Name extends TableName> = {
+  readonly range: KeyRange;
+  readonly staged: readonly Row<Name>[];
+};
 
 /**
  * Staged writes over a base. The base must change only by what `freeze` returned; `settle` must be
@@ -53,6 +61,7 @@ export class StagedTables implements TableWriter {
   #accumulatedBytes = 0;
   #accumulatedWrites = 0;
   #inFlight: Layer | undefined = undefined;
+  #gaps = this.#noGaps();
   readonly #past: PastRows;
 
   constructor(base: TableReader, { pastRowsMax = pastRowsMaxDefault, hashSeed = 0 } = {}) {
@@ -70,31 +79,17 @@ export class StagedTables implements TableWriter {
     table: Name,
     range: KeyRange,
   ): Iterable<readonly [key: string, record: Tables[Name]]> {
-    const { limit } = range;
-    if (limit === undefined) {
-      const { rows } = this.#stagedRows(table, range);
-      return rows.length === 0
-        ? this.#base.range(table, range)
-        : laidOver(rows, this.#base.range(table, range), range);
+    const parts: Part<Name>[] = [];
+    let rowsLeft = range.limit ?? Number.POSITIVE_INFINITY;
+    for (const part of this.#gaps[table].partsOf(range)) {
+      const staged = this.#stagedRows(table, part, rowsLeft);
+      parts.push({ range: part, staged });
+      rowsLeft -= staged.length;
+      if (rowsLeft <= 0) break;
     }
-    // The head of a long queue is read far more often than all of it, so staged rows are read in
-    // growing pages.
-    for (let pageRows = limit + stagedSlack; ; pageRows *= 4) {
-      const { rows, horizon } = this.#stagedRows(table, { ...range, limit: pageRows });
-      if (rows.length === 0) return this.#base.range(table, range);
-      // Each staged row can hide one row of the base, so this many are enough, and a huge base is
-      // never read to its end.
-      const base = this.#base.range(table, { ...range, limit: limit + rows.length });
-      if (horizon === undefined) return laidOver(rows, base, range);
-      const found = [...laidOver(rows, base, range)];
-      const last = found.at(-1);
-      if (
-        last === undefined
-          ? limit === 0
-          : found.length === limit && !before(horizon, last[0], range)
-      )
-        return found;
-    }
+    return parts.length === 1 && parts[0]?.staged.length === 0
+      ? this.#base.range(table, parts[0].range)
+      : this.#rowsIn(table, parts, range.limit);
   }
 
   /**
@@ -175,7 +170,11 @@ export class StagedTables implements TableWriter {
     const layer = this.#inFlight;
     assert(layer !== undefined, "settled without a layer in flight");
     this.#inFlight = undefined;
-    for (const table of tableNames) this.#base.written(table, layer[table].values());
+    for (const table of tableNames) {
+      this.#base.written(table, layer[table].values());
+      const staged = this.#accumulating[table];
+      this.#gaps[table].keepOnly((gap) => staged.range(extended(gap, { limit: 1 })).length > 0);
+    }
   }
 
   /**
@@ -184,9 +183,16 @@ export class StagedTables implements TableWriter {
   reset(): void {
     this.#beginLayer();
     this.#inFlight = undefined;
+    this.#gaps = this.#noGaps();
     this.#base.forget();
     this.#past.reset();
     this.requestIds.forget();
+  }
+
+  #noGaps(): Readonly<Record<TableName, Gaps>> {
+    const gapsOf = (table: TableName) => new Gaps((from) => seekKey(this, table, { from }));
+    const entries = tableNames.map((table) => [table, gapsOf(table)]);
+    return Object.fromEntries(entries) as Record<TableName, Gaps>;
   }
 
   #beginLayer(): void {
@@ -216,70 +222,71 @@ export class StagedTables implements TableWriter {
       // What lies below has not changed since the first write of the key to this layer.
       rows.set(key, before.isNew === row.isNew ? row : { key, record, isNew: before.isNew });
     }
+    if (record === undefined) {
+      const hidesRow = before?.isNew !== true || this.#inFlight?.[table].get(key) !== undefined;
+      this.#gaps[table].deleted(key, { hidesRow });
+    } else if (before?.record === undefined) this.#gaps[table].inserted(key);
   }
 
-  /**
-   * The staged rows of a range in its direction, deletions among them, both layers merged; its
-   * limit holds for each layer. Beyond `horizon` a layer may have more.
-   */
+  /** The first staged rows of a range that has no gap, in its direction, both layers merged. */
   #stagedRows<Name extends TableName>(
     table: Name,
-    range: KeyRange,
-  ): { readonly rows: readonly StagedRow<Name>[]; readonly horizon: string | undefined } {
+    part: KeyRange,
+    limit: number,
+  ): readonly Row<Name>[] {
+    const range = extended(part, { limit });
     const upper = rowsOf(this.#accumulating[table], range);
     const lower = rowsOf(this.#inFlight?.[table], range);
-    const ends = [upper, lower].flatMap((rows) =>
-      rows.length === range.limit ? (rows.at(-1)?.key ?? []) : [],
-    );
-    const [horizon] = ends.sort((a, b) => (before(a, b, range) ? -1 : 1));
-    if (lower.length === 0) return { rows: upper, horizon };
-    if (upper.length === 0) return { rows: lower, horizon };
-    const rows: StagedRow<Name>[] = [];
-    let i = 0;
-    for (const row of upper) {
-      let next = lower[i];
-      for (; next !== undefined && before(next.key, row.key, range); next = lower[++i])
-        rows.push(next);
-      if (next !== undefined && next.key === row.key) i++;
-      rows.push(row);
+    // Outside the gaps, a deletion in the lower layer always has a row of the upper one over it.
+    return (lower.length === 0 ? upper : [...laidOver(upper, lower, range)]) as Row<Name>[];
+  }
+
+  /** Reads the base only as far as the caller iterates. */
+  *#rowsIn<Name extends TableName>(
+    table: Name,
+    parts: readonly Part<Name>[],
+    rowsMax = Number.POSITIVE_INFINITY,
+  ): Iterable<Row<Name>> {
+    let limit = rowsMax;
+    for (const part of parts) {
+      if (limit === 0) return;
+      const range =
+        limit === Number.POSITIVE_INFINITY ? part.range : extended(part.range, { limit });
+      for (const row of laidOver(part.staged, this.#base.range(table, range), range)) {
+        yield row;
+        limit -= 1;
+      }
     }
-    rows.push(...lower.slice(i));
-    return { rows, horizon };
   }
 }
 
-function rowsOf<Row>(layer: OrderedMap<Row> | undefined, range: KeyRange): readonly Row[] {
-  return layer === undefined || layer.size === 0 ? [] : layer.range(range).map(([, row]) => row);
-}
-
-/** Merges staged rows with those of the base; at one key the staged row counts. */
-function* laidOver<Name extends TableName>(
-  staged: readonly StagedRow<Name>[],
-  base: Iterable<readonly [key: string, record: Tables[Name]]>,
+function rowsOf<Name extends TableName>(
+  layer: OrderedMap<StagedRow<Name>> | undefined,
   range: KeyRange,
-): Iterable<readonly [key: string, record: Tables[Name]]> {
-  const limit = range.limit ?? Number.POSITIVE_INFINITY;
-  let count = 0;
-  if (limit === 0) return;
+): readonly (readonly [key: string, record: Tables[Name] | undefined])[] {
+  if (layer === undefined || layer.size === 0) return [];
+  return layer.range(range).map(([key, { record }]) => [key, record]);
+}
+
+/** Merges two sorted series of rows, up to the limit of the range. At one key the upper row counts. */
+function* laidOver<Entry extends readonly [key: string, record: unknown]>(
+  upper: readonly Entry[],
+  lower: Iterable<Entry>,
+  range: KeyRange,
+): Iterable<Entry> {
+  let rowsLeft = range.limit ?? Number.POSITIVE_INFINITY;
   let i = 0;
-  for (const baseRow of base) {
-    let row = staged[i];
-    for (; row !== undefined && before(row.key, baseRow[0], range); row = staged[++i]) {
-      if (row.record === undefined) continue;
-      yield [row.key, row.record];
-      if (++count === limit) return;
+  for (const below of lower) {
+    let row = upper[i];
+    for (; row !== undefined && before(row[0], below[0], range); row = upper[++i]) {
+      yield row;
+      if (--rowsLeft === 0) return;
     }
-    // The staged row of the same key is yielded, or says deleted, at the next step.
-    if (row !== undefined && row.key === baseRow[0]) continue;
-    yield baseRow;
-    if (++count === limit) return;
+    if (row?.[0] === below[0]) i += 1;
+    yield row?.[0] === below[0] ? row : below;
+    if (--rowsLeft === 0) return;
   }
-  for (; i < staged.length; i++) {
-    const row = staged[i];
-    if (row?.record === undefined) continue;
-    yield [row.key, row.record];
-    if (++count === limit) return;
-  }
+  yield* upper.slice(i, i + rowsLeft);
 }
 
 /** Whether key `a` comes before key `b` in the direction of the range. */
@@ -290,117 +297,4 @@ function before(a: string, b: string, range: KeyRange): boolean {
 
 function emptyLayer(): Layer {
   return Object.fromEntries(tableNames.map((table) => [table, new OrderedMap()])) as Layer;
-}
-
-// Caches decoded records of the tables on disk. Apply reads the current record of nearly every key
-// that it writes, clients read what was written last, and an idle node reads its counters and
-// members in each tick. The cache is limited by size, in two generations.
-
-/** The approximate bytes of records in each of the two generations. */
-const generationBytesMax = 16 * 1024 * 1024;
-/**
- * What a record takes beside its key, its value and its comment; and so does each holder of a lock.
- */
-const recordBytes = 256;
-
-/** Tables whose rows are read again by their key. */
-const keptNames = [
-  "meta",
-  "config",
-  "versions",
-  "summary",
-  "leases",
-  "locks",
-  "members",
-  "nodes",
-  "roles",
-  "principals",
-  "tokens",
-] as const satisfies readonly TableName[];
-type KeptName = (typeof keptNames)[number];
-
-/** `null` says that there is no such row. */
-type Generation = { readonly [Name in KeptName]: Map<string, Tables[Name] | null> };
-
-/** A caching reader. Every change of `base` must be reported to `written`. */
-class CachedTables implements TableReader {
-  readonly #base: TableReader;
-  #young = emptyGeneration();
-  #youngBytes = 0;
-  #old = emptyGeneration();
-
-  constructor(base: TableReader) {
-    this.#base = base;
-  }
-
-  get<Name extends TableName>(table: Name, key: string): Tables[Name] | undefined {
-    if (!isKept(table)) return this.#base.get(table, key);
-    const young = this.#young[table].get(key);
-    if (young !== undefined) return asRead<Name>(young);
-    const old = this.#old[table].get(key);
-    const record = old === undefined ? (this.#base.get(table, key) ?? null) : old;
-    this.#keep(table, detached(key), record);
-    return asRead<Name>(record);
-  }
-
-  range<Name extends TableName>(
-    table: Name,
-    range: KeyRange,
-  ): Iterable<readonly [key: string, record: Tables[Name]]> {
-    return this.#base.range(table, range);
-  }
-
-  /** Reports rows that are now on disk. An undefined `record` is a deletion. */
-  written(
-    table: TableName,
-    rows: Iterable<{ readonly key: string; readonly record: unknown }>,
-  ): void {
-    // Few chunks are ever read, and they would displace the current keys.
-    if (table === "versions")
-      for (const { key } of rows)
-        for (const { versions } of [this.#young, this.#old]) versions.delete(key);
-    else if (isKept(table))
-      for (const { key, record } of rows) this.#keep(table, key, (record ?? null) as Kept);
-  }
-
-  /** Call it when another state has replaced the current one. */
-  forget(): void {
-    this.#young = emptyGeneration();
-    this.#youngBytes = 0;
-    this.#old = emptyGeneration();
-  }
-
-  #keep(table: KeptName, key: string, record: Kept): void {
-    if (this.#youngBytes >= generationBytesMax) {
-      this.#old = this.#young;
-      this.#young = emptyGeneration();
-      this.#youngBytes = 0;
-    }
-    const rows = this.#young[table] as Map<string, Kept>;
-    const before = rows.get(key);
-    rows.set(key, record);
-    this.#youngBytes += bytesOf(record) + (before === undefined ? key.length : -bytesOf(before));
-  }
-}
-
-function bytesOf(record: Kept): number {
-  if (record === null) return recordBytes;
-  if (record instanceof Uint8Array) return recordBytes + record.length;
-  if ("value" in record) return recordBytes + memoryBytesOf(record);
-  return "holders" in record ? recordBytes * (1 + record.holders.length) : recordBytes;
-}
-
-type Kept = Tables[KeptName] | null;
-
-function isKept(table: TableName): table is KeptName {
-  return (keptNames as readonly TableName[]).includes(table);
-}
-
-/** A record that was kept under the name of its table. */
-function asRead<Name extends TableName>(record: Kept): Tables[Name] | undefined {
-  return (record ?? undefined) as Tables[Name] | undefined;
-}
-
-function emptyGeneration(): Generation {
-  return Object.fromEntries(keptNames.map((table) => [table, new Map()])) as Generation;
 }

@@ -4,6 +4,7 @@
  * LMDB, and the tests in memory.
  */
 
+import { extended } from "../../base/objects.ts";
 import type { Chunk } from "../../codec/packing.ts";
 import type { Membership } from "../../raft/types.ts";
 import type { AuditRecord } from "../audit.ts";
@@ -98,6 +99,8 @@ export type KeyRange = {
   readonly reverse?: boolean;
   /** How many rows at most; default all. */
   readonly limit?: number;
+  /** The reader may leave the records out. Only `seekKey` sets it. */
+  readonly isKeysOnly?: true;
 };
 
 /** A consistent state. A returned record must not be changed. */
@@ -111,6 +114,16 @@ export interface TableReader {
     table: Name,
     range: KeyRange,
   ): Iterable<readonly [key: string, record: Tables[Name]]>;
+}
+
+/** The first key of a range. It does not read the record, which may hold a large value. */
+export function seekKey(
+  tables: TableReader,
+  table: TableName,
+  range: KeyRange,
+): string | undefined {
+  const [row] = tables.range(table, extended(range, { limit: 1, isKeysOnly: true }));
+  return row?.[0];
 }
 
 /** One write; `record` undefined deletes. */
@@ -207,7 +220,7 @@ export class ReadMeter implements TableReader {
   ): Iterable<readonly [key: string, record: Tables[Name]]> {
     this.rows += 1;
     for (const row of this.#tables.range(table, range)) {
-      this.#count(row[0], row[1]);
+      this.#count(row[0], range.isKeysOnly ? undefined : row[1]);
       yield row;
     }
   }

@@ -1,0 +1,115 @@
+// Caches decoded records of the tables on disk. Apply reads the current record of nearly every key
+// that it writes, clients read what was written last, and an idle node reads its counters and
+// members in each tick. The cache is limited by size, in two generations.
+import { detached } from "../limits.ts";
+import { memoryBytesOf } from "../types.ts";
+import type { KeyRange, TableName, TableReader, Tables } from "./tables.ts";
+
+/** The approximate bytes of records in each of the two generations. */
+const generationBytesMax = 16 * 1024 * 1024;
+/**
+ * What a record takes beside its key, its value and its comment; and so does each holder of a lock.
+ */
+const recordBytes = 256;
+
+/** Tables whose rows are read again by their key. */
+const keptNames = [
+  "meta",
+  "config",
+  "versions",
+  "summary",
+  "leases",
+  "locks",
+  "members",
+  "nodes",
+  "roles",
+  "principals",
+  "tokens",
+] as const satisfies readonly TableName[];
+type KeptName = (typeof keptNames)[number];
+
+/** `null` says that there is no such row. */
+type Generation = { readonly [Name in KeptName]: Map<string, Tables[Name] | null> };
+
+/** A caching reader. Every change of `base` must be reported to `written`. */
+export class CachedTables implements TableReader {
+  readonly #base: TableReader;
+  #young = emptyGeneration();
+  #youngBytes = 0;
+  #old = emptyGeneration();
+
+  constructor(base: TableReader) {
+    this.#base = base;
+  }
+
+  get<Name extends TableName>(table: Name, key: string): Tables[Name] | undefined {
+    if (!isKept(table)) return this.#base.get(table, key);
+    const young = this.#young[table].get(key);
+    if (young !== undefined) return asRead<Name>(young);
+    const old = this.#old[table].get(key);
+    const record = old === undefined ? (this.#base.get(table, key) ?? null) : old;
+    this.#keep(table, detached(key), record);
+    return asRead<Name>(record);
+  }
+
+  range<Name extends TableName>(
+    table: Name,
+    range: KeyRange,
+  ): Iterable<readonly [key: string, record: Tables[Name]]> {
+    return this.#base.range(table, range);
+  }
+
+  /** Reports rows that are now on disk. An undefined `record` is a deletion. */
+  written(
+    table: TableName,
+    rows: Iterable<{ readonly key: string; readonly record: unknown }>,
+  ): void {
+    // Few chunks are ever read, and they would displace the current keys.
+    if (table === "versions")
+      for (const { key } of rows)
+        for (const { versions } of [this.#young, this.#old]) versions.delete(key);
+    else if (isKept(table))
+      for (const { key, record } of rows) this.#keep(table, key, (record ?? null) as Kept);
+  }
+
+  /** Call it when another state has replaced the current one. */
+  forget(): void {
+    this.#young = emptyGeneration();
+    this.#youngBytes = 0;
+    this.#old = emptyGeneration();
+  }
+
+  #keep(table: KeptName, key: string, record: Kept): void {
+    if (this.#youngBytes >= generationBytesMax) {
+      this.#old = this.#young;
+      this.#young = emptyGeneration();
+      this.#youngBytes = 0;
+    }
+    const rows = this.#young[table] as Map<string, Kept>;
+    const before = rows.get(key);
+    rows.set(key, record);
+    this.#youngBytes += bytesOf(record) + (before === undefined ? key.length : -bytesOf(before));
+  }
+}
+
+function bytesOf(record: Kept): number {
+  if (record === null) return recordBytes;
+  if (record instanceof Uint8Array) return recordBytes + record.length;
+  if ("value" in record) return recordBytes + memoryBytesOf(record);
+  return "holders" in record ? recordBytes * (1 + record.holders.length) : recordBytes;
+}
+
+type Kept = Tables[KeptName] | null;
+
+function isKept(table: TableName): table is KeptName {
+  return (keptNames as readonly TableName[]).includes(table);
+}
+
+/** A record that was kept under the name of its table. */
+function asRead<Name extends TableName>(record: Kept): Tables[Name] | undefined {
+  return (record ?? undefined) as Tables[Name] | undefined;
+}
+
+function emptyGeneration(): Generation {
+  return Object.fromEntries(keptNames.map((table) => [table, new Map()])) as Generation;
+}

@@ -1,0 +1,100 @@
+/**
+ * The key ranges of one table that deletions have emptied since the last checkpoint. Their rows are
+ * still on disk, and without these ranges every seek would read them again: dropping n rows from the
+ * head of a table would read n² rows.
+ *
+ * Two invariants bound the cost of a read:
+ *
+ * - Every deleted row lies in a gap, so each row that a read finds outside them is one to return.
+ * - Every gap ends at an existing row or at the end of the table, so a read of n rows meets at most
+ *   n + 1 gaps. Keeping that true costs a deletion one or two seeks.
+ */
+import { extended } from "../../base/objects.ts";
+import { keyAfter } from "./keys.ts";
+import { OrderedMap } from "./ordered-map.ts";
+import { compareKeys, type KeyRange } from "./tables.ts";
+
+/** A range without rows. Without `below`, it reaches the end of the table. */
+type Gap = { readonly from: string; readonly below?: string };
+
+export class Gaps {
+  /** By their first key. They do not overlap. */
+  readonly #gaps = new OrderedMap<Gap>();
+  readonly #seek: (from: string) => string | undefined;
+
+  /** `seek` returns the first existing key at or after `from`. It may call `partsOf`. */
+  constructor(seek: (from: string) => string | undefined) {
+    this.#seek = seek;
+  }
+
+  /** Call it when a row has been deleted. `hidesRow` is false if it never reached a checkpoint. */
+  deleted(key: string, { hidesRow }: { readonly hidesRow: boolean }): void {
+    const before = this.#lastBelow(keyAfter(key));
+    if (before !== undefined && endsAfter(before, key)) return;
+    const from = before?.below === key ? before.from : hidesRow ? key : undefined;
+    if (from === undefined) return;
+
+    const after = this.#gaps.get(keyAfter(key)) ?? this.#gapUpToNextRow(key);
+    this.#gaps.delete(after.from);
+    this.#gaps.set(from, gapOf(from, after.below));
+  }
+
+  /** Call it when a key that may have had no row has been written. */
+  inserted(key: string): void {
+    if (this.#gaps.size === 0) return;
+    const next = keyAfter(key);
+    const gap = this.#lastBelow(next);
+    if (gap === undefined || !endsAfter(gap, key)) return;
+
+    if (gap.from === key) this.#gaps.delete(key);
+    else this.#gaps.set(gap.from, gapOf(gap.from, key));
+    if (gap.below !== next) this.#gaps.set(next, gapOf(next, gap.below));
+  }
+
+  /** Forgets the other gaps. Call it when the deletions in those are on disk. */
+  keepOnly(isNeeded: (gap: KeyRange) => boolean): void {
+    for (const gap of [...this.#gaps.values()]) if (!isNeeded(gap)) this.#gaps.delete(gap.from);
+  }
+
+  /** The parts of a range between its gaps, in its direction. There are enough for its limit. */
+  partsOf(range: KeyRange): readonly KeyRange[] {
+    if (this.#gaps.size === 0) return [range];
+    const { from = "", below, limit = Number.POSITIVE_INFINITY, reverse = false } = range;
+    const gaps = this.#gaps.range(extended(range, { limit: limit + 1 })).map(([, gap]) => gap);
+    if (reverse) gaps.reverse();
+    const isCutShort = gaps.length > limit;
+    const first = isCutShort && reverse ? gaps.shift() : this.#lastBelow(from);
+    const end = isCutShort && !reverse ? gaps.pop()?.from : below;
+
+    const parts: KeyRange[] = [];
+    let start = first !== undefined && endsAfter(first, from) ? first.below : from;
+    for (const gap of gaps) {
+      if (start !== undefined && compareKeys(start, gap.from) < 0)
+        parts.push(extended(range, gapOf(start, gap.from)));
+      start = gap.below;
+    }
+    if (start !== undefined && (end === undefined || compareKeys(start, end) < 0))
+      parts.push(extended(range, gapOf(start, end)));
+    return reverse ? parts.reverse() : parts;
+  }
+
+  /** The gap between `key` and the next row. One that is already known there begins later. */
+  #gapUpToNextRow(key: string): Gap {
+    const rest = gapOf(keyAfter(key), this.#seek(keyAfter(key)));
+    const [known] = this.#gaps.range(extended(rest, { limit: 1 }));
+    return known?.[1] ?? rest;
+  }
+
+  #lastBelow(below: string): Gap | undefined {
+    if (this.#gaps.size === 0) return undefined;
+    return this.#gaps.range({ below, reverse: true, limit: 1 })[0]?.[1];
+  }
+}
+
+function gapOf(from: string, below: string | undefined): Gap {
+  return below === undefined ? { from } : { from, below };
+}
+
+function endsAfter({ below }: Gap, key: string): boolean {
+  return below === undefined || compareKeys(below, key) > 0;
+}
