@@ -6,8 +6,8 @@
  */
 import type { CommandError } from "./command.ts";
 import { dropOldest, historyReserveBytes } from "./config/compaction.ts";
-import { compactedPerRejectionMax, quotaBytesDefault } from "./limits.ts";
-import type { Draft } from "./state/draft.ts";
+import { compactedPerRejectionMax, quotaBytesDefault, rejectionWorkMax } from "./limits.ts";
+import { compactionWorkEnd, type Draft } from "./state/draft.ts";
 import type { TableReader } from "./state/tables.ts";
 
 /**
@@ -20,9 +20,12 @@ export function checkQuota(draft: Draft, bytes: number): CommandError | undefine
 
   const reserveBytes = historyReserveBytes(meta);
   const chargedBytes = () => meta.usedBytes - Math.min(meta.pastBytes, reserveBytes);
+  const workEnd = compactionWorkEnd(draft, rejectionWorkMax);
   for (let steps = 0; chargedBytes() + bytes > meta.quotaBytes; ) {
     const mayDrop =
-      steps < compactedPerRejectionMax && (reserveBytes === 0 || meta.pastBytes > reserveBytes);
+      steps < compactedPerRejectionMax &&
+      draft.work < workEnd &&
+      (reserveBytes === 0 || meta.pastBytes > reserveBytes);
     const dropped = mayDrop ? dropOldest(draft) : undefined;
     if (dropped === undefined)
       return { kind: "quotaExceeded", used: chargedBytes(), limit: meta.quotaBytes };

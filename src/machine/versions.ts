@@ -9,7 +9,7 @@
  * The newest cluster version that this release can apply. A new command or rule of apply requires
  * an unreleased version.
  */
-export const clusterVersionSupported = 7;
+export const clusterVersionSupported = 8;
 
 /**
  * Commands may carry their caller. A rule that only affects principals therefore needs no version
@@ -66,3 +66,6 @@ export const reviewSinceVersion = 7;
 export const signOnSinceVersion = 7;
 /** Past versions can be purged, a compaction is audited, and a range can be deleted in parts. */
 export const purgeSinceVersion = 7;
+
+/** Compaction stops at a limit on its work, which counts every row, seek and value. */
+export const compactionWorkSinceVersion = 8;

@@ -110,11 +110,14 @@ test("a range delete passes a full quota", () => {
 });
 
 test.each([
-  { compacted: 1, keptVersionsMax: 20 },
-  { compacted: 8, keptVersionsMax: 0 },
+  { compacted: 1, keptVersionsMax: 20, clusterVersion: 8 },
+  { compacted: 1, keptVersionsMax: 0, clusterVersion: 8 },
+  { compacted: 8, keptVersionsMax: 0, clusterVersion: 7 },
 ])(
-  "one entry compacts $compacted of the largest range deletes if a policy keeps $keptVersionsMax versions",
+  "at cluster version $clusterVersion, one entry compacts $compacted of the largest range deletes if a policy keeps $keptVersionsMax versions",
   (row) => {
+    const { clusterVersion } = row;
+    machine.tables.put("meta", "state", { ...readMeta(machine.tables), clusterVersion });
     machine.do(make.put("_policies/", JSON.stringify({ keptVersionsMax: row.keptVersionsMax })));
     const prefixes = Array.from({ length: 10 }, (_, i) => `${i}/`);
     for (const prefix of prefixes) fill(prefix, 1_000);

@@ -10,6 +10,7 @@ import { type Chunk, ChunkReader } from "../../codec/packing.ts";
 import {
   compactedBytesPerEntryMax,
   compactedPerEntryMax,
+  compactionWorkMax,
   copiedPerEntryMax,
   historyBytesMax,
   historyReserveShare,
@@ -19,7 +20,13 @@ import {
   revisionsPinnedMax,
   transactionWritesMax,
 } from "../limits.ts";
-import { type Draft, hasLongHistory, type MetaDraft } from "../state/draft.ts";
+import {
+  compactionWorkEnd,
+  countCompactionWork,
+  type Draft,
+  hasLongHistory,
+  type MetaDraft,
+} from "../state/draft.ts";
 import { changesKey, historyKey, versionsKey } from "../state/keys.ts";
 import type { ChangeRecord, MetaRecord } from "../state/records.ts";
 import { rowBytes } from "../state/usage.ts";
@@ -57,7 +64,9 @@ export function compact(draft: Draft): void {
   }
   const done = { rows: 0, bytes: 0, copies: 0 };
   const wasRequested = isBelowRequest(draft.meta);
+  const workEnd = compactionWorkEnd(draft, compactionWorkMax);
   while (
+    draft.work < workEnd &&
     done.rows < compactedPerEntryMax &&
     done.bytes < compactedBytesPerEntryMax &&
     done.copies < copiedPerEntryMax
@@ -229,6 +238,7 @@ function dropRows(
     }
     if (record !== undefined && keepVersion(draft, { key, record, endRevision })) copied += 1;
     tables.replace("history", row, { record: undefined, growth: -bytes });
+    countCompactionWork(draft, 1);
   }
   return copied;
 }
@@ -266,8 +276,10 @@ function cleanNextChunk(draft: Draft): Dropped | undefined {
   const cleaned = { bytes: 0, steps: 1 };
   let freed = 0;
   let rest: Chunk | undefined = chunk;
+  const workEnd = compactionWorkEnd(draft, compactionWorkMax);
   for (const reader = new ChunkReader(chunk); reader.next(); rest = reader.rest()) {
     const endRevision = toRevision(reader.integer());
+    if (draft.work >= workEnd && endRevision !== meta.cleanedRevision) break;
     meta.cleanedRevision = toRevision(Math.min(endRevision, compactRevision));
     if (endRevision > compactRevision) break;
     freed += reader.integer();

@@ -10,6 +10,7 @@
 import { withOwnBytes } from "../../codec/layouts.ts";
 import {
   compactedPerEntryMax,
+  compactionWorkMax,
   deletedKeptMs,
   keptScannedBytesMin,
   reviewedTogether,
@@ -17,7 +18,13 @@ import {
   versionsKeptDefault,
 } from "../limits.ts";
 import { keepsVersion, retentionPolicyOf } from "../policies.ts";
-import { type Draft, hasLongHistory, valueBytesPerRow } from "../state/draft.ts";
+import {
+  compactionWorkEnd,
+  countCompactionWork,
+  type Draft,
+  hasLongHistory,
+  valueBytesPerRow,
+} from "../state/draft.ts";
 import {
   deletionKey,
   historyFrom,
@@ -32,7 +39,7 @@ import {
 import type { HistoryRecord } from "../state/records.ts";
 import { compareKeys, type KeyRange } from "../state/tables.ts";
 import { rowBytes } from "../state/usage.ts";
-import { type Revision, valueBytesOf } from "../types.ts";
+import { type ConfigRecord, type Revision, valueBytesOf } from "../types.ts";
 import { firstRowAfter } from "./history.ts";
 import { advanceHorizon, advanceWideHorizon } from "./horizons.ts";
 import { countShares, largestFolder, nextToEvict } from "./shares.ts";
@@ -140,14 +147,23 @@ function countOlder(draft: Draft, row: string, record: HistoryRecord): void {
 }
 
 /** False while a key has had so few versions that the default keeps them all. */
-function mayDisplace({ tables, meta }: Draft, { key, record }: Ended): boolean {
-  const current = tables.get("config", key);
+function mayDisplace(draft: Draft, { key, record }: Ended): boolean {
+  if (record.ending !== undefined && record.ending.reason !== "leased") return true;
+  const { meta } = draft;
+  const current = currentOf(draft, key);
   if (
     current?.createRevision !== record.createRevision ||
     retentionPolicyOf(meta.policies, key) !== undefined
   )
     return true;
   return current.version > versionsKeptDefault;
+}
+
+/** The key's current version, whose value may be far larger than the version that is compacted. */
+function currentOf(draft: Draft, key: string): ConfigRecord | undefined {
+  const current = draft.tables.get("config", key);
+  countCompactionWork(draft, current === undefined ? 0 : valueBytesOf(current) / valueBytesPerRow);
+  return current;
 }
 
 function isKept(
@@ -162,10 +178,10 @@ function isKept(
   // Clients request a compaction to erase values, so only a policy overrides it.
   if (endRevision <= (meta.compactTo ?? 0)) return false;
   // If the key has left its lease since, this version tells a rollback not to delete the key.
-  const isOffLease = () => hasPrefixHistory(draft) && tables.get("config", key)?.leaseId === null;
+  const isOffLease = () => hasPrefixHistory(draft) && currentOf(draft, key)?.leaseId === null;
   if (record.leaseId !== null && !isOffLease()) return false;
   if (record.ending !== undefined && ageMs <= deletedKeptMs) return true;
-  const current = tables.get("config", key);
+  const current = currentOf(draft, key);
   if (current?.createRevision === record.createRevision)
     return current.version - record.version <= versionsKeptDefault;
   // The older versions of a deleted key stay for as long as its last one.
@@ -240,7 +256,12 @@ export function reviewKept(
 
 function review(draft: Draft, left: { rows: number; bytes: number }): void {
   const { tables, meta } = draft;
+  const workEnd = compactionWorkEnd(draft, compactionWorkMax);
   while (left.rows > 0 && left.bytes > 0 && meta.kept) {
+    if (draft.work >= workEnd) {
+      meta.reviewsDue = left.rows;
+      return;
+    }
     const start = meta.kept;
     let place = start;
     const range = {

@@ -9,7 +9,7 @@ import {
   separateShareOfParent,
   shareDepthMax,
 } from "../limits.ts";
-import type { Draft } from "../state/draft.ts";
+import { countCompactionWork, type Draft, valueBytesPerRow } from "../state/draft.ts";
 import {
   historyFrom,
   keptArea,
@@ -20,6 +20,7 @@ import {
 } from "../state/keys.ts";
 import type { HistoryRecord, ShareRecord } from "../state/records.ts";
 import type { TableReader } from "../state/tables.ts";
+import { valueBytesOf } from "../types.ts";
 
 /** Adds `growth` bytes to each folder of `key`. */
 export function countShares({ tables }: Draft, key: string, growth: number): void {
@@ -93,6 +94,7 @@ export function nextToEvict(
   const oldestFrom = (key: string, isPassed: boolean) => {
     draft.work += 1;
     const [row] = tables.range("history", { ...historyFrom(keptArea, key, isPassed), limit: 1 });
+    if (row !== undefined) countCompactionWork(draft, valueBytesOf(row[1]) / valueBytesPerRow);
     return row;
   };
   let { deletionsFrom = "", evictedKey = null } = share;
@@ -103,6 +105,7 @@ export function nextToEvict(
     if (found !== undefined) break;
     for (const [row] of tables.range("deletions", { from: deletionsFrom, limit })) {
       const key = parseDeletionName(row);
+      countCompactionWork(draft, 1 / 4);
       if (isOwn(key)) found = oldestFrom(key, false);
       if (found !== undefined) break;
       deletionsFrom = keyAfter(row);

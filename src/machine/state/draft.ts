@@ -12,7 +12,7 @@ import type { Change, ChangeBatch, Expiry } from "../change.ts";
 import type { Command } from "../command.ts";
 import { changeReviewBytesMax, numbersPerRow } from "../limits.ts";
 import { type ConfigRecord, type Review, type Revision, toRevision } from "../types.ts";
-import { longHistorySinceVersion } from "../versions.ts";
+import { compactionWorkSinceVersion, longHistorySinceVersion } from "../versions.ts";
 import { changesKey } from "./keys.ts";
 import { readMeta } from "./meta.ts";
 import type { ChangeRecord, MetaRecord, StoredChange, Superseded } from "./records.ts";
@@ -74,6 +74,18 @@ export function newDraft(tables: TableWriter): Draft {
 /** Whether versions are packed into chunks, and every key keeps its last ones. */
 export function hasLongHistory({ meta }: Draft): boolean {
   return meta.clusterVersion >= longHistorySinceVersion;
+}
+
+/** Counts work of compaction that cluster versions without a limit on it left uncounted. */
+export function countCompactionWork(draft: Draft, work: number): void {
+  if (draft.meta.clusterVersion >= compactionWorkSinceVersion) draft.work += work;
+}
+
+/** The value of `draft.work` at which a compaction that may do `workMax` from now on stops. */
+export function compactionWorkEnd({ meta, work }: Draft, workMax: number): number {
+  return meta.clusterVersion >= compactionWorkSinceVersion
+    ? work + workMax
+    : Number.POSITIVE_INFINITY;
 }
 
 /** Opens a transaction at the next revision. One at a time. */
