@@ -150,7 +150,7 @@ class Run {
       scheduler.after(item.atMs, () => {
         if (item.kind === "fault") this.#cluster.inflict(item.fault);
         else if (item.kind === "sdk") this.#sdk?.act(item.act);
-        else this.#clients[item.client]?.operate(item.salt);
+        else this.#clients[item.client]?.operate(item.salt, item.scenario);
       });
     }
     try {

@@ -1,4 +1,6 @@
 import { expect, test } from "vitest";
+import { kindsByTag } from "../../src/machine/commands/table.ts";
+import { missedGoals } from "./checks/coverage.ts";
 import { findingText } from "./checks/finding.ts";
 import { runWithWorkers } from "./workers.ts";
 
@@ -19,5 +21,7 @@ test("30 simulator seeds have no findings, and four of them replay identically",
       `make simulate SEED=${seed} VIRTUAL_SECONDS=10: ${findings.map(findingText).join(" | ")}`,
   );
   expect(failures).toEqual([]);
+  const commands = kindsByTag.map((kind) => `command.${kind}`);
+  expect(missedGoals(totals.counts, commands), "commands that never succeeded").toEqual([]);
   expect([totals.seeds, totals.playedTwice]).toEqual([30, 4]);
 });

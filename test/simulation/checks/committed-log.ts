@@ -7,7 +7,7 @@ import { at } from "../../../src/base/assert.ts";
 import { decodeCommands } from "../../../src/codec/command-codec.ts";
 import { applyEntries } from "../../../src/machine/apply.ts";
 import type { Change } from "../../../src/machine/change.ts";
-import type { Command, Outcome } from "../../../src/machine/command.ts";
+import type { BodyOf, Command, Outcome } from "../../../src/machine/command.ts";
 import { metaKey } from "../../../src/machine/state/keys.ts";
 import { readMeta, writeInitialState } from "../../../src/machine/state/meta.ts";
 import { RequestIds } from "../../../src/machine/state/request-ids.ts";
@@ -25,6 +25,7 @@ import { type Entry, type Membership, toLogIndex } from "../../../src/raft/types
 import { MemoryTables } from "../../contracts/memory-tables.ts";
 import type { CommittedWrite } from "../clients/history.ts";
 import { hashValue, StateHash } from "../world/state-hash.ts";
+import { BulkChangeAudit } from "./bulk-change-checks.ts";
 import type { Finding } from "./finding.ts";
 import { PolicyAudit } from "./policy-checks.ts";
 import { QuotaAudit } from "./quota-checks.ts";
@@ -45,6 +46,8 @@ export type CommittedFact = {
   readonly renewed: readonly { readonly leaseId: string; readonly ttlMs: number }[];
   /** The number of rows put or deleted. */
   readonly rowsWritten: number;
+  /** The purge that it executed. */
+  readonly purge?: BodyOf<"configPurge">;
 };
 
 export type FactRequest = {
@@ -96,6 +99,8 @@ export function replay(
   const waited = new Set<string>();
   const quota = new QuotaAudit(tables, membersOf(start.membership));
   const [semantics, rules] = [new SemanticsAudit(), new PolicyAudit(tables)];
+  const bulkChanges = new BulkChangeAudit();
+  const succeeded: Record<string, number> = {};
   const snapshotsAt = new Map<number, SnapshotRecord[]>();
   for (const snapshot of start.snapshots) {
     const others = snapshotsAt.get(snapshot.appliedIndex);
@@ -159,6 +164,11 @@ export function replay(
       changes,
     };
     semantics.applied(replayed);
+    bulkChanges.applied({ ...replayed, batches: applied.batches }, command?.caller ?? null);
+    if (replayed.body !== null && outcome?.ok === true) {
+      const name = `command.${replayed.body.kind}`;
+      succeeded[name] = (succeeded[name] ?? 0) + 1;
+    }
     rules.applied(replayed, command?.caller ?? null);
     if (
       id !== undefined &&
@@ -183,6 +193,8 @@ export function replay(
             },
       renewed: outcome === undefined ? [] : renewedBy(outcome, isNew),
       rowsWritten: tables.written - rowsBefore,
+      ...(replayed.body?.kind === "configPurge" &&
+        outcome?.ok === true && { purge: replayed.body }),
     };
   });
   const resultsAfterWait = new Map<string, string>();
@@ -195,7 +207,7 @@ export function replay(
     facts,
     resultsAfterWait,
     stateHash: tables.hash(),
-    audits: [batching, quota, semantics, rules],
+    audits: [batching, quota, semantics, rules, bulkChanges, { findings: [], counts: succeeded }],
     snapshotFindings,
   };
 }

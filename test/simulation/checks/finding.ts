@@ -47,6 +47,10 @@ export const checkNames = [
   "policies",
   "retention",
   "composed routes",
+  "change requests",
+  "range deletes",
+  "purges",
+  "scheduled jobs",
   // The SDK's results.
   "signal before the lock is free",
   "what the SDK says of a mutation",

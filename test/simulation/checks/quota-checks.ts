@@ -1,4 +1,5 @@
 import type { Command, CommandBody, CommandError, Outcome } from "../../../src/machine/command.ts";
+import { definitionOf, writesOf } from "../../../src/machine/commands/table.ts";
 import type { ConfigVersion } from "../../../src/machine/config/entries.ts";
 import {
   compactedPerEntryMax,
@@ -28,6 +29,8 @@ const growing: readonly CommandBody["kind"][] = [
   "lockAcquireAll",
   "lockProclaim",
   "rolloutStart",
+  "reviewPropose",
+  "reviewDecide",
 ];
 /**
  * An audit log row, and the principal that it may be about. Both are limited by count, so that a
@@ -112,12 +115,7 @@ export class QuotaAudit {
           Math.max(after.quotaBytes, 0) + requestShareBytes
       )
         report(`${body.kind} took the state to ${after.usedBytes} of ${after.quotaBytes}`);
-    } else if (
-      liveBytes(after) >
-      liveBytes(before) +
-        requestShareBytes +
-        (body?.kind === "principalPut" || body?.kind === "historyCompact" ? auditedBytes : 0)
-    ) {
+    } else if (liveBytes(after) > liveBytes(before) + requestShareBytes + auditedBytesOf(body)) {
       report(
         `${body?.kind ?? entry.payload.kind} took what is present from ${liveBytes(before)} to ${liveBytes(after)}`,
       );
@@ -229,7 +227,7 @@ function checkRejection(
   if (limit !== after.quotaBytes)
     report(`a refusal names the limit ${limit}, where ${after.quotaBytes} is in force`);
   const valueBytes = valueBytesOf(body);
-  if (used + valueBytes + besideValueBytes <= limit)
+  if (used + valueBytes + putsOf(body) * besideValueBytes <= limit)
     report(`${body.kind} of ${valueBytes} was refused at ${used} of ${limit}`);
   if (
     steps < compactedPerRejectionMax &&
@@ -237,6 +235,21 @@ function checkRejection(
     (reserveOf(after) === 0 || after.pastBytes > reserveOf(after))
   )
     report(`${body.kind} was refused, and the past from ${after.compactRevision} on was kept`);
+}
+
+function auditedBytesOf(body: CommandBody | null): number {
+  if (body === null || definitionOf(body).audited !== true) return 0;
+  // These may write a token besides the principal.
+  const hasToken = ["identityBegin", "identityRecover", "tokenCreate"].includes(body.kind);
+  return hasToken ? 2 * auditedBytes : auditedBytes;
+}
+
+/** The number of versions that the command may write, and at least 1. */
+function putsOf(body: CommandBody): number {
+  return Math.max(
+    1,
+    ...writesOf(body).map((writes) => writes.filter(({ value }) => value !== null).length),
+  );
 }
 
 function valueBytesOf(body: CommandBody): number {

@@ -1,5 +1,6 @@
 import type { CommittedFact } from "./committed-log.ts";
 import type { Finding } from "./finding.ts";
+import { purgedRevisions } from "./purged-versions.ts";
 import type { SdkCopy } from "./sdk-records.ts";
 import { valueText } from "./sdk-watch-checks.ts";
 
@@ -32,6 +33,9 @@ function checkCopy(
   const decoder = new TextDecoder();
   const truth = facts.flatMap(({ batches }) => batches);
   const stored = new Map<string, string>();
+  const purged = purgedRevisions(facts);
+  /** For each name whose version was purged later, the values of a copy that skipped it. */
+  const earlier = new Map<string, readonly (string | undefined)[]>();
   let next = 0;
   let known = 0;
   for (const state of states) {
@@ -45,13 +49,23 @@ function checkCopy(
       batch = truth[++next]
     ) {
       for (const change of batch.changes) {
-        if (change.kind === "configPut" && change.key.startsWith(prefix))
-          stored.set(change.key.slice(prefix.length), decoder.decode(change.record.value));
-        else if (change.kind === "configDeleted") stored.delete(change.key.slice(prefix.length));
+        if (!("key" in change) || !change.key.startsWith(prefix)) continue;
+        const name = change.key.slice(prefix.length);
+        if (purged.has(batch.revision))
+          earlier.set(name, [...(earlier.get(name) ?? []), stored.get(name)]);
+        else earlier.delete(name);
+        if (change.kind === "configPut") stored.set(name, decoder.decode(change.record.value));
+        else stored.delete(name);
       }
     }
-    const shown = Object.entries(state.value).map(([name, value]) => `${name}=${valueText(value)}`);
-    const there = [...stored].map(([name, text]) => `${name}=${text}`);
+    const values = new Map(
+      Object.entries(state.value).map(([name, value]) => [name, valueText(value)]),
+    );
+    const linesOf = (texts: ReadonlyMap<string, string>) =>
+      [...texts]
+        .filter(([name]) => earlier.get(name)?.includes(values.get(name)) !== true)
+        .map(([name, text]) => `${name}=${text}`);
+    const [shown, there] = [linesOf(values), linesOf(stored)];
     if (shown.sort().join() !== there.sort().join())
       return `at ${revision} it shows ${shown.join()}; there is ${there.join()}`;
   }

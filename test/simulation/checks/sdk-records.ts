@@ -95,6 +95,9 @@ export type SdkRecords = {
   readonly calls: SdkCall[];
   readonly watches: SdkWatch[];
   readonly copies: SdkCopy[];
+  /** The runs of the scheduled job, by store and tick. */
+  readonly ticks: Map<string, { readonly attempts: number[]; succeeded: boolean }>;
+  readonly administered: { foldersDeleted: number; requestsDecided: number; purges: number };
   /** How many holds were handed over, and how many of those were resumed. */
   handedOver: number;
   resumed: number;
@@ -107,6 +110,8 @@ export function newSdkRecords(): SdkRecords {
     calls: [],
     watches: [],
     copies: [],
+    ticks: new Map(),
+    administered: { foldersDeleted: 0, requestsDecided: 0, purges: 0 },
     handedOver: 0,
     resumed: 0,
   };

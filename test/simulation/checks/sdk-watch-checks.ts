@@ -8,6 +8,7 @@ import { unreachable } from "../../../src/base/assert.ts";
 import type { Change } from "../../../src/machine/change.ts";
 import type { CommittedFact } from "./committed-log.ts";
 import type { Finding } from "./finding.ts";
+import { purgedRevisions } from "./purged-versions.ts";
 import type { SdkWatch } from "./sdk-records.ts";
 import { selects } from "./watch-checks.ts";
 
@@ -19,10 +20,12 @@ export function checkSdkWatches(
   { storeId, findingsMax }: { readonly storeId: string; readonly findingsMax: number },
 ): readonly Finding[] {
   const truth = facts.flatMap(({ batches }) => batches);
+  const purged = purgedRevisions(facts);
+  const required = truth.filter(({ revision }) => !purged.has(revision));
   const findings: Finding[] = [];
   for (const watch of watches) {
     if (watch.storeId !== storeId) continue;
-    const detail = checkWatch(watch, truth);
+    const detail = checkWatch(watch, truth, required);
     if (detail !== null)
       findings.push({
         check: "SDK watches",
@@ -33,7 +36,12 @@ export function checkSdkWatches(
   return findings;
 }
 
-function checkWatch(watch: SdkWatch, truth: readonly Batch[]): string | null {
+/** `required` has the batches that no watch may skip. */
+function checkWatch(
+  watch: SdkWatch,
+  truth: readonly Batch[],
+  required: readonly Batch[],
+): string | null {
   let known = watch.knownRevision;
   let snapshot: number | null = null;
   let synced = 0;
@@ -59,7 +67,7 @@ function checkWatch(watch: SdkWatch, truth: readonly Batch[]): string | null {
     const missed =
       known === null
         ? undefined
-        : firstBetween(truth, watch, known, item.kind === "events" ? revision - 1 : revision);
+        : firstBetween(required, watch, known, item.kind === "events" ? revision - 1 : revision);
     if (missed !== undefined)
       return `a gap: ${item.kind} ${revision} after ${known}, without ${missed}`;
     if (item.kind === "events") {

@@ -176,7 +176,7 @@ export class SemanticsAudit {
 
   #checkOutcome(body: CommandBody, outcome: Outcome): void {
     if (body.kind === "lockAcquireAll" && outcome.ok) this.counts.locksTogether++;
-    if (!("guard" in body)) return;
+    if (!("guard" in body) || body.guard === null) return;
     const { name, fence } = body.guard;
     if (!outcome.ok && outcome.error.kind === "notHolder") this.counts.guardsRefused++;
     this.#check(

@@ -8,6 +8,7 @@ import type { Change, ChangeBatch, WatchTarget } from "../../../src/machine/chan
 import { hashValue } from "../world/state-hash.ts";
 import type { CommittedFact } from "./committed-log.ts";
 import type { Finding } from "./finding.ts";
+import { purgedRevisions } from "./purged-versions.ts";
 import { type WireItem, wireChange } from "./wire-form.ts";
 
 /** The changes of one revision, as the service returns them or in wire form. */
@@ -37,9 +38,10 @@ export function checkWatches(
   const findings: Finding[] = [];
   const truth = facts.flatMap((fact) => fact.batches);
   const newest = truth.at(-1)?.revision ?? 0;
+  const purged = purgedRevisions(facts);
   for (const watch of watches) {
     if (findings.length >= options.findingsMax) break;
-    const finding = checkWatch(watch, truth, newest);
+    const finding = checkWatch(watch, truth, { newest, purged });
     if (finding !== null)
       findings.push({
         check: "watches",
@@ -62,7 +64,7 @@ export function selects(targets: readonly WatchTarget[], change: Change): boolea
 function checkWatch(
   watch: WatchRecord,
   truth: readonly { revision: number; changes: readonly Change[] }[],
-  newest: number,
+  { newest, purged }: { readonly newest: number; readonly purged: ReadonlySet<number> },
 ): string | null {
   if (watch.coveredRevision > newest)
     return `covered up to ${watch.coveredRevision}, but the log ends at ${newest}`;
@@ -75,6 +77,7 @@ function checkWatch(
     const wanted = changes.filter((change) => selects(watch.targets, change));
     if (wanted.length === 0) continue;
     const batch = watch.batches[next];
+    if (purged.has(revision) && batch?.revision !== revision) continue;
     if (batch === undefined)
       return `nothing came of revision ${revision}, though ${watch.coveredRevision} was covered`;
     if (batch.revision < revision)

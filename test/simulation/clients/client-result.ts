@@ -31,6 +31,7 @@ export function resultOf<Value>(result: Result<Value, ServiceError>): ClientResu
       return { kind: "notDone" };
     case "revisionMismatch":
     case "keyNotFound":
+    case "rangeTooLarge":
     case "notANumber":
     case "outOfRange":
     case "requestMismatch":

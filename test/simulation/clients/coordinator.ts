@@ -5,40 +5,42 @@
  * `checks/policy-checks.ts` check the results.
  */
 
-import { anyone, type Caller } from "../../../src/machine/caller.ts";
-import type { CommandBody, CommandResults, Guard } from "../../../src/machine/command.ts";
+import { unreachable } from "../../../src/base/assert.ts";
+import { anyone } from "../../../src/machine/caller.ts";
+import type { CommandBody, Guard } from "../../../src/machine/command.ts";
 import { deletionType, policyRoot, stagedRoot } from "../../../src/machine/rule-keys.ts";
 import { type LeaseId, toFence, toRevision } from "../../../src/machine/types.ts";
 import { bytes, make } from "../../machine/machine-fixture.ts";
 import { policyPrefix } from "../checks/policy-checks.ts";
+import type { ScenarioName } from "../faults/admin-work.ts";
 import type { RandomStream } from "../world/random.ts";
-import type { ClientPort } from "./client-port.ts";
-import type { Client } from "./workload.ts";
+import {
+  tokenDigest,
+  withChangeRequest,
+  withIdentity,
+  withPurge,
+  withRangeDelete,
+} from "./admin-scenarios.ts";
+import { probePurged } from "./purge-probe.ts";
+import { type Answer, type Scenario, sentBy } from "./scenario.ts";
+import type { Client, Workload } from "./workload.ts";
 
 const names = ["m0", "m1", "m2"];
 const keys = ["rolled0", "rolled1"];
 const healthKey = "healthy";
 
 type Held = Guard & { readonly leaseId: LeaseId };
-type Answer = CommandResults[keyof CommandResults] | undefined;
-/** Yields commands and receives each result, or undefined if the command was rejected. */
-type Scenario = Generator<
-  CommandBody | { readonly caller: Caller; readonly body: CommandBody },
-  void,
-  Answer
->;
 
 /** Runs one short scenario, then calls `done`. */
 export function coordinate(
-  { client, port }: { readonly client: Client; readonly port: ClientPort },
+  client: Client,
+  workload: Workload,
   random: RandomStream,
   done: () => void,
+  name: ScenarioName = "coordination",
 ): void {
-  const scenario = random.chance(0.2)
-    ? withPolicy(random)
-    : random.chance(0.55)
-      ? withLocks(random)
-      : withConfig(random, port.newestRevision);
+  const { port } = workload;
+  const scenario = scenarioOf(name, { client, workload }, random);
   const next = (answer: Answer): void => {
     const step = scenario.next(answer);
     if (step.done === true) {
@@ -62,6 +64,61 @@ export function coordinate(
   next(undefined);
 }
 
+function* scenarioOf(
+  name: ScenarioName,
+  { client, workload }: { readonly client: Client; readonly workload: Workload },
+  random: RandomStream,
+): Scenario {
+  switch (name) {
+    case "changeRequest":
+      return yield* withChangeRequest(random);
+    case "rangeDelete":
+    case "largeRangeDelete":
+      return yield* withRangeDelete(random, name === "largeRangeDelete");
+    case "purge": {
+      const [key, secret] = [`secret/${random.integer(0, 2)}`, `secret ${client.nextRequestId()}`];
+      return yield* withPurge(key, secret, (revision) =>
+        probePurged(workload, { key, secret, revision }),
+      );
+    }
+    case "cancel":
+      return yield* withCancel(random);
+    case "identity":
+      return yield* withIdentity(random);
+    case "memberCommand":
+      return sendAsMember(workload, random);
+    case "coordination":
+      if (random.chance(0.2)) return yield* withPolicy(random);
+      return yield* random.chance(0.55)
+        ? withLocks(random)
+        : withConfig(random, workload.port.newestRevision);
+    default:
+      return unreachable(name);
+  }
+}
+
+/** Makes a node propose a command that names it as the sender, which no short run would cause. */
+function sendAsMember({ port }: Workload, random: RandomStream): void {
+  const node = random.integer(0, port.nodeCount - 1);
+  const member = port.machineAt(node)?.id;
+  if (member === undefined) return;
+  const options = { node, requestId: null, timeoutMs: 1000, skipsApi: true } as const;
+  const bodies: readonly CommandBody[] = [
+    { kind: "historyPin", member, revision: toRevision(port.newestRevision) },
+    { kind: "identityRecover", member, principal: "rescuer", id: "rescue", digest: tokenDigest },
+  ];
+  for (const body of bodies) port.execute(body, options, () => undefined);
+}
+
+/** Queues behind its own hold, and leaves the queue. */
+function* withCancel(random: RandomStream): Scenario {
+  const name = random.pick(names);
+  yield make.acquire(name, { ttlMs: 1000, waitMs: 0 });
+  const waiter = yield make.acquire(name, { ttlMs: 1000, waitMs: 2000 });
+  if (waiter !== undefined && "position" in waiter)
+    yield { kind: "lockCancel", name, ticket: waiter.ticket };
+}
+
 function* withLocks(random: RandomStream): Scenario {
   const [name, ttlMs] = [random.pick(names), random.integer(500, 1200)];
   const terms = { reentryKey: random.pick(["one", "other"]), lockDelayMs: random.integer(1, 1000) };
@@ -80,6 +137,8 @@ function* withLocks(random: RandomStream): Scenario {
       { kind: "lockRelease", ...held },
       { kind: "lockRelease", ...held },
       { kind: "lockProclaim", ...held, owner: `owner ${left}` },
+      { kind: "lockProclaim", ...held, owner: `owner ${left}` },
+      { kind: "lockAsk", name, by: null, reason: null },
       { kind: "lockBreak", name, reason: "to see" },
       { ...make.put("guarded", `${held.fence}`), guard },
       { ...make.remove("guarded"), guard },
@@ -131,15 +190,7 @@ function* withConfig(random: RandomStream, newestRevision: number): Scenario {
  */
 function* withPolicy(random: RandomStream): Scenario {
   const principals = ["ann", "bob"];
-  const byRandomPrincipal = (body: CommandBody) =>
-    ({
-      body,
-      caller: {
-        kind: "principal",
-        name: random.pick(principals),
-        credential: { kind: "certificate" },
-      },
-    }) as const;
+  const byRandomPrincipal = (body: CommandBody) => sentBy(random.pick(principals), body);
   for (const name of principals) yield { kind: "principalPut", name, roles: ["admin"] };
   const policy = JSON.stringify({
     approvalRequired: random.chance(0.9),

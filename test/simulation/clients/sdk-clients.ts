@@ -6,9 +6,11 @@ import type { SdkAct, SdkOptions } from "../faults/sdk-faults.ts";
 import type { Cluster } from "../world/cluster.ts";
 import { type RandomStream, randomStreams } from "../world/random.ts";
 import type { Trace } from "../world/trace.ts";
+import { administer } from "./sdk-admin.ts";
 import { useConfig } from "./sdk-config.ts";
 import { copyOn, type KeptCopy, newKeptCopy } from "./sdk-copies.ts";
 import { SdkHarness, type SdkWorld } from "./sdk-harness.ts";
+import { runScheduledJob } from "./sdk-jobs.ts";
 import { keepLease, useLock } from "./sdk-locks.ts";
 import { SdkMachine } from "./sdk-machine.ts";
 import { SdkNetwork } from "./sdk-network.ts";
@@ -28,6 +30,8 @@ const probeMs = 60_000;
  */
 const closedMs = 5;
 const cleanupMs = 5_100;
+/** A program cancels an acquire, or releases a hold at most twice. */
+const cleanupsMax = 2;
 
 /** Error codes that mean that no serving node was found. */
 const unserved: readonly string[] = [
@@ -129,7 +133,9 @@ export class SdkClients {
     const items = watches.reduce((sum, watch) => sum + watch.items.length, 0);
     const unknown = mutations.filter(({ outcome }) => outcome === "unknown").length;
     const log = {
+      ...this.records.administered,
       holds: holds.length,
+      ticks: this.records.ticks.size,
       mutations: mutations.length,
       unknown,
       calls: calls.length,
@@ -312,6 +318,8 @@ export class SdkClients {
       try {
         if (draw < 0.4) await useLock(harness);
         else if (draw < 0.5) await keepLease(harness);
+        else if (draw < 0.6) await runScheduledJob(harness);
+        else if (draw < 0.7) await administer(harness);
         else await useConfig(harness, seen);
       } catch (error) {
         this.#world.report(
@@ -355,7 +363,7 @@ export class SdkClients {
     this.network.scheduler.after(closedMs, () => this.#closed(each, harness));
   }
 
-  #closed(each: Machine, harness: SdkHarness, earlierCalls?: readonly unknown[]): void {
+  #closed(each: Machine, harness: SdkHarness, earlier: readonly (readonly unknown[])[] = []): void {
     if (each.harness !== harness) return;
     // A process that was paused in the meantime gets more time.
     if (
@@ -372,10 +380,14 @@ export class SdkClients {
     // The program may release again after a release has ended, and each call gets its own time.
     const calls = [...harness.openCalls];
     const mayCleanUp =
-      earlierCalls === undefined ||
-      (calls.length > 0 && calls.every((call) => !earlierCalls.includes(call)));
+      earlier.length === 0 ||
+      (earlier.length < cleanupsMax &&
+        calls.length > 0 &&
+        calls.every((call) => !earlier.flat().includes(call)));
     if (left.length > 0 && isCleaningUp && mayCleanUp) {
-      this.network.scheduler.after(cleanupMs, () => this.#closed(each, harness, calls));
+      this.network.scheduler.after(cleanupMs, () =>
+        this.#closed(each, harness, [...earlier, calls]),
+      );
       return;
     }
     if (left.length > 0)

@@ -10,6 +10,7 @@ import type { CommandBody, CommandError, CommandResults } from "../../../src/mac
 import { type Revision, toRevision } from "../../../src/machine/types.ts";
 import { outcomeText, valueText } from "../checks/committed-log.ts";
 import type { Report } from "../checks/finding.ts";
+import type { ScenarioName } from "../faults/admin-work.ts";
 import type { RunOptions } from "../faults/plan.ts";
 import { type RandomStream, randomStreams } from "../world/random.ts";
 import { isFull } from "./bulk-writers.ts";
@@ -80,9 +81,13 @@ export class Client {
   }
 
   /** Runs one operation, unless another is in flight. */
-  operate(salt: number): void {
+  operate(salt: number, scenario?: ScenarioName): void {
     if (this.#busy) return;
     const random = streamOf(salt);
+    if (scenario !== undefined) {
+      this.#during(random, (done) => coordinate(this, this.#workload, random, done, scenario));
+      return;
+    }
     const { options, port, records } = this.#workload;
     // Some keys are hot.
     const keyIndex = Math.floor(options.keys * random.fraction() ** 2);
@@ -90,7 +95,7 @@ export class Client {
     const draw = random.fraction();
     if (keyIndex === counterKeyIndex) this.#count(random);
     else if (draw < 0.035)
-      this.#during(random, (done) => coordinate({ client: this, port }, random, done));
+      this.#during(random, (done) => coordinate(this, this.#workload, random, done));
     else if (draw < 0.12 && options.wire)
       this.#during(random, (done) => useRoutes({ client: this, port, records }, random, done));
     else if (draw < 0.3) this.#get(key, random, false);

@@ -13,6 +13,7 @@ import {
   randomStreams,
   sampleSwarm,
 } from "../world/random.ts";
+import { drawAdminWork, type ScenarioName } from "./admin-work.ts";
 import { drawThreadFaults, type ThreadFault } from "./blocked-threads.ts";
 import { withChurn } from "./churn.ts";
 import { drawDirectoryFaults } from "./directory-plan.ts";
@@ -156,6 +157,8 @@ export type ScheduleItem =
       readonly kind: "operation";
       readonly client: number;
       readonly salt: number;
+      /** Runs this scenario instead. */
+      readonly scenario?: ScenarioName;
     };
 
 /** The cluster's shape and the fault rates. */
@@ -326,6 +329,7 @@ export function drawBasePlan(seed: number, limits: PlanLimits): Plan {
     ...drawFaults(options, streams),
     ...bulkWrites,
     ...drawOperations(options, streams.workload),
+    ...drawAdminWork(options),
   ];
   const sdk =
     limits.serviceOnly === true ? null : drawSdk(options, streams.sdk, limits.sdk === true);

@@ -1,0 +1,133 @@
+/**
+ * Scenarios of change requests, range deletes, purges and identity commands.
+ * `checks/bulk-change-checks.ts` checks the first two in the log.
+ */
+import type { RangeDelete } from "../../../src/machine/command.ts";
+import { rangeDeleteKeysMax, transactionWritesMax } from "../../../src/machine/limits.ts";
+import { deletionType, policyRoot } from "../../../src/machine/rule-keys.ts";
+import type { Revision } from "../../../src/machine/types.ts";
+import { bytes, make } from "../../machine/machine-fixture.ts";
+import { reviewedPrefix } from "../checks/bulk-change-checks.ts";
+import type { RandomStream } from "../world/random.ts";
+import { type Answer, type Scenario, sentBy } from "./scenario.ts";
+
+/** A valid SHA-256 digest as base64url. */
+export const tokenDigest = "A".repeat(43);
+
+function revisionOf(answer: Answer): Revision | undefined {
+  if (answer === undefined) return undefined;
+  if ("modRevision" in answer) return answer.modRevision;
+  return "revision" in answer ? answer.revision : undefined;
+}
+
+/** Proposes changes to up to three keys and may amend them. Any principal then tries to decide. */
+export function* withChangeRequest(random: RandomStream): Scenario {
+  const principals = ["ann", "bob"];
+  for (const name of principals) yield { kind: "principalPut", name, roles: ["admin"] };
+  const policy = make.put(policyRoot + reviewedPrefix, '{"approvalRequired":true}');
+  yield { ...policy, contentType: "application/json" };
+
+  const proposer = random.pick(principals);
+  const names = Array.from({ length: 12 }, (_, number) => reviewedPrefix + number);
+  const draw = () =>
+    random.sample(names, random.integer(1, 3)).map((key) => ({
+      key,
+      precondition: { kind: "none" } as const,
+      value: bytes(String(random.integer(0, 999))),
+      contentType: random.chance(0.2) ? deletionType : "text/plain",
+      comment: null,
+    }));
+  const proposal = { kind: "reviewPropose", comment: null, rollout: null } as const;
+  let changes = draw();
+  let revision = revisionOf(yield sentBy(proposer, { ...proposal, changes, amends: null }));
+  if (revision === undefined) return;
+  if (random.chance(0.4)) {
+    const amends = { revision, keys: changes.map(({ key }) => key) };
+    const amended = draw();
+    const at = revisionOf(yield sentBy(proposer, { ...proposal, changes: amended, amends }));
+    if (at !== undefined) [changes, revision] = [amended, at];
+  }
+
+  for (const state of [
+    "approved",
+    "approved",
+    random.pick(["rejected", "withdrawn"] as const),
+  ] as const) {
+    // An approval of only some of the keys must fail.
+    const named = random.chance(0.2) ? changes.slice(0, 1) : changes;
+    const decided = yield sentBy(random.pick(principals), {
+      kind: "reviewDecide",
+      state,
+      revision,
+      size: named.length,
+      reason: null,
+      changes: named.map(({ key, value, contentType }) => ({
+        key,
+        value: state === "approved" && contentType !== deletionType ? value : null,
+      })),
+    });
+    if (decided !== undefined) return;
+  }
+}
+
+/**
+ * Fills a folder that other clients use too, deletes it, and may compact its history. A large folder
+ * may need more than one part.
+ */
+export function* withRangeDelete(random: RandomStream, isLarge: boolean): Scenario {
+  const prefix = isLarge ? "queue/" : "folder/";
+  const count = isLarge ? random.pick([300, rangeDeleteKeysMax + 50]) : random.integer(1, 6);
+  let revision: Revision | undefined;
+  for (let first = 0; first < count; first += transactionWritesMax) {
+    const length = Math.min(transactionWritesMax, count - first);
+    const writes = Array.from({ length }, (_, i) => [prefix + (first + i), "1"]);
+    revision = revisionOf(yield make.transaction([], Object.fromEntries(writes)));
+  }
+
+  const range: RangeDelete = {
+    kind: "configDeleteRange",
+    prefix,
+    from: random.chance(0.2) ? `${prefix}1` : "",
+    below: !isLarge && random.chance(0.2) ? `${prefix}4` : null,
+    unchangedSince: random.chance(0.3) ? (revision ?? null) : null,
+    guard: null,
+  };
+  let answer = random.chance(0.5) ? yield range : undefined;
+  if (answer === undefined) {
+    do answer = yield { ...range, inParts: true };
+    while (answer !== undefined && "more" in answer);
+  }
+  if (revisionOf(answer) === undefined || !(isLarge || random.chance(0.2))) return;
+  // Compaction drops a deletion only once a later revision is the oldest.
+  revision = revisionOf(yield make.put("emptied", prefix));
+  if (revision !== undefined) yield { kind: "historyCompact", revision };
+}
+
+/** Writes `secret`, overwrites it and purges it. Calls `onPurged` if the purge erased it. */
+export function* withPurge(
+  key: string,
+  secret: string,
+  onPurged: (revision: Revision) => void,
+): Scenario {
+  const revision = revisionOf(yield make.put(key, secret));
+  if (revision === undefined) return;
+  const precondition = { kind: "modRevision", revision } as const;
+  const endRevision = revisionOf(yield make.put(key, "rotated", { precondition }));
+  if (endRevision === undefined) return;
+  const answer = yield { kind: "configPurge", key, versions: [{ isStaged: false, endRevision }] };
+  if (answer !== undefined && "purged" in answer && answer.purged > 0) onPurged(revision);
+}
+
+/** The life of a role, a principal and a token, whose names other clients use too. */
+export function* withIdentity(random: RandomStream): Scenario {
+  const name = random.pick(["app0", "app1"]);
+  const token = { id: name, digest: tokenDigest, label: "test" };
+  yield { kind: "identityBegin", ...token, id: "first" };
+  yield { kind: "rolePut", name, grants: [{ kind: "config", verbs: ["read"], prefix: "k" }] };
+  yield { kind: "principalPut", name, roles: [name] };
+  yield { kind: "principalLimit", name, leasesMax: random.pick([null, 1]) };
+  yield { kind: "tokenCreate", ...token, principal: name, expiresAtMs: null };
+  if (random.chance(0.7)) yield { kind: "tokenRevoke", id: name };
+  yield { kind: "principalDelete", name };
+  yield { kind: "roleDelete", name };
+}

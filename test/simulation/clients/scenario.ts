@@ -1,0 +1,17 @@
+import type { Caller } from "../../../src/machine/caller.ts";
+import type { CommandBody, CommandResults } from "../../../src/machine/command.ts";
+
+/** A command's result, or undefined if the command was rejected. */
+export type Answer = CommandResults[keyof CommandResults] | undefined;
+
+/** Yields commands and receives each result. It ends early if a command gets no response. */
+export type Scenario = Generator<
+  CommandBody | { readonly caller: Caller; readonly body: CommandBody },
+  void,
+  Answer
+>;
+
+/** The command as the principal `name` sends it. */
+export function sentBy(name: string, body: CommandBody): { caller: Caller; body: CommandBody } {
+  return { body, caller: { kind: "principal", name, credential: { kind: "certificate" } } };
+}

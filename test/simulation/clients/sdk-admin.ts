@@ -1,0 +1,80 @@
+/**
+ * Programs that delete a prefix, decide a change request or purge a value through the SDK. Each
+ * uses names of its own, so it knows what it must get. It stops at the first error.
+ */
+import { isDeepStrictEqual } from "node:util";
+import { openPrefix } from "../checks/bulk-change-checks.ts";
+import { requestTimeoutMs, type SdkHarness } from "./sdk-harness.ts";
+
+const contentType = "text/plain";
+
+export function administer(harness: SdkHarness): Promise<void> {
+  return harness.random.pick([deleteFolder, requestChanges, purgeValue])(harness);
+}
+
+async function deleteFolder(harness: SdkHarness): Promise<void> {
+  const { client, random, world } = harness;
+  const prefix = `folders/${harness.nextMark()}/`;
+  const keys = ["a", "b", "c", "d"].slice(0, random.integer(1, 4)).map((name) => prefix + name);
+  const writes = keys.map((key) => ({ key, value: "1", contentType }));
+  const filled = await track(harness, `fill ${prefix}`, client.config.transact({ writes }));
+  if (!filled.ok) return;
+
+  const inParts = random.chance(0.5);
+  const deletePrefix = (dryRun: boolean) =>
+    track(harness, `delete ${prefix}`, client.config.deletePrefix(prefix, { dryRun, inParts }));
+  const plan = await deletePrefix(true);
+  if (plan.ok && !isDeepStrictEqual(plan.value.keys, keys))
+    world.report("range deletes", `a dry run lists ${plan.value.keys} instead of ${keys}`);
+  const done = await deletePrefix(false);
+  if (!done.ok) return;
+  world.sdk.administered.foldersDeleted++;
+  if (done.value.deleted !== keys.length)
+    world.report("range deletes", `${done.value.deleted} keys of ${keys} were deleted`);
+}
+
+/** Authentication is off, so these keys are under no policy. The log replay checks the results. */
+async function requestChanges(harness: SdkHarness): Promise<void> {
+  const { client, random, world } = harness;
+  const { requests } = client.config;
+  const prefix = `${openPrefix}${harness.nextMark()}/`;
+  const draw = () =>
+    random
+      .sample(["a", "b", "c"], random.integer(1, 3))
+      .map((name) => ({ key: prefix + name, value: harness.nextMark(), contentType }));
+  let request = await track(harness, `propose ${prefix}`, requests.propose(draw()));
+  if (request.ok && random.chance(0.4)) {
+    const amending = requests.amend(request.value, draw());
+    request = await track(harness, `amend ${prefix}`, amending);
+  }
+  if (!request.ok) return;
+  const decide = random.pick([
+    requests.approve,
+    requests.approve,
+    requests.reject,
+    requests.withdraw,
+  ]);
+  const decided = await track(harness, `decide ${prefix}`, decide(request.value));
+  if (decided.ok) world.sdk.administered.requestsDecided++;
+}
+
+async function purgeValue(harness: SdkHarness): Promise<void> {
+  const { client, random, world } = harness;
+  const [key, secret] = [`secrets/${harness.nextMark()}`, `secret ${harness.nextMark()}`];
+  const put = (value: string) =>
+    track(harness, `put ${key}`, client.config.put(key, value, { contentType }));
+  const first = await put(secret);
+  // A purge of one revision must also find the other versions with its value.
+  if (!first.ok || (random.chance(0.5) && !(await put(secret)).ok) || !(await put("rotated")).ok)
+    return;
+  const versions = random.chance(0.5) ? "all" : [first.value.modRevision];
+  if (!(await track(harness, `purge ${key}`, client.config.purge(key, versions))).ok) return;
+  world.sdk.administered.purges++;
+  const history = await track(harness, `history ${key}`, client.config.history(key));
+  if (JSON.stringify(history).includes(secret))
+    world.report("purges", `the history of ${key} has the purged ${secret}`);
+}
+
+function track<Value>(harness: SdkHarness, what: string, call: Promise<Value>): Promise<Value> {
+  return harness.track(what, requestTimeoutMs, call);
+}

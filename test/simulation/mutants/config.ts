@@ -1,0 +1,64 @@
+import type { Mutant } from "./mutant.ts";
+
+export const configMutants: readonly Mutant[] = [
+  {
+    name: "purge-keeps-value",
+    why: "The history of a key still returns a purged value.",
+    edits: [{ file: "src/machine/config/purge.ts", find: "value: new Uint8Array(),", replace: "" }],
+  },
+  {
+    name: "approval-of-some-keys",
+    why: "An approval applies a part of a change request.",
+    edits: [
+      {
+        file: "src/machine/commands/review-commands.ts",
+        find: "|| proposedSize !== size",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "proposer-approves",
+    why: "One principal alone changes a key that requires approval.",
+    edits: [
+      {
+        file: "src/machine/config/reviews.ts",
+        find: "principalOf(review.proposer) !== principalOf(review.decidedBy)",
+        replace: "true",
+      },
+    ],
+  },
+  {
+    name: "purge-stays-in-watch-cache",
+    why: "A watch from an earlier revision receives a purged value.",
+    edits: [
+      {
+        file: "src/service/node.ts",
+        find: "onPurged: () => this.#hub.forgetHistory(),",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "range-delete-skips-key",
+    why: "A range delete reports success and leaves a key.",
+    edits: [
+      {
+        file: "src/machine/commands/config-commands.ts",
+        find: "for (const deletion of deletions) writeDelete",
+        replace: "for (const deletion of deletions.slice(0, 3)) writeDelete",
+      },
+    ],
+  },
+  {
+    name: "tick-runs-again",
+    why: "A scheduled job runs twice for one tick.",
+    edits: [
+      {
+        file: "openapi/client/once.ts",
+        find: '!(rerun && last.outcome === "started")',
+        replace: "!rerun",
+      },
+    ],
+  },
+];
