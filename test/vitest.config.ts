@@ -7,6 +7,7 @@
  */
 import { availableParallelism } from "node:os";
 import { defineConfig } from "vitest/config";
+import { ReplayReporter, seed } from "./kit/replay.ts";
 
 const integration = "test/**/*.integration.test.ts";
 /** They install the package, start Kubernetes, or open the data of earlier releases. */
@@ -34,6 +35,12 @@ export default defineConfig({
     hookTimeout: 60_000,
     expect: { poll: { timeout: 30_000 } },
     setupFiles: ["test/kit/seed.ts"],
+    sequence: { seed },
+    reporters: [
+      "default",
+      ...(process.env.GITHUB_ACTIONS === "true" ? ["github-actions"] : []),
+      new ReplayReporter(),
+    ],
     experimental: { fsModuleCache: true },
     projects: [
       {
@@ -50,7 +57,7 @@ export default defineConfig({
           // A third of the tests wait for timers and processes, so there is one more worker than
           // cores.
           maxWorkers: availableParallelism() + 1,
-          sequence: { groupOrder: 0 },
+          sequence: { groupOrder: 0, shuffle: { tests: true } },
         },
       },
       {

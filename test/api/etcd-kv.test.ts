@@ -1,6 +1,7 @@
 // The expected responses are those of etcd 3.4 to the same requests, except for the revisions.
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { gatewayCalls } from "../../api/etcd/routes.ts";
+import { transcript } from "../kit/transcript.ts";
 import { callEtcd, encoded, startEtcdApi } from "./etcd-calls.ts";
 import { send, startApi, type TestApi } from "./harness.ts";
 
@@ -13,7 +14,14 @@ afterAll(() => api.stop());
 /** A message as text, with `<a>` for the base64 of `a`. */
 const message = (text: string): unknown => JSON.parse(encoded(text));
 
-describe("a sequence of requests gets etcd's responses", () => {
+describe("a sequence of requests gets etcd's responses", transcript, () => {
+  // The responses hold revisions, so nothing else may write to this node.
+  let fresh: TestApi;
+  beforeAll(async () => {
+    fresh = await startEtcdApi();
+  });
+  afterAll(() => fresh.stop());
+
   const range = '"key":"<a/>","range_end":"<a0>"';
   const a = '"key":"<a/1>","create_revision":"1"';
   const [b, c] = [
@@ -105,7 +113,7 @@ describe("a sequence of requests gets etcd's responses", () => {
     ["/kv/deleterange", `{${range}}`, '{"header":{"revision":"11"},"deleted":"2"}'],
   ];
   test.each(calls)("%s %s", async (path, request, answer) => {
-    expect(await callEtcd(api, path, request)).toEqual({ status: 200, body: message(answer) });
+    expect(await callEtcd(fresh, path, request)).toEqual({ status: 200, body: message(answer) });
   });
 });
 

@@ -1,15 +1,15 @@
 // The expected responses are those of etcd 3.4, except that the cluster assigns lease ids, which
 // are revisions.
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, test } from "vitest";
 import { callEtcd, encoded, startEtcdApi } from "./etcd-calls.ts";
 import { startGuardedApi } from "./guarded-api.ts";
 import type { TestApi } from "./harness.ts";
 
 let api: TestApi;
-beforeAll(async () => {
+beforeEach(async () => {
   api = await startEtcdApi();
 });
-afterAll(() => api.stop());
+afterEach(() => api.stop());
 
 const header = { revision: expect.any(String) };
 

@@ -34,13 +34,17 @@ function onNextCommand(replacement) {
 }
 
 test("a new store reports a revision from which a client sees the first write", async () => {
-  const { header } = await call("/kv/range", { key: "<first>" });
+  const fresh = await startEtcdApi();
+  onTestFinished(() => fresh.stop());
+  const ask = async (path: string, request: object = {}) =>
+    (await callEtcd(fresh, path, request)).body;
+  const { header } = await ask("/kv/range", { key: "<first>" });
   expect(header).toEqual({ revision: "2" });
-  expect(await call("/kv/put", { key: "<first>" })).toEqual({ header: { revision: "3" } });
-  expect(await call("/kv/range", { key: "<first>", revision: header.revision })).not.toHaveProperty(
+  expect(await ask("/kv/put", { key: "<first>" })).toEqual({ header: { revision: "3" } });
+  expect(await ask("/kv/range", { key: "<first>", revision: header.revision })).not.toHaveProperty(
     "kvs",
   );
-  expect(await call("/lease/leases")).not.toHaveProperty("leases");
+  expect(await ask("/lease/leases")).not.toHaveProperty("leases");
 });
 
 test("a range delete includes a key that is created just before it commits", async () => {

@@ -1,8 +1,9 @@
 // The expected messages are those of etcd 3.4, except that a watch from a compacted revision is
 // given the revision at which to resume.
 import { request } from "node:http";
-import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { toRevision } from "../../src/service/service.ts";
+import { transcript } from "../kit/transcript.ts";
 import { until } from "../kit/until.ts";
 import { callEtcd, encoded, listenEtcd, startEtcdApi } from "./etcd-calls.ts";
 import { startGuardedApi } from "./guarded-api.ts";
@@ -17,78 +18,83 @@ afterAll(() => api.stop());
 const result = (text: string): unknown => ({ result: JSON.parse(encoded(text)) });
 const watchPrefix = { key: "<w/>", range_end: "<w0>" };
 
-test("a watch reports every later change under a prefix, with previous values", async () => {
-  const messages = listenEtcd(api, "/watch", { create_request: { ...watchPrefix, prev_kv: true } });
-  expect((await messages.next()).value).toEqual(
-    result('{"header":{"revision":"2"},"created":true}'),
-  );
-  const changes: readonly (readonly [path: string, change: object, events: string])[] = [
-    [
-      "/kv/put",
-      { key: "<w/a>", value: "<1>" },
-      '[{"kv":{"key":"<w/a>","create_revision":"3","mod_revision":"3","version":"1","value":"<1>"}}]',
-    ],
-    [
-      "/kv/put",
-      { key: "<w/a>", value: "<2>" },
-      '[{"kv":{"key":"<w/a>","create_revision":"3","mod_revision":"4","version":"2","value":"<2>"},"prev_kv":{"key":"<w/a>","create_revision":"3","mod_revision":"3","version":"1","value":"<1>"}}]',
-    ],
-    [
-      "/kv/txn",
-      {
-        success: [
-          { request_delete_range: { key: "<w/a>" } },
-          { request_put: { key: "<w/b>" } },
-          { request_put: { key: "<x>" } },
-        ],
-      },
-      '[{"type":"DELETE","kv":{"key":"<w/a>","mod_revision":"5"},"prev_kv":{"key":"<w/a>","create_revision":"3","mod_revision":"4","version":"2","value":"<2>"}},{"kv":{"key":"<w/b>","create_revision":"5","mod_revision":"5","version":"1"}}]',
-    ],
-  ];
-  for (const [place, [path, change, events]] of changes.entries()) {
-    expect((await callEtcd(api, path, change)).status).toBe(200);
+// The other tests write only to nodes of their own, so these revisions are exact.
+describe("the history of one prefix", transcript, () => {
+  test("a watch reports every later change under a prefix, with previous values", async () => {
+    const messages = listenEtcd(api, "/watch", {
+      create_request: { ...watchPrefix, prev_kv: true },
+    });
     expect((await messages.next()).value).toEqual(
-      result(`{"header":{"revision":"${place + 3}"},"events":${events}}`),
+      result('{"header":{"revision":"2"},"created":true}'),
     );
-  }
-  await messages.return();
-  await until(() => api.service.status().watches === 0);
-});
-
-test("a watch starts at a revision, applies filters, and sends progress notifications", async () => {
-  const filtered = {
-    ...watchPrefix,
-    start_revision: "3",
-    filters: ["NOPUT"],
-    progress_notify: true,
-    watch_id: 7,
-  };
-  const messages = listenEtcd(api, "/watch", { create_request: filtered });
-  expect((await messages.next()).value).toEqual(
-    result('{"header":{"revision":"5"},"watch_id":"7","created":true}'),
-  );
-  const deletion = '{"type":"DELETE","kv":{"key":"<w/a>","mod_revision":"5"}}';
-  expect((await messages.next()).value).toEqual(
-    result(`{"header":{"revision":"5"},"watch_id":"7","events":[${deletion}]}`),
-  );
-  expect((await messages.next()).value).toEqual(
-    result('{"header":{"revision":"5"},"watch_id":"7"}'),
-  );
-  await messages.return();
-});
-
-test("a watch from a future revision is created at once, and skips the changes before it", async () => {
-  const messages = listenEtcd(api, "/watch", {
-    create_request: { key: "<later>", start_revision: 8 },
+    const changes: readonly (readonly [path: string, change: object, events: string])[] = [
+      [
+        "/kv/put",
+        { key: "<w/a>", value: "<1>" },
+        '[{"kv":{"key":"<w/a>","create_revision":"3","mod_revision":"3","version":"1","value":"<1>"}}]',
+      ],
+      [
+        "/kv/put",
+        { key: "<w/a>", value: "<2>" },
+        '[{"kv":{"key":"<w/a>","create_revision":"3","mod_revision":"4","version":"2","value":"<2>"},"prev_kv":{"key":"<w/a>","create_revision":"3","mod_revision":"3","version":"1","value":"<1>"}}]',
+      ],
+      [
+        "/kv/txn",
+        {
+          success: [
+            { request_delete_range: { key: "<w/a>" } },
+            { request_put: { key: "<w/b>" } },
+            { request_put: { key: "<x>" } },
+          ],
+        },
+        '[{"type":"DELETE","kv":{"key":"<w/a>","mod_revision":"5"},"prev_kv":{"key":"<w/a>","create_revision":"3","mod_revision":"4","version":"2","value":"<2>"}},{"kv":{"key":"<w/b>","create_revision":"5","mod_revision":"5","version":"1"}}]',
+      ],
+    ];
+    for (const [place, [path, change, events]] of changes.entries()) {
+      expect((await callEtcd(api, path, change)).status).toBe(200);
+      expect((await messages.next()).value).toEqual(
+        result(`{"header":{"revision":"${place + 3}"},"events":${events}}`),
+      );
+    }
+    await messages.return();
+    await until(() => api.service.status().watches === 0);
   });
-  expect((await messages.next()).value).toEqual(
-    result('{"header":{"revision":"5"},"created":true}'),
-  );
-  for (let i = 0; i < 3; i++) await callEtcd(api, "/kv/put", { key: "<later>" });
-  expect((await messages.next()).value).toMatchObject({
-    result: { events: [{ kv: { mod_revision: "8", version: "3" } }] },
+
+  test("a watch starts at a revision, applies filters, and sends progress notifications", async () => {
+    const filtered = {
+      ...watchPrefix,
+      start_revision: "3",
+      filters: ["NOPUT"],
+      progress_notify: true,
+      watch_id: 7,
+    };
+    const messages = listenEtcd(api, "/watch", { create_request: filtered });
+    expect((await messages.next()).value).toEqual(
+      result('{"header":{"revision":"5"},"watch_id":"7","created":true}'),
+    );
+    const deletion = '{"type":"DELETE","kv":{"key":"<w/a>","mod_revision":"5"}}';
+    expect((await messages.next()).value).toEqual(
+      result(`{"header":{"revision":"5"},"watch_id":"7","events":[${deletion}]}`),
+    );
+    expect((await messages.next()).value).toEqual(
+      result('{"header":{"revision":"5"},"watch_id":"7"}'),
+    );
+    await messages.return();
   });
-  await messages.return();
+
+  test("a watch from a future revision is created at once, and skips the changes before it", async () => {
+    const messages = listenEtcd(api, "/watch", {
+      create_request: { key: "<later>", start_revision: 8 },
+    });
+    expect((await messages.next()).value).toEqual(
+      result('{"header":{"revision":"5"},"created":true}'),
+    );
+    for (let i = 0; i < 3; i++) await callEtcd(api, "/kv/put", { key: "<later>" });
+    expect((await messages.next()).value).toMatchObject({
+      result: { events: [{ kv: { mod_revision: "8", version: "3" } }] },
+    });
+    await messages.return();
+  });
 });
 
 test("a watch can start at the compaction revision, and an earlier one is directed there", async () => {

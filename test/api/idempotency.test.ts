@@ -1,19 +1,24 @@
 // Retries every operation that takes an `Idempotency-Key`. The retry must have no effect, and must
 // return the first response.
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { OperationId } from "../../api/contract/contract.ts";
 import { document } from "../../openapi/generated/document.ts";
 import { reviewSinceVersion } from "../../src/machine/versions.ts";
+import { transcript } from "../kit/transcript.ts";
 import { until } from "../kit/until.ts";
 import { type Answer, send, startApi, type TestApi } from "./harness.ts";
 import { type Sample, samples } from "./samples.ts";
 
 let api: TestApi;
-beforeAll(async () => {
-  api = await startApi();
-  await until(() => api.service.status().clusterVersion >= reviewSinceVersion);
-});
-afterAll(() => api.stop());
+
+/** Gives the enclosing block a node of its own. */
+function useNewNode() {
+  beforeAll(async () => {
+    api = await startApi();
+    await until(() => api.service.status().clusterVersion >= reviewSinceVersion);
+  });
+  afterAll(() => api.stop());
+}
 
 type Request = Sample & { readonly headers?: Readonly<Record<string, string>> };
 
@@ -163,8 +168,11 @@ const stories: Partial<Record<OperationId, () => Promise<unknown>>> = {
   deleteRole: () => twice(samples.deleteRole),
 };
 
-for (const [id, story] of Object.entries(stories))
-  test(`${id} runs once`, async () => void (await story()));
+describe("in the life of one store", transcript, () => {
+  useNewNode();
+  for (const [id, story] of Object.entries(stories))
+    test(`${id} runs once`, async () => void (await story()));
+});
 
 test("every operation that takes the header is covered", () => {
   const takes = (parameters: readonly { readonly $ref?: string }[] = []) =>
@@ -180,44 +188,48 @@ test("every operation that takes the header is covered", () => {
   expect(Object.keys(stories).sort()).toEqual(named.sort());
 });
 
-test("a retried patch applies to the version that the first attempt saw, despite later writes", async () => {
-  const path = "/v1/config/met";
-  const { headers } = await ask({ method: "PUT", path, body: { a: 1 } });
-  const patch = {
-    method: "PATCH",
-    path,
-    body: { a: 2 },
-    headers: { "if-match": String(headers["etag"]), "idempotency-key": "met" },
-  } as const;
-  const first = await ask(patch);
-  await ask({ method: "PUT", path, body: { a: 3 } });
-  expect((await ask(patch)).text).toBe(first.text);
-  expect((await ask({ method: "GET", path })).body["value"]).toEqual({ a: 3 });
-  await ask({ method: "DELETE", path });
-  expect((await ask(patch)).text).toBe(first.text);
-  const other = await ask({ ...patch, body: { a: 9 } });
-  expect(other.body["code"]).toBe("request_mismatch");
-  const anywhere = await ask({ ...patch, headers: { "idempotency-key": "anywhere" } });
-  expect([anywhere.status, anywhere.body["code"]]).toEqual([400, "invalid_request"]);
-});
+describe("patches", () => {
+  useNewNode();
 
-test("a no-op patch creates no version, and its retry gets the same response after other writes", async () => {
-  const path = "/v1/config/unchanged";
-  const { headers } = await ask({ method: "PUT", path, body: { a: 1 } });
-  const etag = String(headers["etag"]);
-  const patch = (name: string) =>
-    ask({
+  test("a retried patch applies to the version that the first attempt saw, despite later writes", async () => {
+    const path = "/v1/config/met";
+    const { headers } = await ask({ method: "PUT", path, body: { a: 1 } });
+    const patch = {
       method: "PATCH",
       path,
-      body: { a: 1 },
-      headers: { "if-match": etag, "idempotency-key": name },
-    });
-  const first = await patch("unchanged");
-  expect([first.status, first.headers["etag"]]).toEqual([200, etag]);
-  const other = await ask({ method: "PUT", path, body: { a: 2 } });
-  expect(other.body["version"]).toBe(2);
-  const repeat = await patch("unchanged");
-  expect([repeat.status, repeat.text]).toEqual([200, first.text]);
-  const late = await patch("unchanged-late");
-  expect([late.status, late.body["actual"]]).toEqual([412, other.body["modRevision"]]);
+      body: { a: 2 },
+      headers: { "if-match": String(headers["etag"]), "idempotency-key": "met" },
+    } as const;
+    const first = await ask(patch);
+    await ask({ method: "PUT", path, body: { a: 3 } });
+    expect((await ask(patch)).text).toBe(first.text);
+    expect((await ask({ method: "GET", path })).body["value"]).toEqual({ a: 3 });
+    await ask({ method: "DELETE", path });
+    expect((await ask(patch)).text).toBe(first.text);
+    const other = await ask({ ...patch, body: { a: 9 } });
+    expect(other.body["code"]).toBe("request_mismatch");
+    const anywhere = await ask({ ...patch, headers: { "idempotency-key": "anywhere" } });
+    expect([anywhere.status, anywhere.body["code"]]).toEqual([400, "invalid_request"]);
+  });
+
+  test("a no-op patch creates no version, and its retry gets the same response after other writes", async () => {
+    const path = "/v1/config/unchanged";
+    const { headers } = await ask({ method: "PUT", path, body: { a: 1 } });
+    const etag = String(headers["etag"]);
+    const patch = (name: string) =>
+      ask({
+        method: "PATCH",
+        path,
+        body: { a: 1 },
+        headers: { "if-match": etag, "idempotency-key": name },
+      });
+    const first = await patch("unchanged");
+    expect([first.status, first.headers["etag"]]).toEqual([200, etag]);
+    const other = await ask({ method: "PUT", path, body: { a: 2 } });
+    expect(other.body["version"]).toBe(2);
+    const repeat = await patch("unchanged");
+    expect([repeat.status, repeat.text]).toEqual([200, first.text]);
+    const late = await patch("unchanged-late");
+    expect([late.status, late.body["actual"]]).toEqual([412, other.body["modRevision"]]);
+  });
 });

@@ -47,6 +47,9 @@ export function describeMembers(api: () => TestApi): void {
 
   describe("a learner", () => {
     test("is added once, cannot be promoted while it lags, and its id cannot be reused after removal", async () => {
+      const removedIds = async () =>
+        (await send(api(), "GET", "/v1/cluster")).body["removed"] as string[];
+      const removedBefore = await removedIds();
       const added = await ask({ ...add, body: learner("n4") });
       expect([added.status, added.body["changed"], membersOf(added)]).toEqual([
         201,
@@ -85,7 +88,7 @@ export function describeMembers(api: () => TestApi): void {
       expect([once.status, once.body["changed"]]).toEqual([200, false]);
       const reused = await ask({ ...add, body: learner("n4") });
       expect([reused.status, reused.body["code"]]).toEqual([409, "id_reused"]);
-      expect((await send(api(), "GET", "/v1/cluster")).body["removed"]).toEqual(["n4"]);
+      expect((await removedIds()).sort()).toEqual([...removedBefore, "n4"].sort());
     });
 
     test("gets a new URL once, and keeps the other", async () => {

@@ -4,6 +4,7 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { membershipErrors, type ProblemCode, serviceErrors } from "../../api/contract/problem.ts";
 import { problems } from "../../openapi/generated/problems.ts";
+import { transcript } from "../kit/transcript.ts";
 import { describeAccess } from "./access-suite.ts";
 import { describeAdditions } from "./add-suite.ts";
 import { describeAudit } from "./audit-suite.ts";
@@ -86,30 +87,32 @@ function suite(name: string, describeTests: (api: () => TestApi) => void): void 
   });
 }
 
-suite("config", describeConfig);
-suite("patches", describePatches);
-suite("additions", describeAdditions);
-suite("leases", describeLeases);
-suite("locks", describeLocks);
-suite("ops", describeOps);
-suite("snapshots", describeSnapshots);
-suite("members", describeMembers);
-suite("hostile", describeHostile);
-suite("failures", describeFailures);
-suite("batches", describeBatches);
-suite("server-sent events", describeChanges);
-suite("schemas", describeSchemas);
-suite("policies", describePolicies);
-suite("references", describeReferences);
-suite("transactions", describeTransactions);
-suite("coordination", describeCoordination);
-suite("history", describePast);
-suite("rollout", describeRollouts);
-describe("access", describeAccess);
-describe("audit", describeAudit);
-suite("identity", describeIdentity);
+function describeSuites(): void {
+  suite("config", describeConfig);
+  suite("patches", describePatches);
+  suite("additions", describeAdditions);
+  suite("leases", describeLeases);
+  suite("locks", describeLocks);
+  suite("ops", describeOps);
+  suite("snapshots", describeSnapshots);
+  suite("members", describeMembers);
+  suite("hostile", describeHostile);
+  suite("failures", describeFailures);
+  suite("batches", describeBatches);
+  suite("server-sent events", describeChanges);
+  suite("schemas", describeSchemas);
+  suite("policies", describePolicies);
+  suite("references", describeReferences);
+  suite("transactions", describeTransactions);
+  suite("coordination", describeCoordination);
+  suite("history", describePast);
+  suite("rollout", describeRollouts);
+  describe("access", describeAccess);
+  describe("audit", describeAudit);
+  suite("identity", describeIdentity);
+}
 
-describe("the contract", () => {
+function describeContract(): void {
   test("every documented response occurred at least once", () => {
     // Errors that are sent before routing are covered by connection-errors.test.ts.
     const missing = [...responsesDocumented()].filter(
@@ -134,4 +137,9 @@ describe("the contract", () => {
     ];
     expect([...new Set(given)].sort()).toEqual(Object.keys(problems).sort());
   });
+}
+
+describe("REST", transcript, () => {
+  describe("routes", { shuffle: true }, describeSuites);
+  describe("the contract", describeContract);
 });

@@ -23,7 +23,7 @@ function normalize(path: string): string {
   return `/${segments.filter(Boolean).map(encodeURIComponent).join("/")}`;
 }
 
-function clientOf({ rewrite = (path: string) => path, isOldNode = false } = {}) {
+function clientOf({ rewrite = (path: string) => path, isOldNode = false, node = api } = {}) {
   const proxy = async (request: Request): Promise<Response> => {
     const url = new URL(request.url);
     const unknown = ["key", "name"].find((name) => isOldNode && url.searchParams.has(name));
@@ -41,7 +41,7 @@ function clientOf({ rewrite = (path: string) => path, isOldNode = false } = {}) 
       ...(request.body === null ? {} : { body: await request.arrayBuffer() }),
     });
   };
-  const client = createClient({ endpoints: [api.url], environment: { fetch: proxy } });
+  const client = createClient({ endpoints: [node.url], environment: { fetch: proxy } });
   onTestFinished(client.close);
   return client;
 }
@@ -81,9 +81,11 @@ test.each([
 });
 
 test("groups and elections take their name from the query too", async () => {
-  await send(api, "POST", "/v1/groups/-/join?name=g//1", { body: { member: "m", ttlMs: 60_000 } });
-  await send(api, "POST", "/v1/elections/-/campaign?name=/e", { body: { ttlMs: 60_000 } });
-  expect((await must(clientOf().locks.list())).items.map(({ name }) => name)).toEqual([
+  const node = await startApi();
+  onTestFinished(() => node.stop());
+  await send(node, "POST", "/v1/groups/-/join?name=g//1", { body: { member: "m", ttlMs: 60_000 } });
+  await send(node, "POST", "/v1/elections/-/campaign?name=/e", { body: { ttlMs: 60_000 } });
+  expect((await must(clientOf({ node }).locks.list())).items.map(({ name }) => name)).toEqual([
     "/e",
     "g//1/m",
   ]);

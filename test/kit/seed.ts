@@ -1,4 +1,5 @@
 // Property tests draw the same cases in every run, so that a failure repeats. `SEED` picks others.
 import fc from "fast-check";
+import { seed } from "./replay.ts";
 
-fc.configureGlobal({ seed: Number(process.env.SEED || 1) });
+fc.configureGlobal({ seed });

@@ -9,7 +9,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, expect, onTestFinished, test } from "vitest";
 import { callerSinceVersion } from "../../src/machine/versions.ts";
 import {
   adminTokenFile,
@@ -17,20 +17,19 @@ import {
   readSuppliedToken,
 } from "../../src/server/first-admin.ts";
 import type { KeyholdService } from "../../src/service/service.ts";
-import { type RealNode, startRealNode } from "../api/real-node.ts";
+import { startRealNode } from "../api/real-node.ts";
 import { until } from "../kit/until.ts";
 
-let real: RealNode;
 const folder = mkdtempSync(join(tmpdir(), "keyhold-admin-"));
 const folderOf = (name: string) => mkdtempSync(join(folder, name));
-beforeAll(async () => {
-  real = await startRealNode();
+afterAll(() => rmSync(folder, { recursive: true }));
+
+async function nodeWithoutAdmin() {
+  const real = await startRealNode();
+  onTestFinished(() => real.stop());
   await until(() => real.node.status().clusterVersion >= callerSinceVersion);
-});
-afterAll(async () => {
-  await real.stop();
-  rmSync(folder, { recursive: true });
-});
+  return real;
+}
 
 const tokenIn = (dataDir: string) => readFileSync(join(dataDir, adminTokenFile), "utf8").trim();
 const timeoutMs = 10_000;
@@ -38,7 +37,7 @@ const timeoutMs = 10_000;
 function make(
   dataDir: string,
   nodeId: string,
-  service: Pick<KeyholdService, "read" | "execute" | "identify"> = real.node,
+  service: Pick<KeyholdService, "read" | "execute" | "identify">,
 ) {
   const logged: object[] = [];
   const logger = { info: (fields: object) => void logged.push(fields) };
@@ -52,6 +51,7 @@ function make(
 }
 
 test("the token is in a private file before it is proposed, and the next start finishes what a crash interrupted", async () => {
+  const real = await nodeWithoutAdmin();
   const dataDir = folderOf("crash");
   const crash = new Error("crash");
   let proposed: string | undefined;
@@ -69,26 +69,26 @@ test("the token is in a private file before it is proposed, and the next start f
   };
   await expect(make(dataDir, "n1", dying)).rejects.toBe(crash);
   expect(existsSync(join(dataDir, adminTokenFile))).toBe(false);
-  await make(dataDir, "n1");
+  await make(dataDir, "n1", real.node);
   expect(tokenIn(dataDir)).toBe(proposed);
   expect(readdirSync(dataDir)).toEqual([adminTokenFile]);
   expect((await real.node.identify(tokenIn(dataDir), { timeoutMs })).ok).toBe(true);
 });
 
 test("one of several concurrent nodes wins, and the others delete their tokens", async () => {
-  const fresh = await startRealNode();
-  await until(() => fresh.node.status().clusterVersion >= callerSinceVersion);
+  const fresh = await nodeWithoutAdmin();
   const folders = ["a", "b", "c"].map(folderOf);
   await Promise.all(folders.map((dataDir, i) => make(dataDir, `n${i + 1}`, fresh.node)));
   const winners = folders.filter((dataDir) => readdirSync(dataDir).length > 0);
   expect(winners).toHaveLength(1);
   expect((await fresh.node.identify(tokenIn(winners[0] ?? ""), { timeoutMs })).ok).toBe(true);
-  await fresh.stop();
 });
 
 test("no token is created if the cluster has an administrator", async () => {
+  const { node } = await nodeWithoutAdmin();
+  await make(folderOf("earlier"), "n1", node);
   const dataDir = folderOf("later");
-  expect(await make(dataDir, "n1")).toEqual([]);
+  expect(await make(dataDir, "n1", node)).toEqual([]);
   expect(readdirSync(dataDir)).toEqual([]);
 });
 
@@ -101,8 +101,7 @@ function fileWith(text: string) {
 }
 
 test("a supplied token becomes the first administrator's, and a later one is ignored", async () => {
-  const fresh = await startRealNode();
-  await until(() => fresh.node.status().clusterVersion >= callerSinceVersion);
+  const fresh = await nodeWithoutAdmin();
   const dataDir = folderOf("supplied");
   const logged: string[] = [];
   const start = (text: string) =>
@@ -122,7 +121,6 @@ test("a supplied token becomes the first administrator's, and a later one is ign
   expect((await fresh.node.identify(supplied, { timeoutMs })).ok).toBe(true);
   expect((await fresh.node.identify(later, { timeoutMs })).ok).toBe(false);
   expect(readdirSync(dataDir)).toEqual([]);
-  await fresh.stop();
 });
 
 test("an unusable token file is rejected with the fix, and without its content", () => {
