@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import type { BodyOf, Command, RangeDelete } from "../../../src/machine/command.ts";
 import { deletionType, policyRoot, stagedRoot } from "../../../src/machine/rule-keys.ts";
-import type { CommittedFact } from "./committed-log.ts";
 import type { CheckName, Finding } from "./finding.ts";
 import type { ReplayedEntry } from "./semantics-checks.ts";
 
@@ -9,8 +8,6 @@ import type { ReplayedEntry } from "./semantics-checks.ts";
 export const reviewedPrefix = "requested/reviewed/";
 export const openPrefix = "requested/open/";
 const requestedPrefix = "requested/";
-
-type Entry = ReplayedEntry & Pick<CommittedFact, "batches">;
 
 /** Values by key. Null stands for a deletion. */
 type Writes = ReadonlyMap<string, string | null>;
@@ -26,7 +23,7 @@ export class BulkChangeAudit {
   /** The requests that wait, by the revision at which they were staged. */
   readonly #requests = new Map<number, { proposer: string | undefined; writes: Writes }>();
 
-  applied(entry: Entry, caller: Command["caller"]): void {
+  applied(entry: ReplayedEntry, caller: Command["caller"]): void {
     const { body, outcome, changes } = entry;
     if (body?.kind === "configDeleteRange") this.#checkRange(body, entry);
     if (body?.kind === "reviewDecide") this.#checkDecision(body, entry, caller?.name);
@@ -49,7 +46,7 @@ export class BulkChangeAudit {
 
   #checkDecision(
     { state, revision }: BodyOf<"reviewDecide">,
-    entry: Entry,
+    entry: ReplayedEntry,
     decider: string | undefined,
   ): void {
     const find = (what: string) => this.#find("change requests", `request ${revision} ${what}`);
@@ -84,7 +81,7 @@ export class BulkChangeAudit {
   }
 
   /** The keys in these ranges have no leases, so only the command deletes any. */
-  #checkRange({ prefix, from, below, inParts }: RangeDelete, entry: Entry): void {
+  #checkRange({ prefix, from, below, inParts }: RangeDelete, entry: ReplayedEntry): void {
     const find = (what: string) => this.#find("range deletes", `the delete of ${prefix} ${what}`);
     const deleted = [...writesUnder(prefix, entry).keys()].sort();
     if (entry.outcome?.ok !== true || !("deleted" in entry.outcome.value)) {
@@ -112,12 +109,12 @@ export class BulkChangeAudit {
   }
 }
 
-function revisionsUnder(prefixes: readonly string[], { batches }: Entry): number {
+function revisionsUnder(prefixes: readonly string[], { batches }: ReplayedEntry): number {
   return batches.filter((batch) => prefixes.some((prefix) => writesUnder(prefix, batch).size > 0))
     .length;
 }
 
-function writesUnder(prefix: string, { changes }: Pick<Entry, "changes">): Writes {
+function writesUnder(prefix: string, { changes }: Pick<ReplayedEntry, "changes">): Writes {
   const writes = new Map<string, string | null>();
   for (const change of changes)
     if ("key" in change && change.key.startsWith(prefix))

@@ -162,9 +162,10 @@ export function replay(
       body: isNew ? (command?.body ?? null) : null,
       outcome,
       changes,
+      batches: applied.batches,
     };
     semantics.applied(replayed);
-    bulkChanges.applied({ ...replayed, batches: applied.batches }, command?.caller ?? null);
+    bulkChanges.applied(replayed, command?.caller ?? null);
     if (replayed.body !== null && outcome?.ok === true) {
       const name = `command.${replayed.body.kind}`;
       succeeded[name] = (succeeded[name] ?? 0) + 1;

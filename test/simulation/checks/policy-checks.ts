@@ -1,4 +1,5 @@
 import type { Command, Outcome } from "../../../src/machine/command.ts";
+import { compactedPerEntryMax } from "../../../src/machine/limits.ts";
 import { readMeta } from "../../../src/machine/state/meta.ts";
 import type { TableReader } from "../../../src/machine/state/tables.ts";
 import type { Key } from "../../machine/naive-records.ts";
@@ -23,12 +24,18 @@ export class PolicyAudit {
   readonly #retention = new NaiveRetention();
   #keys: readonly Key[] = [];
   #usedBytes = 0;
+  /** The number of changes of each revision. */
+  readonly #sizes = new Map<number, number>();
 
   constructor(tables: TableReader) {
     this.#tables = tables;
   }
 
-  applied({ body, outcome, changes, nowMs }: ReplayedEntry, caller: Command["caller"]): void {
+  applied(
+    { body, outcome, changes, batches, nowMs }: ReplayedEntry,
+    caller: Command["caller"],
+  ): void {
+    for (const batch of batches) this.#sizes.set(batch.revision, batch.changes.length);
     if (body !== null && outcome !== undefined) this.#checkOutcome({ body, caller }, outcome);
     for (const change of changes) {
       if (!("key" in change) || !change.key.includes(policyPrefix)) continue;
@@ -66,7 +73,13 @@ export class PolicyAudit {
   #checkFloor(nowMs: number, outcome: Outcome | undefined): void {
     const { revision, compactRevision, usedBytes, quotaBytes } = readMeta(this.#tables);
     const retention = this.#retention;
+    let passedChanges = 0;
+    for (let passed = retention.floor + 1; passed <= compactRevision; passed++)
+      passedChanges += this.#sizes.get(passed) ?? 0;
     retention.slide({ revision, nowMs });
+    // Revisions with many changes use up an entry's share, and the next entries go on.
+    if (passedChanges >= compactedPerEntryMax)
+      retention.floor = Math.min(retention.floor, compactRevision);
     // When space may be short, more history is compacted. `quota-checks.ts` checks that case.
     const mayBeShort =
       2 * (this.#usedBytes + usedBytes) > quotaBytes ||

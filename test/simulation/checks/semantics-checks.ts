@@ -1,4 +1,4 @@
-import type { Change } from "../../../src/machine/change.ts";
+import type { Change, ChangeBatch } from "../../../src/machine/change.ts";
 import type { CommandBody, Condition, Outcome } from "../../../src/machine/command.ts";
 import type { ConfigRecord } from "../../../src/machine/types.ts";
 import type { CheckName, Finding } from "./finding.ts";
@@ -9,6 +9,8 @@ export type ReplayedEntry = {
   readonly body: CommandBody | null;
   readonly outcome: Outcome | undefined;
   readonly changes: readonly Change[];
+  /** The same changes, by revision. */
+  readonly batches: readonly ChangeBatch[];
 };
 
 type Hold = {
