@@ -9,6 +9,7 @@ import { extended } from "../../base/objects.ts";
 import { valueBytesOf } from "../types.ts";
 import { CachedTables } from "./cached-tables.ts";
 import { Gaps } from "./gaps.ts";
+import { keyAfter } from "./keys.ts";
 import { OrderedMap } from "./ordered-map.ts";
 import { PastRows, type PastView, viewedNames } from "./past-rows.ts";
 import { RequestIds } from "./request-ids.ts";
@@ -83,8 +84,9 @@ export class StagedTables implements TableWriter {
     let rowsLeft = range.limit ?? Number.POSITIVE_INFINITY;
     for (const part of this.#gaps[table].partsOf(range)) {
       const staged = this.#stagedRows(table, part, rowsLeft);
-      parts.push({ range: part, staged });
       rowsLeft -= staged.length;
+      const last = rowsLeft === 0 ? staged.at(-1) : undefined;
+      parts.push({ range: last === undefined ? part : upTo(part, last[0]), staged });
       if (rowsLeft <= 0) break;
     }
     return parts.length === 1 && parts[0]?.staged.length === 0
@@ -258,6 +260,11 @@ export class StagedTables implements TableWriter {
       }
     }
   }
+}
+
+/** Ends a range at `key`, so that the row after it, which may be large, is not read. */
+function upTo(range: KeyRange, key: string): KeyRange {
+  return extended(range, range.reverse === true ? { from: key } : { below: keyAfter(key) });
 }
 
 function rowsOf<Name extends TableName>(

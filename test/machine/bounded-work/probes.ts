@@ -1,0 +1,116 @@
+/** One valid use of every command and every query, aimed at the keys under `jobs/` where it can be. */
+import { at } from "../../../src/base/assert.ts";
+import type { CommandBody } from "../../../src/machine/command.ts";
+import type { Query } from "../../../src/machine/query.ts";
+import { readMeta } from "../../../src/machine/state/meta.ts";
+import { toRevision } from "../../../src/machine/types.ts";
+import { toNodeId } from "../../../src/raft/types.ts";
+import { bytes, leaseId, type MachineFixture, make } from "../machine-fixture.ts";
+
+const member = toNodeId("n1");
+const none = { kind: "none" } as const;
+const digest = "x".repeat(43);
+
+/** Yields commands that succeed in this order. It receives the result of each. */
+export function* commands(machine: MachineFixture): Generator<CommandBody, void, never> {
+  const json = (key: string, text: string) => ({
+    ...make.put(key, text),
+    contentType: "application/json",
+  });
+  yield json("jobs/0", "1");
+  yield make.add("jobs/0", 1);
+  const { modRevision: endRevision } = yield json("jobs/0", "3");
+  yield { kind: "configPurge", key: "jobs/0", versions: [{ isStaged: false, endRevision }] };
+  yield make.rollout("jobs/0", "4");
+  yield make.endRollout("jobs/0", "promoted");
+  yield make.transaction([], { "jobs/00": "a", "jobs/01": "b" });
+  yield make.remove("jobs/00");
+
+  const change = { key: "jobs/02", value: bytes("1") };
+  const { revision } = yield {
+    kind: "reviewPropose",
+    changes: [{ ...change, precondition: none, contentType: "application/json", comment: null }],
+    comment: null,
+    rollout: null,
+    amends: null,
+  };
+  yield {
+    kind: "reviewDecide",
+    state: "approved",
+    revision,
+    size: 1,
+    reason: null,
+    changes: [change],
+  };
+
+  const lease = (yield make.lease(60_000)).leaseId;
+  yield make.put("jobs/03", "leased", { lease });
+  yield make.renew(lease);
+  const { fence } = yield make.acquireWith(lease, "a");
+  const { ticket } = yield make.acquire("a", { waitMs: 60_000 });
+  yield make.ask("a");
+  yield { ...make.release("a", lease, fence), kind: "lockProclaim", owner: "me" };
+  yield make.cancel("a", ticket);
+  yield make.release("a", lease, fence);
+  yield make.acquireAll(["b", "c"]);
+  yield make.breakLock("b");
+  yield make.revoke(lease);
+
+  yield { kind: "identityBegin", id: "t1", digest, label: null };
+  yield { kind: "rolePut", name: "r", grants: [{ kind: "config", verbs: ["read"], prefix: "" }] };
+  yield { kind: "principalPut", name: "ann", roles: [] };
+  yield { kind: "principalLimit", name: "ann", leasesMax: 1 };
+  yield { kind: "tokenCreate", id: "t2", principal: "ann", digest, expiresAtMs: null, label: null };
+  yield { kind: "tokenRevoke", id: "t2" };
+  yield { kind: "principalDelete", name: "ann" };
+  yield { kind: "roleDelete", name: "r" };
+  yield { kind: "identityRecover", member, principal: "bob", id: "t3", digest };
+
+  const { quotaBytes, clusterVersion: version } = readMeta(machine.tables);
+  yield { kind: "memberHello", id: member, instanceId: "i", version, stateBytesMax: quotaBytes };
+  yield { kind: "membershipAsk", ids: [member] };
+  yield { kind: "stateCheck", member, previous: null, slice: { table: "config", below: null } };
+  yield { kind: "stateReport", member, hashed: null };
+  yield { kind: "historyPin", revision: toRevision(machine.revision), member };
+
+  yield make.put("_policies/jobs/", '{"keptVersionsMax":0,"keysMax":1000000}');
+  yield make.removeRange("jobs/", { inParts: true });
+  yield { kind: "historyCompact", revision: toRevision(machine.revision) };
+}
+
+/** The first page of every query, about now and about the oldest revision of the window. */
+export function queries(machine: MachineFixture): readonly Query[] {
+  const { compactRevision, revision: newest } = readMeta(machine.tables);
+  const [prefix, key] = ["jobs/", "jobs/100000"];
+  const page = { after: null, limit: 1_000, bytesMax: 1024 * 1024 };
+  const past = [compactRevision, Math.ceil((compactRevision + newest) / 2)].map(toRevision);
+  const identities = ["roleList", "principalList", "tokenList"] as const;
+  return [
+    ...[null, ...past].flatMap((revision): Query[] => [
+      { kind: "config", key, revision },
+      { kind: "configList", prefix, revision, ...page },
+      { kind: "configList", prefix: "", delimiter: "/", revision, ...page },
+    ]),
+    ...past.flatMap((revision): Query[] => [
+      { kind: "configVersion", key, revision },
+      { kind: "rollbackPlan", prefix, toRevision: revision, fromRevision: null, ...page },
+      { kind: "restorableKeys", prefix, revision, ...page },
+      { kind: "configChanges", prefix, since: { revision, wallTimeMs: 0 }, ...page },
+    ]),
+    { kind: "configHistory", key, before: null, ...page },
+    { kind: "purgePlan", key, values: null, after: null },
+    { kind: "rangeDeletePlan", command: make.removeRange(prefix, { inParts: true }) },
+    { kind: "oldestChanges" },
+    { kind: "policies" },
+    { kind: "lease", leaseId: leaseId("l1") },
+    { kind: "leaseList", ...page },
+    { kind: "lock", name: "c", queueLimit: 100 },
+    { kind: "fence", name: "c", fence: at(past, 1) },
+    { kind: "lockList", prefix: "", ...page },
+    ...identities.map((kind) => ({ kind, ...page })),
+    { kind: "auditList", before: null, principal: null, action: null, ...page },
+    { kind: "wayIn" },
+    { kind: "self" },
+    { kind: "permission", touch: { kind: "config", verb: "read", exact: key } },
+  ];
+}
