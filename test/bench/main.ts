@@ -3,6 +3,7 @@
  */
 
 import { Command, InvalidArgumentError, Option } from "commander";
+import { runCleanUp } from "./clean-up.ts";
 import { runCompare } from "./compare/compare.ts";
 import { systemNames } from "./compare/systems.ts";
 import { runConsole } from "./console.ts";
@@ -106,6 +107,15 @@ bench
   .option("--console-keys <count>", "its size when the console's views are opened", count, 100_000)
   .option("--requests <count>", "in each of three rounds", count, 100)
   .action(runHistory);
+
+bench
+  .command("clean-up")
+  .description(
+    "the longest wait of a write while deleted keys are compacted, or a full store is emptied",
+  )
+  .option("--keys <count>", "keys that are deleted and compacted", count, 100_000)
+  .option("--nodes <count>", "size of the cluster", count, 3)
+  .action(runCleanUp);
 
 bench
   .command("sizing")
