@@ -76,11 +76,14 @@ export function* withChangeRequest(random: RandomStream): Scenario {
  */
 export function* withRangeDelete(random: RandomStream, isLarge: boolean): Scenario {
   const prefix = isLarge ? "queue/" : "folder/";
-  const count = isLarge ? random.pick([300, rangeDeleteKeysMax + 50]) : random.integer(1, 6);
+  const count = isLarge ? random.pick([300, 300, rangeDeleteKeysMax + 50]) : random.integer(1, 6);
+  // With long names, 300 keys exceed the bytes of one part.
+  const padding =
+    isLarge && count <= rangeDeleteKeysMax && random.chance(0.6) ? "x".repeat(460) : "";
   let revision: Revision | undefined;
   for (let first = 0; first < count; first += transactionWritesMax) {
     const length = Math.min(transactionWritesMax, count - first);
-    const writes = Array.from({ length }, (_, i) => [prefix + (first + i), "1"]);
+    const writes = Array.from({ length }, (_, i) => [prefix + (first + i) + padding, "1"]);
     revision = revisionOf(yield make.transaction([], Object.fromEntries(writes)));
   }
 

@@ -1,8 +1,8 @@
 /**
  * A client of the advanced lock and config features: multi-lock acquires, reentrancy, lock-delays,
- * proclamations, guards, conditions, rollouts, approvals and compaction. It uses its own names,
- * calls the service directly, and often leaves without releasing. `checks/semantics-checks.ts` and
- * `checks/policy-checks.ts` check the results.
+ * proclamations, guards, conditions, rollouts, approvals and compaction, and the scenarios of
+ * `admin-scenarios.ts`. It uses its own names, calls the service directly, and often leaves without
+ * releasing. `checks/semantics-checks.ts` and `checks/policy-checks.ts` check the results.
  */
 
 import { unreachable } from "../../../src/base/assert.ts";
@@ -175,7 +175,7 @@ function* withConfig(random: RandomStream, newestRevision: number): Scenario {
   });
   if (random.chance(0.02))
     yield { kind: "historyCompact", revision: toRevision(Math.max(0, newestRevision - 50)) };
-  if (random.chance(0.5)) return;
+  if (random.chance(0.25)) return;
   yield random.pick<CommandBody>([
     make.put(healthKey, "false"),
     make.endRollout(key, "promoted"),

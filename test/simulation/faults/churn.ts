@@ -16,7 +16,7 @@ export function withChurn({ options, tape }: Plan): Plan {
   const items: ScheduleItem[] = tape.filter((item) =>
     item.kind === "fault"
       ? item.fault.kind !== "crowd" && item.fault.kind !== "hoard"
-      : random.chance(0.02),
+      : !("scenario" in item) && random.chance(0.02),
   );
   const add = (meanGapMs: number, draw: (node: number) => Fault): void => {
     for (

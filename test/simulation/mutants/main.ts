@@ -11,6 +11,7 @@
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
 import { authorizationMutants } from "./authorization.ts";
+import { configMutants } from "./config.ts";
 import { halfBrokenMutants } from "./half-broken.ts";
 import { livenessMutants } from "./liveness.ts";
 import { lockMutants } from "./locks.ts";
@@ -37,6 +38,7 @@ const mutants = [
   ...storageMutants,
   ...recoveryMutants,
   ...lockMutants,
+  ...configMutants,
   ...authorizationMutants,
 ];
 const chosen = values.only?.split(",").map(mutantNamed) ?? mutants;
