@@ -223,10 +223,12 @@ export const reviewIntervalMs = 100;
  */
 export const compactedPerEntryMax = 128;
 /**
- * An entry stops compacting after this much work (`Draft.work`), which takes about 20 ms. It always
+ * An entry stops compacting after this much work (`Draft.work`), which takes about 10 ms. It always
  * finishes the revision that it has begun, and a range delete makes the largest one.
  */
-export const compactionWorkMax = 2_048;
+export const compactionWorkMax = 1_024;
+/** After this much work on one revision, its remaining deletions are left to a review. */
+export const forgettingWorkMax = 256;
 /** An entry stops sliding the window once it has copied this many versions to kept rows. */
 export const copiedPerEntryMax = 1_000;
 
@@ -265,7 +267,7 @@ export const keptScannedBytesMin = 64 * 1024;
 /** Changes that a write compacts at most when the quota is full: about 10 ms of apply. */
 export const compactedPerRejectionMax = 1_024;
 /** The work after which such a write stops compacting, however few changes that were. */
-export const rejectionWorkMax = 4 * compactionWorkMax;
+export const rejectionWorkMax = 8 * compactionWorkMax;
 /**
  * History may take this share of the quota without counting toward it. A read of several pages and
  * a watch need a window of revisions, and they are how an operator empties a full store.

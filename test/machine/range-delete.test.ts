@@ -1,6 +1,9 @@
 import { beforeEach, expect, test } from "vitest";
 import { toFormat9 } from "../../src/codec/format-9.ts";
+import { thisNode } from "../../src/machine/caller.ts";
+import { isCompactionPending } from "../../src/machine/config/compaction.ts";
 import { numbersPerRow } from "../../src/machine/limits.ts";
+import { runQuery } from "../../src/machine/reads/run-query.ts";
 import { deletionType } from "../../src/machine/rule-keys.ts";
 import { keptRows } from "../../src/machine/state/keys.ts";
 import { readMeta } from "../../src/machine/state/meta.ts";
@@ -131,3 +134,28 @@ test.each([
     expect([...machine.tables.range("history", { below: keptRows.from })]).toEqual([]);
   },
 );
+
+test("a compaction forgets a large range delete over several entries, and hides it from the first", () => {
+  fill("a/", 1_000);
+  const before = toRevision(machine.revision);
+  machine.do(make.removeRange("a/"));
+  machine.do({ kind: "historyCompact", revision: toRevision(machine.revision) });
+  const page = { after: null, limit: 10, bytesMax: 1_000 };
+  const context = { caller: thisNode, wallTimeMs: 0, elapsedMs: 0 };
+  const read = (query) => runQuery(machine.tables, query, context).result;
+  const keys = machine.batches.at(-1).changes.map(({ key }) => key);
+
+  let entries = 1;
+  for (; ; machine.tick(), entries++) {
+    for (const key of [keys[0], keys[500], keys[999]]) {
+      expect(read({ kind: "configHistory", key, before: null, ...page }).value.items).toEqual([]);
+      expect(read({ kind: "configVersion", key, revision: before }).error?.kind).toBe("compacted");
+    }
+    const rollback = { prefix: "a/", toRevision: before, fromRevision: null, ...page };
+    expect(read({ kind: "rollbackPlan", ...rollback }).error?.kind).toBe("compacted");
+    if (!isCompactionPending(readMeta(machine.tables))) break;
+  }
+  expect(entries).toBeGreaterThan(5);
+  for (const table of ["history", "deletions", "shares"])
+    expect([...machine.tables.range(table, {})], table).toEqual([]);
+});

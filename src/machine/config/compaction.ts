@@ -12,6 +12,7 @@ import {
   compactedPerEntryMax,
   compactionWorkMax,
   copiedPerEntryMax,
+  forgettingWorkMax,
   historyBytesMax,
   historyReserveShare,
   packedBytesMax,
@@ -79,7 +80,7 @@ export function compact(draft: Draft): void {
   }
   // The versions that it copied may exceed what their keys keep.
   if (wasRequested && !isBelowRequest(draft.meta)) requestReview(draft);
-  if (draft.meta.kept) reviewKept(draft, done);
+  if (draft.meta.kept) reviewKept(draft, done, workEnd);
   draft.work += done.rows;
 }
 
@@ -212,6 +213,7 @@ function dropRows(
 ): number {
   const { tables, meta } = draft;
   const isLong = hasLongHistory(draft);
+  const workEnd = compactionWorkEnd(draft, forgettingWorkMax);
   let copied = 0;
   for (const change of changes) {
     if (
@@ -236,7 +238,8 @@ function dropRows(
       if (reason !== undefined)
         record = { ...record, ending: { reason, wallTimeMs, author: null } };
     }
-    if (record !== undefined && keepVersion(draft, { key, record, endRevision })) copied += 1;
+    if (record !== undefined && keepVersion(draft, { key, record, endRevision }, workEnd))
+      copied += 1;
     tables.replace("history", row, { record: undefined, growth: -bytes });
     countCompactionWork(draft, 1);
   }

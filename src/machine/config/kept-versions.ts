@@ -10,7 +10,6 @@
 import { withOwnBytes } from "../../codec/layouts.ts";
 import {
   compactedPerEntryMax,
-  compactionWorkMax,
   deletedKeptMs,
   keptScannedBytesMin,
   reviewedTogether,
@@ -19,7 +18,6 @@ import {
 } from "../limits.ts";
 import { keepsVersion, retentionPolicyOf } from "../policies.ts";
 import {
-  compactionWorkEnd,
   countCompactionWork,
   type Draft,
   hasLongHistory,
@@ -36,7 +34,7 @@ import {
   parseHistoryName,
   parseKeptSince,
 } from "../state/keys.ts";
-import type { HistoryRecord } from "../state/records.ts";
+import type { Ending, HistoryRecord } from "../state/records.ts";
 import { compareKeys, type KeyRange } from "../state/tables.ts";
 import { rowBytes } from "../state/usage.ts";
 import { type ConfigRecord, type Revision, valueBytesOf } from "../types.ts";
@@ -81,12 +79,18 @@ export function mayKeep(draft: Draft, key: string): boolean {
 
 /**
  * Copies a version to a kept row if its key keeps it, and returns whether it does. The caller drops
- * the original.
+ * the original. From `workEnd` on it also copies a deletion that its key does not keep, because
+ * forgetting one takes many seeks. A review drops it later.
  */
-export function keepVersion(draft: Draft, ended: Ended): boolean {
+export function keepVersion(
+  draft: Draft,
+  ended: Ended,
+  workEnd = Number.POSITIVE_INFINITY,
+): boolean {
   const { tables, meta } = draft;
   const { key, record, endRevision } = ended;
-  if (!isKept(draft, ended, newcomer)) {
+  const isDeferred = draft.work >= workEnd && needsHorizon(record);
+  if (!isDeferred && !isKept(draft, ended, newcomer)) {
     noteDropped(draft, ended, retentionPolicyOf(meta.policies, key)?.prefix);
     return false;
   }
@@ -232,10 +236,14 @@ export function requestReview(draft: Draft): void {
   meta.isReviewRequested = true;
 }
 
-/** Reviews the next kept rows, if that is due. `passed` is what this entry has compacted. */
+/**
+ * Reviews the next kept rows, if that is due. `passed` is what this entry has compacted. From
+ * `workEnd` on, it leaves all but the first rows to later entries.
+ */
 export function reviewKept(
   draft: Draft,
   passed: { readonly rows: number; readonly bytes: number },
+  workEnd: number,
 ): void {
   const { meta } = draft;
   if (!meta.kept) return;
@@ -251,17 +259,12 @@ export function reviewKept(
     meta.reviewsDue = 0;
     meta.reviewedMs = meta.clusterTimeMs;
   }
-  review(draft, { rows, bytes: keptScannedBytesMin + 2 * passed.bytes });
+  review(draft, { rows, bytes: keptScannedBytesMin + 2 * passed.bytes }, workEnd);
 }
 
-function review(draft: Draft, left: { rows: number; bytes: number }): void {
+function review(draft: Draft, left: { rows: number; bytes: number }, workEnd: number): void {
   const { tables, meta } = draft;
-  const workEnd = compactionWorkEnd(draft, compactionWorkMax);
   while (left.rows > 0 && left.bytes > 0 && meta.kept) {
-    if (draft.work >= workEnd) {
-      meta.reviewsDue = left.rows;
-      return;
-    }
     const start = meta.kept;
     let place = start;
     const range = {
@@ -284,7 +287,11 @@ function review(draft: Draft, left: { rows: number; bytes: number }): void {
       if (left.bytes <= 0) break;
     }
     meta.kept = place;
-    if (place !== start) continue;
+    if (place !== start) {
+      if (draft.work < workEnd) continue;
+      meta.reviewsDue = left.rows;
+      return;
+    }
     // The cycle has ended. One that found nothing was the last.
     meta.kept = start.row === null ? null : { row: null, found: 0 };
     left.rows -= 1;
@@ -310,9 +317,14 @@ function drop(
   noteDropped(draft, ended, policyPrefix);
 }
 
+/** Whether the version is the last trace of a key that a rollback would have to restore. */
+function needsHorizon(record: HistoryRecord): record is HistoryRecord & { ending: Ending } {
+  return record.ending !== undefined && record.leaseId === null;
+}
+
 /** Before cluster version 7, only a policy that forgets deletions early has a horizon of its own. */
 function noteDropped(draft: Draft, { key, record, endRevision }: Ended, policyPrefix = ""): void {
-  if (record.ending === undefined || record.leaseId !== null) return;
+  if (!needsHorizon(record)) return;
   const deletion = { revision: endRevision, wallTimeMs: record.ending.wallTimeMs };
   if (hasPrefixHistory(draft)) advanceHorizon(draft, key, deletion);
   else advanceWideHorizon(draft, { prefix: policyPrefix, ...deletion });

@@ -18,8 +18,8 @@ import { layouts, type Shape, stores } from "./stores.ts";
 
 /** More than any command takes and any page holds, so that their limits apply to both sizes. */
 const keysFew = 1_200;
-/** The compaction of the largest range delete, whose keys each need a horizon, sets the limit. */
-const touchedMax: Touched = { rows: 80_000, bytes: 16 * 1024 * 1024 };
+/** The most is touched by the entry that moves the keys of a range delete out of the window. */
+const touchedMax: Touched = { rows: 40_000, bytes: 16 * 1024 * 1024 };
 /** A share of the background work, which may fall on any entry. */
 const backgroundRows = 2_000;
 
