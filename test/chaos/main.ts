@@ -45,7 +45,7 @@ async function runCampaign(): Promise<string> {
       refuse(`${program} is missing. Install iproute2, nftables, util-linux and a C compiler.`);
   }
 
-  const releaseMain = builtRelease("fbefeb12").main;
+  const releaseMain = builtRelease("3398e793").main;
   const runs = join(projectRoot(), "dist/chaos");
   mkdirSync(runs, { recursive: true });
   const directory = mkdtempSync(join(runs, `seed-${seed}-`));

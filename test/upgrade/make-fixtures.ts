@@ -145,6 +145,14 @@ async function populate(url: string): Promise<Recorded> {
       });
   }
 
+  // From storage format 11 on, a version may have tagged fields, as the stub of a purged one has.
+  const hasMetadata = hasChunks && name !== "fbefeb12";
+  if (hasMetadata) {
+    await write(201, "PUT /v1/config/leaked", "secret");
+    await write(200, "PUT /v1/config/leaked", "rotated");
+    await write(200, "POST /v1/purge/leaked", { all: true });
+  }
+
   const learner = {
     id: "guest",
     peerUrl: "http://127.0.0.1:9098",
@@ -164,6 +172,7 @@ async function populate(url: string): Promise<Recorded> {
       ["pool", "gone"].map((key) => `/v1/config/app/${key}?revision=${revision}`),
     ),
     ...(hasChunks ? ["/v1/history/busy?limit=40"] : []),
+    ...(hasMetadata ? ["/v1/history/leaked"] : []),
     "/v1/locks?prefix=jobs/",
     "/v1/locks/jobs/queue",
     `/v1/leases/${session}`,

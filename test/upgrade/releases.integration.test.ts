@@ -277,7 +277,7 @@ test("keyhold dev continues on the data of af68e87's make run", async () => {
   });
 });
 
-describe.each(["fa7984d", "fbefeb12"])("release %s", (release) => {
+describe.each(["fa7984d", "fbefeb12", "3398e793"])("release %s", (release) => {
   test("an encrypted node starts with its data, and again once it has written to it", async () => {
     const { fixture, node, encrypted } = open(`${release}-single`);
     const url = node("n1").apiUrl;

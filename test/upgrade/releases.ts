@@ -8,6 +8,7 @@ const commands: Readonly<Record<string, string>> = {
   af68e87: "dist/src/cli/main.js",
   fa7984d: "dist/bin/keyhold.js",
   fbefeb12: "dist/bin/keyhold.js",
+  "3398e793": "dist/bin/keyhold.js",
 };
 
 export const releases = Object.keys(commands);

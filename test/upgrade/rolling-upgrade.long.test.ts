@@ -14,7 +14,7 @@ const waitMsMax = 120_000;
 
 const options = { timeout: 900_000 };
 
-test.for(["fa7984d", "fbefeb12"])(
+test.for(["fa7984d", "fbefeb12", "3398e793"])(
   "a rolling upgrade from %s is invisible to its SDK and CLI",
   options,
   async (commit) => {
