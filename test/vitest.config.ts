@@ -7,6 +7,7 @@
  */
 import { availableParallelism } from "node:os";
 import { defineConfig } from "vitest/config";
+import { FileOrder } from "./kit/file-order.ts";
 import { ReplayReporter, seed } from "./kit/replay.ts";
 
 const integration = "test/**/*.integration.test.ts";
@@ -35,7 +36,7 @@ export default defineConfig({
     hookTimeout: 60_000,
     expect: { poll: { timeout: 30_000 } },
     setupFiles: ["test/kit/seed.ts"],
-    sequence: { seed },
+    sequence: { seed, sequencer: FileOrder },
     reporters: [
       "default",
       ...(process.env.GITHUB_ACTIONS === "true" ? ["github-actions"] : []),
@@ -57,7 +58,8 @@ export default defineConfig({
           // A third of the tests wait for timers and processes, so there is one more worker than
           // cores.
           maxWorkers: availableParallelism() + 1,
-          sequence: { groupOrder: 0, shuffle: { tests: true } },
+          runner: "test/kit/shuffling-runner.ts",
+          sequence: { groupOrder: 0 },
         },
       },
       {
