@@ -1,0 +1,235 @@
+/** One node of the exploration: the real `step` and a disk, as an immutable value. */
+
+import { snapshotMetaAt, termAt } from "../../../src/raft/log.ts";
+import type { RaftOptions } from "../../../src/raft/options.ts";
+import { createRaft, membershipOf, type Raft } from "../../../src/raft/raft.ts";
+import { step } from "../../../src/raft/step.ts";
+import { type Effect, type Input, type NodeId, toLogIndex } from "../../../src/raft/types.ts";
+import {
+  createMemoryDisk,
+  executeWrite,
+  lastIndexOf,
+  type MemoryDisk,
+  readerOf,
+} from "../../raft/memory-disk.ts";
+import { membershipWith, n1, n2, n3 } from "../../raft/node-fixture.ts";
+import { defaultOptions } from "../../raft/scripted-cluster.ts";
+import type { Invariants } from "../checks/invariants.ts";
+import type { NodeView } from "../world/node-view.ts";
+
+export const ids = [n1, n2, n3];
+const membership = membershipWith({ voters: ids });
+const timing = { electionTicks: 10, heartbeatTicks: 1, leasePromiseMs: 0, earlierPromiseMs: 0 };
+
+/** `raft` has no log reader between steps. `writes` are not durable yet. */
+export type Replica = {
+  readonly raft: Raft;
+  readonly disk: MemoryDisk;
+  readonly writes: readonly Extract<Effect, { kind: "persist" }>[];
+};
+/** A message or a snapshot in the network. */
+export type Packet = { readonly to: NodeId; readonly input: Input };
+export type Event =
+  | "times out"
+  | "sends heartbeats"
+  | "appends"
+  | "sends a snapshot"
+  | "restarts"
+  | "loses its log"
+  | "diverges";
+export type Action = Event | "syncs" | Packet;
+
+export function newReplica(id: NodeId, given: Partial<RaftOptions> = {}): Replica {
+  const options = { ...defaultOptions, ...timing, ...given, id, runId: id, seed: 1 };
+  return started(options, createMemoryDisk(membership));
+}
+
+function started(options: RaftOptions, disk: MemoryDisk): Replica {
+  const raft = createRaft(options, { ...disk, log: readerOf(disk) });
+  raft.promisedUntilMs = 0;
+  return { raft: withoutTimers(raft), disk, writes: [] };
+}
+
+/**
+ * Erases the timers, since a timeout is an event that may happen at any moment. A follower never
+ * sticks to its leader: that only ignores a request, as the network may do too.
+ */
+function withoutTimers(raft: Raft): Raft {
+  Object.assign(raft, {
+    disk: null,
+    effects: [],
+    diskElapsed: 0,
+    leaderHeardMs: null,
+    campaignedEarly: false,
+  });
+  raft.random.state = 1;
+  raft.electionTimeout = timing.electionTicks;
+  raft.electionElapsed = raft.role.kind === "leader" ? 0 : timing.electionTicks;
+  if (raft.recovery !== null) raft.recovery.completeTicks = 2 * timing.electionTicks;
+  if (raft.role.kind === "leader")
+    for (const progress of raft.role.progress.values()) progress.silentTicks = 0;
+  if (raft.persistPending.length === 0)
+    Object.assign(raft, { persistSequence: 0, hardStateSequence: 0 });
+  return raft;
+}
+
+export function viewOf({ raft, disk }: Replica): NodeView {
+  const bare = readerOf(disk);
+  const readable = { ...raft, disk: bare };
+  return {
+    index: ids.indexOf(raft.options.id),
+    id: raft.options.id,
+    alive: true,
+    term: raft.currentTerm,
+    role: raft.role.kind,
+    commitIndex: raft.commitIndex,
+    appliedIndex: raft.appliedIndex,
+    lastIndex: raft.log.lastIndex,
+    membership: membershipOf(raft),
+    memberships: [membership],
+    termAt: (index) => termAt(readable, toLogIndex(index)),
+    disk: { bare, hardState: disk.hardState, stateHash: 0 },
+  };
+}
+
+/** What one action does to one node. It does not depend on the other nodes. */
+export class Transition {
+  readonly sent: Packet[] = [];
+  /** The calls that show this transition to the invariants, each with the node at that moment. */
+  readonly checks: { readonly view: NodeView; readonly run: (invariants: Invariants) => void }[] =
+    [];
+  /** What the invariants remember of it, beyond the state of the node. */
+  readonly facts = new Set<string>();
+  readonly reached = new Set<string>();
+  replica: Replica;
+  /** The core or the disk threw, and the last check repeats the error. */
+  failed = false;
+
+  constructor(replica: Replica, action: Action, isDiskSlow: boolean) {
+    this.replica = replica;
+    try {
+      this.#act(action);
+      while (!isDiskSlow && this.replica.writes.length > 0) this.#sync();
+    } catch (error) {
+      this.failed = true;
+      this.#check(() => {
+        throw error;
+      });
+    }
+  }
+
+  #act(action: Action): void {
+    const { raft, disk } = this.replica;
+    const { id } = raft.options;
+    const leads = raft.role.kind === "leader";
+    if (typeof action !== "string") this.#step(action.input);
+    else if (action === "syncs") this.#sync();
+    else if (action === "appends") this.#step({ kind: "clockEntryWanted" });
+    else if (action === "diverges") this.#step({ kind: "stateDiverged" });
+    else if (action === (leads ? "sends heartbeats" : "times out"))
+      this.#step({ kind: "tick" }, raft.diverged && !leads);
+    else if (action === "sends a snapshot" && leads && !raft.diverged) {
+      const snapshot = snapshotMetaAt({ ...raft, disk: readerOf(disk) }, raft.appliedIndex);
+      const input = {
+        kind: "snapshotReceived",
+        from: id,
+        term: raft.currentTerm,
+        snapshot,
+      } as const;
+      for (const to of ids) if (to !== id) this.sent.push({ to, input });
+    } else if (action === "restarts") {
+      this.replica = started(raft.options, disk);
+      this.#check((invariants, view) => invariants.afterCrash(view));
+      // The mark of a diverged state is on disk.
+      if (raft.diverged) this.#step({ kind: "stateDiverged" });
+    } else if (action === "loses its log") {
+      const lostLog = { lastIndex: lastIndexOf(disk), term: disk.hardState.currentTerm };
+      this.replica = started(raft.options, {
+        ...createMemoryDisk(membership),
+        hardState: { ...disk.hardState, lostLog },
+      });
+      this.#check((invariants, view) => invariants.afterCrash(view));
+      this.#check((invariants, view) => invariants.afterQuarantine(view));
+      this.facts.add("a log was lost");
+      this.reached.add("quarantine entered");
+    }
+  }
+
+  /** With `isLate`, the extra election timeout of a diverged node has passed too. */
+  #step(input: Input, isLate = false): void {
+    const { raft: before, disk, writes } = this.replica;
+    const raft = structuredClone(before);
+    if (isLate) raft.electionElapsed += timing.electionTicks;
+    const effects = step(
+      raft,
+      [{ kind: "clock", monotonicMs: 0, wallTimeMs: 0 }, input],
+      readerOf(disk),
+    );
+    const persists = effects.filter((effect) => effect.kind === "persist");
+    this.replica = { raft: withoutTimers(raft), disk, writes: [...writes, ...persists] };
+    this.#check((invariants, view) => invariants.afterEvent(view));
+
+    const { currentTerm: term, commitIndex } = raft;
+    if (term > before.currentTerm) this.facts.add(`term ${term} has begun`);
+    if (raft.role.kind === "leader") {
+      this.facts.add(`${raft.options.id} leads ${term}`);
+      this.facts.add(`${commitIndex} is committed in ${term}`);
+      if (before.role.kind !== "leader") this.reached.add("leader elected");
+    }
+    if (input.kind === "tick" && raft.lostLog !== null && term > before.currentTerm)
+      this.reached.add("election forced from quarantine");
+    if (before.diverged && raft.role.kind === "leader") this.reached.add("diverged node leads");
+    if (
+      input.kind === "messageReceived" &&
+      input.message.kind === "appendEntries" &&
+      input.message.entries.length === 0 &&
+      commitIndex > before.commitIndex
+    )
+      this.reached.add("commit learned from a notice");
+
+    for (const effect of effects) {
+      if (effect.kind === "messageRefused" || effect.kind === "logConflict")
+        throw new Error(`an honest member caused ${JSON.stringify(effect)}`);
+      if (effect.kind !== "send") continue;
+      const { message } = effect;
+      this.#check((invariants, view) => invariants.onSend(view, message));
+      this.sent.push({ to: message.to, input: { kind: "messageReceived", message } });
+    }
+    if (!raft.diverged && raft.applyingIndex > raft.appliedIndex)
+      this.#step({ kind: "applied", index: raft.applyingIndex });
+  }
+
+  #sync(): void {
+    const [write, ...writes] = this.replica.writes;
+    if (write === undefined) return;
+    const { hardState, entries, snapshot, sequence } = write;
+    const disk = { ...this.replica.disk };
+    if (disk.hardState.lostLog !== null && hardState?.lostLog === null)
+      this.reached.add("quarantine left");
+    if (snapshot === undefined)
+      this.#check((invariants, view) => invariants.beforeLogWrite(view, write));
+    executeWrite(disk, write);
+    if (hardState?.votedFor)
+      this.facts.add(
+        `${this.replica.raft.options.id} votes for ${hardState.votedFor} in ${hardState.currentTerm}`,
+      );
+    for (const { index, term } of entries)
+      this.facts.add(
+        `${index} of term ${term} follows term ${readerOf(disk).term(toLogIndex(index - 1))}`,
+      );
+    this.replica = { ...this.replica, disk, writes };
+    this.#check((invariants, view) =>
+      snapshot === undefined
+        ? invariants.afterLogWrite(view, write)
+        : invariants.afterInstall(view, snapshot, { hardState, entries }),
+    );
+    if (snapshot !== undefined && entries.length > 0)
+      this.reached.add("repair installed with later entries");
+    this.#step({ kind: "persisted", sequence });
+  }
+
+  #check(call: (invariants: Invariants, view: NodeView) => void): void {
+    const view = viewOf(this.replica);
+    this.checks.push({ view, run: (invariants) => call(invariants, view) });
+  }
+}
