@@ -12,6 +12,7 @@ import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
 import { authorizationMutants } from "./authorization.ts";
 import { configMutants } from "./config.ts";
+import { exhaustiveMutants } from "./exhaustive.ts";
 import { halfBrokenMutants } from "./half-broken.ts";
 import { livenessMutants } from "./liveness.ts";
 import { lockMutants } from "./locks.ts";
@@ -32,6 +33,7 @@ const { values } = parseArgs({
 });
 const mutants = [
   ...raftMutants,
+  ...exhaustiveMutants,
   ...livenessMutants,
   ...halfBrokenMutants,
   ...membershipMutants,
