@@ -77,6 +77,7 @@ async function simulated() {
     log: silentLog,
     api: ports,
     service,
+    node: node(0).process.ports,
     bootstrap: startup.ports(),
     records,
     sdk: new SdkProcess(machine, { random, name: "c", endpoints: ["http://n0:2"] }).environment,
@@ -96,6 +97,18 @@ test("a logger without `error` is reported", () => {
 test("the simulated API sees every method of the service", async () => {
   const { service } = await simulated();
   expect(missingIn(service, "src/service/types.ts", "KeyholdService")).toEqual([]);
+});
+
+test.each([
+  ["Disk", "src/replica/ports.ts", "disk"],
+  ["Snapshots", "src/replica/ports.ts", "snapshots"],
+  ["Network", "src/replica/ports.ts", "network"],
+  ["Clock", "src/replica/ports.ts", "clock"],
+  ["EventLoop", "src/replica/ports.ts", "eventLoop"],
+  ["Timers", "src/replica/ports.ts", "timers"],
+])("a simulated node has every member of %s", async (name, file, port) => {
+  const { node } = await simulated();
+  expect(missingIn(node[port], file, name)).toEqual([]);
 });
 
 describe.each([

@@ -19,6 +19,7 @@ import { checkForeignRequests, checkRequests } from "./checks/request-checks.ts"
 import { checkRevisionOrder } from "./checks/revision-order.ts";
 import { checkRoutes } from "./checks/route-checks.ts";
 import { checkSdk } from "./checks/sdk-checks.ts";
+import { checkVersions, versionLag } from "./checks/version-checks.ts";
 import { checkWatches } from "./checks/watch-checks.ts";
 import { checkWork } from "./checks/work-checks.ts";
 import { FaultProbes } from "./clients/fault-probes.ts";
@@ -275,6 +276,8 @@ class Run {
     const all = new Set(this.#cluster.living.map((node) => node.index));
     if (!(await this.#runUntil(this.#probeWrites.write(this.#cluster, all), 10 * electionMs)))
       this.#report("liveness", `no write after everything was healed: ${this.#positions()}`);
+    else if (!(await this.#runUntil(() => versionLag(this.#cluster) === null, 30 * electionMs)))
+      this.#report("the cluster version rises", `${versionLag(this.#cluster)}`);
     else if (!(await this.#runUntil(() => this.#agreeAmongMembers(), 30 * electionMs + 20_000)))
       this.#report("liveness", `no agreement: ${this.#positions()}`);
     else if (
@@ -475,6 +478,7 @@ class Run {
       ...checkRoutes(truth.facts, this.#records.routes),
       ...truth.audits.flatMap((audit) => audit.findings),
       ...truth.snapshotFindings,
+      ...checkVersions(entries, this.#cluster),
       ...checkChanges(this.#cluster.operators.agreed, { entries, first: membership }),
     ];
     this.#reportAll(findings);

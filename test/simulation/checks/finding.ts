@@ -28,6 +28,9 @@ export const checkNames = [
   "one store an id",
   "recovery",
   "changes of members",
+  // Upgrades.
+  "members know what they apply",
+  "the cluster version rises",
   // Responses to clients.
   "linearizability",
   "revision order",
@@ -64,6 +67,7 @@ export const checkNames = [
   "a holder keeps its lock",
   // Limits.
   "bounded work an entry",
+  "no request stalls the cluster",
   "room in the state",
   "a full store can be read",
 ] as const;

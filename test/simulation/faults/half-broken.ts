@@ -66,7 +66,11 @@ export function withHalfBroken(plan: Plan): Plan {
   // A node responds within its request timeout, so half of the TTL must be less than that.
   const ttlMs = random.pick([2000, 3000, 3600]);
   const share = random.fraction();
-  const draw = singleFaults.find(({ below }) => share < below)?.draw ?? mixed;
+  // Chosen by number, so that every 30 consecutive seeds have one.
+  const draw =
+    plan.options.seed % 30 === 17
+      ? onlyMassDeletion
+      : (singleFaults.find(({ below }) => share < below)?.draw ?? mixed);
   const { options, tape } = draw(plan, ttlMs, random);
   return { options, tape: tape.toSorted((a, b) => a.atMs - b.atMs) };
 }
@@ -198,6 +202,20 @@ function onlySlowClients({ options, tape }: Plan, ttlMs: number, random: RandomS
         (fault) => ({ atMs: random.between(0.2, 0.5) * durationMs, kind: "fault", fault }) as const,
       ),
     ],
+  };
+}
+
+/** Reads take virtual time, so the witness loses its lock if the compaction stalls the nodes. */
+function onlyMassDeletion({ options }: Plan, ttlMs: number, random: RandomStream): Plan {
+  const fault = { kind: "massDeletion", keys: random.integer(1000, 1500) } as const;
+  return {
+    // The recovery phase excuses delays, so the compaction must end before it.
+    options: {
+      ...withoutFailures(options, ttlMs),
+      clientLoss: 0,
+      durationMs: Math.max(options.durationMs, 12_000),
+    },
+    tape: [{ atMs: 3000, kind: "fault", fault }],
   };
 }
 

@@ -3,7 +3,9 @@
  * client operations. Each item has its own random salt, so that removing items does not change the
  * others. Plans are saved as JSON, so their field names and `kind` values must not change.
  */
+
 import { unreachable } from "../../../src/base/assert.ts";
+import type { MassDeletion } from "../clients/mass-deletion.ts";
 import { type ClockRegime, drawRate } from "../world/clock-model.ts";
 import type { DiskRates } from "../world/disk-model.ts";
 import type { NetworkRates } from "../world/network-model.ts";
@@ -27,6 +29,7 @@ import {
 import { drawOperations } from "./load-phases.ts";
 import { type BulkWrite, drawQuotaPressure } from "./quota-pressure.ts";
 import { drawSdk, type SdkAct, type SdkOptions } from "./sdk-faults.ts";
+import { type Upgrade, withUpgrades } from "./upgrades.ts";
 
 /** `node: -1` means the current leader. */
 export type Fault =
@@ -115,6 +118,8 @@ export type Fault =
   | { readonly kind: "lies"; readonly times: number; readonly salt: number }
   /** Starts a second process on a copy of the data directory. */
   | { readonly kind: "clone"; readonly node: number }
+  | Upgrade
+  | MassDeletion
   | ThreadFault
   | DivergenceFault
   | HalfBrokenFault
@@ -211,6 +216,8 @@ export type RunOptions = {
    * only voter, with its whole log. `restore` takes its checkpoint as a backup for three voters.
    */
   readonly quorumLoss?: { readonly atMs: number; readonly procedure: "recover" | "restore" };
+  /** The cluster version that each node supports at first. Default: the current one. */
+  readonly versions?: readonly number[];
   /** The write window of each node. Default: as in production. */
   readonly windowBytesMax?: number;
   /** Clients and watches use the nodes' API instead of calling their services. */
@@ -240,7 +247,7 @@ export function drawPlan(seed: number, limits: PlanLimits): Plan {
   if (limits.churn === true)
     return withChurn(drawPlan(seed, { durationMs: limits.durationMs, serviceOnly: true }));
   const plan = drawBasePlan(seed, limits);
-  return limits.serviceOnly === true ? plan : withComparisons(withHalfBroken(plan));
+  return limits.serviceOnly === true ? plan : withUpgrades(withComparisons(withHalfBroken(plan)));
 }
 
 /** The plan without the witness and the half-broken faults. */
@@ -448,6 +455,8 @@ type SeparatelyDrawnKind =
   | "hoard"
   | "largeWrites"
   | "fill"
+  | "massDeletion"
+  | "upgrade"
   | HalfBrokenFault["kind"]
   | DivergenceFault["kind"]
   | ThreadFault["kind"];

@@ -107,6 +107,8 @@ export class QuorumLoss {
       {
         ...options,
         seed: (options.seed ^ 0x3c6e_f372) >>> 0,
+        // The current release writes the new store, so all nodes must run it.
+        versions: [],
         nodes,
         spares: 0,
         clockRates: [],

@@ -6,6 +6,7 @@ import { Invariants } from "../checks/invariants.ts";
 import { TermLeaders } from "../checks/term-leaders.ts";
 import { BulkWriters } from "../clients/bulk-writers.ts";
 import { ClientPort } from "../clients/client-port.ts";
+import { deleteInMass } from "../clients/mass-deletion.ts";
 import { BlockedThreads } from "../faults/blocked-threads.ts";
 import { DirectoryFaults } from "../faults/directory-faults.ts";
 import { Divergence } from "../faults/divergence.ts";
@@ -60,7 +61,7 @@ export class Cluster implements ClusterView {
   readonly targetedFaults: TargetedFaults;
   readonly halfBroken: HalfBroken;
   readonly threads = new BlockedThreads(this);
-  readonly counts = { partitions: 0, stalls: 0, clogs: 0, powerLosses: 0 };
+  readonly counts = { partitions: 0, stalls: 0, clogs: 0, powerLosses: 0, massDeletions: 0 };
   readonly calls: ClusterCalls;
   readonly #trace: Trace;
   readonly #world: { readonly report: Report };
@@ -124,6 +125,7 @@ export class Cluster implements ClusterView {
       onOpen: (node, cluster) => this.#onOpen(node, cluster),
       onRefused: (node, why) => this.#onRefused(node, why),
       isMuted: false,
+      onBusy: (node, durationMs) => this.threads.block(node, durationMs),
       onRole: (node, change) => {
         this.#termLeaders.note(node.id, change);
         this.targetedFaults.onRole(node, change.role);
@@ -235,6 +237,9 @@ export class Cluster implements ClusterView {
       case "stop":
         this.#target(fault.node)?.stop(fault);
         return;
+      case "upgrade":
+        this.#target(fault.node)?.upgrade(fault);
+        return;
       case "powerLoss":
         this.counts.powerLosses++;
         for (const node of this.living) node.crash(fault);
@@ -276,6 +281,9 @@ export class Cluster implements ClusterView {
         return;
       case "largeWrites":
         this.bulkWriters.writeLarge(fault);
+        return;
+      case "massDeletion":
+        deleteInMass(this, fault, this.#world.report);
         return;
       case "fill":
         this.bulkWriters.fill();

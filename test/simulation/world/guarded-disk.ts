@@ -5,10 +5,12 @@ type Guard = (begin: (done: () => void) => void, done: () => void) => void;
 
 /** One process's view of the machine's disk. Write completions reach that process only. */
 export class GuardedDisk implements Disk {
+  readonly tables: Disk["tables"];
   readonly #disk: Disk;
   readonly #guard: Guard;
 
-  constructor(disk: Disk, guard: Guard) {
+  constructor(disk: Disk, guard: Guard, tables = disk.tables) {
+    this.tables = tables;
     this.#disk = disk;
     this.#guard = guard;
   }
@@ -21,9 +23,6 @@ export class GuardedDisk implements Disk {
   }
   get hardState() {
     return this.#disk.hardState;
-  }
-  get tables() {
-    return this.#disk.tables;
   }
   get isDiverged() {
     return this.#disk.isDiverged === true;

@@ -4,7 +4,8 @@ import { storeIdOf } from "../../../src/bootstrap/formation.ts";
 import type { Membership, NodeId, Role, Term } from "../../../src/raft/types.ts";
 import { type StateWriteLimits, stateWriteLimits } from "../../../src/replica/checkpointer.ts";
 import type { ProtocolError } from "../../../src/replica/driver.ts";
-import type { KeyholdNode, NodeOptions } from "../../../src/service/node.ts";
+import type { KeyholdNode, NodeOptions, NodePorts } from "../../../src/service/node.ts";
+import type { SoftwareVersion } from "../../../src/service/version-check.ts";
 import { windowBytesDefault } from "../../../src/service/writes/write-window.ts";
 import type { FirstMember, GenesisResponse } from "../../../src/transport/genesis.ts";
 import type { Report } from "../checks/finding.ts";
@@ -39,6 +40,7 @@ export type Process = {
   alive: boolean;
   /** Crashes the process after it has read corrupted data. */
   readonly onFatal: (error: unknown) => void;
+  readonly ports: NodePorts;
   readonly transfer: SimTransfer;
   /** Called when the process exits. */
   readonly onGone: Set<() => void>;
@@ -71,6 +73,8 @@ export type NodeWorld<Node> = {
     | { onMarked(node: Node): void; onInstalled(node: Node, wasMarked: boolean): void }
     | undefined;
   readonly report: Report;
+  /** The node has read so much that its main thread is blocked for `durationMs`. */
+  readonly onBusy: (node: Node, durationMs: number) => void;
   readonly onRole: (node: Node, change: RoleChange) => void;
   /**
    * Whether faulty peers have sent messages. If so, the protocol errors that they cause are
@@ -168,7 +172,11 @@ export function settingsOf(
 
 /** The options of one process, as `start-node.ts` derives them from its configuration. */
 export function nodeOptions(
-  process: { readonly established: Established; readonly seed: number },
+  process: {
+    readonly established: Established;
+    readonly seed: number;
+    readonly software: SoftwareVersion;
+  },
   options: RunOptions,
 ): NodeOptions {
   const { established, seed } = process;
@@ -207,6 +215,7 @@ export function nodeOptions(
         earlierPromiseMs,
       },
       storeId: storeIdOf(clusterId),
+      software: process.software,
       firstInstances: first,
       forwardBytesMax: options.messageBytesMax,
       renewalsPerCommandMax: 100,
@@ -254,6 +263,7 @@ export function noCounts() {
     ...deaths,
     ...states,
     restarts: 0,
+    upgrades: 0,
     refused: 0,
     pauses: 0,
     inputsDropped: 0,

@@ -25,6 +25,8 @@ import {
   reportProtocolError,
 } from "./node-world.ts";
 import type { Envelope } from "./peer-links.ts";
+import { ReadTime } from "./read-time.ts";
+import { Release } from "./release.ts";
 import type { Timer } from "./scheduler.ts";
 import type { Called } from "./service-calls.ts";
 import {
@@ -47,6 +49,7 @@ export class SimNode implements NodeView {
   readonly index: number;
   readonly id: NodeId;
   readonly clock: ClockModel;
+  readonly release: Release;
   readonly counts = noCounts();
   directory: DataDirectory;
   process: Process | null = null;
@@ -58,6 +61,7 @@ export class SimNode implements NodeView {
   #leads = false;
   #paused: { readonly keepsInbound: boolean; readonly waiting: (() => void)[] } | null = null;
   readonly #writeCrashes: WriteCrashes;
+  #readTime: ReadTime | null = null;
   #restart: Timer | null = null;
 
   /** `directoryOf` creates the initial data directory. Default: an empty one. */
@@ -75,6 +79,7 @@ export class SimNode implements NodeView {
       rate: options.clockRates[index] ?? 1,
       monotonicStartMs: streams.clock.between(0, 1e6),
     });
+    this.release = new Release(options.versions?.[index]);
     this.#writeCrashes = new WriteCrashes(this, world);
     const disk = diskOf(this, world);
     this.directory =
@@ -253,11 +258,13 @@ export class SimNode implements NodeView {
 
   #begin(established: Established, seed: number): void {
     const { scheduler, trace } = this.#world;
+    this.#readTime = new ReadTime(this.disk.tables);
     const process = openProcess(this, this.#world, {
       established,
       number: this.#runs,
       seed,
       disk: this.#writeCrashes.diskFor(
+        this.#readTime.tables,
         () => this.process,
         (process, act) => this.#run(process, act),
       ),
@@ -385,6 +392,13 @@ export class SimNode implements NodeView {
     });
   }
 
+  /** Installs a release, and restarts the process if one is running. */
+  upgrade(options: { readonly version: number; readonly downMs: number }): void {
+    this.counts.upgrades++;
+    this.release.install(options.version, this.#world.scheduler.nowMs);
+    this.stop(options);
+  }
+
   /** Crashes at a random moment during the next write. */
   crashAtWrite(options: { readonly downMs: number }): void {
     this.#writeCrashes.arm(() => this.crash(options));
@@ -452,6 +466,8 @@ export class SimNode implements NodeView {
     process.noteSettled();
     const { currentTerm, commitIndex } = process.service.inside.raft.status;
     this.#world.trace.note(this.index, currentTerm, commitIndex);
+    const busyMs = this.#readTime?.charge(this.#world.scheduler.nowMs) ?? 0;
+    if (busyMs > 0) this.#world.onBusy(this, busyMs);
   }
 
   #onRoleChanged(change: RoleChange): void {

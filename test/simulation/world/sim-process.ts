@@ -8,7 +8,7 @@ import { Scheduler as WorkScheduler } from "../../../src/flow/scheduler.ts";
 import type { RaftStatus, RaftView } from "../../../src/raft/node.ts";
 import { type Membership, type Message, toLogIndex, toNodeId } from "../../../src/raft/types.ts";
 import type { Disk } from "../../../src/replica/ports.ts";
-import { KeyholdNode, type NodeEvents } from "../../../src/service/node.ts";
+import { KeyholdNode, type NodeEvents, type NodePorts } from "../../../src/service/node.ts";
 import { CorruptRecord } from "../../../src/storage/errors.ts";
 import { findMismatch } from "../../../src/storage/node-records.ts";
 import type { GenesisResponse } from "../../../src/transport/genesis.ts";
@@ -64,7 +64,10 @@ export function openProcess(node: SimNode, world: NodeWorld<SimNode>, host: Proc
     forgotten,
     index: node.index,
   };
-  const settings = { ...nodeOptions(host, options), autopilot: world.statefulSet?.autopilot };
+  const settings = {
+    ...nodeOptions({ ...host, software: node.release.software }, options),
+    autopilot: world.statefulSet?.autopilot,
+  };
   const timers = processTimers({
     scheduler,
     clock: node.clock,
@@ -83,24 +86,22 @@ export function openProcess(node: SimNode, world: NodeWorld<SimNode>, host: Proc
       });
     },
   });
-  const service = new KeyholdNode(
-    settings,
-    {
-      disk: host.disk,
-      snapshots: transfer.snapshots,
-      network: { send: (message) => host.send(message, process), setPeers: () => undefined },
-      clock: node.clock,
-      eventLoop: { soon: (task) => void node.later(0, task) },
-      timers,
-      scheduler: workScheduler,
-      schemas: memorySchemaChecks(),
-    },
-    host.events,
-  );
+  const ports: NodePorts = {
+    disk: host.disk,
+    snapshots: transfer.snapshots,
+    network: { send: (message) => host.send(message, process), setPeers: () => undefined },
+    clock: node.clock,
+    eventLoop: { soon: (task) => void node.later(0, task) },
+    timers,
+    scheduler: workScheduler,
+    schemas: memorySchemaChecks(),
+  };
+  const service = new KeyholdNode(settings, ports, host.events);
   const onGone = new Set<() => void>();
   const process: Process = {
     run,
     service,
+    ports,
     stateBytesMax: settings.stateBytesMax,
     links: openLinks(node, world, { run, established, process: () => process }),
     calls: new ServiceCalls(node.id, world),

@@ -37,7 +37,11 @@ export class WriteCrashes {
    * The disk for the process that `current` returns at each write. Completion callbacks go through
    * `run`.
    */
-  diskFor(current: () => Process | null, run: (process: Process, act: () => void) => void): Disk {
+  diskFor(
+    tables: Disk["tables"],
+    current: () => Process | null,
+    run: (process: Process, act: () => void) => void,
+  ): Disk {
     const guarded = (begin: (done: () => void) => void, done: () => void): void => {
       const process = current();
       assert(process !== null, `${this.#machine.id} writes, but is down`);
@@ -46,7 +50,7 @@ export class WriteCrashes {
       });
       this.#crashIfArmed(process);
     };
-    return new GuardedDisk(this.#machine.disk, guarded);
+    return new GuardedDisk(this.#machine.disk, guarded, tables);
   }
 
   #crashIfArmed(process: Process): void {

@@ -1,0 +1,60 @@
+/** What docs/guarantees.md and the upgrade guide promise about clusters of mixed versions. */
+import { decodeCommands } from "../../../src/codec/command-codec.ts";
+import type { Command } from "../../../src/machine/command.ts";
+import { commandSinceVersion, contentSinceVersion } from "../../../src/machine/commands/table.ts";
+import { readMeta } from "../../../src/machine/state/meta.ts";
+import { membersOf } from "../../../src/raft/members.ts";
+import type { Entry } from "../../../src/raft/types.ts";
+import type { Cluster } from "../world/cluster.ts";
+import type { Finding } from "./finding.ts";
+
+/**
+ * The version rises only when every member supports it, and no committed entry needs more than the
+ * version before it. So a request that was answered with `upgrade_in_progress` wrote nothing.
+ */
+export function checkVersions(entries: readonly Entry[], cluster: Cluster): readonly Finding[] {
+  const problems: string[] = [];
+  let { membership } = cluster;
+  let version = 1;
+  for (const { index, payload } of entries) {
+    if (payload.kind === "membership") membership = payload.membership;
+    else if (payload.kind === "clusterVersion") {
+      version = Math.max(version, payload.version);
+      const atMs = cluster.invariants.committedAtMs[index] ?? Number.POSITIVE_INFINITY;
+      for (const { id, release } of cluster.nodes)
+        if (membersOf(membership).includes(id) && release.supportedAt(atMs) < version)
+          problems.push(`entry ${index} raises the version to ${version}, which ${id} lacks`);
+    } else if (payload.kind === "command") {
+      const commands = decodeCommands(payload.command);
+      const needs = Math.max(commands.length > 1 ? 6 : 1, ...commands.map(versionNeededBy));
+      if (needs > version)
+        problems.push(
+          `entry ${index} (${commands.map(({ body }) => body.kind)}) needs version ${needs}, at version ${version}`,
+        );
+    }
+  }
+  return problems.map((detail) => ({ check: "members know what they apply", detail }));
+}
+
+function versionNeededBy({ body, caller, origin }: Command): number {
+  return Math.max(
+    commandSinceVersion[body.kind],
+    contentSinceVersion(body),
+    caller === null ? 1 : 5,
+    origin === undefined ? 1 : body.kind === "historyCompact" ? 7 : 5,
+  );
+}
+
+/** Describes how the cluster version lags behind what all members support, or returns null. */
+export function versionLag(cluster: Cluster): string | null {
+  const leader = cluster.leader();
+  if (leader === null || leader.process === null) return "there is no leader";
+  const members = cluster.nodes.filter(({ id }) => membersOf(leader.membership).includes(id));
+  // A member that is down may never have published its version.
+  if (members.some(({ alive }) => !alive)) return null;
+  const supported = Math.min(...members.map(({ release }) => release.software.supported));
+  const { clusterVersion } = readMeta(leader.process.service.inside.tables);
+  return clusterVersion >= supported
+    ? null
+    : `the cluster stays at version ${clusterVersion}, although all members support ${supported}`;
+}

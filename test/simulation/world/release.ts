@@ -1,0 +1,27 @@
+import { clusterVersionSupported } from "../../../src/machine/versions.ts";
+import { type SoftwareVersion, softwareVersion } from "../../../src/service/version-check.ts";
+
+/**
+ * The release that is installed on a machine. An earlier release is today's code, which announces
+ * and accepts only that release's cluster version.
+ */
+export class Release {
+  readonly #installs: { readonly atMs: number; readonly version: number }[];
+
+  constructor(version = clusterVersionSupported) {
+    this.#installs = [{ atMs: 0, version }];
+  }
+
+  /** What the next process runs. */
+  get software(): SoftwareVersion {
+    return { ...softwareVersion, supported: this.supportedAt(Number.POSITIVE_INFINITY) };
+  }
+
+  install(version: number, atMs: number): void {
+    this.#installs.push({ atMs, version });
+  }
+
+  supportedAt(atMs: number): number {
+    return this.#installs.findLast((install) => install.atMs <= atMs)?.version ?? 0;
+  }
+}
