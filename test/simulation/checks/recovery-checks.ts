@@ -2,11 +2,14 @@
 import { isDeepStrictEqual } from "node:util";
 import { decodeCommands } from "../../../src/codec/command-codec.ts";
 import { applyEntries } from "../../../src/machine/apply.ts";
+import { anyone } from "../../../src/machine/caller.ts";
 import { liveLease } from "../../../src/machine/leases/due.ts";
 import { readMeta, writeInitialState } from "../../../src/machine/state/meta.ts";
 import { StagedTables } from "../../../src/machine/state/staged-tables.ts";
 import type { TableReader } from "../../../src/machine/state/tables.ts";
+import { toRevision } from "../../../src/machine/types.ts";
 import type { Entry } from "../../../src/raft/types.ts";
+import type { KeyholdNode } from "../../../src/service/node.ts";
 import { MemoryTables } from "../../contracts/memory-tables.ts";
 import type { Report } from "./finding.ts";
 
@@ -62,4 +65,23 @@ export function workingMsByLock(lost: TableReader): ReadonlyMap<string, number> 
       ),
     ]),
   );
+}
+
+/** A watch that resumes from the old store fails, whether or not it names that store. */
+export function checkOldWatches(lost: TableReader, service: KeyholdNode, report: Report): void {
+  const { storeId: oldStoreId, revision } = readMeta(lost);
+  for (const [storeId, wanted] of [
+    [oldStoreId, "storeChanged"],
+    [null, "compacted"],
+  ] as const) {
+    const opened = service.openWatch({
+      caller: anyone,
+      targets: [{ kind: "config", prefix: "" }],
+      from: toRevision(revision + 1),
+      storeId,
+      onReady: () => undefined,
+    });
+    const found = opened.ok ? "opened" : opened.error.kind;
+    if (found !== wanted) report("recovery", `an old watch is ${found}, not ${wanted}`);
+  }
 }

@@ -8,6 +8,7 @@ import { replayLog } from "../../../src/backup/recover-cluster.ts";
 import { assert, at } from "../../../src/base/assert.ts";
 import { clusterIdOf, storeIdOf } from "../../../src/bootstrap/formation.ts";
 import { restoreState } from "../../../src/machine/restore.ts";
+import { parseLeaseKey } from "../../../src/machine/state/keys.ts";
 import { readMeta } from "../../../src/machine/state/meta.ts";
 import { StagedTables } from "../../../src/machine/state/staged-tables.ts";
 import {
@@ -15,10 +16,16 @@ import {
   type TableWrite,
   tableNames,
 } from "../../../src/machine/state/tables.ts";
+import type { LeaseId } from "../../../src/machine/types.ts";
 import { emptyHistory, type IdentityRecord } from "../../../src/storage/identity-file.ts";
 import { type MemoryTables, writeAll } from "../../contracts/memory-tables.ts";
 import type { Report } from "../checks/finding.ts";
-import { checkCarriedOver, stateAfter, workingMsByLock } from "../checks/recovery-checks.ts";
+import {
+  checkCarriedOver,
+  checkOldWatches,
+  stateAfter,
+  workingMsByLock,
+} from "../checks/recovery-checks.ts";
 import { Cluster } from "../world/cluster.ts";
 import { calmDisk, type DiskImage } from "../world/disk-model.ts";
 import { ImageLog } from "../world/image-log.ts";
@@ -70,6 +77,10 @@ export class QuorumLoss {
     const cluster = this.#found(disk.tables, isRestore ? 3 : 1);
     checkCarriedOver(lost, disk.tables, report);
     await this.#acquireLocks(cluster, lost);
+    await this.#renewOldLeases(cluster, lost);
+    for (const { process } of cluster.nodes)
+      if (process !== null) checkOldWatches(lost, process.service, report);
+    cluster.end();
   }
 
   /** Recovery rejects a directory that is quarantined, corrupt, diverged or without data. */
@@ -190,11 +201,39 @@ export class QuorumLoss {
     for (const [name, workingMs] of wanted) acquire(name, workingMs);
     scheduler.after(random.between(0, 3000), () => random.pick(nodes).crash({ downMs: 100 }));
 
-    while (wanted.size > 0 && scheduler.next(grantedWithinMs))
-      if (scheduler.hasPromises) await scheduler.settled();
+    await runUntil(cluster, () => wanted.size === 0);
     if (wanted.size > 0) report("recovery", `nobody can acquire ${[...wanted.keys()].join(", ")}`);
-    cluster.end();
   }
+
+  /** Old holders renew through the API, naming their store as the SDK does. */
+  async #renewOldLeases(cluster: Cluster, lost: TableReader): Promise<void> {
+    const { report } = this.#world;
+    const { clients, nodes, streams } = cluster;
+    const leases = new Set(
+      [...lost.range("leases", { limit: locksMax })].map(([key]) => parseLeaseKey(key)),
+    );
+    const renew = (leaseId: LeaseId): void => {
+      const call = { node: streams.workload.pick(nodes).index, requestId: null, timeoutMs: 1000 };
+      clients.renewIn(readMeta(lost).storeId, leaseId, call, (answer) => {
+        if (answer.kind !== "ok") {
+          clients.after(retryMs, () => renew(leaseId));
+          return;
+        }
+        leases.delete(leaseId);
+        if (answer.value !== "store_changed")
+          report("recovery", `the old lease ${leaseId} gets ${answer.value ?? "renewed"}`);
+      });
+    };
+    for (const leaseId of leases) renew(leaseId);
+
+    await runUntil(cluster, () => leases.size === 0);
+    if (leases.size > 0) report("recovery", "the renewal of an old lease gets no response");
+  }
+}
+
+async function runUntil({ scheduler }: Cluster, isDone: () => boolean): Promise<void> {
+  const untilMs = scheduler.nowMs + grantedWithinMs;
+  while (!isDone() && scheduler.next(untilMs)) if (scheduler.hasPromises) await scheduler.settled();
 }
 
 /** Runs `steps` and writes their changes after each one, as a recovery may. */

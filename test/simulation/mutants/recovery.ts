@@ -61,6 +61,24 @@ export const recoveryMutants: readonly Mutant[] = [
     edits: [{ file: restore, find: "yield delayLock(draft, name, lock);", replace: "yield;" }],
   },
   {
+    name: "watch-ignores-store-id",
+    why: "A watch from the old store is not told that the store has changed.",
+    edits: [
+      {
+        file: "src/service/node.ts",
+        find: "storeId !== null && storeId !== currentStoreId",
+        replace: "false",
+      },
+    ],
+  },
+  {
+    name: "request-ignores-store-id",
+    why: "An old holder is not told that the store has changed.",
+    edits: [
+      { file: "api/http/head-check.ts", find: "wanted === storeId ? null", replace: "true ? null" },
+    ],
+  },
+  {
     name: "recovery-repeats-tokens",
     why: "With a wrong clock, the new cluster issues fencing tokens that the lost majority issued.",
     edits: [
