@@ -55,6 +55,22 @@ describe("renewals", () => {
     expect([renewals.take(20).length, renewals.ready]).toEqual([1, false]);
   });
 
+  test("whose deadline has passed too fail with their command, and not a tick later", () => {
+    const renewals = new Renewals({ leaseIdsMax: 10 });
+    const ends: number[] = [];
+    for (const deadlineMs of [5, 9, 11])
+      renewals.add({
+        caller: null,
+        leaseIds: [l1],
+        deadlineMs,
+        settle: () => ends.push(deadlineMs),
+      });
+    const [shared] = renewals.take(0);
+    renewals.expire(10);
+    shared?.settle({ kind: "noLeader" });
+    expect(ends).toEqual([5, 9]);
+  });
+
   test("beyond the in-flight limit wait for a free slot or for their deadline", () => {
     const renewals = new Renewals({ leaseIdsMax: 1 });
     const ends: string[] = [];

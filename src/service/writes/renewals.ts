@@ -46,6 +46,7 @@ export class Renewals {
   #closed = false;
   #inFlight = 0;
   #hasTicked = false;
+  #tickedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: { readonly leaseIdsMax: number }) {
     this.#leaseIdsMax = options.leaseIdsMax;
@@ -82,6 +83,7 @@ export class Renewals {
    */
   expire(nowMs: number): void {
     this.#hasTicked = true;
+    this.#tickedAtMs = nowMs;
     for (const { settle } of this.#takeDue(nowMs)) settle({ kind: "noLeader" });
   }
 
@@ -152,8 +154,10 @@ export class Renewals {
       settle: (result) => {
         this.#inFlight -= 1;
         const renewed = renewalsIn(result);
+        // A command times out in a tick, after `expire`, and later deadlines may have passed too.
+        const passedMs = Math.max(deadlineMs, this.#tickedAtMs);
         for (const renewal of group.renewals) {
-          const isRetried = !this.#closed && renewal.deadlineMs > deadlineMs && isTimeout(result);
+          const isRetried = !this.#closed && renewal.deadlineMs > passedMs && isTimeout(result);
           if (isRetried) this.add(result.kind === "outcomeUnknown" ? asUnknown(renewal) : renewal);
           else renewal.settle(shareOf(result, renewal.leaseIds, renewed));
         }
