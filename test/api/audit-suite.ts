@@ -103,11 +103,18 @@ export function describeAudit(): void {
   });
 
   test("the audit log can be paginated and filtered", async () => {
+    for (const name of ["paged-1", "paged-2"]) {
+      await admin("PUT", `/v1/identity/roles/${name}`, { grants: [] });
+      await admin("DELETE", `/v1/identity/roles/${name}`);
+    }
     const all = await records();
     const first = await admin("GET", "/v1/audit?limit=2");
     const second = await records(`?limit=2&cursor=${String(first.body["cursor"])}`);
     expect([...(first.body["items"] as readonly unknown[]), ...second]).toEqual(all.slice(0, 4));
-    expect((await records("?action=lockBroken")).map(({ target }) => target)).toEqual(["n"]);
+    expect((await records("?action=roleDeleted")).map(({ target }) => target)).toEqual([
+      "paged-2",
+      "paged-1",
+    ]);
     expect((await records("?principal=nobody")).length).toBe(0);
     expect(await records(`?after=${Number(all[0]?.["number"]) - 1}`)).toEqual(all.slice(0, 1));
     expect((await admin("GET", "/v1/audit?cursor=x")).status).toBe(400);

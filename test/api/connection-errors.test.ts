@@ -3,6 +3,7 @@
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { transcript } from "../kit/transcript.ts";
 import { forgetAnswers, recordRefusal, responsesSeen } from "./contract-recorder.ts";
 import { send, startApi, type TestApi } from "./harness.ts";
 
@@ -182,24 +183,64 @@ const refused: readonly Case[] = [
   },
 ];
 
-describe("gets a problem, and is counted and logged", () => {
-  test.concurrent.each(refused)("$name", async ({ name, bytes, status, code }) => {
-    const of = status === 408 ? hasty : api;
-    const answer = only(await exchange(bytes(), of));
-    expect(answer.status, answer.text).toBe(status);
-    expect(answer.body).toMatchObject({ code, status });
-    expect(answer.headers["keyhold-served-by"], name).toBe("n1");
-    recordRefusal({ method: "GET", path: "/", ...answer });
-    expect(
-      of.logged.some(
-        ({ message, fields }) =>
-          message === "answered" && "status" in fields && fields.status === status,
-      ),
-    ).toBe(true);
-    const metrics = await of.api.metrics.render();
-    expect(metrics.text).toMatch(
-      new RegExp(`keyhold_http_request_duration_seconds_count\\{[^}]*status="${status}"\\}`),
-    );
+describe("every error before routing", transcript, () => {
+  describe("gets a problem, and is counted and logged", () => {
+    test.concurrent.each(refused)("$name", async ({ name, bytes, status, code }) => {
+      const of = status === 408 ? hasty : api;
+      const answer = only(await exchange(bytes(), of));
+      expect(answer.status, answer.text).toBe(status);
+      expect(answer.body).toMatchObject({ code, status });
+      expect(answer.headers["keyhold-served-by"], name).toBe("n1");
+      recordRefusal({ method: "GET", path: "/", ...answer });
+      expect(
+        of.logged.some(
+          ({ message, fields }) =>
+            message === "answered" && "status" in fields && fields.status === status,
+        ),
+      ).toBe(true);
+      const metrics = await of.api.metrics.render();
+      expect(metrics.text).toMatch(
+        new RegExp(`keyhold_http_request_duration_seconds_count\\{[^}]*status="${status}"\\}`),
+      );
+    });
+  });
+
+  test("a connection over the limit gets an error, and is accepted once another closes", async () => {
+    const small = await startApi({ limits: { connectionsMax: 2 } });
+    const [leaving, staying] = [await open(small), await open(small)];
+    const ended: string[] = [];
+    staying.resume().once("close", () => ended.push("staying"));
+    try {
+      const answer = only(await exchange("", small));
+      expect([answer.status, answer.body]).toMatchObject([
+        503,
+        { code: "overloaded", limit: "connections", max: 2 },
+      ]);
+      recordRefusal({ method: "GET", path: "/", ...answer });
+      leaving.destroy();
+      const get = `GET /livez HTTP/1.1\r\nHost: 127.0.0.1:${small.api.port}\r\nConnection: close\r\n\r\n`;
+      let status = 0;
+      while (status !== 200) status = only(await exchange(get, small)).status;
+      // This did not wait for the server to time out the other, idle connection.
+      expect(ended).toEqual([]);
+    } finally {
+      for (const socket of [leaving, staying]) socket.destroy();
+      await small.stop();
+    }
+  });
+
+  test("the spec lists exactly these errors", () => {
+    const refusals = [...responsesSeen()].filter((name) => name.startsWith("refused ")).sort();
+    expect(refusals).toEqual([
+      "refused 400 invalid_request",
+      "refused 403 origin_not_allowed",
+      "refused 408 request_timeout",
+      "refused 412 store_changed",
+      "refused 417 expectation_failed",
+      "refused 421 misdirected_request",
+      "refused 431 header_too_large",
+      "refused 503 overloaded",
+    ]);
   });
 });
 
@@ -355,30 +396,6 @@ test("a node accepts only its own addresses and configured names as Host", async
   }
 });
 
-test("a connection over the limit gets an error, and is accepted once another closes", async () => {
-  const small = await startApi({ limits: { connectionsMax: 2 } });
-  const [leaving, staying] = [await open(small), await open(small)];
-  const ended: string[] = [];
-  staying.resume().once("close", () => ended.push("staying"));
-  try {
-    const answer = only(await exchange("", small));
-    expect([answer.status, answer.body]).toMatchObject([
-      503,
-      { code: "overloaded", limit: "connections", max: 2 },
-    ]);
-    recordRefusal({ method: "GET", path: "/", ...answer });
-    leaving.destroy();
-    const get = `GET /livez HTTP/1.1\r\nHost: 127.0.0.1:${small.api.port}\r\nConnection: close\r\n\r\n`;
-    let status = 0;
-    while (status !== 200) status = only(await exchange(get, small)).status;
-    // This did not wait for the server to time out the other, idle connection.
-    expect(ended).toEqual([]);
-  } finally {
-    for (const socket of [leaving, staying]) socket.destroy();
-    await small.stop();
-  }
-});
-
 test.runIf(process.platform === "linux")(
   "one address cannot use more than its share of the connections",
   async () => {
@@ -402,20 +419,6 @@ test.runIf(process.platform === "linux")(
     }
   },
 );
-
-test("the spec lists exactly these errors", () => {
-  const refusals = [...responsesSeen()].filter((name) => name.startsWith("refused ")).sort();
-  expect(refusals).toEqual([
-    "refused 400 invalid_request",
-    "refused 403 origin_not_allowed",
-    "refused 408 request_timeout",
-    "refused 412 store_changed",
-    "refused 417 expectation_failed",
-    "refused 421 misdirected_request",
-    "refused 431 header_too_large",
-    "refused 503 overloaded",
-  ]);
-});
 
 type Answer = {
   readonly status: number;

@@ -23,7 +23,13 @@ type ResponseObject = {
   readonly content?: Readonly<Record<string, { readonly schema: Json }>>;
 };
 
-const ajv = new Ajv2020({ strict: false, allErrors: true });
+// Most validators run only a few times, so compiling them quickly matters more than their speed.
+const ajv = new Ajv2020({
+  strict: false,
+  allErrors: true,
+  inlineRefs: false,
+  code: { optimize: false },
+});
 (addFormatsModule as unknown as (ajv: Ajv2020) => void)(ajv);
 ajv.addSchema({ $id: "contract:", ...document }, "contract:");
 

@@ -165,7 +165,7 @@ describe("an invalid request gets etcd's error code and message", () => {
     ["/kv/range", '{"range_end":"AA=="}', 400, 3, "etcdserver: key is not provided"],
     [
       "/kv/range",
-      '{"key":"<x>","revision":"99"}',
+      '{"key":"<x>","revision":"999999"}',
       400,
       11,
       "etcdserver: mvcc: required revision is a future revision",
@@ -222,7 +222,7 @@ describe("an invalid request gets etcd's error code and message", () => {
     ],
     [
       "/kv/compaction",
-      '{"revision":"99"}',
+      '{"revision":"999999"}',
       400,
       11,
       "etcdserver: mvcc: required revision is a future revision",

@@ -110,7 +110,7 @@ test("an observer receives the error that ends its stream", async () => {
     .mockReturnValueOnce({ ok: true, value: watch as never });
   onTestFinished(() => failing.mockRestore());
   const told: unknown[] = [];
-  for await (const message of listenEtcd(api, "/election/observe", { name: "<e>" }))
+  for await (const message of listenEtcd(api, "/election/observe", { name: "<vacant>" }))
     told.push(message);
   expect(told).toEqual([
     { error: { grpc_code: 14, http_code: 503, message: "etcdserver: no leader" } },

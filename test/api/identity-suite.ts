@@ -13,7 +13,16 @@ export function describeIdentity(unguarded: () => TestApi): void {
   beforeAll(async () => {
     guarded = await startGuardedApi();
   });
-  afterAll(() => guarded?.on.stop());
+  afterAll(async () => {
+    await guarded?.on.stop();
+    expectNoTokenInLog();
+  });
+
+  function expectNoTokenInLog(): void {
+    const logged = JSON.stringify(api().on.logged);
+    expect(logged.match(/khk_[0-9a-z]+_[\w-]{43}/g)).toBe(null);
+    expect(logged).not.toContain("s".repeat(43));
+  }
 
   test("without authentication, the caller is anonymous and has every permission", async () => {
     const self = await send(unguarded(), "GET", "/v1/identity/self");
@@ -279,10 +288,12 @@ export function describeIdentity(unguarded: () => TestApi): void {
     });
   });
 
-  test("the log names who changed what, and contains no token", () => {
-    const logged = JSON.stringify(api().on.logged);
-    expect(logged).toContain('"change":"tokenCreate"');
-    expect(logged.match(/khk_[0-9a-z]+_[\w-]{43}/g)).toBe(null);
-    expect(logged).not.toContain("s".repeat(43));
+  test("the log names who changed what, and contains no token", async () => {
+    await admin("PUT", "/v1/identity/principals/logged", { roles: [] });
+    const made = await admin("POST", "/v1/identity/tokens", { principal: "logged" });
+    expect(made.status).toBe(201);
+    await admin("DELETE", "/v1/identity/principals/logged");
+    expect(JSON.stringify(api().on.logged)).toContain('"change":"tokenCreate"');
+    expectNoTokenInLog();
   });
 }

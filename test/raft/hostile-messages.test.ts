@@ -5,7 +5,7 @@
  */
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { MalformedBytes } from "../../src/codec/cursor.ts";
 import { decodeMessage } from "../../src/codec/message-codec.ts";
 import { clusterTimeAt, lastTerm, snapshotMetaAt } from "../../src/raft/log.ts";
@@ -22,6 +22,7 @@ import {
   toTerm,
 } from "../../src/raft/types.ts";
 import { encodeMessage, frameHeaderBytes } from "../../src/transport/frame.ts";
+import { transcript } from "../kit/transcript.ts";
 import { executeWrite, type MemoryDisk } from "./memory-disk.ts";
 import { createFixture, membershipWith, n1, stepNode } from "./node-fixture.ts";
 
@@ -307,39 +308,41 @@ const givens: readonly NonNullable<Parameters<typeof createFixture>[0]>[] = [
   { voters: [] },
 ];
 
-test("no message in any state makes a node fail an assertion", { timeout: 600_000 }, () => {
-  fc.assert(
-    fc.property(
-      fc.nat(givens.length - 1),
-      fc.array(act, { minLength: 5, maxLength: 80, size: "max" }),
-      (which, acts) => {
-        runNode(acts, givens[which]);
-      },
-    ),
-    { numRuns: runs, seed },
-  );
-});
+describe("random runs", transcript, () => {
+  test("no message in any state makes a node fail an assertion", { timeout: 600_000 }, () => {
+    fc.assert(
+      fc.property(
+        fc.nat(givens.length - 1),
+        fc.array(act, { minLength: 5, maxLength: 80, size: "max" }),
+        (which, acts) => {
+          runNode(acts, givens[which]);
+        },
+      ),
+      { numRuns: runs, seed },
+    );
+  });
 
-test("the runs cover every role and the expected rejections", () => {
-  const wanted = [
-    "as leader",
-    "as candidate",
-    "as follower",
-    "persist",
-    "apply",
-    "notMember",
-    "secondLeader",
-    "beyondOwnLog",
-  ];
-  for (const what of [
-    ...wanted,
-    "logConflict",
-    "fallingTime",
-    "notLeader",
-    "malformed",
-    "ceilingReached",
-    "sendSnapshot",
-  ]) {
-    expect.soft(seen.get(what) ?? 0, what).toBeGreaterThan(0);
-  }
+  test("the runs cover every role and the expected rejections", () => {
+    const wanted = [
+      "as leader",
+      "as candidate",
+      "as follower",
+      "persist",
+      "apply",
+      "notMember",
+      "secondLeader",
+      "beyondOwnLog",
+    ];
+    for (const what of [
+      ...wanted,
+      "logConflict",
+      "fallingTime",
+      "notLeader",
+      "malformed",
+      "ceilingReached",
+      "sendSnapshot",
+    ]) {
+      expect.soft(seen.get(what) ?? 0, what).toBeGreaterThan(0);
+    }
+  });
 });
