@@ -5367,6 +5367,15 @@ components:
             that has not been modified since is a plain value, not a rule.
         nodeId: { type: string, description: The responding node's id. }
         rowFormat: { type: integer, format: int64, minimum: 10, description: Present in a full snapshot. The storage format of its rows. }
+        actual:
+          type: object
+          description: |
+            Only for a request that has `Keyhold-Timeout-Ms` and no `User-Agent`, as the CLIs up to 0.3.0 send it. They reject a newer
+            `clusterVersion` or `rowFormat`, so those two fields then hold values that they accept, and this one holds the true values.
+          required: [clusterVersion]
+          properties:
+            clusterVersion: { type: integer, format: int64, minimum: 1 }
+            rowFormat: { type: integer, format: int64, minimum: 10 }
       example: { kind: keyhold, format: 1, storeId: 5f1d0c2b9a7e4d36, clusterId: 0b8b3a526c0e4f5e9f576a3c1d2e4f50, clusterVersion: 1, revision: 42, nodeId: n1 }
     SnapshotKey:
       type: object

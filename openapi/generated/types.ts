@@ -3139,6 +3139,16 @@ export interface components {
              * @description Present in a full snapshot. The storage format of its rows.
              */
             readonly rowFormat?: number;
+            /**
+             * @description Only for a request that has `Keyhold-Timeout-Ms` and no `User-Agent`, as the CLIs up to 0.3.0 send it. They reject a newer
+             *     `clusterVersion` or `rowFormat`, so those two fields then hold values that they accept, and this one holds the true values.
+             */
+            readonly actual?: {
+                /** Format: int64 */
+                readonly clusterVersion: number;
+                /** Format: int64 */
+                readonly rowFormat?: number;
+            };
         };
         /**
          * @description One key. The value is the stored text, whatever its content type. A value that is not UTF-8 has the encoding `base64`.

@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import { newerReleaseTable } from "../../api/contract/snapshot-lines.ts";
 import type { SnapshotHead, SnapshotLine } from "../../openapi/client/index.ts";
 import { clusterVersionSupported } from "../machine/versions.ts";
 import {
@@ -48,13 +49,14 @@ export type SnapshotReader = {
   end(): Contents;
 };
 
-export function readSnapshot(): SnapshotReader {
+/** With `isCopy`, it accepts a snapshot that only a newer release can restore. */
+export function readSnapshot({ isCopy = false } = {}): SnapshotReader {
   const hash = createHash("sha256");
   let [lines, isOver] = [0, false];
   let rest: Uint8Array = Buffer.alloc(0);
   let contents: Contents | undefined;
 
-  const takeLine = (bytes: Uint8Array): SnapshotLine => {
+  const takeLine = (bytes: Uint8Array): SnapshotLine | undefined => {
     if (isOver) throw new InvalidSnapshot("is corrupt: it has data after the end marker");
     const line = parseLine(bytes, lines);
     if (line.kind === "end") {
@@ -65,6 +67,8 @@ export function readSnapshot(): SnapshotReader {
     }
     hash.update(bytes);
     lines += 1;
+    if (line.kind === "keyhold" && !isCopy) checkRestorable(line);
+    if (line.kind === "row" && line.table === newerReleaseTable) return undefined;
     contents = withLine(contents, line);
     return line;
   };
@@ -80,7 +84,8 @@ export function readSnapshot(): SnapshotReader {
         end >= 0;
         end = bytes.indexOf(newline, at)
       ) {
-        taken.push(takeLine(bytes.subarray(at, end + 1)));
+        const line = takeLine(bytes.subarray(at, end + 1));
+        if (line !== undefined) taken.push(line);
         at = end + 1;
       }
       rest = Buffer.from(bytes.subarray(at));
@@ -178,11 +183,15 @@ function parseLine(bytes: Uint8Array, before: number): SnapshotLine {
     throw new InvalidSnapshot(
       `has format ${String(line.format)}, but this version reads only format 1: upgrade Keyhold`,
     );
-  if (line.clusterVersion > clusterVersionSupported || (line.rowFormat ?? 0) > rowFormat)
+  const { actual, rowFormat: _, ...common } = line;
+  return actual === undefined ? line : { ...common, ...actual };
+}
+
+function checkRestorable(head: SnapshotHead): void {
+  if (head.clusterVersion > clusterVersionSupported || (head.rowFormat ?? 0) > rowFormat)
     throw new InvalidSnapshot(
-      `was saved by a newer release, at cluster version ${line.clusterVersion}: upgrade Keyhold`,
+      `was saved by a newer release, at cluster version ${head.clusterVersion}: upgrade Keyhold`,
     );
-  return line;
 }
 
 function withLine(

@@ -3,8 +3,11 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { clusterVersionSupported } from "../../src/machine/versions.ts";
 import { endAll, keyhold, startDev } from "../cli/command.ts";
 import { keyholdMain, projectRoot } from "../kit/test-node.ts";
+import { until } from "../kit/until.ts";
+import { send } from "./fixture.ts";
 import { builtRelease, releases } from "./releases.ts";
 import { breaks, cliSurface, helpSurface, sdkSurface, specOf, specSurface } from "./surface.ts";
 
@@ -106,6 +109,43 @@ describe.each(releases)("a program written for %s", (commit) => {
   test.skipIf(commit === "af68e87")("reads the same output from a pipe", async () => {
     expect(now.transcript).toMatchObject(await transcriptOf(builtRelease(commit).main));
   });
+
+  // Until 0.2.0, every snapshot had only keys, and a restore checked no cluster version.
+  const kinds = { af68e87: [], fa7984d: [[]] }[commit] ?? [[], ["--keys-only"]];
+  for (const flags of kinds)
+    test(`saves a snapshot that the current release restores ${flags}`, async () => {
+      const { main } = builtRelease(commit);
+      const root = mkdtempSync(join(directory, "snapshot-"));
+      const dev = await startDev(1, ["--data-dir", join(root, "data")]);
+      const env = { KEYHOLD_ENDPOINTS: dev.endpoints, XDG_CONFIG_HOME: directory };
+      await until("the cluster version has risen", 30_000, async () => {
+        const { body } = await send(dev.endpoints, "GET /v1/cluster");
+        return body.clusterVersion === clusterVersionSupported || undefined;
+      });
+      await send(dev.endpoints, "PUT /v1/config/app/name", "line\u2028separator");
+      const file = join(root, "saved");
+      const saved = await keyhold(["snapshot", "save", file, ...flags], { main, env });
+      await dev.end();
+      expect(saved).toMatchObject({ status: 0 });
+
+      const members = ["--members", "n1=http://127.0.0.1:7101|http://127.0.0.1:7001"];
+      const restore = (to: string) => [
+        "snapshot",
+        "restore",
+        file,
+        "--to",
+        join(root, to),
+        ...members,
+      ];
+      const { stdout } = await keyhold(["snapshot", "inspect", file]);
+      expect(stdout).toContain(`cluster version ${clusterVersionSupported}`);
+      expect(stdout.includes("full, with history")).toBe(kinds.length === 2 && flags.length === 0);
+      expect(await keyhold(restore("new"))).toMatchObject({ status: 0 });
+      if (kinds.length === 1) return;
+      const refused = await keyhold(restore("old"), { main });
+      expect(refused.stderr).toMatch(flags.length === 0 ? /upgrade Keyhold/ : /changed while/);
+      expect(refused.status).not.toBe(0);
+    });
 });
 
 describe("the comparison reports", () => {

@@ -12,6 +12,7 @@ import { endLine, headLine, pageLines } from "../../contract/snapshot-lines.ts";
 import type { BodyParts } from "../../http/native-classes.ts";
 import { fail, json, readHeaders, readOptionsOf } from "../../operations/handler.ts";
 import type { Router } from "../router.ts";
+import { forReleasedCli } from "./released-cli.ts";
 
 /**
  * A full snapshot shows everything. No other response has the digests of tokens, so it also
@@ -48,12 +49,13 @@ export function bindBackupRoutes(router: Router, context: RouteContext): void {
       const allowed = authorize();
       if (!allowed.ok) return fail(allowed.error, context);
       if (backups === undefined) return err(notFound("/v1/snapshot/full"));
+      const { clusterVersion } = service.status();
       const snapshot = await backups.openSnapshot();
       // The body is not always read, for example if the client has left meanwhile.
       if (exchange.response.destroyed) snapshot.close();
       else exchange.response.once("close", snapshot.close);
       const pages = snapshot.text[Symbol.iterator]();
-      const rest: BodyParts = {
+      const lines: BodyParts = {
         next() {
           if (!authorize().ok) return err("the caller's permissions were revoked");
           try {
@@ -65,6 +67,7 @@ export function bindBackupRoutes(router: Router, context: RouteContext): void {
         close: snapshot.close,
       };
       const headers = ["Content-Type", "application/jsonl", ...readHeaders(options, context)];
+      const rest = forReleasedCli(lines, exchange.response.req.headers, clusterVersion);
       return ok({ status: 200, headers, body: "", rest });
     },
     { backpressure: "beforeHandler" },
@@ -94,22 +97,24 @@ export function bindSnapshotRoute(router: Router, context: RouteContext): void {
       if (!opened.ok) return fail(opened.error, context);
       const head = headLine(status, opened.value.revision);
       const headers = ["Content-Type", "application/jsonl", ...readHeaders(options, context)];
-      return ok({ status: 200, headers, body: head, rest: linesAfter(head, opened.value) });
+      const lines = linesOf(head, opened.value);
+      const rest = forReleasedCli(lines, exchange.response.req.headers, status.clusterVersion);
+      return ok({ status: 200, headers, body: "", rest });
     },
     { backpressure: "beforeHandler" },
   );
 }
 
-function linesAfter(head: string, snapshot: WatchSnapshot): BodyParts {
-  const hash = createHash("sha256").update(head);
-  let lines = 1;
+function linesOf(head: string, snapshot: WatchSnapshot): BodyParts {
+  const hash = createHash("sha256");
+  let lines = 0;
   let ended = false;
   return {
     next() {
       if (ended) return ok(null);
       const page = snapshot.next({ bytesMax: pageBytesMax });
       if (!page.ok) return err("history was compacted before the client had read the snapshot");
-      const texts = pageLines(page.value);
+      const texts = lines === 0 ? [head, ...pageLines(page.value)] : pageLines(page.value);
       const text = texts.join("");
       hash.update(text);
       lines += texts.length;

@@ -58,7 +58,7 @@ export const save = onCluster<SaveFlags, [string]>(async ({ client, connection, 
   if (isPiped) process.exitCode = exitCodes.cannotWrite;
   try {
     handle = isPiped ? undefined : await open(draft, "wx", 0o600);
-    const reader = readSnapshot();
+    const reader = readSnapshot({ isCopy: true });
     const chunks = verifiedBy(reader, chunksOf(download.value));
     for await (const chunk of keys.value === undefined ? chunks : encryptStream(chunks, keys.value))
       await (handle === undefined ? writeOutput(chunk) : handle.writeFile(chunk));
@@ -182,7 +182,12 @@ export async function fetchSnapshot(
     try {
       const url = `${endpoint}/v1/snapshot${isFull ? "/full" : ""}${isStale ? "?consistency=stale" : ""}`;
       const authorization = token === undefined ? {} : { authorization: `Bearer ${token}` };
-      const headers = { "keyhold-timeout-ms": String(Math.max(1, timeoutMs)), ...authorization };
+      // Without a user agent, a node takes the request for one of an earlier CLI.
+      const headers = {
+        "user-agent": "keyhold",
+        "keyhold-timeout-ms": String(Math.max(1, timeoutMs)),
+        ...authorization,
+      };
       const response = await httpGet(url, {
         ...tls,
         agent: proxyAgentFor(url, tls) ?? false,
