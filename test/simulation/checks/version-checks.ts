@@ -1,4 +1,4 @@
-/** What docs/guarantees.md and the upgrade guide promise about clusters of mixed versions. */
+/** What docs/operations/upgrades.md promises about clusters of mixed versions. */
 import { decodeCommands } from "../../../src/codec/command-codec.ts";
 import type { Command } from "../../../src/machine/command.ts";
 import { commandSinceVersion, contentSinceVersion } from "../../../src/machine/commands/table.ts";

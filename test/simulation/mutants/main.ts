@@ -22,7 +22,9 @@ import { raftMutants } from "./raft.ts";
 import { recoveryMutants } from "./recovery.ts";
 import { ScratchCopy } from "./scratch-copy.ts";
 import { catchInSimulator } from "./simulator.ts";
+import { stallMutants } from "./stalls.ts";
 import { storageMutants } from "./storage.ts";
+import { versionMutants } from "./versions.ts";
 
 const { values } = parseArgs({
   options: {
@@ -38,6 +40,8 @@ const mutants = [
   ...halfBrokenMutants,
   ...membershipMutants,
   ...storageMutants,
+  ...stallMutants,
+  ...versionMutants,
   ...recoveryMutants,
   ...lockMutants,
   ...configMutants,

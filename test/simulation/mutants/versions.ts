@@ -1,0 +1,52 @@
+import type { Mutant } from "./mutant.ts";
+
+const file = "src/service/version-check.ts";
+
+/** The runs with mixed versions (`faults/upgrades.ts`) must catch each of these. */
+export const versionMutants: readonly Mutant[] = [
+  {
+    name: "version-rises-with-the-leader",
+    why: "The cluster moves to a version that a member cannot apply.",
+    edits: [
+      {
+        file,
+        find: "Math.min(this.#software.supported, ...supported)",
+        replace: "this.#software.supported",
+      },
+    ],
+  },
+  {
+    name: "version-rises-only-once",
+    why: "New features stay unavailable after every node has been upgraded.",
+    edits: [
+      {
+        file,
+        find: "if (version <= clusterVersion) return undefined;",
+        replace: "if (version <= clusterVersion || clusterVersion > 1) return undefined;",
+      },
+    ],
+  },
+  {
+    name: "upgraded-node-allows-new-features",
+    why: "A node of an earlier release receives a command or a field that it does not know.",
+    edits: [
+      {
+        file,
+        find: "if (needs <= clusterVersion) return undefined;",
+        replace:
+          "if (needs <= (clusterVersion > 1 ? this.#software.supported : 1)) return undefined;",
+      },
+    ],
+  },
+  {
+    name: "batches-before-their-version",
+    why: "A node of an earlier release receives an entry that it cannot decode.",
+    edits: [
+      {
+        file: "src/service/store.ts",
+        find: "readMeta(tables).clusterVersion < batchesSinceVersion ||",
+        replace: "readMeta(tables).clusterVersion < batchesSinceVersion - 1 ||",
+      },
+    ],
+  },
+];
