@@ -1,10 +1,11 @@
 import { beforeEach, expect, test } from "vitest";
 import { toFormat9 } from "../../src/codec/format-9.ts";
 import { thisNode } from "../../src/machine/caller.ts";
-import { isCompactionPending } from "../../src/machine/config/compaction.ts";
+import { isCompactionPending, passNextChange } from "../../src/machine/config/compaction.ts";
 import { numbersPerRow } from "../../src/machine/limits.ts";
 import { runQuery } from "../../src/machine/reads/run-query.ts";
 import { deletionType } from "../../src/machine/rule-keys.ts";
+import { newDraft } from "../../src/machine/state/draft.ts";
 import { keptRows } from "../../src/machine/state/keys.ts";
 import { readMeta } from "../../src/machine/state/meta.ts";
 import { toRevision } from "../../src/machine/types.ts";
@@ -158,4 +159,29 @@ test("a compaction forgets a large range delete over several entries, and hides 
   expect(entries).toBeGreaterThan(5);
   for (const table of ["history", "deletions", "shares"])
     expect([...machine.tables.range(table, {})], table).toEqual([]);
+});
+
+test("deletions that are left to a review are dropped without further writes, wherever it stands", () => {
+  machine.do(make.put("_policies/z/", JSON.stringify({ keptVersionsMax: 0 })));
+  fill("a/", 1_000);
+  machine.do(make.removeRange("a/"));
+  fill("z/", 1_000);
+  machine.do(make.removeRange("z/"));
+  /** Moves one revision out of the window, as a write that needs space does. */
+  const pass = () => {
+    const draft = newDraft(machine.tables);
+    passNextChange(draft);
+    machine.tables.put("meta", "state", draft.meta);
+  };
+  while (readMeta(machine.tables).compactRevision < machine.revision - 1) pass();
+  // The review goes backwards, and is now past the place of the keys under `z/`.
+  for (let entry = 0; entry < 2; entry++) machine.advance(1_000).tick();
+  expect(readMeta(machine.tables).kept?.row).toContain("a/");
+  const keptUnder = (prefix: string) =>
+    [...machine.tables.range("history", keptRows)].filter(([row]) => row.includes(prefix)).length;
+
+  pass();
+  expect(keptUnder("z/")).toBeGreaterThan(500);
+  while (isCompactionPending(readMeta(machine.tables))) machine.tick();
+  expect([keptUnder("a/"), keptUnder("z/")]).toEqual([1_000, 0]);
 });

@@ -80,7 +80,7 @@ export function mayKeep(draft: Draft, key: string): boolean {
 /**
  * Copies a version to a kept row if its key keeps it, and returns whether it does. The caller drops
  * the original. From `workEnd` on it also copies a deletion that its key does not keep, because
- * forgetting one takes many seeks. A review drops it later.
+ * forgetting one takes many seeks. It requests a review, which drops the copy.
  */
 export function keepVersion(
   draft: Draft,
@@ -89,8 +89,8 @@ export function keepVersion(
 ): boolean {
   const { tables, meta } = draft;
   const { key, record, endRevision } = ended;
-  const isDeferred = draft.work >= workEnd && needsHorizon(record);
-  if (!isDeferred && !isKept(draft, ended, newcomer)) {
+  const isWanted = isKept(draft, ended, newcomer);
+  if (!isWanted && !(draft.work >= workEnd && needsHorizon(record))) {
     noteDropped(draft, ended, retentionPolicyOf(meta.policies, key)?.prefix);
     return false;
   }
@@ -102,6 +102,11 @@ export function keepVersion(
   if (!hasLongHistory(draft)) return true;
   countKept(draft, row, growth);
   if (record.ending !== undefined) indexDeletion(draft, row, true);
+  if (!isWanted) {
+    // The cycle under way may have passed the row. Restarting it each time could starve it.
+    meta.isReviewRequested = true;
+    if (meta.kept.row !== null) meta.isReviewRepeated = true;
+  }
   // Two for each, so that a cycle ends however fast rows are added. A review is also limited in
   // bytes, so large rows bring it sooner.
   const reviews = Math.min(2 * Math.ceil(growth / valueBytesPerRow), reviewedTogether);
@@ -153,8 +158,8 @@ function countOlder(draft: Draft, row: string, record: HistoryRecord): void {
 /** False while a key has had so few versions that the default keeps them all. */
 function mayDisplace(draft: Draft, { key, record }: Ended): boolean {
   if (record.ending !== undefined && record.ending.reason !== "leased") return true;
-  const { meta } = draft;
-  const current = currentOf(draft, key);
+  const { tables, meta } = draft;
+  const current = tables.get("config", key);
   if (
     current?.createRevision !== record.createRevision ||
     retentionPolicyOf(meta.policies, key) !== undefined
@@ -163,10 +168,16 @@ function mayDisplace(draft: Draft, { key, record }: Ended): boolean {
   return current.version > versionsKeptDefault;
 }
 
-/** The key's current version, whose value may be far larger than the version that is compacted. */
+/**
+ * The key's current version, whose value may be far larger than the version that is compacted.
+ * Reading a value costs about a quarter as much as copying it.
+ */
 function currentOf(draft: Draft, key: string): ConfigRecord | undefined {
   const current = draft.tables.get("config", key);
-  countCompactionWork(draft, current === undefined ? 0 : valueBytesOf(current) / valueBytesPerRow);
+  countCompactionWork(
+    draft,
+    current === undefined ? 0 : Math.floor(valueBytesOf(current) / (4 * valueBytesPerRow)),
+  );
   return current;
 }
 
@@ -295,7 +306,8 @@ function review(draft: Draft, left: { rows: number; bytes: number }, workEnd: nu
     // The cycle has ended. One that found nothing was the last.
     meta.kept = start.row === null ? null : { row: null, found: 0 };
     left.rows -= 1;
-    if (meta.isReviewRequested === true) meta.isReviewRequested = false;
+    if (meta.isReviewRepeated === true) delete meta.isReviewRepeated;
+    else if (meta.isReviewRequested === true) meta.isReviewRequested = false;
     if (meta.keptCountedFrom !== undefined) delete meta.keptCountedFrom;
     if (meta.sharesCountedFrom !== undefined) delete meta.sharesCountedFrom;
     // One cycle is enough for a few rows.

@@ -112,6 +112,8 @@ export type MetaRecord = {
   readonly reviewedMs?: ClusterTimeMs;
   /** A compaction was requested, and the review has not reached the end of its cycle since. */
   readonly isReviewRequested?: boolean;
+  /** The requested review needs another cycle after this one. From cluster version 8 on. */
+  readonly isReviewRepeated?: true;
   /** The key that last lost a kept version to the quota. */
   readonly evictedKey?: string;
   readonly horizons?: readonly Horizon[];
