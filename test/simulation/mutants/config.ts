@@ -57,7 +57,7 @@ export const configMutants: readonly Mutant[] = [
       {
         file: "openapi/client/once.ts",
         find: '!(rerun && last.outcome === "started")',
-        replace: "!rerun",
+        replace: "false",
       },
     ],
   },
