@@ -55,6 +55,8 @@ cluster:
 test: $(installed) ## Lint, types, contract, unit tests, 30 simulator seeds, one real cluster (needs only Node.js)
 	@$(MAKE) -j2 lint types build contract unused
 	@$(vitest) --project unit
+	@MSGPACKR_NATIVE_ACCELERATION_DISABLED=true $(vitest) --project unit test/codec \
+		$(patsubst %,test/storage/%.test.ts,message-pack records rows snapshot lmdb-storage)
 
 test-integration: build ## Test real processes with real neighbours (`make packages` installs those)
 	@$(vitest) --project integration

@@ -25,6 +25,7 @@ import {
 } from "../raft/types.ts";
 import type { Cipher } from "../security/encryption.ts";
 import { CorruptRecord } from "./errors.ts";
+import { unpackExactly } from "./message-pack.ts";
 
 /** The owner and format of a state. */
 export type Identity = {
@@ -112,7 +113,7 @@ function encodeRecord(record: unknown): Buffer {
 }
 
 function decodeRecord(body: Uint8Array): unknown {
-  return body[0] === listBegin ? JSON.parse(decoder.decode(body)) : packr.unpack(body);
+  return body[0] === listBegin ? JSON.parse(decoder.decode(body)) : unpackExactly(packr, body);
 }
 
 /**
@@ -352,10 +353,7 @@ export function encodeRow<Name extends TableName>(
   return record instanceof Uint8Array ? marked(record) : encodeRecord(record);
 }
 
-/**
- * Rows that hold config keys are JSON. Without its native addon, msgpackr drops a U+FEFF at the
- * start of a long string.
- */
+/** The rows of these tables are stored as JSON, in a list of one. */
 function isListed(table: TableName): boolean {
   return table === "summary" || table === "shares";
 }

@@ -14,6 +14,7 @@ import {
 } from "../../raft/types.ts";
 import { checkDataFile } from "../../storage/data-file.ts";
 import { CorruptRecord } from "../../storage/errors.ts";
+import { unpackExactly } from "../../storage/message-pack.ts";
 import { parseMembership, snapshotMeta, verifyChecksum } from "../../storage/records.ts";
 import {
   type Command,
@@ -161,11 +162,12 @@ export class Format2State implements RowReader {
 }
 
 function decode(bytes: Uint8Array, table: string, key: number | string): unknown {
-  return packr.unpack(verifyChecksum(bytes, table, key));
+  return unpackExactly(packr, verifyChecksum(bytes, table, key));
 }
 
 function payloadOf([kind, detail, , command]: readonly unknown[]): LogEntry["payload"] {
-  if (kind === "command") return { kind, command: packr.unpack(command as Uint8Array) as Command };
+  if (kind === "command")
+    return { kind, command: unpackExactly(packr, command as Uint8Array) as Command };
   if (kind === "membership") return { kind, membership: parseMembership(detail) };
   if (kind === "clusterVersion") return { kind, version: detail as number };
   return { kind: kind as "noop" | "clock" };
