@@ -79,6 +79,31 @@ describe("a node", () => {
   });
 });
 
+describe("a new node", () => {
+  const nodeId = toNodeId("n4");
+  const stateWith = (...self: MemberStatus[]) =>
+    check("state", { nodeId, members: [...led.members, ...self] });
+
+  test("is not ready when it hears the leader, but has not copied the entry that adds it", () => {
+    expect(stateWith()).toMatchObject({ ok: false, detail: expect.stringContaining("copying") });
+  });
+
+  test("is not ready as a learner that has not registered its data directory", () => {
+    expect(stateWith(member("n4", "learner"))).toMatchObject({
+      ok: false,
+      detail: expect.stringContaining("has not registered"),
+    });
+  });
+
+  test("is ready as a learner that has registered, even with an earlier release", () => {
+    expect(stateWith({ ...member("n4", "learner"), version: 1 })?.ok).toBe(true);
+  });
+
+  test("is ready as an initial voter before it has registered", () => {
+    expect(stateWith(member("n4"))?.ok).toBe(true);
+  });
+});
+
 describe("a node that lost part of its log", () => {
   const waits = {
     name: "state",

@@ -180,17 +180,25 @@ export function readinessOf(
 }
 
 /**
+ * The leader promotes only a learner that has registered its data directory, so a new node is not
+ * ready until it has applied its own registration. That outlasts restarts and upgrades, and voters
+ * never wait for it.
+ *
  * A rolling restart waits for readiness, and must not stop the next voter while this node's
  * predecessor still counts as one.
  */
 function joiningDetail({
   nodeId,
+  leaderId,
   members,
-}: Pick<NodeStatus, "nodeId" | "members">): string | undefined {
-  if (wantedRole(nodeId) === undefined) return undefined;
+}: Pick<NodeStatus, "nodeId" | "leaderId" | "members">): string | undefined {
+  // A node that an operator adds has joined only once a leader has contacted it.
+  if (wantedRole(nodeId) === undefined && leaderId === null) return undefined;
   const self = members.find(({ id }) => id === nodeId);
   if (self === undefined) return "this node has joined, and is still copying the state";
-  if (wantedRole(nodeId) === "learner") return undefined;
+  if (self.kind === "learner" && self.version === null)
+    return "this node has joined, and has not registered its data directory yet";
+  if (wantedRole(nodeId) !== "voter") return undefined;
   const old = members.find(
     ({ id, kind }) => id !== nodeId && kind !== "learner" && memberName(id) === memberName(nodeId),
   );
