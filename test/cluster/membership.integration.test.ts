@@ -8,7 +8,6 @@ import { rmSync } from "node:fs";
 import { expect, test } from "vitest";
 import { createClient, type KeyholdClient } from "../../openapi/client/index.ts";
 import { at } from "../../src/base/assert.ts";
-import { clusterVersionSupported } from "../../src/machine/versions.ts";
 import { TestCluster } from "../kit/test-cluster.ts";
 import { keyholdMain, type TestNode } from "../kit/test-node.ts";
 import { get } from "../kit/tls-files.ts";
@@ -39,16 +38,6 @@ async function promote(client: KeyholdClient, id: string): Promise<void> {
     if (["not_caught_up", "change_in_progress", "instance_unknown"].includes(promoted.error.code))
       return undefined;
     throw new Error(promoted.error.detail);
-  });
-}
-
-async function untilAllSaidHello(client: KeyholdClient): Promise<void> {
-  await until("every node has said hello", endMsMax, async () => {
-    const status = await client.cluster.status();
-    return status.ok &&
-      status.value.members.every(({ version }) => version === clusterVersionSupported)
-      ? true
-      : undefined;
   });
 }
 
@@ -162,12 +151,9 @@ test("a dead voter is replaced, and on its return learns of its removal and exit
   const fourth = await cluster.newcomer("n4");
   fourth.node.start();
   expect((await client.cluster.addLearner(fourth.member)).ok).toBe(true);
-  await until("the dead voter is replaced", 20_000, async () => {
-    const replaced = await client.cluster.replace(dead.id, { by: "n4" });
-    if (replaced.ok) return true;
-    expect(["not_caught_up", "instance_unknown"]).toContain(replaced.error.code);
-    return undefined;
-  });
+  // Readiness alone must be enough for the leader to accept the replacement.
+  await fourth.node.untilReady();
+  expect(await client.cluster.replace(dead.id, { by: "n4" })).toMatchObject({ ok: true });
   await expect.poll(() => membersOf(client)).toEqual(["n2 voter", "n3 voter", "n4 voter"]);
 
   const before = await client.cluster.status();
@@ -232,7 +218,7 @@ test("removing a live voter while another is down is rejected, and with --force 
   await using cluster = await TestCluster.start({ steady: true });
   const [down, leader, live] = [at(cluster.nodes, 0), at(cluster.nodes, 1), at(cluster.nodes, 2)];
   using client = clientOf(cluster, down);
-  await untilAllSaidHello(client);
+  await cluster.untilSettled();
   await down.kill();
   await write(cluster, down, "with-two");
   const refused = await client.cluster.remove(live.id);
@@ -282,8 +268,7 @@ test("a leader that removes itself responds and exits, and writes continue", asy
 test("a voter with a wiped data directory cannot rejoin, whatever its settings", async () => {
   await using cluster = await TestCluster.start();
   const wiped = await cluster.follower();
-  using client = clientOf(cluster, wiped);
-  await untilAllSaidHello(client);
+  await cluster.untilSettled();
   await wiped.kill();
   rmSync(wiped.dataDir, { recursive: true });
   for (let start = 1; start <= 2; start += 1) {

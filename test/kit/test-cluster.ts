@@ -9,9 +9,10 @@ import { RotatingCaller } from "../cluster/rest.ts";
 import { refuseSecretsIn } from "../logged-secrets.ts";
 import { lab } from "../security/tls/lab.ts";
 import { freePorts } from "./ports.ts";
+import { type Expected, unsettledBecause } from "./settled.ts";
 import { TestNode } from "./test-node.ts";
 import { get, tlsSettings } from "./tls-files.ts";
-import { until } from "./until.ts";
+import { eventually, until } from "./until.ts";
 
 export type ClusterOptions = {
   /** Default: 3. */
@@ -135,6 +136,20 @@ export class TestCluster {
   async startAll(): Promise<void> {
     for (const node of this.nodes) if (!node.isRunning) node.start();
     await Promise.all(this.nodes.map((node) => node.untilReady()));
+  }
+
+  /**
+   * Waits until the cluster has exactly these members and is settled, as `unsettledBecause` defines
+   * it. By default, the initial nodes are the voters. The nodes must not require a token.
+   */
+  async untilSettled({
+    voters = this.nodes,
+    learners = [],
+  }: Partial<Expected> = {}): Promise<void> {
+    await eventually(async () => {
+      const cause = await unsettledBecause({ voters, learners });
+      if (cause !== undefined) throw new Error(`the cluster has not settled: ${cause}`);
+    });
   }
 
   /** The node that reports itself as leader, ignoring `except`. */
