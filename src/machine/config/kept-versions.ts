@@ -100,8 +100,8 @@ export function keepVersion(
   draft.work += 1 + valueBytesOf(record) / valueBytesPerRow;
   meta.kept ??= { row: null, found: 0 };
   if (!hasLongHistory(draft)) return true;
-  countKept(draft, row, growth);
-  if (record.ending !== undefined) indexDeletion(draft, row, true);
+  const indexGrowth = record.ending === undefined ? 0 : indexDeletion(draft, row, true);
+  countKept(draft, row, growth + indexGrowth);
   if (!isWanted) {
     // The cycle under way may have passed the row. Restarting it each time could starve it.
     meta.isReviewRequested = true;
@@ -114,12 +114,12 @@ export function keepVersion(
   return true;
 }
 
-/** Adds or removes the index entry of a kept row that has an `ending`. */
-function indexDeletion(draft: Draft, row: string, isPresent: boolean): void {
+/** Adds or removes the index entry of a kept row that has an `ending`. Returns the growth. */
+function indexDeletion(draft: Draft, row: string, isPresent: boolean): number {
   const entry = indexEntryOf(row);
   const growth = (isPresent ? 1 : -1) * rowBytes("deletions", entry, true);
   draft.tables.replace("deletions", entry, { record: isPresent || undefined, growth });
-  countKept(draft, row, growth);
+  return growth;
 }
 
 function indexEntryOf(row: string): string {
@@ -323,8 +323,8 @@ function drop(
 ): void {
   const bytes = rowBytes("history", row, record);
   draft.tables.replace("history", row, { record: undefined, growth: -bytes });
-  countKept(draft, row, -bytes);
-  if (record.ending !== undefined) indexDeletion(draft, row, false);
+  const indexGrowth = record.ending === undefined ? 0 : indexDeletion(draft, row, false);
+  countKept(draft, row, indexGrowth - bytes);
   const ended = { key: parseHistoryName(row), record, endRevision: parseHistoryEnd(row) };
   noteDropped(draft, ended, policyPrefix);
 }
