@@ -15,11 +15,23 @@ const compactionIsUnlimited: Edit = {
   replace: "? Number.POSITIVE_INFINITY",
 };
 
-/** Reads take virtual time (`world/read-time.ts`), so the simulator must catch each of these. */
+/** Reads take virtual time (`world/read-time.ts`), so the simulator must notice a stall. */
 export const stallMutants: readonly Mutant[] = [
   {
     name: "compaction-stalls",
     why: "Compacting deleted keys blocks every node, so writes wait and locks are lost.",
     edits: [seeksReadDeletedRows, compactionIsUnlimited],
+  },
+  {
+    name: "seeks-read-deleted-rows",
+    why: "The cost of a read grows with the rows that were deleted since the last checkpoint.",
+    caughtBy: "test/machine/bounded-work",
+    edits: [seeksReadDeletedRows],
+  },
+  {
+    name: "compaction-without-a-limit-on-work",
+    why: "One entry forgets thousands of deletions.",
+    caughtBy: "test/machine/bounded-work",
+    edits: [compactionIsUnlimited],
   },
 ];
