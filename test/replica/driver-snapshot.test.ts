@@ -224,6 +224,24 @@ describe("the sender", () => {
     expect(transfer.snapshot.meta.lastIncludedIndex).toBeLessThanOrEqual(n1.driver.appliedIndex);
   });
 
+  test.each([
+    { outcome: "serves a snapshot request", isDiverged: false, sentTo: ["n3"] },
+    { outcome: "drops a request when it diverges", isDiverged: true, sentTo: [] },
+  ])("$outcome", ({ isDiverged, sentTo }) => {
+    const cluster = new DriverCluster();
+    const { n1, n2, n3 } = cluster;
+    cluster.fill(1, 2);
+    // No voter can take over, so no change of role drops the request.
+    n2.away = true;
+    n3.away = true;
+    n1.driver.requestSnapshotFor(n3.id);
+    if (isDiverged) n1.driver.diverge();
+    cluster.tick(3);
+    expect(n1.driver.raft.status.role).toBe("leader");
+    expect(cluster.transfers.map(({ to }) => to)).toEqual(sentTo);
+    expectHealthy(cluster);
+  });
+
   test("ignores the result of a transfer after losing leadership", () => {
     const cluster = new DriverCluster();
     const { n1, n2, n3 } = cluster;

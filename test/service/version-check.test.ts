@@ -8,7 +8,7 @@ import { MalformedCommand } from "../../src/codec/fields.ts";
 import type { CommandBody } from "../../src/machine/command.ts";
 import { commandSinceVersion } from "../../src/machine/commands/table.ts";
 import { readMeta } from "../../src/machine/state/meta.ts";
-import { toFence } from "../../src/machine/types.ts";
+import { toFence, toRevision } from "../../src/machine/types.ts";
 import { toNodeId } from "../../src/raft/types.ts";
 import {
   type SoftwareVersion,
@@ -114,6 +114,36 @@ test("what version 5 added to commands that were there before waits for that ver
     expect(cluster.propose(cluster.n1, body), body.kind).toEqual([
       { kind: "upgradeInProgress", needs: 5, clusterVersion: 4 },
     ]);
+});
+
+test.each<CommandBody>([
+  {
+    kind: "reviewPropose",
+    changes: [make.put("k", "v")],
+    comment: null,
+    rollout: null,
+    amends: null,
+  },
+  {
+    kind: "reviewDecide",
+    state: "rejected",
+    revision: toRevision(1),
+    size: 1,
+    reason: null,
+    changes: [{ key: "k", value: null }],
+  },
+])("$kind stays out of the log until every node supports change requests", (body) => {
+  const cluster = new DriverCluster();
+  const { n1, n3 } = cluster;
+  for (const machine of cluster.machines) sayHello(cluster, machine, machine === n3 ? 6 : 7);
+  expect(cluster.propose(n1, body)).toEqual([
+    { kind: "upgradeInProgress", needs: 7, clusterVersion: 6 },
+  ]);
+
+  sayHello(cluster, n3, 7);
+  const ends = cluster.propose(n1, body);
+  cluster.tick(3);
+  expect(ends).toMatchObject([{ kind: "applied" }]);
 });
 
 test("an id belongs to the first instance that said hello under it", () => {

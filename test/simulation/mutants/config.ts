@@ -61,4 +61,40 @@ export const configMutants: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "purge-stays-in-follower-watch-cache",
+    why: "A watch on a follower receives a purged value.",
+    caughtBy: "test/service/purged-watches.test.ts",
+    edits: [
+      {
+        file: "src/service/node.ts",
+        find: "onPurged: () => this.#hub.forgetHistory(),",
+        replace: 'onPurged: () => this.status().role === "leader" && this.#hub.forgetHistory(),',
+      },
+    ],
+  },
+  {
+    name: "delete-part-claims-to-be-last",
+    why: "A delete in parts reports success after its first part, and leaves keys.",
+    caughtBy: "test/api/purge.test.ts",
+    edits: [
+      {
+        file: "src/machine/commands/config-commands.ts",
+        find: "...(more ? { more } : {})",
+        replace: "...{}",
+      },
+    ],
+  },
+  {
+    name: "sdk-deletes-only-first-part",
+    why: "The SDK and the CLI report a delete in parts as complete, and leave keys.",
+    caughtBy: "test/api/purge.test.ts",
+    edits: [
+      {
+        file: "openapi/client/keys.ts",
+        find: "if (part.value.more !== true) return",
+        replace: "return",
+      },
+    ],
+  },
 ];

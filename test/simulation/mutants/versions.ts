@@ -2,7 +2,7 @@ import type { Mutant } from "./mutant.ts";
 
 const file = "src/service/version-check.ts";
 
-/** The runs with mixed versions (`faults/upgrades.ts`) must catch each of these. */
+/** The runs with mixed versions (`faults/upgrades.ts`) must catch those without `caughtBy`. */
 export const versionMutants: readonly Mutant[] = [
   {
     name: "version-rises-with-the-leader",
@@ -46,6 +46,30 @@ export const versionMutants: readonly Mutant[] = [
         file: "src/service/store.ts",
         find: "readMeta(tables).clusterVersion < batchesSinceVersion ||",
         replace: "readMeta(tables).clusterVersion < batchesSinceVersion - 1 ||",
+      },
+    ],
+  },
+  {
+    name: "proposal-before-its-version",
+    why: "A node of an earlier release receives a change request that it cannot decode.",
+    caughtBy: "test/service/version-check.test.ts",
+    edits: [
+      {
+        file: "src/machine/commands/review-commands.ts",
+        find: "tag: 32, sinceVersion: reviewSinceVersion",
+        replace: "tag: 32, sinceVersion: 1",
+      },
+    ],
+  },
+  {
+    name: "decision-before-its-version",
+    why: "A node of an earlier release receives a decision that it cannot decode.",
+    caughtBy: "test/service/version-check.test.ts",
+    edits: [
+      {
+        file: "src/machine/commands/review-commands.ts",
+        find: "tag: 33, sinceVersion: reviewSinceVersion",
+        replace: "tag: 33, sinceVersion: 1",
       },
     ],
   },
