@@ -1,5 +1,4 @@
 import { writeSnapshot } from "../../src/backup/snapshot-writer.ts";
-import { writeInitialState } from "../../src/machine/state/meta.ts";
 import { MachineFixture } from "../machine/machine-fixture.ts";
 
 export const noS3 = {
@@ -21,8 +20,7 @@ export function newStore(): MachineFixture {
     addresses: {},
     removed: [],
   };
-  writeInitialState(machine.tables, { storeId: "old", membership });
-  machine.apply({ kind: "clusterVersion", version: 6 });
+  machine.initialize({ storeId: "old", membership });
   return machine;
 }
 

@@ -70,8 +70,7 @@ describe("the metadata of a version", () => {
 
   /** Writes 20 versions of a key, and asks for metadata on every other one. */
   function write(clusterVersion: number) {
-    const machine = new MachineFixture();
-    machine.apply({ kind: "clusterVersion", version: clusterVersion });
+    const machine = MachineFixture.at(clusterVersion);
     const { tables } = machine;
     const draft = newDraft(tables);
     for (let count = 1; count <= 20; count++) {

@@ -84,7 +84,7 @@ describe("an entry", () => {
   });
 
   test("of a cluster version sets it, without a change for watchers", () => {
-    const fixture = new MachineFixture();
+    const fixture = MachineFixture.at(1);
     expect(fixture.apply({ kind: "clusterVersion", version: 3 }).batches).toEqual([]);
     expect(readMeta(fixture.tables)).toMatchObject({ clusterVersion: 3, revision: 0 });
   });
@@ -129,7 +129,7 @@ describe("a membership entry", () => {
   for (const { name, before, after, told } of cases) {
     test(`tells ${name}`, () => {
       const fixture = new MachineFixture();
-      writeInitialState(fixture.tables, { storeId: "s", membership: before });
+      fixture.initialize({ storeId: "s", membership: before });
       const { batches } = fixture.apply({ kind: "membership", membership: after });
       expect(batches.flatMap((batch) => batch.changes)).toEqual(told);
       expect(fixture.revision).toBe(told.length === 0 ? 0 : 1);
@@ -143,7 +143,7 @@ describe("what a member publishes about itself", () => {
   const both = membership({ voters: ["n1"], learners: ["n2"] });
   function begin(): MachineFixture {
     const fixture = new MachineFixture();
-    writeInitialState(fixture.tables, { storeId: "s", membership: membership({ voters: ["n1"] }) });
+    fixture.initialize({ storeId: "s", membership: membership({ voters: ["n1"] }) });
     fixture.apply({ kind: "membership", membership: both });
     return fixture;
   }
@@ -196,7 +196,7 @@ describe("what a member publishes about itself", () => {
 
   test("is known for the initial members in advance, and no other instance can publish it for them", () => {
     const fixture = new MachineFixture();
-    writeInitialState(fixture.tables, {
+    fixture.initialize({
       storeId: "s",
       membership: membership({ voters: ["n1"] }),
       instances: { n1: "folder-1" },

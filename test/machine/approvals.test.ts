@@ -5,7 +5,6 @@
 import { expect, test } from "vitest";
 import type { CommandBody, Write } from "../../src/machine/command.ts";
 import { deletionType } from "../../src/machine/rule-keys.ts";
-import { schemasSinceVersion } from "../../src/machine/versions.ts";
 import { bytes, MachineFixture, make } from "./machine-fixture.ts";
 
 const [key, stagedKey] = ["prod/pool", "_staged/prod/pool"];
@@ -16,7 +15,6 @@ const cases = ["nothing", "2", "deletion"].flatMap((staged) =>
 /** Ann has staged something, and `second` is to act. */
 function stage({ staged, second }: (typeof cases)[number]): MachineFixture {
   const machine = new MachineFixture();
-  machine.apply({ kind: "clusterVersion", version: schemasSinceVersion });
   for (const name of ["ann", "bob"]) machine.do({ kind: "principalPut", name, roles: ["admin"] });
   machine.do({ ...make.put(key, "1"), contentType: "application/json" });
   machine.do(make.put("_policies/prod/", '{"approvalRequired":true}'));

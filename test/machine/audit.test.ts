@@ -24,7 +24,6 @@ const digest = "x".repeat(43);
 /** A machine with an audit log. `ann` is an admin, as records 1 to 3 show. */
 function machine(): MachineFixture {
   const fixture = new MachineFixture();
-  fixture.apply({ kind: "clusterVersion", version: 5 });
   fixture.do({ kind: "principalPut", name: "ann", roles: ["admin"] });
   fixture.do({
     kind: "tokenCreate",
@@ -269,7 +268,7 @@ test("a list comes in pages, from a number on, of one principal and of one kind"
 });
 
 test("no node keeps an audit log while some members cannot", () => {
-  const fixture = new MachineFixture();
+  const fixture = MachineFixture.at(1);
   fixture.do(make.acquire("n"));
   fixture.do(make.breakLock("n"));
   expect(told(fixture)).toEqual([]);

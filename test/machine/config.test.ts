@@ -153,7 +153,7 @@ describe("a key on a lease", () => {
       { kind: "leaseEnded", leaseId: "l1", reason: "expired" },
     ]);
     expect(fixture.advance(1_000).tick()).toEqual([
-      { kind: "configDeleted", key: "moved", reason: "leaseEnded" },
+      { kind: "configDeleted", key: "moved", reason: "leaseEnded", expired: true },
       { kind: "leaseEnded", leaseId: "l2", reason: "expired" },
     ]);
     expect(read(fixture, "freed")).toMatchObject({ ok: true, value: { key: "freed" } });

@@ -31,7 +31,6 @@ describe("a value", () => {
   ];
   for (const { text, sum } of cases) {
     test(`of ${JSON.stringify(text)} and 1 ${sum === null ? "have no sum" : `are ${sum}`}`, () => {
-      machine.apply({ kind: "clusterVersion", version: 6 });
       machine.do(make.put("n", text));
       const outcome = machine.run(make.add("n", 1));
       if (sum === null) expect(outcome).toEqual({ ok: false, error: { kind: "notANumber" } });
@@ -46,7 +45,7 @@ describe("a value", () => {
 });
 
 test("before cluster version 6, a counter must be plain digits", () => {
-  machine.apply({ kind: "clusterVersion", version: 5 });
+  machine = MachineFixture.at(5);
   machine.do(make.put("n", "1.0"));
   expect(machine.run(make.add("n", 1))).toEqual({ ok: false, error: { kind: "notANumber" } });
 });

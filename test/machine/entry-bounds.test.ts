@@ -1,7 +1,6 @@
 import { expect, test } from "vitest";
 import { applyEntries } from "../../src/machine/apply.ts";
 import type { Change } from "../../src/machine/change.ts";
-import { clusterVersionSupported } from "../../src/machine/versions.ts";
 import { toLogIndex } from "../../src/raft/types.ts";
 import { MachineFixture, make } from "./machine-fixture.ts";
 
@@ -118,6 +117,5 @@ test("rows that a command scans count toward the step's work", () => {
 
 function atNewestVersion(): MachineFixture {
   const machine = new MachineFixture();
-  machine.apply({ kind: "clusterVersion", version: clusterVersionSupported });
   return machine;
 }

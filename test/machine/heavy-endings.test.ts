@@ -1,6 +1,5 @@
 import { expect, test } from "vitest";
 import { readMeta } from "../../src/machine/state/meta.ts";
-import { clusterVersionSupported } from "../../src/machine/versions.ts";
 import { MachineFixture, make } from "./machine-fixture.ts";
 
 const KIB = 1024;
@@ -75,7 +74,6 @@ const timeouts = [
 for (const { name, waitsMs } of timeouts) {
   test(`all of a lease ends with the wait that owns it, when that times out ${name}`, () => {
     const fixture = new MachineFixture();
-    fixture.apply({ kind: "clusterVersion", version: clusterVersionSupported });
     fixture.do(make.acquire("awaited", { ttlMs: 60_000 }));
     const [waiter] = waitsMs.map((waitMs) =>
       fixture.do(make.acquire("awaited", { ttlMs: 60_000, waitMs })),

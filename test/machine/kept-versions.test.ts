@@ -6,7 +6,7 @@ import type { PastVersion } from "../../src/machine/config/history.ts";
 import { historyBytesMax } from "../../src/machine/limits.ts";
 import type { Policy } from "../../src/machine/policies.ts";
 import type { Page, QueryError } from "../../src/machine/query.ts";
-import { readMeta, writeInitialState } from "../../src/machine/state/meta.ts";
+import { readMeta } from "../../src/machine/state/meta.ts";
 import { type Revision, toRevision } from "../../src/machine/types.ts";
 import { toNodeId } from "../../src/raft/types.ts";
 import { MachineFixture, make } from "./machine-fixture.ts";
@@ -18,8 +18,7 @@ beforeEach(() => {
 });
 
 function newMachine(): MachineFixture {
-  const fixture = new MachineFixture();
-  fixture.apply({ kind: "clusterVersion", version: 5 });
+  const fixture = MachineFixture.at(5);
   return fixture;
 }
 
@@ -144,9 +143,8 @@ test("kept versions go first when the quota is short, and never cause a write to
     addresses: {},
     removed: [],
   };
-  machine = new MachineFixture();
-  writeInitialState(machine.tables, { storeId: "s", membership });
-  machine.apply({ kind: "clusterVersion", version: 5 });
+  machine = MachineFixture.at(5);
+  machine.initialize({ storeId: "s", membership });
   setPolicy("", { keptVersionsMax: 1_000 });
   machine.do({
     kind: "memberHello",

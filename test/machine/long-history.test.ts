@@ -6,6 +6,7 @@ import { hasBacklog } from "../../src/machine/reads/lookups.ts";
 import { keptRows } from "../../src/machine/state/keys.ts";
 import { readMeta } from "../../src/machine/state/meta.ts";
 import { rowBytes } from "../../src/machine/state/usage.ts";
+import { clusterVersionSupported } from "../../src/machine/versions.ts";
 import { MachineFixture, make } from "./machine-fixture.ts";
 import { answer, countState, storedVersions } from "./questions.ts";
 
@@ -22,9 +23,8 @@ vi.mock("../../src/machine/limits.ts", async (original) => ({
 }));
 
 let machine: MachineFixture;
-function begin(version = 6): void {
-  machine = new MachineFixture();
-  machine.apply({ kind: "clusterVersion", version });
+function begin(version = clusterVersionSupported): void {
+  machine = MachineFixture.at(version);
 }
 beforeEach(() => begin());
 

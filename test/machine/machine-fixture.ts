@@ -13,7 +13,7 @@ import type {
   Precondition,
   RangeDelete,
 } from "../../src/machine/command.ts";
-import { readMeta } from "../../src/machine/state/meta.ts";
+import { readMeta, writeInitialState } from "../../src/machine/state/meta.ts";
 import type { TableWriter } from "../../src/machine/state/tables.ts";
 import {
   type LeaseId,
@@ -23,6 +23,7 @@ import {
   toRevision,
   toTicket,
 } from "../../src/machine/types.ts";
+import { clusterVersionSupported } from "../../src/machine/versions.ts";
 import { toClusterTimeMs, toLogIndex, toTerm } from "../../src/raft/types.ts";
 import { MemoryTables } from "../contracts/memory-tables.ts";
 
@@ -174,8 +175,23 @@ export class MachineFixture {
   caller: PrincipalCaller | null = null;
   #nowMs = 0;
 
-  constructor(tables: TableWriter = new MemoryTables()) {
+  /** Tables to which no entry has been applied start at `clusterVersion`. Others keep theirs. */
+  constructor(tables: TableWriter = new MemoryTables(), clusterVersion = clusterVersionSupported) {
     this.tables = tables;
+    const meta = readMeta(tables);
+    if (meta.appliedIndex === 0) tables.put("meta", "state", { ...meta, clusterVersion });
+  }
+
+  /** An empty machine at an older cluster version, for a rule that differs there. */
+  static at(clusterVersion: number): MachineFixture {
+    return new MachineFixture(new MemoryTables(), clusterVersion);
+  }
+
+  /** Writes the state that a new cluster starts with, but keeps the cluster version. */
+  initialize(options: Parameters<typeof writeInitialState>[1]): void {
+    const { clusterVersion } = readMeta(this.tables);
+    writeInitialState(this.tables, options);
+    this.tables.put("meta", "state", { ...readMeta(this.tables), clusterVersion });
   }
 
   get revision(): number {
@@ -216,6 +232,8 @@ export class MachineFixture {
   }
 
   apply(payload: AppliedEntry["payload"]): Applied {
+    if (payload.kind === "clusterVersion" && payload.version < readMeta(this.tables).clusterVersion)
+      throw new Error("A cluster version never falls. Start with MachineFixture.at.");
     const applied = at(applyEntries(this.tables, [this.entry(payload)]), 0);
     this.batches.push(...applied.batches);
     return applied;

@@ -11,7 +11,6 @@ import { MachineFixture, make } from "./machine-fixture.ts";
 let machine: MachineFixture;
 beforeEach(() => {
   machine = new MachineFixture();
-  machine.apply({ kind: "clusterVersion", version: 5 });
 });
 
 const setPolicy = (prefix: string, policy: Policy) =>

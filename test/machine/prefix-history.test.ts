@@ -8,6 +8,7 @@ import { hasBacklog } from "../../src/machine/reads/lookups.ts";
 import { runQuery } from "../../src/machine/reads/run-query.ts";
 import { shareKeys } from "../../src/machine/state/keys.ts";
 import { readMeta } from "../../src/machine/state/meta.ts";
+import { clusterVersionSupported } from "../../src/machine/versions.ts";
 import { MachineFixture, make } from "./machine-fixture.ts";
 import { answer, countState } from "./questions.ts";
 
@@ -26,9 +27,8 @@ vi.mock("../../src/machine/limits.ts", async (original) => ({
 }));
 
 let machine: MachineFixture;
-function begin(version = 7): void {
-  machine = new MachineFixture();
-  machine.apply({ kind: "clusterVersion", version });
+function begin(version = clusterVersionSupported): void {
+  machine = MachineFixture.at(version);
 }
 beforeEach(() => begin());
 

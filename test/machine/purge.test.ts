@@ -7,6 +7,7 @@ import { keptRows } from "../../src/machine/state/keys.ts";
 import { readMeta } from "../../src/machine/state/meta.ts";
 import { rowBytes } from "../../src/machine/state/usage.ts";
 import { toRevision } from "../../src/machine/types.ts";
+import { clusterVersionSupported } from "../../src/machine/versions.ts";
 import { MachineFixture, make } from "./machine-fixture.ts";
 import { answer, countState, storedVersions } from "./questions.ts";
 
@@ -23,8 +24,7 @@ vi.mock("../../src/machine/limits.ts", async (original) => ({
 }));
 
 function machineAt(version: number): MachineFixture {
-  const machine = new MachineFixture();
-  machine.apply({ kind: "clusterVersion", version });
+  const machine = MachineFixture.at(version);
   return machine;
 }
 
@@ -51,7 +51,7 @@ test("a purge leaves no stored version of the key, while compaction moves versio
   });
   fc.assert(
     fc.property(fc.array(step, { minLength: 20, maxLength: 120, size: "max" }), (steps) => {
-      const machine = machineAt(7);
+      const machine = machineAt(clusterVersionSupported);
       for (const { key, size } of steps) {
         const value = (key === "kk" ? "other" : "secret") + "x".repeat(size ?? 0);
         machine.advance(1).run(size === null ? make.remove(key) : make.put(key, value));
@@ -81,7 +81,7 @@ test("a purge leaves no stored version of the key, while compaction moves versio
 });
 
 test("a purge finds a packed version that the key's history no longer reaches", () => {
-  const machine = machineAt(7);
+  const machine = machineAt(clusterVersionSupported);
   machine.do(make.put("k", "secret"));
   for (let i = 0; i < 18; i++) machine.do(make.put("k", "1"));
   const query = {
@@ -102,7 +102,7 @@ test("a purge finds a packed version that the key's history no longer reaches", 
 });
 
 test("a purge names the person who signed on", () => {
-  const machine = machineAt(7);
+  const machine = machineAt(clusterVersionSupported);
   const grants = [{ kind: "config", verbs: ["read", "manage"], prefix: "" }] as const;
   machine.do({ kind: "rolePut", name: "purger", grants });
   machine.do({ kind: "principalPut", name: "group:ops", roles: ["purger"] });

@@ -7,7 +7,7 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { at } from "../../src/base/assert.ts";
 import { quotaBytesDefault, requestsMax } from "../../src/machine/limits.ts";
-import { readMeta, writeInitialState } from "../../src/machine/state/meta.ts";
+import { readMeta } from "../../src/machine/state/meta.ts";
 import { tableNames } from "../../src/machine/state/tables.ts";
 import { requestShareBytes } from "../../src/machine/state/usage.ts";
 import { type Membership, toNodeId } from "../../src/raft/types.ts";
@@ -37,7 +37,7 @@ function membership(parts: {
 /** A store of two members that may hold so many bytes. */
 function fixtureOf(quotaBytes: number): MachineFixture {
   const fixture = new MachineFixture(new MemoryTables());
-  writeInitialState(fixture.tables, {
+  fixture.initialize({
     storeId: "s",
     membership: membership({ voters: ["n1", "n2"] }),
   });
@@ -100,10 +100,11 @@ describe("the quota", () => {
     let keys = 0;
     while (fixture.run(make.put(`k${keys}`, large)).ok) keys++;
     expect(keys).toBe(9);
-    const { used, limit } = usage(fixture);
+    const { used, past, limit } = usage(fixture);
+    // So little history fits in its reserve, which does not count toward the quota.
     expect(fixture.run(make.put("one more", large))).toEqual({
       ok: false,
-      error: { kind: "quotaExceeded", used, limit },
+      error: { kind: "quotaExceeded", used: used - past, limit },
     });
     expect(fixture.tables.get("config", "k9")).toBeUndefined();
     fixture.do(make.remove("k3"));
@@ -161,7 +162,7 @@ describe("the quota", () => {
     "at cluster version %i leaves a full store the revision of a listing while one key is rewritten: %s",
     (version, isKept) => {
       const fixture = fixtureOf(1_600_000);
-      fixture.apply({ kind: "clusterVersion", version });
+      fixture.tables.put("meta", "state", { ...readMeta(fixture.tables), clusterVersion: version });
       const status = () => fixture.do(make.put("status", "s".repeat(2_000)));
       status();
       let keys = 0;

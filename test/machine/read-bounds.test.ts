@@ -245,7 +245,6 @@ test("a missing key is searched for in history only at an old revision", () => {
 
 describe("a page of old versions", () => {
   const packed = new MachineFixture();
-  packed.apply({ kind: "clusterVersion", version: 6 });
   for (let round = 0; round < 15; round++)
     for (let i = 0; i < 32; i++) packed.do(make.put(`k${i}`, "x".repeat(1_500)));
   const bounds = { prefix: "", limit: 1_000, bytesMax: 1_000_000 };

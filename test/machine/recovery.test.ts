@@ -13,7 +13,6 @@ const ids = (text: string) => text.split(" ").filter(Boolean).map(toNodeId);
  */
 function machine(voters: string, { outgoing = "", learners = "" } = {}): MachineFixture {
   const fixture = new MachineFixture();
-  fixture.apply({ kind: "clusterVersion", version: 5 });
   const [votersOutgoing, others] = [ids(outgoing), ids(learners)];
   const membership: Membership = {
     voters: ids(voters),

@@ -1,10 +1,12 @@
 /**
  * A request with an id executes once, whatever its outcome, and is remembered for a limited time.
  */
+
 import { describe, expect, test } from "vitest";
 import type { CommandBody } from "../../src/machine/command.ts";
 import { forgottenPerEntryMax, requestAgeMsMax, requestsMax } from "../../src/machine/limits.ts";
 import { rememberedRequest } from "../../src/machine/state/requests.ts";
+import { clusterVersionSupported } from "../../src/machine/versions.ts";
 import { MemoryTables } from "../contracts/memory-tables.ts";
 import { MachineFixture, make } from "./machine-fixture.ts";
 import { requestOutcome, storedRequests } from "./questions.ts";
@@ -171,8 +173,7 @@ describe("a request id that two principals use", () => {
 
   /** Fingerprints cover the principal too. Null means that authentication is off. */
   function machineAt(version: number) {
-    const fixture = new MachineFixture();
-    fixture.apply({ kind: "clusterVersion", version });
+    const fixture = MachineFixture.at(version);
     for (const name of ["ann", "bob"]) fixture.do({ kind: "principalPut", name, roles: ["admin"] });
     fixture.do({ kind: "principalPut", name: "eve", roles: [] });
     const ask = (name: string | null, body: CommandBody) => {
@@ -184,7 +185,7 @@ describe("a request id that two principals use", () => {
   }
 
   test("names a request of each, whatever became of the first", () => {
-    const { ask, add } = machineAt(5);
+    const { ask, add } = machineAt(clusterVersionSupported);
     expect(ask("eve", make.revoke("l9"))).toMatchObject({ error: { kind: "leaseNotFound" } });
     expect(["ann", "bob", "ann", "bob"].map(add)).toMatchObject(
       [1, 2, 1, 2].map((value) => ({ value: { value } })),
@@ -196,7 +197,7 @@ describe("a request id that two principals use", () => {
   });
 
   test("is remembered for the second after it was forgotten for the first", () => {
-    const { fixture, add } = machineAt(5);
+    const { fixture, add } = machineAt(clusterVersionSupported);
     add("ann");
     fixture.advance(requestAgeMsMax);
     add("bob");
@@ -207,7 +208,7 @@ describe("a request id that two principals use", () => {
   });
 
   test("gives each the outcome of its own wait", () => {
-    const { fixture, ask } = machineAt(5);
+    const { fixture, ask } = machineAt(clusterVersionSupported);
     fixture.do(make.acquire("n"));
     const wait = (name: string) => ask(name, make.acquire("n", { waitMs: 1_000 }));
     wait("ann");
@@ -227,7 +228,7 @@ describe("a request id that two principals use", () => {
   ])(
     "is not carried out twice by nodes of which one asks for no token: as %s, then as %s",
     (first, second) => {
-      const { add } = machineAt(5);
+      const { add } = machineAt(clusterVersionSupported);
       add(first);
       expect(add(second)).toMatchObject(mismatch);
     },

@@ -4,6 +4,7 @@ import { retainedAt } from "../../src/machine/config/reads.ts";
 import { restoreState } from "../../src/machine/restore.ts";
 import { readMeta } from "../../src/machine/state/meta.ts";
 import { toRevision } from "../../src/machine/types.ts";
+import { clusterVersionSupported } from "../../src/machine/versions.ts";
 import { MachineFixture, make } from "./machine-fixture.ts";
 import { countState } from "./questions.ts";
 
@@ -18,8 +19,7 @@ const membership = {
 };
 
 function machineAt(version) {
-  const machine = new MachineFixture();
-  machine.apply({ kind: "clusterVersion", version });
+  const machine = MachineFixture.at(version);
   return machine;
 }
 
@@ -74,7 +74,7 @@ test.each([5, 6])(
 );
 
 test("history from both sides of the gap is compacted when space is short", () => {
-  const machine = machineAt(6);
+  const machine = machineAt(clusterVersionSupported);
   for (let i = 0; i < 200; i++) machine.do(make.put(`k${i % 7}`, "x".repeat(500)));
   restore(machine);
   machine.tables.put("meta", "state", { ...readMeta(machine.tables), quotaBytes: 40_000 });
@@ -85,7 +85,7 @@ test("history from both sides of the gap is compacted when space is short", () =
 });
 
 test("no lease, hold, wait, leased key or remembered grant survives", () => {
-  const machine = machineAt(6);
+  const machine = machineAt(clusterVersionSupported);
   const { leaseId } = machine.do(make.lease(60_000));
   for (let i = 0; i < 150; i++) machine.do(make.put(`leased/${i}`, "1", { lease: leaseId }));
   machine.do(make.acquireWith(leaseId, "shared"));
@@ -106,7 +106,7 @@ test("no lease, hold, wait, leased key or remembered grant survives", () => {
 });
 
 test("a delayed lock is granted only after its holder's TTL and lock-delay, and a free lock at once", () => {
-  const machine = machineAt(6);
+  const machine = machineAt(clusterVersionSupported);
   machine.do({ ...make.acquire("job", { ttlMs: 10_000 }), lockDelayMs: 2_000 });
   machine.advance(9_000).tick();
   restore(machine, true);
@@ -117,7 +117,7 @@ test("a delayed lock is granted only after its holder's TTL and lock-delay, and 
 });
 
 test("a lock that is held with the lease of a wait is delayed too", () => {
-  const machine = machineAt(6);
+  const machine = machineAt(clusterVersionSupported);
   machine.do(make.acquire("awaited"));
   const { leaseId } = machine.do(make.acquire("awaited", { ttlMs: 10_000, waitMs: 60_000 }));
   machine.do(make.acquireWith(leaseId, "held"));
@@ -128,7 +128,7 @@ test("a lock that is held with the lease of a wait is delayed too", () => {
 });
 
 test("a rollout continues with the time that its step had left", () => {
-  const machine = machineAt(6);
+  const machine = machineAt(clusterVersionSupported);
   machine.do({ ...make.put("flag", "1"), contentType: "application/json" });
   machine.do(make.rollout("flag", "2", { steps: [{ percent: 10, forMs: 1_000 }] }));
   machine.advance(600).tick();

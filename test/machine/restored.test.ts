@@ -2,6 +2,7 @@
  * Apart from its revisions, a restored store must be indistinguishable from one that wrote its keys
  * itself.
  */
+
 import { expect, test } from "vitest";
 import { firstRevision } from "../../src/backup/catalog.ts";
 import { configAt } from "../../src/machine/config/reads.ts";
@@ -9,6 +10,7 @@ import { newPolicy } from "../../src/machine/policies.ts";
 import { restoredCounters, restoredEntry } from "../../src/machine/restore.ts";
 import { readMeta } from "../../src/machine/state/meta.ts";
 import { toRevision } from "../../src/machine/types.ts";
+import { clusterVersionSupported } from "../../src/machine/versions.ts";
 import type { Membership } from "../../src/raft/types.ts";
 import { MemoryTables } from "../contracts/memory-tables.ts";
 import { MachineFixture, make } from "./machine-fixture.ts";
@@ -27,7 +29,7 @@ const membership: Membership = {
 const start = 1_800_000_000_000_000;
 
 /** A store made of the keys of `saved`. */
-function restore(saved: MachineFixture, clusterVersion = 5): MachineFixture {
+function restore(saved: MachineFixture, clusterVersion = clusterVersionSupported): MachineFixture {
   const tables = new MemoryTables();
   const revision = firstRevision({ known: saved.revision, wallTimeMs: 1_800_000_000_000 });
   let usedBytes = 0;
@@ -115,7 +117,7 @@ test("saved schemas apply from the start", () => {
 });
 
 test("its changes are complete from the time of the restore", () => {
-  const { tables } = restore(new MachineFixture(), 6);
+  const { tables } = restore(new MachineFixture());
   const query = { kind: "configChanges", prefix: "", after: null, limit: 9, bytesMax: 1e6 };
   const isCompleteSince = (wallTimeMs) =>
     answer(tables, { ...query, since: { revision: 0, wallTimeMs } }).value.isComplete;

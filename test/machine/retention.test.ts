@@ -34,8 +34,11 @@ function compactWith(fixture: MachineFixture, historyBytes = historyBytesMax + 1
   fixture.tick();
 }
 
-function skipTo(fixture: MachineFixture, revision: number): void {
-  fixture.tables.put("meta", "state", { ...meta(fixture), revision: toRevision(revision) });
+/** The skipped revisions have no rows, so the summary of changes must skip them too. */
+function skipTo(fixture: MachineFixture, to: number): void {
+  const revision = toRevision(to);
+  const summary = { summarizedRevision: revision, unsummarizedChanges: 0 };
+  fixture.tables.put("meta", "state", { ...meta(fixture), revision, ...summary });
 }
 
 describe("the window of old revisions", () => {
@@ -85,8 +88,8 @@ describe("the window of old revisions", () => {
     expect(meta(fixture).compactRevision).toBe(compactedPerEntryMax + 10);
   });
 
-  test("keeps nothing but the current versions", () => {
-    const fixture = new MachineFixture();
+  test("keeps nothing but the current versions before cluster version 6", () => {
+    const fixture = MachineFixture.at(5);
     fixture.do(make.put("k", "1"));
     fixture.do(make.put("k", "2"));
     fixture.do(make.remove("k"));

@@ -11,7 +11,6 @@ import { MachineFixture, make } from "./machine-fixture.ts";
 let machine: MachineFixture;
 beforeEach(() => {
   machine = new MachineFixture();
-  machine.apply({ kind: "clusterVersion", version: 5 });
 });
 
 /** Runs a body that was validated at a revision, by default the current one. */
@@ -86,7 +85,7 @@ test("a transaction is rejected for an invalid value in either branch", () => {
 });
 
 test("before the cluster version that brought schemas their keys are like others", () => {
-  machine = new MachineFixture();
+  machine = MachineFixture.at(1);
   machine.do(make.put("_schemas/a/", "{}"));
   expect(readMeta(machine.tables).schemasRevision).toBeUndefined();
   expect(machine.run(make.put("a/1", "x")).ok).toBe(true);

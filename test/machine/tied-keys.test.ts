@@ -19,7 +19,6 @@ function tieAll(
   { verbs = [] as readonly Verb[] } = {},
 ) {
   const fixture = new MachineFixture();
-  fixture.apply({ kind: "clusterVersion", version: 5 });
   const grants = [
     { kind: "config", verbs: ["read", "write", ...verbs], prefix: "" },
     { kind: "lease", verbs: ["write"], prefix: "" },

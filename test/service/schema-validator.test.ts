@@ -8,7 +8,6 @@ const numbers = '{"type":"number"}';
 let machine: MachineFixture;
 beforeEach(() => {
   machine = new MachineFixture();
-  machine.apply({ kind: "clusterVersion", version: 5 });
 });
 
 test("each branch of a transaction checks existing values against its own schema", async () => {

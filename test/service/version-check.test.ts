@@ -185,7 +185,7 @@ test("a command that apply could not read is not proposed: it would stop every n
 test("a command carries its origin only once all nodes can read it", () => {
   const gate = new VersionCheck(toNodeId("n1"), softwareVersion);
   const origin = { address: "10.0.0.7", requestId: "q-1" };
-  const fixture = new MachineFixture();
+  const fixture = MachineFixture.at(1);
   const origins = [1, 5].map((version) => {
     fixture.apply({ kind: "clusterVersion", version });
     return [breakLock, make.revoke("l1")].map((body) =>

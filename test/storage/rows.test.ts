@@ -43,7 +43,7 @@ test("rows have format 9 below cluster version 6, and take format 10 when they a
     nodeId: toNodeId("b"),
   });
   const staged = new StagedTables(storage.tables);
-  const [stored, inMemory] = [new MachineFixture(staged), new MachineFixture()];
+  const [stored, inMemory] = [new MachineFixture(staged, 1), MachineFixture.at(1)];
   const run = async (version: number, keys: readonly string[]) => {
     for (const machine of [stored, inMemory]) {
       machine.apply({ kind: "clusterVersion", version });

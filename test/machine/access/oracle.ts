@@ -21,7 +21,7 @@ import { readMeta } from "../../../src/machine/state/meta.ts";
 import type { TableReader } from "../../../src/machine/state/tables.ts";
 import { type LeaseId, type LeaseRecord, toRevision } from "../../../src/machine/types.ts";
 import { clusterVersionSupported } from "../../../src/machine/versions.ts";
-import { MemoryTables } from "../../contracts/memory-tables.ts";
+import type { MemoryTables } from "../../contracts/memory-tables.ts";
 import { MachineFixture, make } from "../machine-fixture.ts";
 import { NaiveIdentity } from "../naive-identity.ts";
 import { type Attempt, Draws, type Held, names, prefixes } from "./attempts.ts";
@@ -68,7 +68,7 @@ export function tryAccess(pairs: number, random: () => number): Tried {
 
 /** Keys, locks and leases of two principals; every name has a value that says whose it is. */
 function world(): { readonly fixture: MachineFixture; readonly held: Held } {
-  const fixture = new MachineFixture(new MemoryTables());
+  const fixture = MachineFixture.at(1);
   for (const key of names) fixture.do(make.put(key, `old value of ${key}`));
   const oldRevision = toRevision(fixture.revision);
   fixture.do({ kind: "rolePut", name: "tried", grants: [] });
