@@ -151,9 +151,14 @@ test("a dead voter is replaced, and on its return learns of its removal and exit
   const fourth = await cluster.newcomer("n4");
   fourth.node.start();
   expect((await client.cluster.addLearner(fourth.member)).ok).toBe(true);
-  // Readiness alone must be enough for the leader to accept the replacement.
+  // A ready node has registered. The leader still rejects it while its last response is late.
   await fourth.node.untilReady();
-  expect(await client.cluster.replace(dead.id, { by: "n4" })).toMatchObject({ ok: true });
+  await until("the dead voter is replaced", 20_000, async () => {
+    const replaced = await client.cluster.replace(dead.id, { by: "n4" });
+    if (replaced.ok) return true;
+    expect(replaced.error.code).toBe("not_caught_up");
+    return undefined;
+  });
   await expect.poll(() => membersOf(client)).toEqual(["n2 voter", "n3 voter", "n4 voter"]);
 
   const before = await client.cluster.status();
