@@ -250,6 +250,17 @@ test("a large prefix is deleted and rolled back in parts, and both resume", asyn
   expect(unwrap(await config.get("big0")).value).toBe("neighbour");
 });
 
+test("a delete in parts continues after parts that long key names cut short", async () => {
+  // Each key has 256 bytes, so 512 of them fill a part.
+  const prefix = "long/".padEnd(252, "x");
+  await fill(prefix, 1_030, 1);
+  const progress: number[] = [];
+  const onProgress = (keys: number) => progress.push(keys);
+  unwrap(await config.deletePrefix(prefix, { inParts: true, onProgress }));
+  expect(progress).toEqual([512, 1_024, 1_030]);
+  expect(unwrap(await config.list({ prefix })).items).toEqual([]);
+});
+
 test("a rollback in parts writes nothing if a later part lacks its value", async () => {
   const toRevision = await fill("late/", 150, "old");
   const revision = await fill("late/", 150, "new");

@@ -97,4 +97,16 @@ export const configMutants: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "short-delete-part-claims-to-be-last",
+    why: "A delete in parts leaves keys if a limit on bytes ends a part.",
+    caughtBy: "test/api/purge.test.ts",
+    edits: [
+      {
+        file: "src/machine/commands/config-commands.ts",
+        find: "...(more ? { more } : {})",
+        replace: "...(more && deletions.length === limits.keysMax ? { more } : {})",
+      },
+    ],
+  },
 ];
