@@ -73,18 +73,18 @@ describe("values", () => {
   });
 
   test("are written, read in every format, listed and deleted", async () => {
-    expect(await outputOf("put", "values/theme", "dark")).toMatch(
-      /^values\/theme created at revision \d+\n$/,
+    expect(await outputOf("put", "listed/theme", "dark")).toMatch(
+      /^listed\/theme created at revision \d+\n$/,
     );
     const revision = (
-      await outputOf("put", "values/pool", '{"size":20}', "-o", "raw", "-m", "größer")
+      await outputOf("put", "listed/pool", '{"size":20}', "-o", "raw", "-m", "größer")
     ).trim();
     const [raw, json, yaml, table] = await Promise.all(
       [
-        ["values/theme"],
-        ["values/pool", "-o", "json"],
-        ["values/pool", "-o", "yaml"],
-        ["values/pool", "-o", "table"],
+        ["listed/theme"],
+        ["listed/pool", "-o", "json"],
+        ["listed/pool", "-o", "yaml"],
+        ["listed/pool", "-o", "table"],
       ].map((args) => outputOf("get", ...args)),
     );
     expect(raw).toBe("dark\n");
@@ -94,21 +94,21 @@ describe("values", () => {
       comment: "größer",
     });
     expect(yaml).toContain("value:\n  size: 20\n");
-    expect(table).toMatch(/^KEY +VALUE .*\nvalues\/pool +\{"size":20\} /);
-    expect(await outputOf("ls", "values/", "-o", "raw")).toBe("values/pool\nvalues/theme\n");
+    expect(table).toMatch(/^KEY +VALUE .*\nlisted\/pool +\{"size":20\} /);
+    expect(await outputOf("ls", "listed/", "-o", "raw")).toBe("listed/pool\nlisted/theme\n");
     expect(
-      (await outputOf("ls", "values/", "-o", "jsonl"))
+      (await outputOf("ls", "listed/", "-o", "jsonl"))
         .trim()
         .split("\n")
         .map((line) => JSON.parse(line).value),
     ).toEqual([{ size: 20 }, "dark"]);
-    await outputOf("del", "values/pool", "values/theme");
-    expect(await keyhold("get", "values/theme")).toMatchObject({
+    await outputOf("del", "listed/pool", "listed/theme");
+    expect(await keyhold("get", "listed/theme")).toMatchObject({
       status: 3,
       stdout: "",
       stderr: expect.stringContaining("key_not_found"),
     });
-    expect((await keyhold("del", "values/theme", "--ignore-missing")).status).toBe(0);
+    expect((await keyhold("del", "listed/theme", "--ignore-missing")).status).toBe(0);
   });
 
   test("are written atomically in a transaction, and patched", async () => {

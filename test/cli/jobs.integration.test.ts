@@ -315,11 +315,11 @@ describe("a scheduled job", { timeout: 60_000 }, () => {
 
   test("that is killed is run again only with --rerun", async () => {
     const call = async (flags: string, program: string) =>
-      (await start(`lock run killed ${flags} -- sh -c`, program).ended()).status;
+      (await start(`lock run rerun ${flags} -- sh -c`, program).ended()).status;
     expect(await call("--tick 1", "kill -9 $$")).toBe(137);
     expect(await call("--tick 1", "exit 9")).toBe(0);
     expect(await call("--tick 1 --rerun", "true")).toBe(0);
-    expect(await lastRun("killed")).toMatchObject({ attempt: 2, outcome: "succeeded" });
+    expect(await lastRun("rerun")).toMatchObject({ attempt: 2, outcome: "succeeded" });
   });
 
   test.each(["--rerun", "--every 0s", "--tick 1 --limit 2"])("rejects %s", async (flags) => {

@@ -47,6 +47,7 @@ describe.skipIf(!hasNginx)("behind nginx with a path prefix", () => {
     const etag = (await fetch(url)).headers.get("etag") ?? "";
     expect(etag).toBe(`W/"${modRevision}"`);
     expect((await fetch(url, { headers: { "if-none-match": etag } })).status).toBe(304);
+    await must(direct.config.delete("tagged"));
   });
 });
 

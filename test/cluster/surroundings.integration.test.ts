@@ -9,6 +9,7 @@ import { keyringOf, newKey } from "../../src/security/encryption.ts";
 import { TestCluster } from "../kit/test-cluster.ts";
 import { projectRoot, type TestNode } from "../kit/test-node.ts";
 import { get, tlsSettings } from "../kit/tls-files.ts";
+import { transcript } from "../kit/transcript.ts";
 import { until } from "../kit/until.ts";
 import { provider, rules } from "../security/jwt/provider.ts";
 import { forever, lacksSlowSystem, SlowSystem } from "../system/slow-system.ts";
@@ -22,7 +23,7 @@ async function put(node: TestNode, key = "probe", json: unknown = Math.random())
   expect([200, 201]).toContain(reply.status);
 }
 
-describe.skipIf(lacksSlowSystem())("five members that know each other by name", () => {
+describe.skipIf(lacksSlowSystem())("five members that know each other by name", transcript, () => {
   let system: SlowSystem;
   let cluster: TestCluster;
 
@@ -125,6 +126,7 @@ function helperOf(node: TestNode, title: string): number | undefined {
 
 describe.skipIf(lacksSlowSystem())(
   "a node whose keys, certificates and backups are on another mount",
+  transcript,
   () => {
     const key = newKey();
     let system: SlowSystem;
