@@ -1,5 +1,5 @@
 /** Formats numbers, times and commands for display. */
-import { isSafeInPath } from "../../openapi/client/names.ts";
+import { isSafeInPath } from "../../openapi/client/connection/names.ts";
 
 const counts = new Intl.NumberFormat("en");
 /** Cached, because `toLocaleDateString` with options creates a formatter on every call. */

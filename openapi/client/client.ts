@@ -1,19 +1,19 @@
-import { checked, withChecks } from "./arguments.ts";
-import { type BarrierClient, createBarrierClient } from "./barriers.ts";
-import { type ClusterClient, createClusterClient } from "./cluster.ts";
-import { type ConfigClient, createConfigClient } from "./config.ts";
-import { createElectionClient, type ElectionClient } from "./elections.ts";
+import { type ClusterClient, createClusterClient } from "./admin/cluster.ts";
+import { createIdentityClient, type IdentityClient } from "./admin/identity.ts";
+import { checked, withChecks } from "./arguments/arguments.ts";
+import { clientSignatures, createClientSignature } from "./arguments/signatures.ts";
+import { linkedController, pause } from "./base/signals.ts";
+import { type ConfigClient, createConfigClient } from "./config/config.ts";
+import { createTransport, type Transport } from "./connection/transport.ts";
 import { type Environment, hostEnvironment } from "./environment.ts";
-import { createGroupClient, type GroupClient } from "./groups.ts";
-import { createIdentityClient, type IdentityClient } from "./identity.ts";
-import { createJobClient, type JobClient } from "./jobs.ts";
-import { createLeaseClient, type LeaseClient } from "./leases.ts";
-import { createLockClient, type LockClient } from "./locks.ts";
+import { createJobClient, type JobClient } from "./jobs/jobs.ts";
+import { type BarrierClient, createBarrierClient } from "./locks/barriers.ts";
+import { createElectionClient, type ElectionClient } from "./locks/elections.ts";
+import { createGroupClient, type GroupClient } from "./locks/groups.ts";
+import { createLeaseClient, type LeaseClient } from "./locks/leases.ts";
+import { createLockClient, type LockClient } from "./locks/locks.ts";
 import { type CallOptions, type ClientOptions, callTimeoutMs, toSettings } from "./options.ts";
-import { linkedController, pause } from "./signals.ts";
-import { clientSignatures, createClientSignature } from "./signatures.ts";
-import { createTransport, type Transport } from "./transport.ts";
-import { openWatch, type Watch, type WatchOptions } from "./watch.ts";
+import { openWatch, type Watch, type WatchOptions } from "./watches/watch.ts";
 
 /** A client of one cluster. All its parts share the same endpoints, options and lifetime. */
 export type KeyholdClient = {

@@ -1,8 +1,8 @@
 import type { operations } from "../generated/types.ts";
-import type { CallResult } from "./calls.ts";
+import type { PermissionQuery } from "./admin/identity.ts";
+import type { CallResult } from "./connection/calls.ts";
 import type { RetryEvent } from "./hooks.ts";
-import type { PermissionQuery } from "./identity.ts";
-import type { RejectedValue } from "./live-values.ts";
+import type { RejectedValue } from "./live/values.ts";
 
 /** @deprecated Use `CallResult`. */
 export type Answered<Operation extends keyof operations> = CallResult<Operation>;

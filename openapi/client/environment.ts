@@ -1,4 +1,4 @@
-import type { WatchSocket, WatchSocketOptions } from "./watch-socket.ts";
+import type { WatchSocket, WatchSocketOptions } from "./connection/socket.ts";
 
 /** Two clocks in milliseconds, and timers. `setTimer` returns a function that cancels the timer. */
 export type Clock = {

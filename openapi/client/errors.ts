@@ -1,5 +1,5 @@
 import type * as wire from "../generated/types.ts";
-import type { InvalidValue } from "./schema.ts";
+import type { InvalidValue } from "./config/schema.ts";
 
 /** The errors that the OpenAPI spec lists for an operation. */
 export type ProblemOf<Operation extends keyof wire.operations> = ProblemIn<

@@ -1,7 +1,7 @@
 import type { operations } from "../generated/types.ts";
+import { callSafely } from "./base/listeners.ts";
 import type { Environment } from "./environment.ts";
 import type { KeyholdErrorCode } from "./errors.ts";
-import { callSafely } from "./listeners.ts";
 
 /** An `operationId` from the OpenAPI spec, such as `putConfig`. */
 export type OperationName = keyof operations;

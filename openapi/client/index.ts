@@ -24,26 +24,15 @@ export type {
   SnapshotLine,
   WatchTarget,
 } from "../generated/types.ts";
-export type { AcquireError, AcquireOptions } from "./acquire.ts";
-export type { AcquireAllOptions, HoldOfAll } from "./acquire-all.ts";
-export type { ArriveOptions, BarrierClient } from "./barriers.ts";
-export type { CallResult } from "./calls.ts";
-export { pagesOf } from "./calls.ts";
+export type { VoterChangeOptions } from "./admin/cluster.ts";
+export type {
+  AuditOptions,
+  IdentityClient,
+  IdentityListOptions,
+  PermissionQuery,
+} from "./admin/identity.ts";
 export { createClient, type KeyholdClient } from "./client.ts";
-export type { VoterChangeOptions } from "./cluster.ts";
-export type { ConfigClient } from "./config.ts";
-export type { Answered, CallSetback, Deed, RefusedValue } from "./deprecated.ts";
-export type { ElectionClient, ElectionItem, Leader, LeadOptions } from "./elections.ts";
-export type { Clock, Environment } from "./environment.ts";
-export {
-  type ClientError,
-  errorTable,
-  type KeyholdErrorCode,
-  type LockLost,
-  LockLostError,
-  type ProblemOf,
-} from "./errors.ts";
-export type { GroupClient, GroupItem, GroupMember, JoinOptions } from "./groups.ts";
+export type { ConfigClient } from "./config/config.ts";
 export type {
   ChangesOptions,
   ChangesPage,
@@ -58,27 +47,7 @@ export type {
   Rollback,
   RollbackOptions,
   RollbackPrefix,
-} from "./history.ts";
-export type { Hold, HoldState, HoldToken } from "./hold.ts";
-export type { CallEnd, ClientHooks, OperationName, RetryEvent } from "./hooks.ts";
-export type {
-  AuditOptions,
-  IdentityClient,
-  IdentityListOptions,
-  PermissionQuery,
-} from "./identity.ts";
-export type { JobClient } from "./jobs.ts";
-export type {
-  JobContext,
-  JobError,
-  JobFunction,
-  JobOptions,
-  JobOutcome,
-  JobRunOptions,
-  JobSchedule,
-  JobScheduleOptions,
-  JobSuccess,
-} from "./jobs-options.ts";
+} from "./config/history.ts";
 export type {
   Add,
   AddOptions,
@@ -90,29 +59,7 @@ export type {
   PutOptions,
   Resolve,
   TypedEntry,
-} from "./keys.ts";
-export type { MergeRule } from "./layers.ts";
-export type {
-  AnyValues,
-  LiveChange,
-  LiveConfig,
-  LiveError,
-  LiveOptions,
-  LiveStatus,
-} from "./live.ts";
-export type { LiveCache } from "./live-cache.ts";
-export type { LiveDifference, RejectedValue } from "./live-values.ts";
-export type { LockClient } from "./locks.ts";
-export type { JobRun, OnceOptions, OnceResult } from "./once.ts";
-export type {
-  CallOptions,
-  ClientOptions,
-  OverrideOptions,
-  PartsOptions,
-  ReadOptions,
-  RetryOptions,
-  WriteOptions,
-} from "./options.ts";
+} from "./config/keys.ts";
 export type {
   AmendOptions,
   ChangeRecord,
@@ -126,18 +73,15 @@ export type {
   RecordedVersion,
   RequestVersion,
   SeenOptions,
-} from "./requests.ts";
-export { movedKeys } from "./requests.ts";
-export type { Result } from "./result.ts";
-export { KeyholdError, unwrap } from "./result.ts";
-export type { ResumeError } from "./resume.ts";
+} from "./config/requests.ts";
+export { movedKeys } from "./config/requests.ts";
 export {
   type RolloutClient,
   type RolloutEndOptions,
   type RolloutOptions,
   type RolloutSubject,
   valueFor,
-} from "./rollouts.ts";
+} from "./config/rollouts.ts";
 export type {
   Check,
   CheckOptions,
@@ -148,7 +92,7 @@ export type {
   SchemaClient,
   SetRuleOptions,
   SetSchemaOptions,
-} from "./rules.ts";
+} from "./config/rules.ts";
 export type {
   InputOf,
   InvalidValue,
@@ -156,8 +100,8 @@ export type {
   SchemaIssue,
   SchemaResult,
   StandardSchema,
-} from "./schema.ts";
-export type { StagedClient, StagedPage, StageOptions } from "./staged.ts";
+} from "./config/schema.ts";
+export type { StagedClient, StagedPage, StageOptions } from "./config/staged.ts";
 export type {
   Condition,
   Expectation,
@@ -166,9 +110,71 @@ export type {
   Transacted,
   Transaction,
   TransactionWrite,
-} from "./transactions.ts";
-export type { Patch, UpdateOptions } from "./update.ts";
-export type { ConfigEntry, ConfigItem, JsonForm } from "./value.ts";
-export type { ObserveOptions, Watch, WatchFailure, WatchItem, WatchOptions } from "./watch.ts";
-export type { EventsItem, SnapshotItem, WatchEvent } from "./watch-cursor.ts";
-export type { WatchSocket, WatchSocketOptions } from "./watch-socket.ts";
+} from "./config/transactions.ts";
+export type { Patch, UpdateOptions } from "./config/update.ts";
+export type { ConfigEntry, ConfigItem, JsonForm } from "./config/value.ts";
+export type { CallResult } from "./connection/calls.ts";
+export { pagesOf } from "./connection/calls.ts";
+export type { WatchSocket, WatchSocketOptions } from "./connection/socket.ts";
+export type { Answered, CallSetback, Deed, RefusedValue } from "./deprecated.ts";
+export type { Clock, Environment } from "./environment.ts";
+export {
+  type ClientError,
+  errorTable,
+  type KeyholdErrorCode,
+  type LockLost,
+  LockLostError,
+  type ProblemOf,
+} from "./errors.ts";
+export type { CallEnd, ClientHooks, OperationName, RetryEvent } from "./hooks.ts";
+export type { JobClient } from "./jobs/jobs.ts";
+export type { JobRun, OnceOptions, OnceResult } from "./jobs/once.ts";
+export type {
+  JobContext,
+  JobError,
+  JobFunction,
+  JobOptions,
+  JobOutcome,
+  JobRunOptions,
+  JobSchedule,
+  JobScheduleOptions,
+  JobSuccess,
+} from "./jobs/options.ts";
+export type { LiveCache } from "./live/cache.ts";
+export type { MergeRule } from "./live/layers.ts";
+export type {
+  AnyValues,
+  LiveChange,
+  LiveConfig,
+  LiveError,
+  LiveOptions,
+  LiveStatus,
+} from "./live/live.ts";
+export type { LiveDifference, RejectedValue } from "./live/values.ts";
+export type { AcquireError, AcquireOptions } from "./locks/acquire.ts";
+export type { AcquireAllOptions, HoldOfAll } from "./locks/acquire-all.ts";
+export type { ArriveOptions, BarrierClient } from "./locks/barriers.ts";
+export type { ElectionClient, ElectionItem, Leader, LeadOptions } from "./locks/elections.ts";
+export type { GroupClient, GroupItem, GroupMember, JoinOptions } from "./locks/groups.ts";
+export type { Hold, HoldState, HoldToken } from "./locks/hold.ts";
+export type { LockClient } from "./locks/locks.ts";
+export type { ResumeError } from "./locks/resume.ts";
+export type {
+  CallOptions,
+  ClientOptions,
+  OverrideOptions,
+  PartsOptions,
+  ReadOptions,
+  RetryOptions,
+  WriteOptions,
+} from "./options.ts";
+export type { Result } from "./result.ts";
+export { KeyholdError, unwrap } from "./result.ts";
+export type { EventsItem, SnapshotItem, WatchEvent } from "./watches/cursor.ts";
+export type {
+  ObserveOptions,
+  Watch,
+  WatchFailure,
+  WatchItem,
+  WatchOptions,
+} from "./watches/watch.ts";

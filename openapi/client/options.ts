@@ -1,7 +1,7 @@
+import type { JsonForm } from "./config/value.ts";
+import { type ClientTls, type Http, httpOf } from "./connection/host-fetch.ts";
 import { type Environment, hostEnvironment } from "./environment.ts";
 import type { ClientHooks } from "./hooks.ts";
-import { type ClientTls, type Http, httpOf } from "./host-fetch.ts";
-import type { JsonForm } from "./value.ts";
 
 /** Options of `createClient`. */
 export type ClientOptions = {

@@ -1,6 +1,6 @@
 import { mkdir, open, readFile, rename } from "node:fs/promises";
 import { dirname } from "node:path";
-import type { LiveCache } from "../client/live-cache.ts";
+import type { LiveCache } from "../client/live/cache.ts";
 
 /**
  * Creates a cache for one `config.live`, in the file at `path`. The file is replaced atomically and

@@ -9,19 +9,19 @@ import {
   StandardResolutionReasons,
 } from "@openfeature/server-sdk";
 import type { KeyholdClient } from "../client/client.ts";
-import { type Layered, Layers, type MergeRule, originsOf } from "../client/layers.ts";
+import { hasLabels, isInPercent } from "../client/config/rollouts.ts";
+import type { LiveCache } from "../client/live/cache.ts";
+import { type Layered, Layers, type MergeRule, originsOf } from "../client/live/layers.ts";
 import {
   type AnyValues,
   findIn,
   type LiveConfig,
   type LiveEntry,
   type LiveStatus,
-} from "../client/live.ts";
-import type { LiveCache } from "../client/live-cache.ts";
-import type { StoredValues } from "../client/live-table.ts";
-import { frozen } from "../client/live-values.ts";
+} from "../client/live/live.ts";
+import type { StoredValues } from "../client/live/table.ts";
+import { frozen } from "../client/live/values.ts";
 import { defined } from "../client/options.ts";
-import { hasLabels, isInPercent } from "../client/rollouts.ts";
 import type { Rollout } from "../generated/types.ts";
 
 /** Options of `KeyholdProvider`. */

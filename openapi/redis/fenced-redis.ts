@@ -1,4 +1,4 @@
-import { conditionOrTtlIn } from "../client/option-names.ts";
+import { conditionOrTtlIn } from "../client/arguments/option-names.ts";
 import { err, ok, type Result } from "../client/result.ts";
 
 /** An argument to a script. A Uint8Array or Buffer is sent as its bytes. */

@@ -1,6 +1,6 @@
 /** Decides which outgoing requests go through a forward proxy. */
 import { BlockList, isIP } from "node:net";
-import { isLoopback } from "../../openapi/client/host-fetch.ts";
+import { isLoopback } from "../../openapi/client/connection/host-fetch.ts";
 
 export type ProxyVariables = Readonly<Record<string, string | undefined>>;
 

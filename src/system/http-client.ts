@@ -6,7 +6,7 @@
 import type { ClientRequest, IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { isIP, type Socket } from "node:net";
 import type { ConnectionOptions } from "node:tls";
-import { proxyVariablesFor } from "../../openapi/client/host-fetch.ts";
+import { proxyVariablesFor } from "../../openapi/client/connection/host-fetch.ts";
 import { messageOf } from "../base/assert.ts";
 import { hostOf, portOf, proxyFor } from "./forward-proxy.ts";
 import { lookup } from "./lookup.ts";

@@ -4,7 +4,7 @@
  */
 import { ADDRCONFIG, getDefaultResultOrder, type LookupAddress } from "node:dns";
 import { isIP, type LookupFunction } from "node:net";
-import { hostLookups, queryInProcess } from "../../openapi/client/host-fetch.ts";
+import { hostLookups, queryInProcess } from "../../openapi/client/connection/host-fetch.ts";
 import { HelperUnavailable, helperOnDemand } from "./helper-process.ts";
 
 /**

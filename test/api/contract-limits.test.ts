@@ -225,7 +225,7 @@ test.each(cases)("%s has the same limit in the spec and in the code", (_, inDocu
 });
 
 test.each([
-  ["openapi/client/batches.ts", `const operationsMax = ${batchOperationsMax};`],
+  ["openapi/client/connection/batches.ts", `const operationsMax = ${batchOperationsMax};`],
   ["src/cli/commands/lock.ts", `integer(1, ${machine.holdersMax})`],
 ])("%s, which cannot import the service, has a correct copy of its limit", (path, line) => {
   expect(readFileSync(new URL(`../../${path}`, import.meta.url), "utf8")).toContain(line);

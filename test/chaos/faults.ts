@@ -1,6 +1,6 @@
 import { setTimeout as delay } from "node:timers/promises";
-import { pagesOf } from "../../openapi/client/calls.ts";
 import type { KeyholdClient } from "../../openapi/client/client.ts";
+import { pagesOf } from "../../openapi/client/connection/calls.ts";
 import { unwrap } from "../../openapi/client/result.ts";
 import { at } from "../../src/base/assert.ts";
 import { until } from "../kit/until.ts";

@@ -1,11 +1,11 @@
 import { setTimeout as delay } from "node:timers/promises";
-import { pagesOf } from "../../openapi/client/calls.ts";
 import type { KeyholdClient } from "../../openapi/client/client.ts";
+import type { PutOptions } from "../../openapi/client/config/keys.ts";
+import { pagesOf } from "../../openapi/client/connection/calls.ts";
 import { isRetryable } from "../../openapi/client/errors.ts";
-import type { Hold } from "../../openapi/client/hold.ts";
-import type { PutOptions } from "../../openapi/client/keys.ts";
+import type { Hold } from "../../openapi/client/locks/hold.ts";
 import { unwrap } from "../../openapi/client/result.ts";
-import type { WatchEvent } from "../../openapi/client/watch-cursor.ts";
+import type { WatchEvent } from "../../openapi/client/watches/cursor.ts";
 import { at, messageOf } from "../../src/base/assert.ts";
 import { until } from "../kit/until.ts";
 import type { Expectation, KeyOutput } from "../simulation/clients/history.ts";

@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, test } from "vitest";
 import { z } from "zod";
+import { decodeEntry, encodeComment, encodeValue } from "../../openapi/client/config/value.ts";
 import { createClient, type Environment } from "../../openapi/client/index.ts";
-import { decodeEntry, encodeComment, encodeValue } from "../../openapi/client/value.ts";
 import { until } from "../kit/until.ts";
 import { type FakeNode, json, problem, startFakeNode } from "./fake-node.ts";
 import { ManualClock } from "./manual-clock.ts";

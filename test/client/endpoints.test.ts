@@ -1,5 +1,8 @@
 import { expect, test } from "vitest";
-import { createEndpoints, type EndpointFailure } from "../../openapi/client/endpoints.ts";
+import {
+  createEndpoints,
+  type EndpointFailure,
+} from "../../openapi/client/connection/endpoints.ts";
 import { createClient } from "../../openapi/client/index.ts";
 import { json, startFakeNode } from "./fake-node.ts";
 import { ManualClock } from "./manual-clock.ts";

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import http from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterEach, expect, test, vi } from "vitest";
-import { proxyAgentFor } from "../../openapi/client/host-fetch.ts";
+import { proxyAgentFor } from "../../openapi/client/connection/host-fetch.ts";
 import { createClient } from "../../openapi/client/index.ts";
 import { json, startFakeNode } from "./fake-node.ts";
 

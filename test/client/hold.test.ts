@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, test } from "vitest";
-import type { Hold } from "../../openapi/client/hold.ts";
 import { createClient, LockLostError } from "../../openapi/client/index.ts";
-import { safetyMarginMs } from "../../openapi/client/renewer.ts";
+import type { Hold } from "../../openapi/client/locks/hold.ts";
+import { safetyMarginMs } from "../../openapi/client/locks/renewer.ts";
 import { until } from "../kit/until.ts";
 import {
   type FakeNode,

@@ -1,8 +1,8 @@
 import nodeHttp, { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { type AddressInfo, Socket } from "node:net";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
-import { Cancellation } from "../../openapi/client/cancellation.ts";
-import { httpOf } from "../../openapi/client/host-fetch.ts";
+import { Cancellation } from "../../openapi/client/connection/cancellation.ts";
+import { httpOf } from "../../openapi/client/connection/host-fetch.ts";
 
 const text = "ä€😀".repeat(50_000);
 const answers: Readonly<

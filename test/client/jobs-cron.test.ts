@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { cronTicks } from "../../openapi/client/jobs-cron.ts";
+import { cronTicks } from "../../openapi/client/jobs/cron.ts";
 
 /** The ticks after `from`, as UTC days and times. */
 function ticksOf(cron: string, timeZone: string, from: string, count: number): string[] {

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import fc from "fast-check";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { parse } from "yaml";
-import { Layers } from "../../openapi/client/layers.ts";
+import { Layers } from "../../openapi/client/live/layers.ts";
 import { lacks, program } from "../programs.ts";
 
 function mergedByHelm(base: unknown, override: unknown): unknown {

@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { z } from "zod";
 import { hostEnvironment } from "../../openapi/client/environment.ts";
 import type { LiveCache, LiveConfig } from "../../openapi/client/index.ts";
-import { RejectionLog } from "../../openapi/client/rejection-log.ts";
+import { RejectionLog } from "../../openapi/client/live/rejection-log.ts";
 import { until } from "../kit/until.ts";
 import { must, withTestCluster } from "./test-cluster-clients.ts";
 

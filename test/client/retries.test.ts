@@ -1,12 +1,12 @@
 import { describe, expect, test } from "vitest";
-import type { Problem } from "../../openapi/client/index.ts";
 import {
   backoffMs,
   type FailedAttempt,
   newRetryState,
   planRetry,
   type RetryContext,
-} from "../../openapi/client/retries.ts";
+} from "../../openapi/client/connection/retries.ts";
+import type { Problem } from "../../openapi/client/index.ts";
 
 const options = { delayMsMin: 50, delayMsMax: 1_000, attemptsMax: 4 };
 const problem = (code: string, more: object = {}): FailedAttempt => ({

@@ -1,6 +1,6 @@
 import { setImmediate as nextIteration } from "node:timers/promises";
+import type { NodeEvents, WatchSocket } from "../../openapi/client/connection/socket.ts";
 import type { Environment } from "../../openapi/client/environment.ts";
-import type { NodeEvents, WatchSocket } from "../../openapi/client/watch-socket.ts";
 import type { ConfigEntry, WatchEvent, WatchOpen } from "../../openapi/generated/types.ts";
 
 /** The writes of one revision. Undefined deletes the key. */

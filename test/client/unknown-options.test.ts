@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { clientSignatures } from "../../openapi/client/arguments/signatures.ts";
 import { createClient } from "../../openapi/client/index.ts";
-import { clientSignatures } from "../../openapi/client/signatures.ts";
 import { startApi, type TestApi } from "../api/harness.ts";
 import { must } from "./test-cluster-clients.ts";
 

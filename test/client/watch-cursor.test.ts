@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { WatchCursor } from "../../openapi/client/watch-cursor.ts";
+import { WatchCursor } from "../../openapi/client/watches/cursor.ts";
 import { entryAt, putAt } from "./fake-watch-node.ts";
 
 const watchId = "w";

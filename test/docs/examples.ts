@@ -24,7 +24,12 @@ function sourcesIn(directory: string): readonly string[] {
 
 /** The code of every `@example` in the SDK's doc comments. */
 export function commentExamples(): readonly Example[] {
-  const directories = ["openapi/client", "openapi/node", "openapi/openfeature", "openapi/redis"];
+  const parts = readdirSync(join(root, "openapi/client"), { withFileTypes: true })
+    .filter((entry) => entry.isDirectory())
+    .map(({ name }) => `client/${name}`);
+  const directories = ["client", ...parts, "node", "openfeature", "redis"].map(
+    (name) => `openapi/${name}`,
+  );
   return directories.flatMap(sourcesIn).flatMap((path) => {
     const text = read(path);
     return [...text.matchAll(/@example\n *\* ```ts\n([\s\S]*?)\n *\* ```/g)].map((match) => ({

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { hostLookups } from "../../openapi/client/host-fetch.ts";
-import { type Query, serializeFailingNames } from "../../openapi/client/lookup.ts";
+import { hostLookups } from "../../openapi/client/connection/host-fetch.ts";
+import { type Query, serializeFailingNames } from "../../openapi/client/connection/lookup.ts";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());

@@ -1,6 +1,7 @@
 // Describes a change to a key in one line.
+
+import { isJson, isSameValue } from "../../../openapi/client/config/value.ts";
 import type { ConfigItem } from "../../../openapi/client/index.ts";
-import { isJson, isSameValue } from "../../../openapi/client/value.ts";
 import { jsonAsWritten } from "../../../src/base/exact-json.ts";
 import { textInBytes } from "../../../src/formats/text.ts";
 import { threeWay } from "../../../src/formats/three-way.ts";

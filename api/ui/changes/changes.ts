@@ -1,6 +1,6 @@
 import { effect, signal } from "@preact/signals";
+import { encodeBase64, isJson, isSameValue } from "../../../openapi/client/config/value.ts";
 import type { ChangeRecord, ConfigItem, ProposedChange } from "../../../openapi/client/index.ts";
-import { encodeBase64, isJson, isSameValue } from "../../../openapi/client/value.ts";
 import { jsonAsWritten } from "../../../src/base/exact-json.ts";
 import { err, ok, type Result } from "../../../src/base/result.ts";
 import {

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from "preact";
 import { useMemo, useState } from "preact/hooks";
-import { isJson } from "../../../openapi/client/value.ts";
+import { isJson } from "../../../openapi/client/config/value.ts";
 import { Masked } from "../design/sensitive.tsx";
 import { Text } from "../design/text.tsx";
 import { count, counted } from "../words.ts";

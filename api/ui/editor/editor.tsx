@@ -4,8 +4,8 @@
  */
 
 import { useMemo, useState } from "preact/hooks";
+import { isJson as isJsonType } from "../../../openapi/client/config/value.ts";
 import type { ConfigItem } from "../../../openapi/client/index.ts";
-import { isJson as isJsonType } from "../../../openapi/client/value.ts";
 import { jsonAsWritten } from "../../../src/base/exact-json.ts";
 import { merged, threeWay } from "../../../src/formats/three-way.ts";
 import {

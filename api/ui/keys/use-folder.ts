@@ -1,6 +1,6 @@
 import { useRef } from "preact/hooks";
+import { isJson } from "../../../openapi/client/config/value.ts";
 import type { ConfigItem, WatchEvent } from "../../../openapi/client/index.ts";
-import { isJson } from "../../../openapi/client/value.ts";
 import { jsonAsWritten } from "../../../src/base/exact-json.ts";
 import { stagedRoot } from "../changes/changes.ts";
 import { client, watch } from "../cluster.ts";

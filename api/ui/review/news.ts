@@ -1,10 +1,11 @@
 /** What happened to a change request after a reviewer was shown it. */
+
+import { isSameValue } from "../../../openapi/client/config/value.ts";
 import type {
   ChangeRecord,
   RecordedChange,
   RecordedVersion,
 } from "../../../openapi/client/index.ts";
-import { isSameValue } from "../../../openapi/client/value.ts";
 import { jsonAsWritten } from "../../../src/base/exact-json.ts";
 import { nameOf } from "../../../src/machine/caller.ts";
 

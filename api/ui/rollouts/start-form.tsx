@@ -1,6 +1,6 @@
 import { useEffect, useId, useMemo, useRef, useState } from "preact/hooks";
+import { isJson } from "../../../openapi/client/config/value.ts";
 import type { ConfigEntry } from "../../../openapi/client/index.ts";
-import { isJson } from "../../../openapi/client/value.ts";
 import { jsonAsWritten } from "../../../src/base/exact-json.ts";
 import { failureOf, textOf } from "../changes/changes.ts";
 import { CommentField } from "../changes/protection.tsx";

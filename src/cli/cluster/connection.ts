@@ -1,6 +1,6 @@
 import { readFileSync, statSync } from "node:fs";
 import { dirname } from "node:path";
-import type { ClientTls } from "../../../openapi/client/host-fetch.ts";
+import type { ClientTls } from "../../../openapi/client/connection/host-fetch.ts";
 import {
   type ClientOptions,
   createClient,

@@ -7,7 +7,7 @@ import {
   type MergeRule,
   mergeRules,
   missingSlashWarning,
-} from "../../../openapi/client/layers.ts";
+} from "../../../openapi/client/live/layers.ts";
 import { textInBytes } from "../../formats/text.ts";
 import { type Failure, say } from "../terminal/messages.ts";
 import { allItems } from "./session.ts";

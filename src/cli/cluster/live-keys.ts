@@ -4,7 +4,7 @@ import type {
   Result,
   WatchOptions,
 } from "../../../openapi/client/index.ts";
-import { watchResolved } from "../../../openapi/client/resolved-watch.ts";
+import { watchResolved } from "../../../openapi/client/live/resolved-watch.ts";
 import { type Failure, say } from "../terminal/messages.ts";
 import { noticeWatchStatus } from "../terminal/retry-notices.ts";
 

@@ -1,6 +1,7 @@
 // `keyhold cp` and `keyhold mv`. Each transaction requires its source keys to be unchanged, so a
 // concurrent write is never lost.
 import type { Command } from "commander";
+import { isSameValue } from "../../../openapi/client/config/value.ts";
 import type {
   Condition,
   ConfigItem,
@@ -10,7 +11,6 @@ import type {
   TransactionWrite,
 } from "../../../openapi/client/index.ts";
 import { defined } from "../../../openapi/client/options.ts";
-import { isSameValue } from "../../../openapi/client/value.ts";
 import { exactJson, jsonAsWritten } from "../../base/exact-json.ts";
 import { excludes } from "../../base/exclusions.ts";
 import { withMovedReferences } from "../../base/references.ts";

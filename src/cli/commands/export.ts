@@ -1,6 +1,6 @@
 import { type Command, Option } from "commander";
 import type { ConfigItem } from "../../../openapi/client/index.ts";
-import { Layers, originsOf } from "../../../openapi/client/layers.ts";
+import { Layers, originsOf } from "../../../openapi/client/live/layers.ts";
 import {
   createMerge,
   type LayerFlags,

@@ -4,7 +4,7 @@
  */
 
 import type { Command } from "commander";
-import { originsOf, parentsOf } from "../../../openapi/client/layers.ts";
+import { originsOf, parentsOf } from "../../../openapi/client/live/layers.ts";
 import { fileBytesMax } from "../../formats/reading.ts";
 import { decodeText, guessedEncodingWarning, utf8Of } from "../../formats/text.ts";
 import { createMerge, type LayerFlags, reportOrigins, withLayerFlags } from "../cluster/layers.ts";

@@ -1,4 +1,4 @@
-import { type Layered, type Named, originsOf } from "../../../openapi/client/layers.ts";
+import { type Layered, type Named, originsOf } from "../../../openapi/client/live/layers.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import { isFields } from "../../formats/reading.ts";
 import { textInBytes } from "../../formats/text.ts";

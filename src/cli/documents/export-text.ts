@@ -1,6 +1,6 @@
 // The text of an export in each format, and the warnings about what a format loses.
 import { isDeepStrictEqual } from "node:util";
-import { isMap, type Layered, parentsOf } from "../../../openapi/client/layers.ts";
+import { isMap, type Layered, parentsOf } from "../../../openapi/client/live/layers.ts";
 import { exactJson } from "../../base/exact-json.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import { readDocument } from "../../formats/document.ts";

@@ -4,7 +4,7 @@
  */
 import { createHmac } from "node:crypto";
 import { readFileSync } from "node:fs";
-import { isLoopback, proxyVariablesFor } from "../../../openapi/client/host-fetch.ts";
+import { isLoopback, proxyVariablesFor } from "../../../openapi/client/connection/host-fetch.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import { HttpFailure, type HttpResponse, send } from "../../system/http-client.ts";
 import type { FailedAttempt } from "./retry.ts";

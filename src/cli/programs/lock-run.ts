@@ -7,8 +7,8 @@
  * environment protects against a pause of the whole machine.
  */
 import { hostname } from "node:os";
-import { lossFrom } from "../../../openapi/client/hold.ts";
 import type { Hold, HoldOfAll, KeyholdClient, OnceOptions } from "../../../openapi/client/index.ts";
+import { lossFrom } from "../../../openapi/client/locks/hold.ts";
 import { defined } from "../../../openapi/client/options.ts";
 import type { Session } from "../cluster/session.ts";
 import type { Exit } from "../terminal/exit-codes.ts";

@@ -1,8 +1,8 @@
 /** A change request as lines of text. No value is shortened. */
 import { structuredPatch } from "diff";
+import { deletionType } from "../../../openapi/client/config/requests.ts";
+import { isJson } from "../../../openapi/client/config/value.ts";
 import { type ConfigEntry, movedKeys } from "../../../openapi/client/index.ts";
-import { deletionType } from "../../../openapi/client/requests.ts";
-import { isJson } from "../../../openapi/client/value.ts";
 import { mask } from "../../access/sensitive.ts";
 import { jsonAsWritten } from "../../base/exact-json.ts";
 import { textInBytes } from "../../formats/text.ts";

@@ -1,4 +1,4 @@
-import type { ClientTls } from "../../../openapi/client/host-fetch.ts";
+import type { ClientTls } from "../../../openapi/client/connection/host-fetch.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import { type HttpResponse, readText, send } from "../../system/http-client.ts";
 import type { Connection } from "../cluster/connection.ts";

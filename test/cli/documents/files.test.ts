@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import type { ConfigItem } from "../../../openapi/client/index.ts";
-import { Layers } from "../../../openapi/client/layers.ts";
+import { Layers } from "../../../openapi/client/live/layers.ts";
 import { ExactNumber } from "../../../src/base/exact-json.ts";
 import { environmentOf } from "../../../src/cli/documents/environment.ts";
 import { exportText } from "../../../src/cli/documents/export-text.ts";

@@ -9,7 +9,7 @@
  * If the run fills the store, it also checks that the keys can still be listed and watched.
  */
 import type { AnyValues, Hold, LiveConfig } from "../../../openapi/client/index.ts";
-import { renewalIntervalMs, safetyMarginMs } from "../../../openapi/client/renewer.ts";
+import { renewalIntervalMs, safetyMarginMs } from "../../../openapi/client/locks/renewer.ts";
 import { anyone } from "../../../src/machine/caller.ts";
 import type { CommandBody } from "../../../src/machine/command.ts";
 import { make } from "../../machine/machine-fixture.ts";

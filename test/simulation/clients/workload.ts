@@ -2,8 +2,8 @@
  * The simulated clients: how each runs a scheduled operation, retries it and records its result.
  */
 
+import { newRetryState, planRetry } from "../../../openapi/client/connection/retries.ts";
 import type { RetryOptions } from "../../../openapi/client/options.ts";
-import { newRetryState, planRetry } from "../../../openapi/client/retries.ts";
 import { unreachable } from "../../../src/base/assert.ts";
 import { err, ok } from "../../../src/base/result.ts";
 import type { CommandBody, CommandError, CommandResults } from "../../../src/machine/command.ts";

@@ -112,7 +112,7 @@ export const configMutants: readonly Mutant[] = [
     caughtBy: "test/client/once.test.ts",
     edits: [
       {
-        file: "openapi/client/once.ts",
+        file: "openapi/client/jobs/once.ts",
         find: '!(rerun && last.outcome === "started")',
         replace: "false",
       },
@@ -148,7 +148,7 @@ export const configMutants: readonly Mutant[] = [
     caughtBy: "test/api/purge.test.ts",
     edits: [
       {
-        file: "openapi/client/keys.ts",
+        file: "openapi/client/config/keys.ts",
         find: "if (part.value.more !== true) return",
         replace: "return",
       },

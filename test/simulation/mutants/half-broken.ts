@@ -18,12 +18,12 @@ export const halfBrokenMutants: readonly Mutant[] = [
     why: "A client of a silent node reports old values as live.",
     edits: [
       {
-        file: "openapi/client/watch-session.ts",
+        file: "openapi/client/watches/session.ts",
         find: "this.options.onLapse(); this.#leaveIfSilent();",
         replace: "",
       },
       {
-        file: "openapi/client/watch-session.ts",
+        file: "openapi/client/watches/session.ts",
         find: "this.#expectConfirmation();",
         replace: "",
       },
@@ -35,7 +35,7 @@ export const halfBrokenMutants: readonly Mutant[] = [
     caughtBy: "test/client/watch-confirmations.test.ts",
     edits: [
       {
-        file: "openapi/client/watch-session.ts",
+        file: "openapi/client/watches/session.ts",
         find: "this.options.onLapse(); this.#leaveIfSilent();",
         replace: "",
       },
@@ -47,7 +47,7 @@ export const halfBrokenMutants: readonly Mutant[] = [
     caughtBy: "test/client/watch-confirmations.test.ts",
     edits: [
       {
-        file: "openapi/client/watch-confirmations.ts",
+        file: "openapi/client/watches/confirmations.ts",
         find: "this.#askedAtMs + currentForMs;",
         replace: "this.#parts.clock.monotonicMs() + currentForMs;",
       },
@@ -59,7 +59,7 @@ export const halfBrokenMutants: readonly Mutant[] = [
     caughtBy: "test/client/watch-confirmations.test.ts",
     edits: [
       {
-        file: "openapi/client/watch-confirmations.ts",
+        file: "openapi/client/watches/confirmations.ts",
         find: ": undefined, renewing.sentAt);",
         replace: ": undefined, momentOf(this.#parts.clock));",
       },
@@ -70,7 +70,7 @@ export const halfBrokenMutants: readonly Mutant[] = [
     why: "A holder loses its lock although every renewal is committed within half of the TTL.",
     edits: [
       {
-        file: "openapi/client/renewer.ts",
+        file: "openapi/client/locks/renewer.ts",
         find: "isSuperseded = true;",
         replace: "isSuperseded = true; call.abort();",
       },

@@ -252,7 +252,7 @@ export const lockMutants: readonly Mutant[] = [
     caughtBy: "test/client/locks.test.ts",
     edits: [
       {
-        file: "openapi/client/acquire.ts",
+        file: "openapi/client/locks/acquire.ts",
         find: "notGrantedAt ??= reply.value.firstSentAt;",
         replace: "notGrantedAt ??= reply.value.sentAt;",
       },
@@ -288,7 +288,7 @@ export const lockMutants: readonly Mutant[] = [
     caughtBy: "test/client/hand-over.test.ts",
     edits: [
       {
-        file: "openapi/client/renewer.ts",
+        file: "openapi/client/locks/renewer.ts",
         find: "this.#noteAlive(reply.value.sentAt);",
         replace:
           "const { sentAt } = reply.value; this.#aliveAt = { ...sentAt, monotonicMs: sentAt.monotonicMs + ttlMs / 2, wallTimeMs: sentAt.wallTimeMs + ttlMs / 2 };",
@@ -301,7 +301,7 @@ export const lockMutants: readonly Mutant[] = [
     caughtBy: "test/client/hold.test.ts",
     edits: [
       {
-        file: "openapi/client/attempt.ts",
+        file: "openapi/client/connection/attempt.ts",
         find: '...idempotencyHeaders(idempotencyKey), ...(storeId === undefined ? {} : { "Keyhold-Store": storeId }),',
         replace: "...idempotencyHeaders(idempotencyKey),",
       },

@@ -1,0 +1,338 @@
+/** The calls on past versions of keys: history, changes, diff, rollback and purge. */
+import type {
+  Override,
+  PrefixRollbackRequest,
+  PrefixRolledBack,
+  Review,
+} from "../../generated/types.ts";
+import type { Call } from "../connection/call-types.ts";
+import type { CallResult } from "../connection/calls.ts";
+import { checkPartsOptions, mutate, overrideHeader, queryOf, read } from "../connection/calls.ts";
+import type { Transport } from "../connection/transport.ts";
+import type { ClientError, ProblemOf } from "../errors.ts";
+import {
+  type CallOptions,
+  defined,
+  type OverrideOptions,
+  type PartsOptions,
+  type ReadOptions,
+  type WriteOptions,
+} from "../options.ts";
+import type { Result } from "../result.ts";
+import { ok } from "../result.ts";
+import { type Expectation, encodeExpectation } from "./transactions.ts";
+import { type ConfigEntry, decodeEntry } from "./value.ts";
+
+/** Options of `config.history`. */
+export type HistoryOptions = ReadOptions & {
+  /** The maximum number of versions in a page. Default: 100. */
+  readonly limit?: number;
+  /** The `cursor` of the previous page. */
+  readonly cursor?: string;
+  /**
+   * Only what this person made, proposed or decided: a principal, a display name, a subject, or the
+   * whole `author`. A page can then be empty even though more follow.
+   */
+  readonly author?: string;
+};
+
+/** One version of a key. `endRevision` is null for the current version. */
+export type ConfigVersion = ConfigEntry & { readonly endRevision: number | null };
+
+/** One page of a key's history. `cursor` is null on the last page. */
+export type HistoryPage = {
+  readonly items: readonly ConfigVersion[];
+  readonly cursor: string | null;
+  readonly revision: number;
+};
+
+/** The signature of `config.history`. */
+export type ReadHistory = (
+  key: string,
+  options?: HistoryOptions,
+) => Promise<Result<HistoryPage, ProblemOf<"getConfigHistory"> | ClientError>>;
+
+export function createHistory(transport: Transport): ReadHistory {
+  return async (key, options = {}) => {
+    const { timeoutMs, signal, ...query } = options;
+    const params = { path: { key }, query: defined(query) };
+    const reply = await transport.call({
+      operation: "getConfigHistory",
+      send: (target) => transport.rest.GET("/v1/history/{key}", { ...target, params }),
+      mutates: false,
+      timeoutMs,
+      signal,
+    });
+    if (!reply.ok) return reply;
+    const { items, ...page } = reply.value.data;
+    return ok({
+      ...page,
+      items: items.map(({ endRevision, ...entry }) => ({ ...decodeEntry(entry), endRevision })),
+    });
+  };
+}
+
+/** Options of `config.changes`. */
+export type ChangesOptions = HistoryOptions & {
+  /** Only changes after this revision. */
+  readonly sinceRevision?: number;
+  /** Only changes after this Unix time in milliseconds, by the leader's clock. */
+  readonly sinceMs?: number;
+  /**
+   * Also list the changes of the policies and schemas that govern keys under the prefix, if the
+   * caller may read every key that they govern.
+   */
+  readonly rules?: boolean;
+  /** With false, omit the versions that `config.add` and barriers wrote. */
+  readonly counters?: boolean;
+  /** With false, omit the checkpoints of notifiers and the last runs of jobs. */
+  readonly bookkeeping?: boolean;
+};
+
+/** A put or a delete in the history of a key. `at` is an ISO 8601 time. */
+export type ConfigChange = {
+  readonly revision: number;
+  readonly at: string;
+  readonly author: string | null;
+  /**
+   * For a policy or schema, with the option `rules`: the version before, or null if there was none.
+   * It is `omitted` if it was purged or compacted.
+   */
+  readonly previous?: ConfigEntry | null | "omitted";
+} & (
+  | (ConfigEntry & { readonly kind: "configPut" })
+  | {
+      readonly kind: "configDeleted";
+      readonly key: string;
+      readonly reason: "deleted" | "leaseEnded";
+      readonly expired?: boolean;
+      readonly review?: Review;
+      readonly override?: Override;
+    }
+);
+
+/**
+ * One page of changes. `complete` is false if changes that belong on it may have been dropped from
+ * history.
+ */
+export type ChangesPage = Omit<HistoryPage, "items"> & {
+  readonly items: readonly ConfigChange[];
+  readonly complete: boolean;
+};
+
+/** The signature of `config.changes`. */
+export type ReadChanges = (
+  prefix: string,
+  options?: ChangesOptions,
+) => Promise<Result<ChangesPage, ProblemOf<"listConfigChanges"> | ClientError>>;
+
+export function createChanges(transport: Transport): ReadChanges {
+  return async (prefix, options = {}) => {
+    const { timeoutMs, signal, ...query } = options;
+    const params = { query: { prefix, ...defined(query) } };
+    const reply = await transport.call({
+      operation: "listConfigChanges",
+      send: (target) => transport.rest.GET("/v1/changes", { ...target, params }),
+      mutates: false,
+      timeoutMs,
+      signal,
+    });
+    if (!reply.ok) return reply;
+    const { items, ...page } = reply.value.data;
+    const decoded = items.map(
+      ({ previous, ...item }): ConfigChange => ({
+        ...(item.kind === "configPut"
+          ? { ...decodeEntry(item), kind: item.kind, revision: item.revision, at: item.at }
+          : item),
+        ...(previous !== undefined && {
+          previous: previous === null || previous === "omitted" ? previous : decodeEntry(previous),
+        }),
+      }),
+    );
+    return ok({ ...page, items: decoded });
+  };
+}
+
+/** Options of `config.rollback` and `config.rollbackPrefix`. */
+export type RollbackOptions = WriteOptions &
+  OverrideOptions & {
+    readonly toRevision: number;
+    /** A comment for the history. The default comment names the revision. */
+    readonly comment?: string;
+  };
+
+/** The signature of `config.diff`. */
+export type Diff = (
+  key: string,
+  options: ReadOptions & { readonly from: number; readonly to?: number },
+) => CallResult<"diffConfig">;
+/** The signature of `config.rollback`. */
+export type Rollback = (
+  key: string,
+  options: RollbackOptions & { readonly expect?: Expectation },
+) => CallResult<"rollbackConfig">;
+/**
+ * The signature of `config.rollbackPrefix`. Pass the `fromRevision` of a dry run to apply exactly
+ * that plan or nothing. A `requestId` requires `fromRevision`.
+ */
+export type RollbackPrefix = (
+  prefix: string,
+  options: (
+    | (RollbackOptions & { readonly toTimeMs?: never })
+    | (Omit<RollbackOptions, "toRevision"> & {
+        readonly toTimeMs: number;
+        readonly toRevision?: never;
+      })
+  ) &
+    PartsOptions & {
+      readonly dryRun?: boolean;
+      readonly fromRevision?: number;
+      /** Up to 256 keys, or prefixes that end with `/`, to leave as they are. */
+      readonly exclude?: readonly string[];
+      /**
+       * Leaves out the keys whose version was purged or compacted, instead of failing with
+       * `compacted`. The result lists them in `skipped`.
+       */
+      readonly skipUnavailable?: boolean;
+    },
+) => CallResult<"rollbackPrefix">;
+
+export function createRollbacks(transport: Transport): {
+  diff: Diff;
+  rollback: Rollback;
+  rollbackPrefix: RollbackPrefix;
+} {
+  const { rest } = transport;
+  return {
+    diff: async (key, options) =>
+      read(transport, options, {
+        operation: "diffConfig",
+        send: (target) =>
+          rest.GET("/v1/diff/{key}", {
+            ...target,
+            params: { path: { key }, query: queryOf(options) },
+          }),
+      }),
+    rollback: (key, { toRevision, comment, expect, ...options }) => {
+      const body = { toRevision, ...defined({ comment, expect: encodeExpectation(expect) }) };
+      return mutate(transport, options, {
+        operation: "rollbackConfig",
+        send: (target) =>
+          rest.POST("/v1/rollback/{key}", {
+            ...target,
+            params: { path: { key }, header: overrideHeader(options) },
+            body,
+          }),
+      });
+    },
+    rollbackPrefix: async (
+      prefix,
+      {
+        toRevision,
+        toTimeMs,
+        fromRevision,
+        comment,
+        exclude,
+        skipUnavailable,
+        dryRun = false,
+        inParts,
+        onProgress,
+        ...options
+      },
+    ) => {
+      const request = {
+        prefix,
+        ...defined({ toRevision, toTimeMs, comment, fromRevision, skipUnavailable }),
+        ...(exclude && { exclude: [...exclude] }),
+      };
+      const call = (
+        body: PrefixRollbackRequest,
+      ): Pick<Call<"rollbackPrefix">, "operation" | "send"> => ({
+        operation: "rollbackPrefix",
+        send: (target) =>
+          rest.POST("/v1/rollback", {
+            ...target,
+            params: { header: overrideHeader(options) },
+            body,
+          }),
+      });
+      // With both revisions fixed, every retry is the same transaction.
+      const execute: Step = (body) => mutate(transport, options, call(body));
+      const plan: Step = (body) => read(transport, options, call({ ...body, dryRun: true }));
+
+      if (inParts === true) {
+        checkPartsOptions(options);
+        // The whole plan comes first, so that nothing is written if a late key lacks its history.
+        const planned = await allParts(plan, request);
+        if (!planned.ok || dryRun) return planned;
+        const done = await allParts(execute, pinned(request, planned.value), onProgress);
+        return done.ok ? ok({ ...planned.value, ...done.value }) : done;
+      }
+      if (!dryRun && (fromRevision !== undefined || options.requestId !== undefined))
+        return execute(request);
+      const planned = await plan(request);
+      if (!planned.ok || dryRun) return planned;
+      return execute({ ...request, fromRevision: planned.value.fromRevision });
+    },
+  };
+}
+
+type Step = (body: PrefixRollbackRequest) => CallResult<"rollbackPrefix">;
+
+/** The request with the two revisions that the server resolved for it. */
+function pinned(
+  { toTimeMs: _, ...request }: PrefixRollbackRequest,
+  { toRevision, fromRevision }: PrefixRolledBack,
+): PrefixRollbackRequest {
+  return { ...request, fromRevision, ...defined({ toRevision }) };
+}
+
+/** Takes a step for each part of a rollback, and joins the results. */
+async function allParts(
+  step: Step,
+  request: PrefixRollbackRequest,
+  onProgress?: (keys: number) => void,
+): CallResult<"rollbackPrefix"> {
+  const restored: string[] = [];
+  const deleted: string[] = [];
+  // Several parts can list the same excluded prefix.
+  const skipped = new Map<string, NonNullable<PrefixRolledBack["skipped"]>[number]>();
+  let first: PrefixRolledBack | undefined;
+  for (let body: PrefixRollbackRequest = { ...request, inParts: true }; ; ) {
+    const part = await step(body);
+    if (!part.ok) return part;
+    const { cursor, ...result } = part.value;
+    first ??= result;
+    restored.push(...result.restored);
+    deleted.push(...result.deleted);
+    onProgress?.(restored.length + deleted.length);
+    for (const one of result.skipped ?? []) skipped.set(one.key, one);
+    if (cursor === undefined) {
+      const rest = skipped.size > 0 && { skipped: [...skipped.values()] };
+      return ok({ ...first, revision: result.revision, restored, deleted, ...rest });
+    }
+    body = { ...pinned(body, result), cursor };
+  }
+}
+
+/** The signature of `config.purge`. */
+export type Purge = (
+  key: string,
+  versions: readonly number[] | "all",
+  options?: CallOptions,
+) => CallResult<"purgeConfig">;
+
+export function createPurge(transport: Transport): Purge {
+  return async (key, versions, { timeoutMs, signal } = {}) => {
+    const body = versions === "all" ? { all: true } : { revisions: versions };
+    const reply = await transport.call({
+      operation: "purgeConfig",
+      send: (target) =>
+        transport.rest.POST("/v1/purge/{key}", { ...target, params: { path: { key } }, body }),
+      mutates: true,
+      timeoutMs,
+      signal,
+    });
+    return reply.ok ? ok(reply.value.data) : reply;
+  };
+}

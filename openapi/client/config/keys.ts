@@ -1,0 +1,465 @@
+/** Reads and writes keys: get, put, delete, list, resolve, prefix deletes and counters. */
+import type * as wire from "../../generated/types.ts";
+import { type EncodedOperation, encodeOperation } from "../connection/batches.ts";
+import type { Call, Target } from "../connection/call-types.ts";
+import {
+  checkPartsOptions,
+  mutate,
+  overrideHeader,
+  pagesOf,
+  queryOf,
+  read,
+} from "../connection/calls.ts";
+import type { Transport } from "../connection/transport.ts";
+import type { ClientError, ProblemOf } from "../errors.ts";
+import {
+  defined,
+  type OverrideOptions,
+  type PartsOptions,
+  type ReadOptions,
+  type WriteOptions,
+} from "../options.ts";
+import { ok, type Result } from "../result.ts";
+import { checkValue, type InvalidValue, type OutputOf, type StandardSchema } from "./schema.ts";
+import { type Expectation, encodeExpectation, type Guard, guardQuery } from "./transactions.ts";
+import {
+  type Body,
+  type ConfigEntry,
+  type ConfigItem,
+  decodeEntry,
+  decodeItem,
+  encodeComment,
+  encodeValue,
+  jsonOf,
+} from "./value.ts";
+
+/** Options of `config.put`. */
+export type PutOptions = WriteOptions &
+  OverrideOptions & {
+    readonly expect?: Expectation;
+    /** Write only while this hold still has its lock. Otherwise the call fails with `not_holder`. */
+    readonly guard?: Guard;
+    /**
+     * The value's content type. Default: `application/json`, or `application/octet-stream` for a
+     * Uint8Array.
+     */
+    readonly contentType?: string;
+    /** Delete the key when this lease expires or is revoked. */
+    readonly leaseId?: string;
+    /** A comment for the history, at most 1,024 bytes. */
+    readonly comment?: string;
+    /** When writing a schema, set it even if existing values violate it. See `config.schemas`. */
+    readonly force?: boolean;
+  };
+
+/** Options of `config.list`. */
+export type ListOptions = ReadOptions & {
+  readonly prefix?: string;
+  /** The maximum number of items in a page, from 1 to 1,000. Default: 100. */
+  readonly limit?: number;
+  /** The `cursor` of the previous page. */
+  readonly cursor?: string;
+  readonly keysOnly?: boolean;
+  /** List the keys as of this revision. Default: the latest. */
+  readonly revision?: number;
+};
+
+/**
+ * One page of keys. All pages of a list show the store at `revision`. A page can be short or empty
+ * even though more follow; only a null `cursor` marks the last page.
+ */
+export type ConfigPage = {
+  readonly items: readonly ConfigItem[];
+  readonly cursor: string | null;
+  readonly revision: number;
+};
+
+/** Options of `config.get`. Set `revision` to read the key as of that revision. */
+export type GetOptions = ReadOptions & { readonly revision?: number };
+
+/** An entry whose value is the output of a schema. */
+export type TypedEntry<Value> = Omit<ConfigEntry, "value"> & { readonly value: Value };
+
+/** The errors of a read. */
+export type GetError = ProblemOf<"getConfig"> | ClientError;
+
+/** The errors of a write. */
+export type PutError = ProblemOf<"putConfig"> | ClientError;
+
+export type PlainGet = (
+  key: string,
+  options?: GetOptions,
+) => Promise<Result<ConfigEntry, GetError>>;
+
+export type Get = {
+  <Schema extends StandardSchema>(
+    key: string,
+    options: GetOptions & { readonly schema: Schema },
+  ): Promise<Result<TypedEntry<OutputOf<Schema>>, GetError | InvalidValue>>;
+  (key: string, options?: GetOptions): Promise<Result<ConfigEntry, GetError>>;
+};
+
+export type Put = (
+  key: string,
+  value: unknown,
+  options?: PutOptions,
+) => Promise<Result<wire.ConfigWritten, PutError>>;
+
+export type Delete = (
+  key: string,
+  options?: WriteOptions &
+    OverrideOptions & {
+      readonly expect?: Exclude<Expectation, "absent">;
+      readonly guard?: Guard;
+    },
+) => Promise<Result<wire.ConfigDeleted, ProblemOf<"deleteConfig"> | ClientError>>;
+
+export type List = (
+  options?: ListOptions & {
+    /**
+     * List only keys whose name, or whose stored JSON or text, contains this in any case. `limit`
+     * counts the keys examined.
+     */
+    readonly search?: string;
+    /**
+     * List one level: keys that have this text after the prefix are returned as `prefixes`, up to
+     * and including it.
+     */
+    readonly delimiter?: string;
+    /** List only the keys that have a rollout in progress. Nodes up to 0.2.0 reject this option. */
+    readonly rolloutsOnly?: boolean;
+    /** Start after this key, which need not exist. A `cursor` takes precedence. */
+    readonly after?: string;
+  },
+) => Promise<
+  Result<
+    ConfigPage & { readonly prefixes?: readonly string[] },
+    ProblemOf<"listConfig"> | ClientError
+  >
+>;
+
+export type Keys = {
+  readonly get: Get;
+  readonly put: Put;
+  readonly delete: Delete;
+  readonly list: List;
+};
+
+/** Creates the basic operations on keys, on which the rest of `config` is built. */
+export function createKeys(transport: Transport): Keys {
+  const { rest, settings } = transport;
+  const get: PlainGet = async (key, options = {}) => {
+    const query = defined({
+      revision: options.revision,
+      consistency: options.consistency,
+      minRevision: options.minRevision,
+    });
+    const reply = await transport.call({
+      operation: "getConfig",
+      send: (target) =>
+        rest.GET("/v1/config/{key}", { ...target, params: { path: { key }, query } }),
+      // A read that waits for a revision would delay its batch.
+      batched:
+        options.minRevision === undefined
+          ? encodeOperation({ operation: "getConfig", key, ...query })
+          : undefined,
+      lane: options.consistency === "stale" ? "stale" : undefined,
+      mutates: false,
+      timeoutMs: options.timeoutMs,
+      signal: options.signal,
+    });
+    return reply.ok ? ok(decodeEntry(reply.value.data)) : reply;
+  };
+
+  const put: Put = async (key, value, options = {}) => {
+    const { bytes, contentType } = encodeValue(value, options.contentType, settings.json);
+    const { guard, comment } = options;
+    const header = defined({
+      "Keyhold-Comment": typeof comment === "string" ? encodeComment(comment) : undefined,
+      ...conditionHeaders(options.expect),
+      ...overrideHeader(options),
+    });
+    const query = defined({ lease: options.leaseId, force: options.force, ...guardQuery(guard) });
+    return mutate(transport, options, {
+      operation: "putConfig",
+      send: (target) =>
+        rest.PUT("/v1/config/{key}", {
+          ...target,
+          params: { path: { key }, query, header },
+          headers: { ...target.headers, "content-type": contentType },
+          body: bytes,
+          bodySerializer: () => bytes as string,
+        }),
+      batched: isBatchable(options)
+        ? putOperation(key, { bytes, contentType }, options)
+        : undefined,
+      storeId: guard?.storeId,
+    });
+  };
+
+  // TypeScript cannot check one implementation against overloads.
+  return {
+    get: createGet(get) as Get,
+    put,
+    delete: createDelete(transport),
+    list: createList(transport),
+  };
+}
+
+/** A batch has no fields for a guard or an override. */
+function isBatchable({ guard, override }: Pick<PutOptions, "guard" | "override">): boolean {
+  return guard === undefined && typeof override !== "string";
+}
+
+function createDelete(transport: Transport): Delete {
+  return async (key, options = {}) => {
+    const header = { ...conditionHeaders(options.expect), ...overrideHeader(options) };
+    const { guard } = options;
+    const query = guardQuery(guard);
+    const expect = encodeExpectation(options.expect);
+    return mutate(transport, options, {
+      operation: "deleteConfig",
+      send: (target) =>
+        transport.rest.DELETE("/v1/config/{key}", {
+          ...target,
+          params: { path: { key }, query, header },
+        }),
+      batched: isBatchable(options)
+        ? encodeOperation({ operation: "deleteConfig", key, ...defined({ expect }) })
+        : undefined,
+      storeId: guard?.storeId,
+    });
+  };
+}
+
+function createGet(get: PlainGet) {
+  return async (key: string, options: GetOptions & { readonly schema?: StandardSchema } = {}) => {
+    const entry = await get(key, options);
+    return options.schema === undefined ? entry : typed(entry, options.schema);
+  };
+}
+
+/** Returns undefined if the put cannot be batched. */
+function putOperation(key: string, body: Body, options: PutOptions): EncodedOperation | undefined {
+  const json = jsonOf(body);
+  if (json === undefined || options.force === true) return undefined;
+  // An entry that is passed on as options has null for what it lacks.
+  const leaseId = options.leaseId ?? undefined;
+  const comment = options.comment ?? undefined;
+  const type = body.contentType === "application/json" ? undefined : body.contentType;
+  return encodeOperation(
+    {
+      operation: "putConfig",
+      key,
+      ...defined({
+        expect: encodeExpectation(options.expect),
+        leaseId,
+        comment,
+        contentType: type,
+      }),
+    },
+    json,
+  );
+}
+
+function conditionHeaders(expect: Expectation | undefined): {
+  readonly "If-Match"?: string;
+  readonly "If-None-Match"?: "*";
+} {
+  const sent = encodeExpectation(expect);
+  if (sent === undefined) return {};
+  if (sent === "absent") return { "If-None-Match": "*" };
+  return { "If-Match": sent === "exists" ? "*" : `"${sent}"` };
+}
+
+export async function typed(
+  entry: Result<ConfigEntry, GetError>,
+  schema: StandardSchema,
+): Promise<Result<ConfigEntry, GetError | InvalidValue>> {
+  if (!entry.ok) return entry;
+  const checked = await checkValue(schema, entry.value.value);
+  return checked.ok ? ok({ ...entry.value, value: checked.value }) : checked;
+}
+
+function createList(transport: Transport): List {
+  return async (options = {}) => {
+    const { timeoutMs, signal, ...query } = options;
+    const reply = await transport.call({
+      operation: "listConfig",
+      send: (target) =>
+        transport.rest.GET("/v1/config", { ...target, params: { query: defined(query) } }),
+      mutates: false,
+      timeoutMs,
+      signal,
+    });
+    return reply.ok
+      ? ok({ ...reply.value.data, items: reply.value.data.items.map(decodeItem) })
+      : reply;
+  };
+}
+
+/** The signature of `config.getText`. */
+export type GetText = (
+  key: string,
+  options?: ReadOptions & { readonly revision?: number },
+) => Promise<
+  Result<
+    { readonly text: string; readonly modRevision: number },
+    ProblemOf<"getConfig"> | ClientError
+  >
+>;
+
+export function createGetText(transport: Transport): GetText {
+  return async (key, { timeoutMs, signal, revision, consistency, minRevision } = {}) => {
+    const query = { ...defined({ revision, consistency, minRevision }), raw: true };
+    const send = async (target: Target) => {
+      const fetched = await transport.rest.GET("/v1/config/{key}", {
+        ...target,
+        params: { path: { key }, query },
+        parseAs: "text",
+      });
+      if (!fetched.response.ok) return fetched;
+      const modRevision = Number(/\d+/.exec(fetched.response.headers.get("etag") ?? "")?.[0]);
+      return { response: fetched.response, data: { text: fetched.data ?? "", modRevision } };
+    };
+    const reply = await transport.call({
+      operation: "getConfig",
+      send,
+      mutates: false,
+      timeoutMs,
+      signal,
+    });
+    // The operation's type describes its JSON response, not the raw one.
+    return reply.ok
+      ? ok(reply.value.data as unknown as { readonly text: string; readonly modRevision: number })
+      : reply;
+  };
+}
+
+/** The signature of `config.resolve`. Set `revision` to read all keys as of that revision. */
+export type Resolve = (
+  key: string,
+  options?: ReadOptions & { readonly revision?: number },
+) => Promise<Result<wire.ConfigResolved, ProblemOf<"resolveConfig"> | ClientError>>;
+
+export function createResolve(transport: Transport): Resolve {
+  return async (key, options = {}) => {
+    const params = { path: { key }, query: queryOf(options) };
+    return read(transport, options, {
+      operation: "resolveConfig",
+      send: (target) => transport.rest.GET("/v1/resolve/{key}", { ...target, params }),
+    });
+  };
+}
+
+/** Options of `config.deletePrefix`. */
+export type DeletePrefixOptions = WriteOptions &
+  OverrideOptions &
+  PartsOptions & {
+    /**
+     * Return the keys that would be deleted, or the error that the call would fail with, and delete
+     * nothing. With `inParts`, only the first part is checked against policies.
+     */
+    readonly dryRun?: boolean;
+    /**
+     * Fail with `revision_mismatch` if a key under the prefix was created or changed after this
+     * revision, such as a dry run's.
+     */
+    readonly unchangedSince?: number;
+    /** Delete only while this hold still has its lock. Otherwise the call fails with `not_holder`. */
+    readonly guard?: Guard;
+  };
+
+/** The signature of `config.deletePrefix`. */
+export type DeletePrefix = (
+  prefix: string,
+  options?: DeletePrefixOptions,
+) => Promise<
+  Result<wire.PrefixDeleted, ProblemOf<"deletePrefix"> | ProblemOf<"listConfig"> | ClientError>
+>;
+
+export function createDeletePrefix(transport: Transport, list: List): DeletePrefix {
+  return async (
+    prefix,
+    { dryRun, unchangedSince, guard, inParts, onProgress, override, ...options } = {},
+  ) => {
+    const query = {
+      prefix,
+      ...defined({ dryRun, unchangedSince, inParts: inParts || undefined }),
+      ...guardQuery(guard),
+    };
+    const header = overrideHeader(defined({ override }));
+    const call: Pick<Call<"deletePrefix">, "operation" | "send" | "storeId"> = {
+      operation: "deletePrefix",
+      send: (target) =>
+        transport.rest.DELETE("/v1/config", { ...target, params: { query, header } }),
+      storeId: guard?.storeId,
+    };
+    if (inParts !== true) return (dryRun === true ? read : mutate)(transport, options, call);
+    checkPartsOptions(options);
+
+    if (dryRun === true) {
+      const first = await read(transport, options, call);
+      if (!first.ok || first.value.more !== true) return first;
+      const { revision } = first.value;
+      const listing = { ...options, prefix, revision, keysOnly: true, limit: 1000 };
+      const keys: string[] = [];
+      for await (const page of pagesOf((next) => list({ ...listing, ...next }))) {
+        if (!page.ok) return page;
+        keys.push(...page.value.items.map(({ key }) => key));
+      }
+      return ok({ prefix, deleted: keys.length, revision, keys });
+    }
+
+    for (let deleted = 0; ; ) {
+      const part = await mutate(transport, options, call);
+      if (!part.ok) return part;
+      deleted += part.value.deleted;
+      onProgress?.(deleted);
+      if (part.value.more !== true) return ok({ ...part.value, deleted });
+    }
+  };
+}
+
+/** Options of `config.add`. */
+export type AddOptions = WriteOptions &
+  OverrideOptions & {
+    /** The minimum and maximum allowed sum. Default: JavaScript's safe integer range. */
+    readonly min?: number;
+    readonly max?: number;
+    readonly expect?: Expectation;
+    /** Add only while this hold still has its lock. Otherwise the call fails with `not_holder`. */
+    readonly guard?: Guard;
+    /**
+     * Delete the key when this lease expires or is revoked. Default: the key keeps its current lease.
+     */
+    readonly leaseId?: string;
+    /** A comment for the history, at most 1,024 bytes. */
+    readonly comment?: string;
+  };
+
+/** The signature of `config.add`. */
+export type Add = (
+  key: string,
+  by?: number,
+  options?: AddOptions,
+) => Promise<Result<wire.ConfigAdded, ProblemOf<"addConfig"> | ClientError>>;
+
+export function createAdd(transport: Transport): Add {
+  return async (key, by = 1, options = {}) => {
+    const { min, max, leaseId, comment, guard } = options;
+    const params = { path: { key }, query: guardQuery(guard), header: overrideHeader(options) };
+    const body = {
+      by,
+      ...defined({ min, max, leaseId, comment, expect: encodeExpectation(options.expect) }),
+    };
+    return mutate(transport, options, {
+      operation: "addConfig",
+      send: (target) => transport.rest.POST("/v1/add/{key}", { ...target, params, body }),
+      batched: isBatchable(options)
+        ? encodeOperation({ operation: "addConfig", key, ...body })
+        : undefined,
+      storeId: guard?.storeId,
+    });
+  };
+}

@@ -1,0 +1,182 @@
+import type * as wire from "../../generated/types.ts";
+import { overrideHeader } from "../connection/calls.ts";
+import type { Transport } from "../connection/transport.ts";
+import { type ClientError, type ProblemOf, storeChanged } from "../errors.ts";
+import type { Hold } from "../locks/hold.ts";
+import { defined, type OverrideOptions, type WriteOptions } from "../options.ts";
+import { err, ok, type Result } from "../result.ts";
+import {
+  type ConfigEntry,
+  decodeEntry,
+  encodeBase64,
+  encodeValue,
+  isJson,
+  type JsonForm,
+} from "./value.ts";
+
+/**
+ * A precondition on a key, checked atomically with the write. `revision` is the modRevision that
+ * the key must have.
+ */
+export type Expectation = "absent" | "exists" | { readonly revision: number };
+
+/**
+ * A transaction's precondition: on a key's existence, revision, version or value, or that a hold
+ * still has its lock.
+ */
+export type Condition =
+  | { readonly key: string; readonly expect: Expectation }
+  /** Version 0 means that the key must not exist. */
+  | { readonly key: string; readonly version: number }
+  /**
+   * Compares the bytes that `config.put` would store, so object members must be in the same order.
+   */
+  | { readonly key: string; readonly value: unknown; readonly contentType?: string }
+  | { readonly lock: Guard };
+
+/** A hold, or the lock name and fencing token of one. */
+export type Guard = Pick<Hold, "name" | "fence"> & Partial<Pick<Hold, "storeId">>;
+
+/** One write in a transaction: a value, as `config.put` takes it, or a delete. */
+export type TransactionWrite =
+  | {
+      readonly key: string;
+      readonly value: unknown;
+      /**
+       * The value's content type. Default: `application/json`, or `application/octet-stream` for a
+       * Uint8Array.
+       */
+      readonly contentType?: string;
+      /** Delete the key when this lease expires or is revoked. */
+      readonly leaseId?: string;
+      readonly comment?: string;
+    }
+  | { readonly key: string; readonly delete: true };
+
+/** A transaction. The limits are 64 conditions, 64 writes per list, and 1 MiB. */
+export type Transaction = {
+  readonly conditions?: readonly Condition[];
+  /** The writes to apply if all conditions hold. Each key may appear only once. */
+  readonly writes: readonly TransactionWrite[];
+  /** The writes to apply if a condition does not hold. Default: none. */
+  readonly otherwise?: readonly TransactionWrite[];
+  /** Up to 64 keys to read at the transaction's revision, after its writes. */
+  readonly reads?: readonly string[];
+};
+
+/** The result of a transaction. If it had `reads`, there is one `config.get` result for each. */
+export type Transacted = Omit<wire.TransactionAnswer, "reads"> & {
+  readonly reads?: readonly Result<ConfigEntry, ProblemOf<"getConfig">>[];
+};
+
+/** The signature of `config.transact`. */
+export type Transact = (
+  transaction: Transaction,
+  options?: WriteOptions &
+    OverrideOptions & {
+      /**
+       * Run only while this hold still has its lock. Otherwise the call fails with `not_holder`, and
+       * applies neither `writes` nor `otherwise`.
+       */
+      readonly guard?: Guard;
+    },
+) => Promise<Result<Transacted, ProblemOf<"runTransaction"> | ClientError>>;
+
+export function createTransact(transport: Transport): Transact {
+  return async ({ conditions = [], writes, otherwise = [], reads }, options = {}) => {
+    const { json } = transport.settings;
+    const params = { query: guardQuery(options.guard), header: overrideHeader(options) };
+    const holds = conditions.flatMap((condition) => ("lock" in condition ? [condition.lock] : []));
+    const stores = new Set([options.guard, ...holds].flatMap((hold) => hold?.storeId ?? []));
+    // Holds from different stores cannot both be valid.
+    if (stores.size > 1) return err(storeChanged());
+    const body = {
+      conditions: conditions.map((condition) => encodeCondition(condition, json)),
+      ...defined({ reads }),
+      writes: writes.map((write) => encodeWrite(write, json)),
+      otherwise: otherwise.map((write) => encodeWrite(write, json)),
+    };
+    // Serialized once, because the caller may modify its objects between retries.
+    const text = json.stringify(body);
+    const reply = await transport.call({
+      operation: "runTransaction",
+      send: (target) =>
+        transport.rest.POST("/v1/txn", { ...target, params, body, bodySerializer: () => text }),
+      mutates: true,
+      idempotencyKey: transport.newIdempotencyKey(options),
+      storeId: [...stores][0],
+      timeoutMs: options.timeoutMs,
+      signal: options.signal,
+    });
+    if (!reply.ok) return reply;
+    const { reads: results, ...done } = reply.value.data;
+    return ok(results === undefined ? done : { ...done, reads: results.map(readOf) });
+  };
+}
+
+function readOf({ status, body }: wire.BatchAnswer): Result<ConfigEntry, ProblemOf<"getConfig">> {
+  return status === 200
+    ? ok(decodeEntry(body as wire.ConfigEntry))
+    : err(body as ProblemOf<"getConfig">);
+}
+
+function encodeCondition(condition: Condition, json: JsonForm): wire.TransactionCondition {
+  // A condition with both a key and a lock is sent as it is, so that the node rejects it.
+  const ofLock =
+    "lock" in condition ? { lock: condition.lock.name, fence: condition.lock.fence } : {};
+  if (!("key" in condition)) return ofLock;
+  return {
+    ...ofLock,
+    key: condition.key,
+    ...("expect" in condition ? { expect: encodeExpectation(condition.expect) } : {}),
+    ...("version" in condition ? { version: condition.version } : {}),
+    ...("value" in condition ? encodeWrite(condition, json) : {}),
+  };
+}
+
+/** Converts an expectation to its form in batches and transactions. */
+export function encodeExpectation<Words extends string | undefined>(
+  expect: Words | { readonly revision: number },
+): Words | number {
+  if (expect === undefined || expect === "absent" || expect === "exists") return expect as Words;
+  // Plain JavaScript can pass anything, and `{ modRevision: 7 }` must not become a write without a
+  // condition.
+  const revision: unknown = typeof expect === "object" ? expect?.revision : expect;
+  if (typeof revision === "number" || /^[0-9]+$/.test(String(revision))) return Number(revision);
+  throw new TypeError('expect must be "absent", "exists" or { revision: number }');
+}
+
+/**
+ * The query parameters for a guard. Throws TypeError if it is not a hold, so that the write is
+ * never sent unguarded.
+ */
+export function guardQuery(guard: Guard | undefined): {
+  readonly lock?: string;
+  readonly fence?: number;
+} {
+  if (guard === undefined || guard === null) return {};
+  if (guard.name === undefined || guard.fence === undefined)
+    throw new TypeError("guard must be a hold, or { name, fence }");
+  return { lock: guard.name, fence: guard.fence };
+}
+
+export function encodeWrite(write: TransactionWrite, json: JsonForm): wire.TransactionWrite {
+  // Plain JavaScript may pass `delete: false` beside a value.
+  if ("delete" in write && write.delete) return { key: write.key, delete: true };
+  return encodePut(write as Put, json);
+}
+
+type Put = Extract<TransactionWrite, { readonly value: unknown }>;
+
+function encodePut(write: Put, json: JsonForm): wire.TransactionWrite {
+  const { key, value, leaseId, comment } = write;
+  // Throws if the value cannot be serialized.
+  const { bytes, contentType } = encodeValue(value, write.contentType, json);
+  const sent =
+    typeof bytes === "string"
+      ? { value }
+      : { value: encodeBase64(bytes), encoding: "base64" as const };
+  const isPlain = typeof bytes !== "string" || isJson(contentType) || /^text\//i.test(contentType);
+  if (!isPlain) return encodePut({ ...write, value: new TextEncoder().encode(bytes) }, json);
+  return { key, ...sent, ...defined({ contentType, leaseId, comment }) };
+}

@@ -1,0 +1,171 @@
+import type * as wire from "../../generated/types.ts";
+import { pause } from "../base/signals.ts";
+import { mutate, overrideHeader } from "../connection/calls.ts";
+import type { Transport } from "../connection/transport.ts";
+import type { ProblemOf } from "../errors.ts";
+import { callTimeoutMs, defined } from "../options.ts";
+import { err, ok, type Result } from "../result.ts";
+import {
+  type GetError,
+  type PlainGet,
+  type Put,
+  type PutError,
+  type PutOptions,
+  typed,
+} from "./keys.ts";
+import { checkValue, type InvalidValue, type StandardSchema } from "./schema.ts";
+import { type Expectation, encodeExpectation, guardQuery } from "./transactions.ts";
+import { type ConfigEntry, encodeComment, encodeValue } from "./value.ts";
+
+/** Options of `config.update`. */
+export type UpdateOptions = Omit<PutOptions, "expect" | "force" | "requestId"> & {
+  /** The maximum number of read-compute-write attempts. Default: 16. */
+  readonly roundsMax?: number;
+};
+
+export function createUpdate(transport: Transport, get: PlainGet, put: Put) {
+  return async (
+    key: string,
+    compute: (current: ConfigEntry | null) => unknown,
+    options: UpdateOptions & { readonly schema?: StandardSchema } = {},
+  ): Promise<Result<wire.ConfigWritten, GetError | PutError | InvalidValue>> => {
+    const { schema, ...rest } = options;
+    return retryOnConflict<GetError | PutError | InvalidValue>(
+      transport,
+      options,
+      async (callOptions) => {
+        const read = await get(key, callOptions());
+        if (!read.ok && read.error.code !== "key_not_found") return err(read.error);
+        const current = read.ok ? read.value : null;
+        const shown = schema === undefined || !read.ok ? read : await typed(read, schema);
+        if (!shown.ok && shown.error.code === "invalid_value") return err(shown.error);
+        const value = await compute(shown.ok ? shown.value : null);
+        const checked = schema === undefined ? undefined : await checkValue(schema, value);
+        if (checked?.ok === false) return checked;
+        return put(key, value, {
+          ...keptOptions(current, value),
+          ...defined(rest),
+          ...callOptions(),
+          expect: toExpectation(current),
+        });
+      },
+    );
+  };
+}
+
+/** The signature of `config.patch`. */
+export type Patch = (
+  key: string,
+  patch: unknown,
+  options?: Pick<
+    UpdateOptions,
+    "comment" | "guard" | "override" | "roundsMax" | "signal" | "timeoutMs"
+  > & {
+    /**
+     * Patch only this version. The call fails with `revision_mismatch` if the key has a different
+     * one.
+     */
+    readonly expect?: { readonly revision: number };
+  },
+) => Promise<Result<wire.ConfigWritten, GetError | ProblemOf<"patchConfig">>>;
+
+/** The node applies the patch, so large numbers keep all their digits. */
+export function createPatch(transport: Transport, get: PlainGet): Patch {
+  return async (key, patch, options = {}) => {
+    const { bytes, contentType } = encodeValue(
+      patch,
+      "application/merge-patch+json",
+      transport.settings.json,
+    );
+    if (hasNonFinite(patch))
+      throw new TypeError(
+        "a patch must not contain NaN or Infinity: JSON encodes them as null, which would remove the member",
+      );
+    const comment = defined({
+      "Keyhold-Comment":
+        typeof options.comment === "string" ? encodeComment(options.comment) : undefined,
+    });
+    const expect = encodeExpectation<"absent" | "exists" | undefined>(options.expect);
+    if (expect === "absent")
+      throw new TypeError('expect cannot be "absent": a patch needs an existing key');
+    const query = guardQuery(options.guard);
+    const isPinned = typeof expect === "number";
+    const rounds = isPinned ? { ...options, roundsMax: 1 } : options;
+    return retryOnConflict<GetError | ProblemOf<"patchConfig">>(
+      transport,
+      rounds,
+      async (callOptions) => {
+        // A patch can be retried after a lost response only if it names a version.
+        const read = isPinned ? ok({ modRevision: expect }) : await get(key, callOptions());
+        if (!read.ok) return read;
+        const params = {
+          path: { key },
+          query,
+          header: {
+            "If-Match": `"${read.value.modRevision}"`,
+            ...comment,
+            ...overrideHeader(options),
+          },
+        };
+        return mutate(transport, callOptions(), {
+          operation: "patchConfig",
+          storeId: options.guard?.storeId,
+          send: (target) => {
+            const headers = { ...target.headers, "content-type": contentType };
+            return transport.rest.PATCH("/v1/config/{key}", {
+              ...target,
+              params,
+              headers,
+              body: {},
+              bodySerializer: () => bytes,
+            });
+          },
+        });
+      },
+    );
+  };
+}
+
+function hasNonFinite(value: unknown): boolean {
+  if (typeof value === "number") return !Number.isFinite(value);
+  return typeof value === "object" && value !== null && Object.values(value).some(hasNonFinite);
+}
+
+type Limits = Pick<UpdateOptions, "signal" | "timeoutMs">;
+
+/** Retries `readAndWrite` on a conflict, up to `roundsMax` times and within the timeout. */
+async function retryOnConflict<Failure extends { readonly code: string }>(
+  transport: Transport,
+  { roundsMax = 16, signal, timeoutMs }: Limits & Pick<UpdateOptions, "roundsMax">,
+  readAndWrite: (callOptions: () => Limits) => Promise<Result<wire.ConfigWritten, Failure>>,
+): Promise<Result<wire.ConfigWritten, Failure>> {
+  const { clock } = transport.settings.environment;
+  const deadlineMs = clock.monotonicMs() + callTimeoutMs(transport.settings, timeoutMs);
+  // Computed for each call: the write has only the time that the read left.
+  const callOptions = () =>
+    defined({ signal, timeoutMs: Math.max(1, deadlineMs - clock.monotonicMs()) });
+  for (let round = 0; ; round++) {
+    const written = await readAndWrite(callOptions);
+    if (written.ok || written.error.code !== "revision_mismatch" || round + 1 >= roundsMax)
+      return written;
+    const pauseMs = transport.backoffMs(round);
+    if (clock.monotonicMs() + pauseMs >= deadlineMs) return written;
+    await pause(clock, pauseMs, signal, transport.stopped);
+  }
+}
+
+function toExpectation(current: ConfigEntry | null): Expectation {
+  return current === null ? "absent" : { revision: current.modRevision };
+}
+
+/** A key keeps its lease, and its content type as long as the new value fits it. */
+function keptOptions(current: ConfigEntry | null, value: unknown): PutOptions {
+  if (current === null) return {};
+  const sameForm =
+    typeof value === typeof current.value &&
+    value instanceof Uint8Array === current.value instanceof Uint8Array;
+  return defined({
+    leaseId: current.leaseId ?? undefined,
+    contentType: sameForm ? current.contentType : undefined,
+  });
+}

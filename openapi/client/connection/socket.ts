@@ -1,0 +1,212 @@
+import type { Socket } from "socket.io-client";
+import type * as wire from "../../generated/types.ts";
+import type { JsonForm } from "../config/value.ts";
+import { type ClientTls, socketAgentFor } from "./host-fetch.ts";
+
+/** The events that a node sends. */
+export type NodeEvents = {
+  readonly hello: wire.Hello;
+  readonly "watch:snapshot": wire.WatchSnapshot;
+  readonly "watch:events": wire.WatchEvents;
+  readonly "watch:synced": wire.WatchSynced;
+  readonly "watch:progress": wire.WatchProgress;
+  readonly "watch:confirmed": wire.WatchConfirmed;
+  readonly "watch:renewed": wire.WatchRenewed;
+  readonly "watch:error": wire.WatchError;
+};
+
+/** The events that the client sends. */
+export type ClientEvents = {
+  readonly "watch:open": wire.WatchOpen;
+  readonly "watch:ack": wire.WatchAck;
+  readonly "watch:confirm": wire.WatchConfirm;
+};
+
+/**
+ * Why a socket did not connect, if that is known. `down`: nothing accepted the connection. `busy`:
+ * it was reset or rejected in a way that may pass.
+ */
+export type ConnectFailure = "down" | "busy";
+
+type CloseHandler = (detail: string, code?: "unauthenticated", cause?: ConnectFailure) => void;
+
+/**
+ * One connection to a node. It never reconnects. Handlers are set synchronously after it is opened,
+ * before anything can arrive.
+ */
+export type WatchSocket = {
+  /**
+   * Sends an event, or buffers it until the socket connects. `onAck` receives the acknowledgement,
+   * if one comes.
+   */
+  readonly emit: <Name extends keyof ClientEvents>(
+    name: Name,
+    payload: ClientEvents[Name],
+    onAck?: (ack: wire.WatchOpenAck) => void,
+  ) => void;
+  /** Calls `handler` for each event of this name, in the order in which the node sent them. */
+  readonly on: <Name extends keyof NodeEvents>(
+    name: Name,
+    handler: (payload: NodeEvents[Name]) => void,
+  ) => void;
+  /**
+   * Calls `handler` once, with the reason, when the connection fails or is lost. `code` is set if
+   * the node rejected the token.
+   */
+  readonly onClose: (handler: CloseHandler) => void;
+  /** Whether the WebSocket handshake has succeeded, even if the node has sent nothing yet. */
+  readonly isUpgraded?: () => boolean;
+  /** Closes the connection. No handler is called afterwards, including `onClose`. */
+  readonly close: () => void;
+};
+
+/** Where to connect, and with which headers. */
+export type WatchSocketOptions = {
+  /** The node's base URL, which may include a path prefix. */
+  readonly endpoint: string;
+  /**
+   * Headers for the handshake. Browsers cannot send any, so the token is also sent in the first
+   * message.
+   */
+  readonly headers: Readonly<Record<string, string>>;
+  /** TLS options, if they differ from the host's defaults. */
+  readonly tls?: ClientTls | undefined;
+  /** A replacement for `JSON`, to parse messages without loss. */
+  readonly json?: JsonForm;
+};
+
+/** The first error is the cause. After it, a bundle may return a module that is half loaded. */
+let loadError: string | undefined;
+
+/**
+ * Starts a WebSocket connection. The first event, or `onClose`, shows whether it succeeded.
+ * Socket.IO is loaded with the first watch, which halves the startup time of programs that only
+ * read and write.
+ */
+export function openWatchSocket(options: WatchSocketOptions): WatchSocket {
+  /** Calls made before the library was loaded, in order. */
+  let pending: ((socket: Socket) => void)[] = [];
+  let socket: Socket | undefined;
+  let connection: Connection | undefined;
+  let isClosed = false;
+  let failed: CloseHandler = () => {};
+  const withSocket = (action: (socket: Socket) => void) => {
+    if (socket === undefined) pending.push(action);
+    else action(socket);
+  };
+  import("socket.io-client")
+    .then(({ io }) => {
+      if (isClosed) return;
+      socket = connect(io, options);
+      connection = connectionOf(socket);
+      for (const action of pending) action(socket);
+      pending = [];
+    })
+    .catch((error: unknown) => {
+      loadError ??= `cannot load socket.io-client: ${String(error)}`;
+      if (!isClosed) failed(loadError);
+    });
+  return {
+    emit: (name, payload, onAck) =>
+      withSocket((it) =>
+        onAck === undefined
+          ? it.emit<string>(name, payload)
+          : it.emit<string>(name, payload, onAck),
+      ),
+    on: (name, handler) => withSocket((it) => it.on<string>(name, handler)),
+    onClose: (handler) => {
+      failed = handler;
+      withSocket((it) => {
+        it.on("connect_error", (error: Error & { readonly data?: Partial<wire.Problem> }) => {
+          const { code, detail = "" } = error.data ?? {};
+          if (code === "unauthenticated") return handler(detail, code);
+          const cause = causeOf(error);
+          // A node that sends a problem has accepted the WebSocket.
+          const failure = code === undefined ? failureIn(cause) : "busy";
+          handler(`cannot connect: ${error.message}${cause}`, undefined, failure);
+        });
+        it.on("disconnect", (reason: string) => handler(reason));
+      });
+    },
+    isUpgraded: () => connection?.readyState === 1,
+    close: () => {
+      isClosed = true;
+      socket?.removeAllListeners();
+      socket?.disconnect();
+      if (connection?.terminate === undefined) connection?.close();
+      else connection.terminate();
+    },
+  };
+}
+
+/** The library's own message is "websocket error". On Node.js, `description` has the cause. */
+function causeOf({ description }: Error & { readonly description?: Partial<Error> }): string {
+  const cause = description?.message;
+  if (!cause) return "";
+  const status = /^Unexpected server response: (\d+)$/.exec(cause)?.[1];
+  if (status === undefined) return ` (${cause})`;
+  return ` (HTTP ${status}${status === "400" ? "; a proxy must pass the Upgrade and Connection headers" : ""})`;
+}
+
+function failureIn(cause: string): ConnectFailure | undefined {
+  if (/ECONNREFUSED|ENOTFOUND|EAI_AGAIN|E(HOST|NET)UNREACH/.test(cause)) return "down";
+  return /HTTP (429|50[234])|ECONNRESET|EPIPE|hang up|disconnected/.test(cause)
+    ? "busy"
+    : undefined;
+}
+
+/** A WebSocket. `terminate` exists in Node.js only. */
+type Connection = {
+  readonly readyState: number;
+  readonly close: () => void;
+  readonly terminate?: () => void;
+};
+
+/**
+ * The WebSocket beneath a socket that has just been opened. We close it ourselves, because
+ * `disconnect()` depends on the node: it waits forever for an unfinished handshake
+ * (engine.io-client 6.6.9), and 30 seconds for the reply to a close frame. Meanwhile the connection
+ * keeps the process alive.
+ */
+function connectionOf({ io: manager }: Socket): Connection | undefined {
+  return (manager.engine.transport as unknown as { readonly ws?: Connection } | undefined)?.ws;
+}
+
+function connect(io: typeof import("socket.io-client").io, options: WatchSocketOptions): Socket {
+  const { endpoint, headers, tls = {}, json = JSON } = options;
+  const { origin, pathname } = new URL(endpoint);
+  const socket = io(`${origin}/watch`, {
+    path: `${pathname.replace(/\/+$/, "")}/v1/socket.io`,
+    transports: ["websocket"],
+    // A watch resumes by revision, possibly on another node, so the library must not reconnect.
+    reconnection: false,
+    forceNew: true,
+    // Requests fewer pings. A node that knows this parameter also supports `watch:confirm`, by
+    // which the client detects a silent node instead.
+    query: { ping: "rare" },
+    extraHeaders: { ...headers },
+    ...tls,
+    auth: { token: /^Bearer (.*)/.exec(headers["authorization"] ?? "")?.[1] },
+    // The library's types allow only a string or a boolean, but it passes the agent on to `ws`.
+    agent: (socketAgentFor(endpoint, tls) ?? false) as boolean,
+  });
+  if (json !== JSON) setJsonParser(json, socket);
+  return socket;
+}
+
+/**
+ * The library accepts only a reviver, which sees numbers after they are rounded. So its call of
+ * `JSON.parse` is replaced.
+ */
+function setJsonParser(json: JsonForm, { io: manager }: Socket): void {
+  const { decoder } = manager as unknown as {
+    readonly decoder: { tryParse: (text: string) => unknown };
+  };
+  decoder.tryParse = (text) => {
+    try {
+      return json.parse(text);
+    } catch {
+      return false;
+    }
+  };
+}

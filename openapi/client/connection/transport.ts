@@ -1,0 +1,170 @@
+/** The state that all parts of one client share, and the entry point of their calls. */
+import type { operations } from "../../generated/types.ts";
+import { LinkedList } from "../base/linked-list.ts";
+import { callSafely } from "../base/listeners.ts";
+import { onAbort } from "../base/signals.ts";
+import type { KeyholdErrorCode } from "../errors.ts";
+import { type OperationName, reportRetry } from "../hooks.ts";
+import type { Settings, WriteOptions } from "../options.ts";
+import { createBatches } from "./attempt.ts";
+import { runCall } from "./call-loop.ts";
+import type { Call, CallOutcome } from "./call-types.ts";
+import { createEndpoints, type Endpoints } from "./endpoints.ts";
+import { type IdempotencyKey, SeenPosition } from "./idempotency.ts";
+import { RenewedLeases } from "./renewed-leases.ts";
+import { createRest, type Rest } from "./rest.ts";
+import { backoffMs, TimeoutBackoff } from "./retries.ts";
+import { TokenGrace } from "./token-grace.ts";
+
+export type Transport = {
+  readonly rest: Rest;
+  readonly settings: Settings;
+  /** Aborted when the client begins to close. It ends watches and waits, and refuses new locks. */
+  readonly closed: AbortSignal;
+  /**
+   * Aborted when running work is asked to stop, at or after `closed`. It aborts the signals of
+   * holds.
+   */
+  readonly interrupted: AbortSignal;
+  /**
+   * Aborted when the client has closed, which `shutdown` delays for running work. It ends calls and
+   * renewals.
+   */
+  readonly stopped: AbortSignal;
+  readonly renewedLeases: RenewedLeases;
+  /**
+   * Operations that may still release a lock after the client is closed. `shutdown` waits for them.
+   */
+  readonly unfinished: LinkedList<Promise<unknown>>;
+  readonly endpoints: Endpoints;
+  /**
+   * Sends a call, with retries and failover, until it has a final response or its deadline passes.
+   * Arguments that cannot be encoded fail at once with `invalid_request`. Rejects with a TypeError
+   * if `timeoutMs` is out of range.
+   */
+  readonly call: <Operation extends keyof operations>(
+    call: Call<Operation>,
+  ) => Promise<CallOutcome<Operation>>;
+  /** A caller's own `requestId` may be a retry from elsewhere, so it carries no position. */
+  readonly newIdempotencyKey: (options?: WriteOptions) => IdempotencyKey;
+  /** The delay before retry number `retry` (from 0), for loops that span several calls. */
+  readonly backoffMs: (retry: number) => number;
+  /** Whether to retry after `unauthenticated`, because a rotated token may still arrive. */
+  readonly awaitsToken: () => boolean;
+};
+
+/** Creates a client's transport. Aborting `stopped` cancels all its calls. */
+export function createTransport(
+  settings: Settings,
+  closed: AbortSignal,
+  { interrupted = closed, stopped = closed } = {},
+): Transport {
+  const { random } = settings.environment;
+  const endpoints = createEndpoints(settings.endpoints, settings.environment);
+  const renewedLeases = new RenewedLeases((position) => seen.note(position));
+  onAbort(stopped, () => {
+    for (const { end } of renewedLeases.toArray()) end("stopped");
+  });
+  const seen = new SeenPosition((from, to) => {
+    if (renewedLeases.isEmpty) return;
+    const stores = `store ${JSON.stringify(to)}, and its locks are from store ${JSON.stringify(from)}`;
+    settings.environment.warn?.(
+      `The client has given up its locks: a node responded from ${stores}. Unless the cluster was restored, the endpoints belong to two clusters; run \`keyhold doctor\`.`,
+    );
+    for (const { end } of renewedLeases.toArray()) end("storeChanged");
+  });
+  const tokens = new TokenGrace(settings);
+  const rest = createRest(settings, { seen, endpoints });
+  const batches = createBatches(rest, settings);
+  const isHolding = () => !renewedLeases.isEmpty;
+  const timeoutBackoff = new TimeoutBackoff(settings.endpoints.length);
+  const parts = {
+    settings,
+    rest,
+    seen,
+    batches,
+    endpoints,
+    timeoutBackoff,
+    tokens,
+    closed,
+    stopped,
+    isHolding,
+  };
+
+  const pauseBefore = (retry: number) =>
+    backoffMs({ options: settings.retry, random, retry, floorMs: 0 });
+  const newIdempotencyKey = ({ requestId }: WriteOptions = {}): IdempotencyKey =>
+    requestId === undefined
+      ? { id: settings.environment.newRequestId(), since: undefined }
+      : { id: requestId, since: null };
+  const unfinished = new LinkedList<Promise<unknown>>();
+  return {
+    rest,
+    settings,
+    closed,
+    interrupted,
+    stopped,
+    renewedLeases,
+    unfinished,
+    endpoints,
+    call: withHooks((call) => runCall(parts, call), settings),
+    newIdempotencyKey,
+    backoffMs: pauseBefore,
+    awaitsToken: tokens.awaitsToken,
+  };
+}
+
+/** Makes `shutdown` wait for `operation`, and returns it. */
+export function tracked<Value>(
+  { unfinished }: Transport,
+  operation: Promise<Value>,
+): Promise<Value> {
+  const forget = unfinished.add(operation);
+  operation.then(forget, forget);
+  return operation;
+}
+
+/** Reports each call and its retries to the hooks, if there are any. */
+function withHooks(call: Transport["call"], settings: Settings): Transport["call"] {
+  const { hooks } = settings;
+  const { clock } = settings.environment;
+  if (hooks.call === undefined && hooks.retry === undefined && hooks.setback === undefined)
+    return call;
+  return async <Operation extends OperationName>(request: Call<Operation>) => {
+    const { operation } = request;
+    const beganMs = clock.monotonicMs();
+    const onEnd = callSafely(clock, () => hooks.call?.({ operation }));
+    let retries = 0;
+    const end = (code: KeyholdErrorCode | null, detail: string | null) =>
+      callSafely(clock, () =>
+        onEnd?.({
+          code,
+          detail,
+          durationMs: clock.monotonicMs() - beganMs,
+          retries,
+          setbacks: retries,
+        }),
+      );
+    const failed = (endpoint: string, detail: string) => {
+      retries += 1;
+      reportRetry(settings, { operation, endpoint, detail });
+    };
+    try {
+      const result = await call({ ...request, failed });
+      if (result.ok) end(null, null);
+      else {
+        // The operation is generic here, but every error has both fields.
+        const { code, detail } = result.error as {
+          readonly code: KeyholdErrorCode;
+          readonly detail: string;
+        };
+        end(code, detail);
+      }
+      return result;
+    } catch (error) {
+      // A programming error, such as a `timeoutMs` that is not a number.
+      end("invalid_request", String(error));
+      throw error;
+    }
+  };
+}

@@ -1,0 +1,149 @@
+import { type CallResult, mutate, queryOf, read } from "../connection/calls.ts";
+import { tracked } from "../connection/transport.ts";
+import { type CallOptions, defined, type WriteOptions } from "../options.ts";
+import type { Result } from "../result.ts";
+import type {
+  JobError,
+  JobFunction,
+  JobOutcome,
+  JobRunOptions,
+  JobSchedule,
+  JobScheduleOptions,
+} from "./options.ts";
+import type { JobParts } from "./runner.ts";
+import { runOnce, schedule } from "./schedule.ts";
+
+/**
+ * Scheduled jobs. A job has the name of its lock and needs only that lock's permissions. The
+ * cluster records its last ten runs.
+ */
+export type JobClient = {
+  /**
+   * Runs `job` on a cron schedule. Call it in every replica: each tick runs in one of them, and
+   * runs never overlap. By default, a missed or interrupted run is made up, so the job must be safe
+   * to repeat. A job that throws, or returns a failed `Result`, is recorded as failed.
+   *
+   * The schedule outlasts outages and denied requests, and reports them to `onError`. It keeps the
+   * process alive until it is stopped or the client is closed. Throws TypeError for an invalid
+   * expression, time zone or option.
+   *
+   * @example
+   * ```ts
+   * client.jobs.schedule("reports/nightly", { cron: "30 2 * * *", timeZone: "Europe/Berlin" }, (hold, { tick }) =>
+   *   client.config.put("reports/latest", tick, { guard: hold }),
+   * );
+   * ```
+   */
+  readonly schedule: <Value>(
+    name: string,
+    options: JobScheduleOptions<Value>,
+    job: JobFunction<Value>,
+  ) => JobSchedule;
+  /**
+   * Runs `job` for the current tick, in a process that crontab or a Kubernetes CronJob has started.
+   * It succeeds only if the run does, or if another host is running this tick or has run it with
+   * success. An earlier tick for which a retry was requested runs first. Rejects with a TypeError
+   * for an invalid option; what `job` throws is the `cause` of `job_failed`.
+   *
+   * @example
+   * ```ts
+   * const result = await client.jobs.run("reports/hourly", { cron: "0 * * * *" }, (hold, { tick }) =>
+   *   client.config.put("reports/latest", tick, { guard: hold }),
+   * );
+   * if (!result.ok) throw new Error(result.error.detail);
+   * ```
+   */
+  readonly run: <Value>(
+    name: string,
+    options: JobRunOptions,
+    job: JobFunction<Value>,
+  ) => Promise<Result<JobOutcome<Value>, JobError>>;
+  /**
+   * Lists one page of jobs, each with its health and its newest run. Use `pagesOf` to read every
+   * page.
+   *
+   * @example
+   * ```ts
+   * const page = await unwrap(client.jobs.list({ prefix: "reports/" }));
+   * for (const { name, health } of page.items) console.log(name, health);
+   * ```
+   */
+  readonly list: (
+    options?: CallOptions & {
+      readonly prefix?: string;
+      readonly limit?: number;
+      readonly cursor?: string;
+    },
+  ) => CallResult<"listJobs">;
+  /**
+   * Returns a job with its last runs, newest first. Fails with `job_not_found`.
+   *
+   * @example
+   * ```ts
+   * const { runs } = await unwrap(client.jobs.get("reports/hourly"));
+   * for (const { startedAt, outcome, error } of runs) console.log(startedAt, outcome, error);
+   * ```
+   */
+  readonly get: (name: string, options?: CallOptions) => CallResult<"getJob">;
+  /**
+   * Requests another attempt at a tick that did not succeed, by default the newest. A schedule
+   * starts it within ten seconds, and so does the next `jobs.run`. Requires permission to break the
+   * lock. Fails with `run_conflict` if the tick is running or has succeeded.
+   *
+   * @example
+   * ```ts
+   * const requested = await client.jobs.retry("reports/hourly");
+   * console.log(requested.ok ? `tick ${requested.value.tick} will run again` : requested.error.code);
+   * ```
+   */
+  readonly retry: (
+    name: string,
+    options?: WriteOptions & { readonly tick?: number },
+  ) => CallResult<"retryJob">;
+  /**
+   * Removes a job's record, so the cluster forgets which ticks have run. It does not stop a
+   * schedule, which creates the record again at its next tick. Requires permission to break the
+   * lock. Fails with `job_blocked` during a run.
+   *
+   * @example
+   * ```ts
+   * const removed = await client.jobs.remove("reports/hourly");
+   * if (!removed.ok) console.log(removed.error.code);
+   * ```
+   */
+  readonly remove: (name: string, options?: WriteOptions) => CallResult<"deleteJob">;
+};
+
+export function createJobClient(parts: JobParts): JobClient {
+  const { transport } = parts;
+  const { rest } = transport;
+  return {
+    schedule: (name, options, job) => schedule(parts, name, options, job),
+    run: (name, options, job) => tracked(transport, runOnce(parts, name, options, job)),
+    list: async (options = {}) =>
+      read(transport, options, {
+        operation: "listJobs",
+        send: (target) => rest.GET("/v1/jobs", { ...target, params: { query: queryOf(options) } }),
+      }),
+    get: async (name, options = {}) =>
+      read(transport, options, {
+        operation: "getJob",
+        send: (target) => rest.GET("/v1/jobs/{name}", { ...target, params: { path: { name } } }),
+      }),
+    retry: async (name, { tick, ...options } = {}) =>
+      mutate(transport, options, {
+        operation: "retryJob",
+        send: (target) =>
+          rest.POST("/v1/jobs/{name}/retry", {
+            ...target,
+            params: { path: { name } },
+            body: defined({ tick }),
+          }),
+      }),
+    remove: async (name, options = {}) =>
+      mutate(transport, options, {
+        operation: "deleteJob",
+        send: (target) => rest.DELETE("/v1/jobs/{name}", { ...target, params: { path: { name } } }),
+      }),
+  };
+}

@@ -1,0 +1,112 @@
+/** The options, results and errors of scheduled jobs. */
+import type * as wire from "../../generated/types.ts";
+import type { KeyholdErrorCode } from "../errors.ts";
+import type { Hold } from "../locks/hold.ts";
+
+/** What a job is told about its run. */
+export type JobContext = {
+  /** The scheduled time in Unix milliseconds, or the `tick` that was given to `jobs.run`. */
+  readonly tick: number;
+  /** 1, or more if this tick was interrupted or retried. */
+  readonly attempt: number;
+  /**
+   * Asks the job to stop. The `code` of its reason is `lock_lost`, `job_timed_out`, or
+   * `job_interrupted` for a handover.
+   */
+  readonly signal: AbortSignal;
+};
+
+/** The work of a job. It fails by throwing, or by returning a failed `Result`. */
+export type JobFunction<Value> = (hold: Hold, run: JobContext) => Value | Promise<Value>;
+
+/** The options that `jobs.schedule` and `jobs.run` share. */
+export type JobOptions = {
+  /** The IANA time zone of `cron`, such as `Europe/Berlin`. Default: `UTC`. */
+  readonly timeZone?: string;
+  /**
+   * Make up a missed tick, however late. Of several missed ticks, only the latest runs. With
+   * false, a tick starts within a minute or not at all. Default: true.
+   */
+  readonly catchUp?: boolean;
+  /**
+   * Run a tick again if it was handed over, or if its runner died or lost the lock. The job must
+   * then be safe to repeat. With false, a tick starts at most once. Default: true.
+   */
+  readonly rerun?: boolean;
+  /** A run that takes longer is asked to stop, and is recorded as `timedOut`. Default: no limit. */
+  readonly timeLimitMs?: number;
+  /**
+   * How long a job has to return after its signal aborts. Then the run is recorded and the lock is
+   * freed, even if the job is still running. Default: 5,000.
+   */
+  readonly graceMs?: number;
+  /** How long a crashed runner keeps the lock, from 500 to 86,400,000. Default: 15,000. */
+  readonly ttlMs?: number;
+  /** Names the runner in the job's record. Default: the host name and process ID. */
+  readonly owner?: string;
+  /** Ends the schedule or the call, and hands over a run in progress. */
+  readonly signal?: AbortSignal;
+};
+
+/** Options of `jobs.schedule`. */
+export type JobScheduleOptions<Value = unknown> = JobOptions & {
+  /** Five fields, as in `0 3 * * *`, six with seconds first, or a name such as `@hourly`. */
+  readonly cron: string;
+  /** Called for each failure, and for each tick that no host runs. Default: a console warning. */
+  readonly onError?: (error: JobError) => void;
+  /** Called after a run in this process has succeeded and is recorded. */
+  readonly onRun?: (run: JobSuccess<Value>) => void;
+};
+
+/** Options of `jobs.run`. Give exactly one of `cron`, `everyMs` and `tick`. */
+export type JobRunOptions = JobOptions & {
+  /**
+   * The schedule on which the caller is started. The tick is its latest scheduled time, or the next
+   * one if that is less than a minute, and less than a quarter of the interval, away.
+   */
+  readonly cron?: string;
+  /** Like `cron`, for periods of a fixed length that count from 1970 in UTC. */
+  readonly everyMs?: number;
+  /** The run that this call is for: its scheduled time, or any integer that rises with each run. */
+  readonly tick?: number | Date;
+  /**
+   * How long to wait for a run in progress, to start after an earlier tick or to take over this
+   * one. Default: 0.
+   */
+  readonly waitMs?: number;
+};
+
+/** A job that this process keeps on schedule. */
+export type JobSchedule = {
+  /** Starts no more runs here, and resolves when a run in progress has finished. */
+  readonly stop: () => Promise<void>;
+};
+
+/** A run that succeeded. `value` is what the job returned. */
+export type JobSuccess<Value> = {
+  readonly ran: true;
+  readonly tick: number;
+  readonly attempt: number;
+  readonly value: Value;
+};
+
+/** This call ran the tick, or another host is running it or has run it with success. */
+export type JobOutcome<Value> =
+  | JobSuccess<Value>
+  | { readonly ran: false; readonly tick: number; readonly run: wire.JobRunRecord | null };
+
+/**
+ * Why a tick was not done. `code` is `job_failed`, `job_timed_out`, `job_interrupted`,
+ * `job_missed`, `job_blocked`, `job_unrecorded` or `tick_behind`, or else that of a failed request,
+ * such as `permission_denied`.
+ */
+export type JobError = {
+  readonly code: KeyholdErrorCode;
+  /** A sentence that names the job, the tick and the cause. */
+  readonly detail: string;
+  readonly job: string;
+  /** Undefined if no tick was due. */
+  readonly tick: number | undefined;
+  /** What the job threw here, the error that it returned, or the error of the request. */
+  readonly cause?: unknown;
+};

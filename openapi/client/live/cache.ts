@@ -1,0 +1,162 @@
+/** Saves the last valid values of a live config, so that a program can start without the cluster. */
+
+import { onAbort, pause } from "../base/signals.ts";
+import { decodeBase64, encodeBase64, type JsonForm } from "../config/value.ts";
+import type { Clock } from "../environment.ts";
+import type { KeyChanges } from "./values.ts";
+
+/** Persistent storage for one string, in which `config.live` keeps its last valid values. */
+export type LiveCache = {
+  /** Returns the last string that was written, or null if there is none. */
+  readonly read: () => Promise<string | null>;
+  /** Replaces the string atomically. It is not called again until the promise settles. */
+  readonly write: (text: string) => Promise<void>;
+};
+
+export type Prefix = string | readonly string[];
+
+export type Position = { readonly storeId: string; readonly revision: number };
+
+/** The valid values under a prefix, at one revision of one store. */
+type CachedValues = Position & { readonly stored: KeyChanges };
+
+type CacheFormat = { readonly prefix: Prefix; readonly json: JsonForm };
+
+type CacheOptions = CacheFormat & {
+  readonly clock: Clock;
+  /** Aborted when the live config closes. It ends every wait. */
+  readonly signal: AbortSignal;
+  /** Returns the valid values, which must be those of the position that was saved last. */
+  readonly current: () => KeyChanges;
+  /** Called when `failure` may have changed. */
+  readonly notify: () => void;
+};
+
+type CacheFile = {
+  readonly keyhold: 1;
+  readonly prefix: Prefix;
+  readonly storeId: string;
+  readonly revision: number;
+  readonly values: readonly {
+    /** The key without the prefix, or the whole key if there is a list of prefixes. */
+    readonly name: string;
+    readonly value: unknown;
+    readonly encoding?: "base64";
+  }[];
+};
+
+/** After this timeout, the live config starts without its cache. */
+const readMsMax = 1_000;
+/**
+ * Each write serializes every key. So a large cache pauses after a write, for a time that grows
+ * with its size, and a burst of changes shares a few writes.
+ */
+const pauseCharactersMin = 50_000;
+const pauseMsPerCharacter = 0.001;
+const pauseMsMax = 1_000;
+
+/** Reads and writes a `LiveCache`, and tracks its last error. */
+export class CacheStore {
+  /** Why the last read or write failed, or null if it succeeded. */
+  failure: string | null = null;
+  readonly #cache: LiveCache;
+  readonly #options: CacheOptions;
+  #next: Position | undefined;
+  #writing: Promise<void> | undefined;
+
+  constructor(cache: LiveCache, options: CacheOptions) {
+    this.#cache = cache;
+    this.#options = options;
+  }
+
+  /**
+   * Returns the cached values, or undefined if they are missing, unusable or late. Never rejects.
+   */
+  async read(): Promise<CachedValues | undefined> {
+    const { clock, signal } = this.#options;
+    const finished = new AbortController();
+    const unlink = onAbort(signal, () => finished.abort());
+    let cached: CachedValues | undefined;
+    this.failure = `the cache did not respond within ${readMsMax} ms`;
+    const reading = async () => {
+      try {
+        const text = await this.#cache.read();
+        cached = text === null ? undefined : parseCache(text, this.#options);
+        this.failure = null;
+      } catch (error) {
+        this.failure = `the cache cannot be read: ${String(error)}`;
+      }
+      finished.abort();
+    };
+    void reading();
+    await pause(clock, readMsMax, finished.signal);
+    unlink();
+    return cached;
+  }
+
+  /** Schedules a write. Writes run one at a time, and only the newest pending one is kept. */
+  save(position: Position): void {
+    this.#next = position;
+    this.#writing ??= this.#writeAll();
+  }
+
+  /** Resolves when no write is pending. */
+  async idle(): Promise<void> {
+    await this.#writing;
+  }
+
+  async #writeAll(): Promise<void> {
+    const { clock, signal, current, notify } = this.#options;
+    // Let the caller publish the values first.
+    await Promise.resolve();
+    while (this.#next !== undefined) {
+      const position = this.#next;
+      this.#next = undefined;
+      let text = "";
+      try {
+        text = textOf({ ...position, stored: current() }, this.#options);
+        await this.#cache.write(text);
+        this.failure = null;
+      } catch (error) {
+        this.failure = `the cache cannot be written: ${String(error)}`;
+      }
+      notify();
+      if (text.length >= pauseCharactersMin)
+        await pause(clock, Math.min(pauseMsMax, text.length * pauseMsPerCharacter), signal);
+    }
+    this.#writing = undefined;
+  }
+}
+
+function textOf(
+  { storeId, revision, stored }: CachedValues,
+  { prefix, json }: CacheFormat,
+): string {
+  const values = stored.map(([key, value]) => {
+    const name = typeof prefix === "string" ? key.slice(prefix.length) : key;
+    return value instanceof Uint8Array
+      ? { name, value: encodeBase64(value), encoding: "base64" as const }
+      : { name, value };
+  });
+  return json.stringify({ keyhold: 1, prefix, storeId, revision, values } satisfies CacheFile);
+}
+
+function parseCache(text: string, { prefix, json }: CacheFormat): CachedValues {
+  const cached = json.parse(text) as Partial<CacheFile> | null;
+  const { keyhold, prefix: ofPrefix, storeId, revision, values } = cached ?? {};
+  if (
+    keyhold !== 1 ||
+    typeof storeId !== "string" ||
+    typeof revision !== "number" ||
+    !Array.isArray(values)
+  )
+    throw new Error("its content is not a Keyhold cache");
+  if (JSON.stringify(ofPrefix) !== JSON.stringify(prefix))
+    throw new Error(`it was written for the prefix ${JSON.stringify(ofPrefix)}`);
+  const base = typeof prefix === "string" ? prefix : "";
+  const stored = (values as CacheFile["values"]).map(
+    ({ name, value, encoding }) =>
+      [base + name, encoding === "base64" ? decodeBase64(String(value)) : value] as const,
+  );
+  return { storeId, revision, stored };
+}

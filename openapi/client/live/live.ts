@@ -1,0 +1,633 @@
+import type { WatchTarget } from "../../generated/types.ts";
+import { withChecks } from "../arguments/arguments.ts";
+import { liveSignatures } from "../arguments/signatures.ts";
+import { Listeners } from "../base/listeners.ts";
+import { linkedController, pause } from "../base/signals.ts";
+import { type RolloutSubject, valueFor } from "../config/rollouts.ts";
+import type { InputOf, InvalidValue, OutputOf, StandardSchema } from "../config/schema.ts";
+import type { ConfigEntry } from "../config/value.ts";
+import type { Transport } from "../connection/transport.ts";
+import type { Aborted, Unreachable } from "../errors.ts";
+import { type CallOptions, callTimeoutMs } from "../options.ts";
+import { err, ok, type Result } from "../result.ts";
+import type { EventsItem, SnapshotItem } from "../watches/cursor.ts";
+import { openWatch, type Watch, type WatchFailure, type WatchItem } from "../watches/watch.ts";
+import { CacheStore, type LiveCache, type Position, type Prefix } from "./cache.ts";
+import { locate, type MergeRule, mergeRules, missingSlashWarning } from "./layers.ts";
+import { RejectionLog } from "./rejection-log.ts";
+import { type ResolvedView, watchResolved } from "./resolved-watch.ts";
+import {
+  frozen,
+  type KeyChanges,
+  type LiveDifference,
+  LiveValues,
+  type RejectedValue,
+  type Rejection,
+  type Wrapping,
+} from "./values.ts";
+
+/** The type of a live config that has no schema. */
+export type AnyValues = Readonly<Record<string, unknown>>;
+
+/** Options of `config.live`. */
+export type LiveOptions<Schema extends StandardSchema = StandardSchema<AnyValues>> = {
+  /**
+   * Validates the whole config as one object, with a property for each key, named without the
+   * prefix. Use any synchronous Standard Schema. The key `pool/size` sets the property
+   * `"pool/size"` if the schema has it, or else `size` in the schema's object `pool`. Default: no
+   * validation.
+   */
+  readonly schema?: Schema;
+  /**
+   * Values for names that are not stored. With defaults, the config is readable before the first
+   * response.
+   */
+  readonly defaults?: InputOf<Schema>;
+  /**
+   * How a later prefix overrides an earlier one. `deep` merges maps field by field, also into the
+   * defaults; arrays, null and other values replace. `replace` takes the later value whole.
+   * Default: `replace`, with a warning that names the fields that it drops.
+   */
+  readonly merge?: MergeRule;
+  /**
+   * Saves the last valid values, so that the program can start while the cluster is unreachable. In
+   * Node.js, use `cacheFile(path)` from `@keyhold/client/node`.
+   */
+  readonly cache?: LiveCache;
+  /**
+   * Identifies this client to rollouts. Without it, a new value appears only once it is promoted.
+   */
+  readonly subject?: RolloutSubject;
+  /**
+   * Replaces each `{ "$ref": "keyhold:KEY" }` with the value of that key, and follows that key too.
+   * The prefixes and the referenced keys outside them may number 100. A name with a broken
+   * reference keeps its last valid value and appears in `status.rejected`.
+   */
+  readonly resolve?: boolean;
+  /**
+   * Called on every change of `status`, like a listener that is passed to the `onStatus` method.
+   */
+  readonly onStatus?: (status: LiveStatus) => void;
+  /** Closes the live config when it aborts. */
+  readonly signal?: AbortSignal;
+  /**
+   * Replaces the selection by `subject`, for the OpenFeature provider, which selects for each
+   * evaluation. `resolve` ignores it.
+   *
+   * @internal
+   */
+  readonly select?: (entry: LiveEntry) => unknown;
+  /**
+   * How to merge the values that `select` returns.
+   *
+   * @internal
+   */
+  readonly wrapping?: Wrapping;
+};
+
+export type LiveEntry = Pick<ConfigEntry, "key" | "value" | "rollout" | "modRevision">;
+
+/** A change to a live config: the complete `value` as of `revision`, and the names that differ. */
+export type LiveChange<Value> = {
+  readonly value: Value;
+  readonly differences: readonly LiveDifference[];
+  readonly revision: number;
+  readonly storeId: string;
+};
+
+/** The status of a live config. */
+export type LiveStatus = {
+  /**
+   * `connecting`: no node has returned the keys yet. `live`: the values include every change that
+   * is older than 5 s, with the default settings. `away`: the client has no node that is current,
+   * and the values may be out of date. `closed`: the values no longer change.
+   */
+  readonly state: "connecting" | "live" | "away" | "closed";
+  /** Where `value` came from. */
+  readonly source: "nothing" | "defaults" | "cache" | "cluster";
+  /**
+   * The stored values that do not match the schema, or that miss their property because a prefix
+   * lacks its slash. For each, the config shows the last valid value or the default. Until there
+   * are valid values, it also lists the required names that are missing. Each is also reported to
+   * `environment.warn`, without its value.
+   */
+  readonly rejected: readonly RejectedValue[];
+  /** @deprecated Use `rejected`. */
+  readonly refused: readonly RejectedValue[];
+  /** Why the cache could not be read or written, or null. */
+  readonly cacheFailure: string | null;
+  /** Why a node ended the last watch, or null. The client opens a new watch. */
+  readonly watchFailure: WatchFailure | null;
+  /**
+   * Why the watch last failed to connect or left a node, or null if it has been `live` since. A
+   * change of this field alone does not call `onStatus`.
+   */
+  readonly lastError: string | null;
+};
+
+/**
+ * The errors of `ready`: no values arrived in time, the values do not match the schema, or the call
+ * was aborted.
+ */
+export type LiveError = Unreachable | InvalidValue | Aborted;
+
+/**
+ * An in-memory copy of the values under a prefix, kept up to date by a watch. `Before` is the type
+ * of `value` until the first values arrive: undefined, unless there are defaults.
+ *
+ * @example
+ * ```ts
+ * const settings = client.config.live("shop/", { defaults: { theme: "light" } });
+ * settings.onChange(({ value, differences }) => console.log(value, differences.map(({ name }) => name)));
+ * const ready = await settings.ready({ timeoutMs: 2_000 });
+ * if (!ready.ok) console.warn("using the defaults:", ready.error.detail);
+ * console.log(settings.value["theme"], settings.status.state);
+ * settings.close();
+ * ```
+ */
+export type LiveConfig<Value, Before = never> = {
+  /**
+   * The latest valid values, as a deeply frozen object that is replaced on every change. Reading it
+   * never fails. The first read after a change copies one reference for each name, and later reads
+   * are free.
+   */
+  readonly value: Value | Before;
+  /**
+   * The revision up to which the copy includes every change, or null before the first values
+   * arrive. The copy includes one of your writes once this is at least that write's `modRevision`.
+   */
+  readonly revision: number | null;
+  readonly status: LiveStatus;
+  /**
+   * The key that each name's value came from. A name that has its default is absent. A map that was
+   * merged from several keys also has an entry for each field, such as `db/port`.
+   */
+  readonly origins: ReadonlyMap<string, string>;
+  /**
+   * Waits for the first values from the cluster, which include every write that was acknowledged
+   * before `config.live` was called. After `timeoutMs` (default: the client's `requestTimeoutMs`),
+   * it returns the cached values (see `status.source`), or fails with `unreachable` if there are
+   * none. Fails with `invalid_value` if the stored values do not match the schema and no valid
+   * values are known. Once values have arrived, it returns the latest at once, and `status.state`
+   * says whether they are current.
+   *
+   * The live config also keeps retrying if the cluster rejects its token, so that too ends in
+   * `unreachable`. `detail` then starts with the code of `status.watchFailure`.
+   *
+   * If a stored value is rejected and its key has no last valid value, the config falls back to an
+   * earlier layer or the default. With `strict`, `ready` then fails with `invalid_value`. Without
+   * it, `ready` succeeds, and only a warning names the key.
+   *
+   * @example
+   * ```ts
+   * const settings = client.config.live("shop/");
+   * const values = await unwrap(settings.ready({ timeoutMs: 2_000, strict: true }));
+   * console.log(values["theme"]);
+   * ```
+   */
+  readonly ready: (
+    options?: CallOptions & { readonly strict?: boolean },
+  ) => Promise<Result<Value, LiveError>>;
+  /**
+   * Calls `listener` when `value` changes, once per revision. Returns a function that unsubscribes.
+   *
+   * @example
+   * ```ts
+   * const settings = client.config.live("shop/");
+   * settings.onChange(({ differences }) => {
+   *   for (const { name, before, after } of differences) console.log(name, "was", before, "and is", after);
+   * });
+   * await unwrap(settings.ready({ timeoutMs: 2_000 }));
+   * ```
+   */
+  readonly onChange: (listener: (change: LiveChange<Value>) => void) => () => void;
+  /**
+   * Calls `listener` when `status` changes. Returns a function that unsubscribes.
+   *
+   * @example
+   * ```ts
+   * const settings = client.config.live("shop/");
+   * settings.onStatus(({ state, rejected }) => console.log(state, rejected.length, "values are invalid"));
+   * await unwrap(settings.ready({ timeoutMs: 2_000 }));
+   * ```
+   */
+  readonly onStatus: (listener: (status: LiveStatus) => void) => () => void;
+  /**
+   * Stops updating. The last values remain readable.
+   *
+   * @example
+   * ```ts
+   * const settings = client.config.live("shop/");
+   * settings.close();
+   * ```
+   */
+  readonly close: () => void;
+  /** Closes the live config, and waits until its last values are in the cache. */
+  readonly [Symbol.asyncDispose]: () => Promise<void>;
+};
+
+/**
+ * A registered symbol, because the OpenFeature provider may come from the ESM build and the client
+ * from the CommonJS build, or the reverse.
+ */
+const findName = Symbol.for("keyhold.live.findName");
+
+type Found = { readonly key: string; readonly value: unknown } | undefined;
+
+/**
+ * Returns the value and the origin of a stored name without building `value` and `origins`, for the
+ * OpenFeature provider. The config must have no schema.
+ */
+export function findIn(live: LiveConfig<unknown, undefined>, name: string): Found {
+  return Reflect.get(live, findName)(name);
+}
+
+/** Starts a live config. Throws TypeError if the defaults do not match the schema. */
+export function openLive<Schema extends StandardSchema>(
+  transport: Transport,
+  prefix: Prefix,
+  options: LiveOptions<Schema>,
+): LiveConfig<OutputOf<Schema>, undefined> {
+  const run = new LiveConfigRunner<Schema>(transport, prefix, options);
+  if (options.onStatus !== undefined) run.statuses.add(options.onStatus);
+  const ended = run.follow();
+  const methods: Pick<LiveConfig<OutputOf<Schema>>, keyof typeof liveSignatures> = {
+    ready: (callOptions = {}) => run.ready(callOptions),
+    onChange: (listener) => run.changes.add(listener),
+    onStatus: (listener) => run.statuses.add(listener),
+  };
+  return {
+    get value() {
+      return run.value;
+    },
+    get revision() {
+      return run.revision;
+    },
+    get status() {
+      return run.status;
+    },
+    get origins() {
+      return run.origins;
+    },
+    ...withChecks(methods, liveSignatures, transport.settings.environment.warn, "live."),
+    close: () => run.close(),
+    ...{ [findName]: (name: string) => run.find(name) },
+    [Symbol.asyncDispose]: async () => {
+      run.close();
+      await ended;
+    },
+  };
+}
+
+/** With `isWhole`, the keys that `changes` lacks do not exist. */
+type Update = { readonly changes: KeyChanges; readonly isWhole: boolean };
+
+class LiveConfigRunner<Schema extends StandardSchema> {
+  readonly changes: Listeners<LiveChange<OutputOf<Schema>>>;
+  readonly statuses: Listeners<LiveStatus>;
+  status: LiveStatus = {
+    state: "connecting",
+    source: "nothing",
+    rejected: [],
+    refused: [],
+    cacheFailure: null,
+    watchFailure: null,
+    lastError: null,
+  };
+  readonly #transport: Transport;
+  readonly #prefixes: readonly string[];
+  readonly #subject: RolloutSubject | undefined;
+  readonly #select: (entry: LiveEntry) => unknown;
+  readonly #resolves: boolean;
+  readonly #values: LiveValues;
+  readonly #log: RejectionLog;
+  readonly #cache: CacheStore | undefined;
+  readonly #closing = new AbortController();
+  readonly #signal: AbortSignal;
+  readonly #unlink: () => void;
+  /** Aborted once values have arrived from the cluster, or never will. */
+  readonly #loaded = new AbortController();
+  /** Returns the latest valid values. Undefined until there are some. */
+  #readValue: (() => unknown) | undefined;
+  /** Built on demand. */
+  #origins: ReadonlyMap<string, string> | undefined;
+  /** The rejected values for which a default or an earlier layer stands in. */
+  #replaced: readonly RejectedValue[] = [];
+  #hasWarnedOfSlash = false;
+  /** The modRevision of each key in the cluster, also if its value is rejected. */
+  #writtenAt = new Map<string, number>();
+  /**
+   * The newest published revision. The live config never goes back to an older one of the same
+   * store.
+   */
+  #position: Position | undefined;
+  #retries = 0;
+  /** Why the references of a key cannot be resolved. */
+  #broken: ReadonlyMap<string, string> = new Map();
+
+  constructor(transport: Transport, prefix: Prefix, options: LiveOptions<Schema>) {
+    const prefixes = [prefix].flat();
+    if (prefixes.length === 0 || prefixes.some((each) => typeof each !== "string"))
+      throw new TypeError('config.live needs a prefix such as "shop/", or a list of prefixes');
+    const { schema, defaults, merge, cache, subject, select, wrapping, resolve, signal } = options;
+    if (merge !== undefined && !mergeRules.includes(merge))
+      throw new TypeError('the option "merge" must be "deep" or "replace"');
+    const { environment, json } = transport.settings;
+    const { clock } = environment;
+    this.changes = new Listeners(clock);
+    this.statuses = new Listeners(clock);
+    this.#transport = transport;
+    this.#prefixes = prefixes;
+    this.#subject = subject;
+    this.#select = select ?? ((entry) => valueFor(entry, subject));
+    this.#resolves = resolve === true;
+    this.#values = new LiveValues({ prefixes, merge, wrapping, schema, defaults, json });
+    this.#log = new RejectionLog(environment, prefixes);
+    if (defaults !== undefined) {
+      const { published, rejected } = this.#values.accept();
+      if (published === null)
+        throw new TypeError(
+          `the defaults do not match the schema: ${invalidValue(rejected).detail}`,
+        );
+      this.#readValue = published.read;
+      this.status = { ...this.status, source: "defaults" };
+    }
+    const { controller, unlink } = linkedController([
+      transport.closed,
+      signal,
+      this.#closing.signal,
+    ]);
+    this.#signal = controller.signal;
+    this.#unlink = unlink;
+    if (cache !== undefined) {
+      const { table } = this.#values;
+      const store = new CacheStore(cache, {
+        prefix,
+        json,
+        clock,
+        signal: this.#signal,
+        current: () => table.entriesOf(table.stored.keys()).map(({ key, value }) => [key, value]),
+        notify: () => this.#updateStatus({ cacheFailure: store.failure }),
+      });
+      this.#cache = store;
+    }
+  }
+
+  get value(): OutputOf<Schema> | undefined {
+    return this.#readValue?.();
+  }
+
+  get origins(): ReadonlyMap<string, string> {
+    this.#origins ??= this.#values.table.origins();
+    return this.#origins;
+  }
+
+  get revision(): number | null {
+    return this.#position?.revision ?? null;
+  }
+
+  find(name: string): Found {
+    const row = this.#values.table.rowOf(name);
+    return row && { key: row.named.key, value: row.value };
+  }
+
+  close(): void {
+    this.#closing.abort();
+  }
+
+  async ready(
+    options: CallOptions & { readonly strict?: boolean },
+  ): Promise<Result<OutputOf<Schema>, LiveError>> {
+    const { settings } = this.#transport;
+    const timeoutMs = callTimeoutMs(settings, options.timeoutMs);
+    const { controller, unlink } = linkedController([this.#loaded.signal, options.signal]);
+    await pause(settings.environment.clock, timeoutMs, controller.signal);
+    unlink();
+    const { source, rejected, state } = this.status;
+    if (this.#readValue !== undefined && (source === "cluster" || source === "cache")) {
+      const isIncomplete = options.strict === true && this.#replaced.length > 0;
+      return isIncomplete ? err(invalidValue(this.#replaced)) : ok(this.#readValue());
+    }
+    if (state === "closed" || options.signal?.aborted === true)
+      return err({ code: "aborted", detail: "aborted" });
+    if (rejected.length > 0) return err(invalidValue(rejected));
+    const cause = this.status.lastError === null ? "" : `; last error: ${this.status.lastError}`;
+    const failure = this.status.watchFailure;
+    const detail = failure
+      ? `${failure.code}: ${failure.detail}`
+      : `no node returned the keys under ${this.#prefixes.join(", ")} within ${timeoutMs} ms${cause}`;
+    return err({ code: "unreachable", detail, attempts: this.#retries + 1 });
+  }
+
+  /** Resolves when the live config is closed. Never rejects. */
+  async follow(): Promise<void> {
+    const { settings, backoffMs } = this.#transport;
+    await this.#loadCache();
+    for (let failures = 0; !this.#signal.aborted; failures++) {
+      if (await this.#watchOnce()) failures = 0;
+      await pause(settings.environment.clock, backoffMs(failures), this.#signal);
+    }
+    this.#unlink();
+    this.#updateStatus({ state: "closed" });
+    this.#loaded.abort();
+    await this.#cache?.idle();
+  }
+
+  async #loadCache(): Promise<void> {
+    const store = this.#cache;
+    if (store === undefined) return;
+    const cached = await store.read();
+    if (cached !== undefined) {
+      const { storeId, revision, stored } = cached;
+      this.#publish("cache", { storeId, revision }, { changes: stored, isWhole: true });
+    }
+    this.#updateStatus({ cacheFailure: store.failure });
+  }
+
+  /** Runs one watch until it ends. Returns whether it published anything. */
+  async #watchOnce(): Promise<boolean> {
+    const { endpoints } = this.#transport;
+    let watch: Watch | undefined;
+    const open = (targets: readonly WatchTarget[]): Watch => {
+      const onStatus = (state: "live" | "away") =>
+        this.#updateStatus(
+          state === "live" ? { state, watchFailure: null, lastError: null } : { state },
+        );
+      watch = openWatch(
+        this.#transport,
+        { targets, resync: true, onStatus, signal: this.#signal },
+        (detail) => {
+          this.#retries += 1;
+          this.status = { ...this.status, lastError: detail };
+        },
+      );
+      return watch;
+    };
+    const targets = this.#prefixes.map((prefix) => ({ kind: "config" as const, prefix }));
+    const items: AsyncIterable<WatchItem | ResolvedView> = this.#resolves
+      ? watchResolved({ targets, subject: this.#subject, open, get: (key) => this.#read(key) })
+      : open(targets);
+    let hasPublished = false;
+    for await (const item of items) {
+      const storeId = watch?.storeId() ?? "";
+      if (item.kind === "failed") this.#updateStatus({ watchFailure: item.error });
+      if (item.kind === "progress") this.#position = { storeId, revision: item.revision };
+      if (item.kind !== "snapshot" && item.kind !== "events" && item.kind !== "resolved") continue;
+      if (item.kind !== "events" && this.#isAhead(storeId, item.revision)) {
+        // This node is behind the revision that is already published.
+        endpoints.markFailed(endpoints.current(), "rejected");
+        break;
+      }
+      const update = item.kind === "resolved" ? this.#updateOfView(item) : this.#updateOf(item);
+      this.#publish("cluster", { storeId, revision: item.revision }, update);
+      hasPublished = true;
+    }
+    return hasPublished;
+  }
+
+  #read(key: string): Promise<Result<unknown, { readonly code: string }>> {
+    const transport = this.#transport;
+    return transport.call({
+      operation: "getConfig",
+      send: (target) =>
+        transport.rest.GET("/v1/config/{key}", { ...target, params: { path: { key } } }),
+      mutates: false,
+      signal: this.#signal,
+    });
+  }
+
+  #updateOf(item: SnapshotItem | EventsItem): Update {
+    const isWhole = item.kind === "snapshot";
+    if (isWhole) this.#writtenAt.clear();
+    const changes: [string, unknown][] = [];
+    const put = (entry: ConfigEntry) => {
+      changes.push([entry.key, this.#select(entry)]);
+      this.#writtenAt.set(entry.key, entry.modRevision);
+    };
+    for (const entry of isWhole ? item.config : []) put(entry);
+    for (const event of isWhole ? [] : item.events) {
+      if (event.kind === "configPut") put(event);
+      else if (event.kind === "configDeleted") {
+        changes.push([event.key, undefined]);
+        this.#writtenAt.delete(event.key);
+      }
+    }
+    return { changes, isWhole };
+  }
+
+  /** A key with a broken reference keeps its last valid value. */
+  #updateOfView({ changed, isWhole, broken }: ResolvedView): Update {
+    if (isWhole) this.#writtenAt.clear();
+    this.#broken = broken;
+    const changes = [...changed].map(([key, entry]) => {
+      if (entry === undefined) this.#writtenAt.delete(key);
+      else this.#writtenAt.set(key, broken.has(key) ? Number.MAX_SAFE_INTEGER : entry.modRevision);
+      return [key, (broken.has(key) ? this.#values.table.stored.get(key) : entry)?.value] as const;
+    });
+    return { changes, isWhole };
+  }
+
+  /** Only a warning: without a schema or defaults, a program may mean to read "/theme". */
+  #warnOfMissingSlash(changes: KeyChanges): void {
+    if (this.#hasWarnedOfSlash) return;
+    const keys = () => changes.flatMap(([key, value]) => (value === undefined ? [] : [key]));
+    const warning = missingSlashWarning(this.#prefixes, { keys });
+    if (warning === undefined) return;
+    this.#hasWarnedOfSlash = true;
+    this.#transport.settings.environment.warn?.(warning);
+  }
+
+  #isAhead(storeId: string, revision: number): boolean {
+    return this.#position?.storeId === storeId && this.#position.revision > revision;
+  }
+
+  /** Publishes the newest valid values, and caches them if they came from the cluster. */
+  #publish(source: "cache" | "cluster", position: Position, { changes, isWhole }: Update): void {
+    this.#values.take(changes, isWhole);
+    const { published, rejected: invalid } = this.#values.accept(this.#writtenAt);
+    const rejected = this.#report(source, published !== null, invalid);
+    this.#warnOfMissingSlash(changes);
+    const isFirst = this.status.source !== source;
+    this.#position = position;
+    if (published === null) this.#updateStatus({ rejected, refused: rejected });
+    else {
+      const { read, differences, hasChanged, dropWarning } = published;
+      this.#readValue = read;
+      this.#origins = undefined;
+      if (dropWarning !== undefined)
+        this.#transport.settings.environment.warn?.(
+          `${dropWarning}; pass merge: "deep" to merge maps, or merge: "replace" if you mean to drop these fields`,
+        );
+      if (source === "cluster" && (isFirst || hasChanged)) this.#cache?.save(position);
+      this.#updateStatus({ rejected, refused: rejected, source });
+      if (differences.length > 0) this.changes.emit(changeOf(read, differences, position));
+    }
+    if (source === "cluster") this.#loaded.abort();
+  }
+
+  /**
+   * Lists and logs every stored value that is not in use, and notes those that have no last valid
+   * value.
+   */
+  #report(
+    source: "cache" | "cluster",
+    isPublished: boolean,
+    invalid: readonly Rejection[],
+  ): readonly RejectedValue[] {
+    const rejectionOf = (key: string, detail: string, cause = detail): Rejection => {
+      return { key, name: locate(this.#prefixes, key).name, detail, cause };
+    };
+    // The reason quotes the reference, which is part of the value.
+    const broken = [...this.#broken].map(([key, why]) =>
+      rejectionOf(key, why, "it has a broken reference"),
+    );
+    const unused = [...broken, ...invalid];
+    const misplaced = [...this.#values.misplaced].map(([key, why]) => rejectionOf(key, why));
+
+    const all = [...unused, ...misplaced];
+    if (source === "cluster") this.#log.note(all, this.#writtenAt);
+    const shown = ({ key, name, detail }: Rejection): RejectedValue => ({
+      name,
+      detail: this.#prefixes.length > 1 && key !== undefined ? `${detail} (in ${key})` : detail,
+    });
+    const isReplaced = ({ key }: Rejection) =>
+      key === undefined || !isPublished || !this.#values.table.stored.has(key);
+    this.#replaced = [...unused.filter(isReplaced), ...misplaced].map(shown);
+    return all.map(shown);
+  }
+
+  #updateStatus(changed: Partial<LiveStatus>): void {
+    const next = frozen({ ...this.status, ...changed });
+    if (this.status.state === "closed" || JSON.stringify(next) === JSON.stringify(this.status))
+      return;
+    this.status = next;
+    this.statuses.emit(next);
+  }
+}
+
+/** `value` is a getter, so that a listener that needs only the differences does not pay for it. */
+function changeOf(
+  read: () => unknown,
+  differences: readonly LiveDifference[],
+  position: Position,
+): LiveChange<unknown> {
+  const change = {
+    get value() {
+      return read();
+    },
+    differences,
+    ...position,
+  };
+  // `console.log` would otherwise print "[Getter]".
+  return Object.defineProperty(change, Symbol.for("nodejs.util.inspect.custom"), {
+    value: () => ({ ...change }),
+  });
+}
+
+function invalidValue(rejected: readonly RejectedValue[]): InvalidValue {
+  return {
+    code: "invalid_value",
+    detail: [...new Set(rejected.map(({ detail }) => detail))].join("; "),
+    issues: rejected.map(({ name, detail }) => ({ message: detail, path: [name] })),
+  };
+}

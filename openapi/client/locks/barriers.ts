@@ -1,0 +1,84 @@
+import { pause } from "../base/signals.ts";
+import type { CallResult } from "../connection/calls.ts";
+import type { Transport } from "../connection/transport.ts";
+import { checkedOption, defined, timeMsMax, type WriteOptions } from "../options.ts";
+import { ok } from "../result.ts";
+
+/** Options of `barriers.arrive`. */
+export type ArriveOptions = Omit<WriteOptions, "timeoutMs"> & {
+  /**
+   * The number of parties that pass together, from 1 to 1,000. Every party must give the same
+   * number.
+   */
+  readonly parties: number;
+  /** The maximum wait in milliseconds. Default: one day. */
+  readonly waitMs?: number;
+  /**
+   * The ticket from an earlier call that timed out. The call then resumes waiting instead of
+   * arriving again.
+   */
+  readonly ticket?: string;
+};
+
+/** Barriers, at which processes wait for each other and then continue together. */
+export type BarrierClient = {
+  /**
+   * Arrives at the barrier and waits until all `parties` have arrived. The barrier is a counter
+   * stored at `key`, and is reusable immediately.
+   *
+   * If `waitMs` passes first, `passed` is false. The arrival still counts; call again with its
+   * `ticket` to keep waiting. Fails with `key_not_found` if the key is deleted, which resets the
+   * barrier.
+   *
+   * @example
+   * ```ts
+   * const arrived = await unwrap(client.barriers.arrive("imports/17/ready", { parties: 3, waitMs: 60_000 }));
+   * console.log(arrived.passed ? `begin with part ${arrived.position}` : "the others have not arrived");
+   * ```
+   */
+  readonly arrive: (key: string, options: ArriveOptions) => CallResult<"arriveAtBarrier">;
+};
+
+/**
+ * The duration of one long poll. It is below proxy timeouts, and limits the time lost on a hanging
+ * node.
+ */
+const longPollMsMax = 10_000;
+
+export function createBarrierClient(transport: Transport): BarrierClient {
+  const { requestTimeoutMs, environment } = transport.settings;
+  const { clock } = environment;
+  return {
+    arrive: async (key, { parties, waitMs = timeMsMax, ticket: given, ...options }) => {
+      checkedOption("waitMs", waitMs, { min: 0, max: timeMsMax });
+      const endsAtMs = clock.monotonicMs() + waitMs;
+      const leftMs = () => Math.max(0, Math.floor(endsAtMs - clock.monotonicMs()));
+      const idempotencyKey = transport.newIdempotencyKey(options);
+      for (let [early, ticket] = [0, given]; ; ) {
+        const holdMs = Math.min(longPollMsMax, leftMs());
+        const params = { path: { key }, query: { holdMs } };
+        const reply = await transport.call({
+          operation: "arriveAtBarrier",
+          send: (target) =>
+            transport.rest.POST("/v1/barriers/{key}", {
+              ...target,
+              params,
+              body: { parties, ...defined({ ticket }) },
+            }),
+          ...(ticket === undefined ? { mutates: true, idempotencyKey } : { mutates: false }),
+          longPollMs: holdMs,
+          signal: options.signal,
+          endsAtShutdown: true,
+          timeoutMs: Math.min(timeMsMax, leftMs() + requestTimeoutMs),
+        });
+        if (!reply.ok) return reply;
+        const { data, sentAt } = reply.value;
+        if (data.passed || leftMs() === 0) return ok(data);
+        ticket = data.ticket;
+        // A node that has no capacity for the long poll responds at once.
+        if (clock.monotonicMs() - sentAt.monotonicMs < holdMs / 2)
+          await pause(clock, transport.backoffMs(early++), options.signal, transport.closed);
+      }
+    },
+  };
+}

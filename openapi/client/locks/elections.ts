@@ -1,0 +1,221 @@
+import { pause } from "../base/signals.ts";
+import { type CallResult, mutate } from "../connection/calls.ts";
+import type { Transport } from "../connection/transport.ts";
+import type { ClientError, ProblemOf } from "../errors.ts";
+import { defined, type ReadOptions, timeMsMax, type WriteOptions } from "../options.ts";
+import { ok, type Result } from "../result.ts";
+import { type ObserveOptions, openWatch, type WatchFailure } from "../watches/watch.ts";
+import type { AcquireError, AcquireOptions } from "./acquire.ts";
+import type { Hold } from "./hold.ts";
+import type { LockClient } from "./locks.ts";
+
+/** Options of `elections.lead`. */
+export type LeadOptions = {
+  /**
+   * The lease TTL in milliseconds, from 500 to 86,400,000: how long the election has no leader
+   * after the leader crashes. The lease is renewed every third of its TTL.
+   */
+  readonly ttlMs: number;
+  /**
+   * The value that observers see while this candidate leads, such as its URL. At most 256 bytes.
+   */
+  readonly candidate?: string;
+  /**
+   * Ends the candidacy. It does not interrupt `work`; if `work` checks this signal and returns, the
+   * next candidate takes over immediately.
+   */
+  readonly signal?: AbortSignal;
+};
+
+/** The current leader. Each new leader has a higher fencing token. */
+export type Leader = { readonly candidate: string | null; readonly fence: number };
+
+/**
+ * An item from `elections.observe`. `leader` is null while there is no leader. `failed` is always
+ * the last item.
+ */
+export type ElectionItem =
+  | { readonly kind: "leader"; readonly leader: Leader | null; readonly revision: number }
+  | { readonly kind: "failed"; readonly error: WatchFailure };
+
+/**
+ * Leader election: one of many processes leads, and another takes over when it crashes or stops.
+ */
+export type ElectionClient = {
+  /**
+   * Waits until this process is the leader, then runs `work`. `work` should return when
+   * `hold.signal` aborts. If leadership is lost before `work` returns, the client campaigns again
+   * and runs `work` again.
+   *
+   * Resolves when `work` returns while this process is still the leader. Fails with `aborted` when
+   * `signal` aborts, and immediately for errors that a retry cannot fix, such as
+   * `permission_denied`. If the client's `token` is a function and stops being accepted, it fails
+   * only after two minutes without a new one. An error thrown by `work` is rethrown.
+   *
+   * @example
+   * ```ts
+   * const stop = new AbortController();
+   * const options = { ttlMs: 10_000, candidate: "http://10.0.0.5:8080", signal: stop.signal };
+   * const led = await client.elections.lead("scheduler", options, async (hold) => {
+   *   while (!hold.signal.aborted && !stop.signal.aborted) {
+   *     console.log("scheduling under fence", hold.fence);
+   *     await new Promise((resolve) => setTimeout(resolve, 1_000));
+   *   }
+   * });
+   * if (!led.ok && led.error.code !== "aborted") throw new KeyholdError(led.error);
+   * ```
+   */
+  readonly lead: <Value>(
+    name: string,
+    options: LeadOptions,
+    work: (hold: Hold) => Value | Promise<Value>,
+  ) => Promise<Result<Value, AcquireError>>;
+  /**
+   * Waits up to one day to become the leader, and returns the hold. Call `hold.release()` to
+   * resign. Unlike `lead`, it does not campaign again after losing leadership.
+   *
+   * @example
+   * ```ts
+   * const hold = await unwrap(client.elections.campaign("scheduler", { ttlMs: 10_000, candidate: "http://10.0.0.5:8080" }));
+   * await unwrap(hold.release());
+   * ```
+   */
+  readonly campaign: (name: string, options: LeadOptions) => Promise<Result<Hold, AcquireError>>;
+  /**
+   * Changes the value that observers see for a leader or a group member, without a new election.
+   * Fails with `not_holder` if the hold has ended.
+   *
+   * @example
+   * ```ts
+   * await unwrap(client.elections.lead("scheduler", { ttlMs: 10_000, candidate: "starting" }, async (hold) => {
+   *   await unwrap(client.elections.proclaim(hold, "http://10.0.0.5:8080"));
+   * }));
+   * ```
+   */
+  readonly proclaim: (
+    hold: Pick<Hold, "name" | "leaseId" | "fence" | "storeId">,
+    candidate: string,
+    options?: WriteOptions,
+  ) => CallResult<"proclaim">;
+  /**
+   * Returns the current leader, or null if there is none.
+   *
+   * @example
+   * ```ts
+   * const leader = await unwrap(client.elections.leader("scheduler"));
+   * console.log(leader?.candidate ?? "no leader");
+   * ```
+   */
+  readonly leader: (
+    name: string,
+    options?: ReadOptions,
+  ) => Promise<Result<Leader | null, ProblemOf<"getLock"> | ClientError>>;
+  /**
+   * Yields the current leader, then every change, until `signal` aborts. Iterate the result only
+   * once. `onStatus` reports when the last item may be out of date.
+   *
+   * @example
+   * ```ts
+   * for await (const item of client.elections.observe("scheduler")) {
+   *   if (item.kind === "failed") throw new KeyholdError(item.error);
+   *   if (item.kind === "leader") console.log(item.leader?.candidate ?? "no leader");
+   * }
+   * ```
+   */
+  readonly observe: (name: string, options?: ObserveOptions) => AsyncIterable<ElectionItem>;
+};
+
+/** Errors that a retry cannot fix. */
+const permanentErrors: ReadonlySet<string> = new Set([
+  "aborted",
+  "bad_response",
+  "invalid_request",
+  "method_not_allowed",
+  "misdirected_request",
+  "not_found",
+  "origin_not_allowed",
+  "permission_denied",
+  "unauthenticated",
+]);
+
+/**
+ * An election is a lock: the holder leads, and its owner is the candidate. So every guarantee of
+ * locks applies to leaders.
+ */
+export function createElectionClient(transport: Transport, locks: LockClient): ElectionClient {
+  const { environment } = transport.settings;
+  return {
+    lead: async (name, leadOptions, work) => {
+      const options = acquireOptionsOf(leadOptions);
+      for (let failures = 0; ; ) {
+        const led = await locks.using(name, options, work);
+        if (led.ok || permanentErrors.has(led.error.code)) return led;
+        // Losing leadership does not mean that the cluster is unreachable, so it resets the
+        // backoff.
+        failures = led.error.code === "lock_lost" ? 0 : failures + 1;
+        await pause(
+          environment.clock,
+          transport.backoffMs(failures),
+          options.signal,
+          transport.closed,
+        );
+      }
+    },
+    campaign: (name, options) => locks.acquire(name, acquireOptionsOf(options)),
+    proclaim: ({ name, leaseId, fence, storeId }, value, options = {}) =>
+      mutate(transport, options, {
+        operation: "proclaim",
+        send: (target) =>
+          transport.rest.POST("/v1/elections/{name}/proclaim", {
+            ...target,
+            params: { path: { name } },
+            body: { leaseId, fence, value },
+          }),
+        storeId,
+      }),
+    leader: async (name, options) => {
+      const lock = await locks.inspect(name, options);
+      return lock.ok ? ok(leaderOf(lock.value.holders[0])) : lock;
+    },
+    observe: (name, options = {}) => observe(transport, name, options),
+  };
+}
+
+function acquireOptionsOf({ ttlMs, candidate, signal }: LeadOptions): AcquireOptions {
+  return { ttlMs, waitMs: timeMsMax, ...defined({ owner: candidate, signal }) };
+}
+
+async function* observe(
+  transport: Transport,
+  name: string,
+  { signal, onStatus }: ObserveOptions,
+): AsyncGenerator<ElectionItem, void, undefined> {
+  const targets = [{ kind: "lock", key: name }] as const;
+  for await (const item of openWatch(transport, {
+    targets,
+    resync: true,
+    ...defined({ signal, onStatus }),
+  })) {
+    if (item.kind === "failed") yield item;
+    if (item.kind === "snapshot") {
+      yield {
+        kind: "leader",
+        leader: leaderOf(item.locks[0]?.holders[0]),
+        revision: item.revision,
+      };
+    }
+    if (item.kind !== "events") continue;
+    for (const event of item.events) {
+      if (event.kind === "lockGranted" || event.kind === "lockUpdated")
+        yield { kind: "leader", leader: leaderOf(event), revision: item.revision };
+      if (event.kind === "lockReleased")
+        yield { kind: "leader", leader: null, revision: item.revision };
+    }
+  }
+}
+
+function leaderOf(
+  holder: { readonly owner: string | null; readonly fence: number } | undefined,
+): Leader | null {
+  return holder === undefined ? null : { candidate: holder.owner, fence: holder.fence };
+}

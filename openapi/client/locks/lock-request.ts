@@ -1,0 +1,118 @@
+/** The acquire, verify and release requests that several parts of the lock client send. */
+import type * as wire from "../../generated/types.ts";
+import { encodeOperation } from "../connection/batches.ts";
+import type { Reply } from "../connection/call-types.ts";
+import { read } from "../connection/calls.ts";
+import type { IdempotencyKey } from "../connection/idempotency.ts";
+import type { Transport } from "../connection/transport.ts";
+import type { Aborted, ClientError, ProblemOf } from "../errors.ts";
+import type { CallOptions } from "../options.ts";
+import type { Result } from "../result.ts";
+
+/**
+ * One acquire. Every retry sends the same idempotency key, which identifies the same queue position
+ * or grant on any node.
+ */
+export type AcquireRequest = {
+  readonly name: string;
+  readonly idempotencyKey: IdempotencyKey;
+  readonly body: wire.LockRequestWithTtl;
+};
+
+/**
+ * Resolves with a grant, an error, or the queue position after a long poll of `holdMs`. With
+ * `holdMs` 0, it can be batched.
+ */
+export function requestAcquire(
+  transport: Transport,
+  request: AcquireRequest & {
+    readonly holdMs: number;
+    readonly timeoutMs: number;
+    readonly signal: AbortSignal | undefined;
+    readonly isCleanup?: true;
+  },
+): Promise<
+  Result<Reply<wire.LockGranted | wire.LockQueued>, ProblemOf<"acquireLock"> | ClientError>
+> {
+  const { name, body, holdMs } = request;
+  return transport.call({
+    operation: "acquireLock",
+    send: (target) =>
+      transport.rest.POST("/v1/locks/{name}/acquire", {
+        ...target,
+        params: { path: { name }, query: { holdMs } },
+        body,
+      }),
+    batched:
+      holdMs === 0 ? encodeOperation({ operation: "acquireLock", name, ...body }) : undefined,
+    mutates: true,
+    idempotencyKey: request.idempotencyKey,
+    timeoutMs: request.timeoutMs,
+    longPollMs: holdMs,
+    signal: request.signal,
+    isCleanup: request.isCleanup === true,
+    endsAtShutdown: request.isCleanup !== true,
+  });
+}
+
+/** Checks with a linearizable read that a fencing token holds the lock. */
+export async function verifyFence(
+  transport: Transport,
+  {
+    name,
+    fence,
+    storeId,
+  }: Pick<wire.LockGranted, "name" | "fence"> & Partial<Pick<wire.LockGranted, "storeId">>,
+  options: CallOptions,
+): Promise<Result<wire.LockVerified, ProblemOf<"verifyLock"> | ClientError>> {
+  return read(transport, options, {
+    operation: "verifyLock",
+    send: (target) =>
+      transport.rest.POST("/v1/locks/{name}/verify", {
+        ...target,
+        params: { path: { name } },
+        body: { fence },
+      }),
+    batched: encodeOperation({ operation: "verifyLock", name, fence }),
+    storeId,
+  });
+}
+
+export function requestRelease(
+  transport: Transport,
+  { name, leaseId, fence, storeId }: wire.LockGranted,
+  idempotencyKey: IdempotencyKey,
+  timeoutMs: number,
+): Promise<Result<Reply<wire.LockReleased>, ProblemOf<"releaseLock"> | ClientError>> {
+  return transport.call({
+    operation: "releaseLock",
+    send: (target) =>
+      transport.rest.POST("/v1/locks/{name}/release", {
+        ...target,
+        params: { path: { name } },
+        body: { leaseId, fence },
+      }),
+    batched: encodeOperation({ operation: "releaseLock", name, leaseId, fence }),
+    mutates: true,
+    idempotencyKey,
+    storeId,
+    isCleanup: true,
+    timeoutMs: Math.min(transport.settings.requestTimeoutMs, timeoutMs),
+  });
+}
+
+/**
+ * Releases a lock whose caller has aborted, and returns the error for that caller. If this fails,
+ * the lock expires with its TTL.
+ */
+export async function releaseGrant(
+  transport: Transport,
+  granted: wire.LockGranted,
+  timeoutMs = 5_000,
+): Promise<Aborted> {
+  const key = transport.newIdempotencyKey();
+  const outcome = (await requestRelease(transport, granted, key, timeoutMs)).ok
+    ? "the lock was released"
+    : "the lock was granted and could not be released, so it expires with its TTL";
+  return { code: "aborted", detail: `aborted; ${outcome}` };
+}

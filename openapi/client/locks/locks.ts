@@ -1,0 +1,324 @@
+import type * as wire from "../../generated/types.ts";
+import { isAbortOf } from "../base/signals.ts";
+import { mutate, queryOf, read } from "../connection/calls.ts";
+import { type Transport, tracked } from "../connection/transport.ts";
+import type { ClientError, LockLost, ProblemOf } from "../errors.ts";
+import { createOnce, type Once } from "../jobs/once.ts";
+import { type CallOptions, defined, type ReadOptions, type WriteOptions } from "../options.ts";
+import { err, ok, type Result } from "../result.ts";
+import { type AcquireError, type AcquireOptions, acquireHold } from "./acquire.ts";
+import { type AcquireAllOptions, acquireAll, type HoldOfAll } from "./acquire-all.ts";
+import { ContendedLocks } from "./contention.ts";
+import { Hold, type HoldToken, lossFrom, type ReleaseError } from "./hold.ts";
+import { type ResumeError, resumeHold } from "./resume.ts";
+import { Withdrawals } from "./withdrawals.ts";
+
+/** Options of `locks.list`: up to `limit` locks (default 100) under `prefix`, after `cursor`. */
+export type LockListOptions = ReadOptions & {
+  readonly prefix?: string;
+  readonly limit?: number;
+  readonly cursor?: string;
+};
+
+/** Distributed locks with fencing tokens. */
+export type LockClient = {
+  /**
+   * Acquires a lock. The returned hold renews itself, and the caller must release it. Fails with
+   * `lock_held` if the lock is taken and `waitMs` is 0, with `wait_timeout` if `waitMs` passes, and
+   * with `aborted` if `signal` aborts.
+   *
+   * @example
+   * ```ts
+   * // Released at the end of the block.
+   * await using hold = await unwrap(client.locks.acquire("orders/42", { ttlMs: 15_000, waitMs: 30_000, owner: "worker-1" }));
+   * console.log("working under fence", hold.fence);
+   * ```
+   */
+  readonly acquire: (name: string, options: AcquireOptions) => Promise<Result<Hold, AcquireError>>;
+  /**
+   * Acquires up to 32 locks, all or none, each with its own fencing token. They share one hold and
+   * are released together. It fails like `acquire`.
+   *
+   * It holds no lock while it waits, so callers cannot deadlock, whatever order they use. Clients
+   * that acquire single locks can starve it, however.
+   *
+   * @example
+   * ```ts
+   * await using hold = await unwrap(client.locks.acquireAll(["accounts/1", "accounts/2"], { ttlMs: 15_000, waitMs: 30_000 }));
+   * console.log("moving money under", hold.fences.get("accounts/1"), hold.fences.get("accounts/2"));
+   * ```
+   */
+  readonly acquireAll: (
+    names: readonly string[],
+    options: AcquireAllOptions,
+  ) => Promise<Result<HoldOfAll, AcquireError>>;
+  /**
+   * Tries once to acquire a lock. Unlike `acquire`, it succeeds with null if another client holds
+   * the lock.
+   *
+   * @example
+   * ```ts
+   * await using hold = await unwrap(client.locks.tryAcquire("reports/nightly", { ttlMs: 15_000 }));
+   * console.log(hold === null ? "another worker has the lock" : `working under fence ${hold.fence}`);
+   * ```
+   */
+  readonly tryAcquire: (
+    name: string,
+    options: Omit<AcquireOptions, "waitMs">,
+  ) => Promise<Result<Hold | null, AcquireError>>;
+  /**
+   * Resumes a hold that another process handed over. It first verifies the hold with the cluster
+   * and renews its lease. Fails with `lock_lost` if the hold has ended.
+   *
+   * @example
+   * ```ts
+   * // The process that has the hold sends `unwrap(hold.handOver())` as JSON. The other one runs:
+   * process.on("message", async (token: HoldToken) => {
+   *   const resumed = await client.locks.resume(token);
+   *   console.log(resumed.ok ? `resumed with fence ${resumed.value.fence}` : resumed.error.code);
+   * });
+   * ```
+   */
+  readonly resume: (token: HoldToken, options?: CallOptions) => Promise<Result<Hold, ResumeError>>;
+  /**
+   * Acquires a lock, runs `work`, and always releases the lock afterwards. `work` should stop when
+   * `hold.signal` aborts. Fails like `acquire`, or with `lock_lost` if the hold ends before `work`
+   * does. An error thrown by `work` is rethrown.
+   *
+   * @example
+   * ```ts
+   * const done = await client.locks.using("orders/42", { ttlMs: 15_000, waitMs: 30_000 }, async (hold) => {
+   *   const response = await fetch("http://payments.example", { method: "POST", headers: { fence: String(hold.fence) }, signal: hold.signal });
+   *   if (!response.ok) throw new Error(`payment failed: ${response.status}`);
+   *   return "paid";
+   * });
+   * if (!done.ok && done.error.code === "wait_timeout") console.log("the lock is busy");
+   * else if (!done.ok) throw new KeyholdError(done.error);
+   * ```
+   */
+  readonly using: <Value>(
+    name: string,
+    options: AcquireOptions,
+    work: (hold: Hold) => Value | Promise<Value>,
+  ) => Promise<Result<Value, AcquireError>>;
+  /**
+   * Runs `job` once per tick, however many replicas call it. Call it from your scheduler in each
+   * of them. It holds the lock `name` while the job runs, and records the run in the key
+   * `NAME/last-run`. A tick that finished, or that is older than the last run, is skipped, with
+   * a warning if no caller runs it. Prefer `client.jobs`: pruning or rolling back that config key
+   * makes a finished tick run again.
+   *
+   * Fails with `lock_lost` if the hold ends before `job` does; after any other error, the job did
+   * not start. An error thrown by `job` finishes the tick as `failed`, and is rethrown. Throws
+   * TypeError unless exactly one of `everyMs` and `tick` is given.
+   *
+   * @example
+   * ```ts
+   * const options = { everyMs: 3_600_000, ttlMs: 15_000 };
+   * const hourly = await unwrap(client.locks.once("reports/hourly", options, async (hold, { tick }) => {
+   *   await unwrap(client.config.put("reports/latest", tick, { guard: hold }));
+   * }));
+   * if (!hourly.ran) console.log("skipped; the last runner was", hourly.last?.owner);
+   * ```
+   */
+  readonly once: Once;
+  /**
+   * Returns a lock's holders and its waiters, in order. A free lock has no holders.
+   *
+   * @example
+   * ```ts
+   * const lock = await unwrap(client.locks.inspect("orders/42"));
+   * console.log(lock.holders[0]?.owner ?? "no holder", "and", lock.queueLength, "waiting");
+   * ```
+   */
+  readonly inspect: (
+    name: string,
+    options?: ReadOptions,
+  ) => Promise<Result<wire.Lock, ProblemOf<"getLock"> | ClientError>>;
+  /**
+   * Lists one page of the locks under a prefix that have holders or waiters. Use `pagesOf` to read
+   * every page; each is at its own revision.
+   *
+   * @example
+   * ```ts
+   * const page = await unwrap(client.locks.list({ prefix: "orders/" }));
+   * console.log(page.items.map(({ name }) => name));
+   * ```
+   */
+  readonly list: (
+    options?: LockListOptions,
+  ) => Promise<Result<wire.LockPage, ProblemOf<"listLocks"> | ClientError>>;
+  /**
+   * Removes a waiter from the queue. That client's call fails with `wait_cancelled`. Fails with
+   * `ticket_not_found` if the wait has ended or was granted.
+   *
+   * @example
+   * ```ts
+   * const [first] = (await unwrap(client.locks.inspect("orders/42"))).queue;
+   * if (first !== undefined) await unwrap(client.locks.cancelWait("orders/42", first.ticket));
+   * ```
+   */
+  readonly cancelWait: (
+    name: string,
+    ticket: number,
+    options?: WriteOptions,
+  ) => Promise<Result<wire.WaitCancelled, ProblemOf<"cancelWait"> | ClientError>>;
+  /**
+   * Asks a lock's holders to release it, without forcing them. Their `hold.onReleaseAsked`
+   * listeners are called within a third of their TTL. Requires permission to break the lock. Fails
+   * with `not_holder` if the lock is free.
+   *
+   * @example
+   * ```ts
+   * const asked = await unwrap(client.locks.askForRelease("orders/42", { by: "ann", reason: "a new release is waiting" }));
+   * console.log("asked the holders of", asked.fences);
+   * ```
+   */
+  readonly askForRelease: (
+    name: string,
+    options?: WriteOptions & { readonly by?: string; readonly reason?: string },
+  ) => Promise<Result<wire.HoldersAsked, ProblemOf<"askForRelease"> | ClientError>>;
+  /**
+   * Forcibly releases another client's hold, and records `reason` in the audit log. That client
+   * learns who broke the lock and why at its next renewal. Until then it may believe that it has
+   * the lock; only fencing tokens protect against that. Fails with `not_holder` if the lock is free.
+   *
+   * If the next waiter uses the same client as the holder, it may learn of its grant up to a second
+   * late.
+   *
+   * @example
+   * ```ts
+   * const broken = await unwrap(client.locks.break("orders/42"));
+   * console.log(`released fence ${broken.fence}`);
+   * ```
+   */
+  readonly break: (
+    name: string,
+    options?: WriteOptions & { readonly reason?: string },
+  ) => Promise<Result<wire.LockReleased, ProblemOf<"breakLock"> | ClientError>>;
+};
+
+/** Creates the lock part of a client. `defaultOwner` labels the holds that have no `owner`. */
+export function createLockClient(
+  transport: Transport,
+  defaultOwner?: () => string | undefined,
+): LockClient {
+  const shared = {
+    transport,
+    contended: new ContendedLocks(),
+    withdrawals: new Withdrawals(transport),
+  };
+
+  const owned = <Options extends AcquireAllOptions>(options: Options): Options =>
+    // Faster than adding a field to a spread.
+    Object.assign({}, options, defined({ owner: options?.owner ?? defaultOwner?.() }));
+
+  const acquire: LockClient["acquire"] = (name, options) =>
+    tracked(transport, acquireHold(shared, name, owned(options)));
+
+  const once = createOnce(transport, acquire);
+
+  const using: LockClient["using"] = async (name, options, work) => {
+    const acquired = await acquire(name, options);
+    if (!acquired.ok) return acquired;
+    const hold = acquired.value;
+    let released: ReturnType<Hold["release"]> | undefined;
+    try {
+      const value = await work(hold);
+      const lost = lostWhileWorking(hold);
+      released = hold.release();
+      return lost ?? brokenSinceRenewal(hold, await released) ?? ok(value);
+    } catch (error) {
+      const lost = isAbortOf(hold.signal, error) ? lostWhileWorking(hold) : undefined;
+      if (lost === undefined) throw error;
+      return lost;
+    } finally {
+      await (released ?? hold.release());
+    }
+  };
+
+  return {
+    acquire,
+    acquireAll: (names, options) =>
+      tracked(transport, acquireAll({ transport, acquire }, names, owned(options))),
+    tryAcquire: async (name, options) => {
+      const acquired = await acquire(name, { ...options, waitMs: 0 });
+      return !acquired.ok && acquired.error.code === "lock_held" ? ok(null) : acquired;
+    },
+    resume: (token, options = {}) => resumeHold(transport, token, options),
+    using: (name, options, work) => tracked(transport, using(name, options, work)),
+    once: (name, options, job) => tracked(transport, once(name, options, job)),
+    ...createLockAdmin(transport),
+  };
+}
+
+function lostWhileWorking(hold: Hold): Result<never, LockLost> | undefined {
+  const reason = Hold.lossOf(hold);
+  if (reason === undefined || reason.reason === "released" || reason.reason === "handedOver")
+    return undefined;
+  return err({
+    code: "lock_lost",
+    reason: reason.reason,
+    detail: reason.message,
+    fence: hold.fence,
+    ...defined({ broken: reason.broken }),
+  });
+}
+
+/** Only the release reveals a break that came after the last renewal. */
+function brokenSinceRenewal(
+  { fence }: Hold,
+  released: Result<unknown, ReleaseError>,
+): Result<never, LockLost> | undefined {
+  if (released.ok || !("broken" in released.error)) return undefined;
+  const { error } = released;
+  return err({ code: "lock_lost", fence, ...lossFrom(error, "notHolder", error.detail) });
+}
+
+function createLockAdmin(
+  transport: Transport,
+): Pick<LockClient, "inspect" | "list" | "cancelWait" | "askForRelease" | "break"> {
+  const { rest } = transport;
+  return {
+    inspect: async (name, options = {}) =>
+      read(transport, options, {
+        operation: "getLock",
+        send: (target) =>
+          rest.GET("/v1/locks/{name}", {
+            ...target,
+            params: { path: { name }, query: queryOf(options) },
+          }),
+      }),
+    list: async (options = {}) =>
+      read(transport, options, {
+        operation: "listLocks",
+        send: (target) => rest.GET("/v1/locks", { ...target, params: { query: queryOf(options) } }),
+      }),
+    cancelWait: async (name, ticket, options = {}) =>
+      mutate(transport, options, {
+        operation: "cancelWait",
+        send: (target) =>
+          rest.DELETE("/v1/locks/{name}/queue/{ticket}", {
+            ...target,
+            params: { path: { name, ticket } },
+          }),
+      }),
+    askForRelease: async (name, { by, reason, ...options } = {}) => {
+      const body = defined({ by, reason });
+      return mutate(transport, options, {
+        operation: "askForRelease",
+        send: (target) =>
+          rest.POST("/v1/locks/{name}/ask", { ...target, params: { path: { name } }, body }),
+      });
+    },
+    break: async (name, { reason, ...options } = {}) =>
+      mutate(transport, options, {
+        operation: "breakLock",
+        send: (target) =>
+          rest.DELETE("/v1/locks/{name}/holder", {
+            ...target,
+            params: { path: { name }, query: defined({ reason }) },
+          }),
+      }),
+  };
+}

@@ -1,0 +1,263 @@
+import type * as wire from "../../generated/types.ts";
+import { onAbort } from "../base/signals.ts";
+import type { Transport } from "../connection/transport.ts";
+import { elapsedMs, type Moment, momentOf } from "../environment.ts";
+import { type ClientError, outcomeUnknown, type ProblemOf, storeChanged } from "../errors.ts";
+import { err, ok, type Result } from "../result.ts";
+import { keepAliveCall } from "./leases.ts";
+
+/**
+ * How long before the end of its lease a hold expires: a tenth of the TTL, but at least half a
+ * second. For a TTL under 2 s, it is a quarter of the TTL. The margin covers late timers and clock
+ * drift of a few hundred ppm.
+ */
+export function safetyMarginMs(ttlMs: number): number {
+  return Math.max(ttlMs / 10, Math.min(500, ttlMs / 4));
+}
+
+/**
+ * The time between renewals: a third of the TTL. A TTL under 5 s has a larger margin, and is
+ * renewed sooner, so that a renewal that takes half of the TTL is still acknowledged in time.
+ */
+export function renewalIntervalMs(ttlMs: number): number {
+  return ((ttlMs / 2 - safetyMarginMs(ttlMs)) * 5) / 6;
+}
+
+/** How long a renewal may go without a response before the next node is tried as well. */
+export function slowRenewalMs(ttlMs: number, attemptTimeoutMs: number): number {
+  return Math.min(attemptTimeoutMs, renewalIntervalMs(ttlMs), Math.max(150, ttlMs / 6));
+}
+
+/**
+ * A lease with a shorter renewal interval is renewed only when it is due, and only over REST. A
+ * renewal over a watch would be too slow, because the node first collects those of other clients.
+ */
+const sharedIntervalMsMin = 2_000;
+/**
+ * Renewals over REST are brought forward to a multiple of this on the wall clock, so that those of
+ * a fleet arrive together and share their commits.
+ */
+const alignmentMs = 250;
+
+type Lease = { readonly leaseId: string; readonly storeId: string; readonly ttlMs: number };
+type RenewalError = ProblemOf<"keepAliveLease"> | ClientError;
+
+/** `isFinal` means that the lease can no longer be renewed. */
+type RenewalListener = (result: Result<wire.LeaseRenewed, RenewalError>, isFinal: boolean) => void;
+
+/**
+ * Renews the lease of one hold, until it is stopped or a renewal is overdue.
+ *
+ * A client cannot tell a silent node from a slow cluster. So a renewal that gets no response stays
+ * in flight while another is sent to the next node, and every response counts.
+ *
+ * A watch of the client may renew the lease earlier (watch-confirmations.ts). That only postpones
+ * the next renewal here, so no guarantee depends on it.
+ */
+export class Renewer {
+  listener: RenewalListener = () => {};
+  /** No renewal is sent after this time on the monotonic clock. */
+  untilMs = Number.POSITIVE_INFINITY;
+  readonly #transport: Transport;
+  #lease: Lease;
+  /**
+   * When the acquire or the last acknowledged renewal was *sent*. The deadline counts from here, so
+   * a slow network only makes it earlier, and the hold ends before the lock can be granted again.
+   */
+  #aliveAt: Moment | undefined;
+  /** Oldest first. Only the last one retries. */
+  #inFlight: AbortController[] = [];
+  /** Whether a watch has a renewal in flight that has not been waited for. */
+  #isRenewingOverWatch = false;
+  #cancelTimer = () => {};
+  readonly #unlink: () => void;
+  #isStopped = false;
+
+  /**
+   * The lease's TTL started at `aliveAt` or later. If that time is unknown, call `confirm` next.
+   */
+  constructor(transport: Transport, lease: Lease, aliveAt?: Moment) {
+    this.#transport = transport;
+    this.#lease = lease;
+    this.#aliveAt = aliveAt;
+    this.#unlink = transport.renewedLeases.add({
+      leaseId: lease.leaseId,
+      storeId: lease.storeId,
+      dueInMs: () => this.#dueInMs(),
+      sent: () => {
+        this.#isRenewingOverWatch = true;
+      },
+      renewed: (renewal, sentAt) => this.#renewedEarly(renewal, sentAt),
+      end: (cause) =>
+        this.#fail(
+          cause === "storeChanged" ? storeChanged() : { code: "aborted", detail: "aborted" },
+        ),
+    });
+    if (aliveAt !== undefined) this.#scheduleNext();
+  }
+
+  /** Milliseconds since the lease was last known to be alive. */
+  ageMs(): number {
+    const { clock } = this.#transport.settings.environment;
+    return this.#aliveAt === undefined ? Number.POSITIVE_INFINITY : elapsedMs(clock, this.#aliveAt);
+  }
+
+  /** For how long the lease is safe without another renewal. Not positive once it is stopped. */
+  leftMs(): number {
+    const { ttlMs } = this.#lease;
+    return this.#isStopped ? 0 : ttlMs - safetyMarginMs(ttlMs) - this.ageMs();
+  }
+
+  /** Renews a lease of unknown age, and resolves at the first response. A failure stops it. */
+  confirm(
+    timeoutMs: number,
+    signal: AbortSignal | undefined,
+  ): Promise<Result<wire.LeaseRenewed, RenewalError>> {
+    const { settings, closed } = this.#transport;
+    return new Promise((resolve) => {
+      const cleanUps: (() => void)[] = [];
+      this.listener = (result) => {
+        this.listener = () => {};
+        for (const cleanUp of cleanUps) cleanUp();
+        if (!result.ok) this.stop();
+        resolve(result);
+      };
+      const abort = () => this.#fail({ code: "aborted", detail: "aborted" });
+      if (closed.aborted || signal?.aborted === true) return abort();
+      const giveUp = () =>
+        this.#fail(
+          outcomeUnknown(`no renewal was acknowledged within ${Math.round(timeoutMs)} ms`),
+        );
+      cleanUps.push(settings.environment.clock.setTimer(timeoutMs, giveUp), onAbort(closed, abort));
+      if (signal !== undefined) cleanUps.push(onAbort(signal, abort));
+      void this.#renew(timeoutMs);
+    });
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#cancelTimer();
+    this.#unlink();
+    for (const call of this.#inFlight.splice(0)) call.abort();
+  }
+
+  #fail(error: RenewalError): void {
+    if (this.#isStopped) return;
+    this.stop();
+    this.listener(err(error), true);
+  }
+
+  #dueInMs(): number | undefined {
+    const intervalMs = renewalIntervalMs(this.#lease.ttlMs);
+    const nowMs = this.#transport.settings.environment.clock.monotonicMs();
+    return intervalMs < sharedIntervalMsMin || this.leftMs() <= 0 || nowMs >= this.untilMs
+      ? undefined
+      : intervalMs - alignmentMs - this.ageMs();
+  }
+
+  #renewedEarly(renewal: wire.LeaseRenewal | undefined, sentAt: Moment): void {
+    this.#isRenewingOverWatch = false;
+    if (this.#isOver()) return;
+    const isIdle = this.#inFlight.length === 0;
+    if (renewal === undefined) {
+      if (isIdle) this.#scheduleNext();
+      return;
+    }
+    const { ttlMs } = renewal;
+    if (ttlMs === null) {
+      // Only the response over REST says who broke the lock.
+      if (isIdle) this.#schedule(0);
+      return;
+    }
+    this.#noteAlive(sentAt);
+    // While a renewal is still due, those in flight may be worth more, since they were sent later.
+    if (isIdle || this.ageMs() < renewalIntervalMs(ttlMs)) {
+      for (const call of this.#inFlight.splice(0)) call.abort();
+      this.#scheduleNext();
+    }
+    this.listener(ok({ ...renewal, ttlMs }), false);
+  }
+
+  #noteAlive(sentAt: Moment): void {
+    if (this.#aliveAt === undefined || sentAt.monotonicMs >= this.#aliveAt.monotonicMs)
+      this.#aliveAt = sentAt;
+  }
+
+  #scheduleNext(): void {
+    const intervalMs = renewalIntervalMs(this.#lease.ttlMs);
+    const dueInMs = intervalMs - this.ageMs();
+    const { wallTimeMs } = momentOf(this.#transport.settings.environment.clock);
+    const earlyMs = intervalMs < sharedIntervalMsMin ? 0 : (wallTimeMs + dueInMs) % alignmentMs;
+    this.#schedule(dueInMs - Math.max(0, earlyMs), () => this.#onDue());
+  }
+
+  /**
+   * Waits for a watch's renewal while half of the TTL still remains for this one. Otherwise an
+   * election would make a whole fleet open new connections.
+   */
+  #onDue(): void {
+    const spareMs = this.leftMs() - this.#lease.ttlMs / 2 - alignmentMs;
+    if (this.#isRenewingOverWatch && spareMs > 0) this.#schedule(spareMs);
+    else void this.#renew();
+    this.#isRenewingOverWatch = false;
+  }
+
+  #schedule(delayMs: number, run = (): void => void this.#renew()): void {
+    this.#cancelTimer();
+    this.#cancelTimer = this.#transport.settings.environment.clock.setTimer(
+      Math.max(0, delayMs),
+      run,
+    );
+  }
+
+  /** Stops once the deadline has passed, so that a response after it cannot revive the hold. */
+  #isOver(): boolean {
+    if (this.#aliveAt !== undefined && this.leftMs() <= 0)
+      this.#fail(outcomeUnknown("no renewal was acknowledged in time"));
+    return this.#isStopped;
+  }
+
+  async #renew(timeoutMs?: number): Promise<void> {
+    const { settings } = this.#transport;
+    const { leaseId, storeId, ttlMs } = this.#lease;
+    if (this.#isOver() || settings.environment.clock.monotonicMs() >= this.untilMs) return;
+
+    const call = new AbortController();
+    this.#inFlight.push(call);
+    // A response is of use for as long as the TTL that it would grant.
+    const usefulMs = ttlMs - safetyMarginMs(ttlMs);
+    let isSuperseded = false;
+    const onSlow = () => {
+      isSuperseded = true;
+      void this.#renew();
+    };
+    const reply = await this.#transport.call({
+      storeId,
+      signal: call.signal,
+      timeoutMs: timeoutMs ?? usefulMs,
+      attemptTimeoutMs: usefulMs,
+      pauseMsMax: ttlMs / 20,
+      hedge: { afterMs: slowRenewalMs(ttlMs, settings.attemptTimeoutMs), onSlow },
+      ...keepAliveCall(this.#transport, leaseId),
+    });
+    if (call.signal.aborted || this.#isOver()) return;
+
+    const index = this.#inFlight.indexOf(call);
+    this.#inFlight.splice(index, 1);
+    if (reply.ok) {
+      for (const older of this.#inFlight.splice(0, index)) older.abort();
+      // The TTL in a handed-over token is only the sender's claim.
+      if (this.#aliveAt === undefined)
+        this.#lease = { leaseId, storeId, ttlMs: reply.value.data.ttlMs };
+      this.#noteAlive(reply.value.sentAt);
+      // Otherwise the renewal that superseded this one schedules the next.
+      if (!isSuperseded) this.#scheduleNext();
+      this.listener(ok(reply.value.data), false);
+    } else if (reply.error.code === "lease_not_found" || reply.error.code === "store_changed") {
+      this.#fail(reply.error);
+    } else if (!isSuperseded) {
+      this.#schedule(ttlMs / 20);
+      this.listener(reply, false);
+    }
+  }
+}
