@@ -4,6 +4,7 @@
  * else is 503 `no_leader`, which makes clients retry on another node.
  */
 import { createServer, type IncomingMessage } from "node:http";
+import type { Wait } from "../../src/base/waiting.ts";
 import { UnauthenticatedConnections } from "../../src/flow/net/unauthenticated-connections.ts";
 import { terminateTls } from "../../src/security/tls/tls-port.ts";
 import { noLeaderProblem, notReady, problemReply } from "../contract/problem.ts";
@@ -16,7 +17,7 @@ const connectionsMax = 256;
 
 export type WaitingServer = {
   /** Sets the cause. The first call opens the port. */
-  show(cause: string): void;
+  show(cause: Wait): void;
   /** Resolves when the port is free. */
   close(): Promise<void>;
 };
@@ -38,7 +39,7 @@ export function createWaitingServer(options: {
   const waiting = new UnauthenticatedConnections(handshakes);
   return {
     show(next) {
-      cause = next;
+      cause = next.detail;
       if (listening !== undefined) return;
       if (options.tls !== undefined) {
         terminateTls(server, {

@@ -12,6 +12,7 @@
 import { memberName } from "../base/member-name.ts";
 import { own } from "../base/objects.ts";
 import { err, ok, type Result } from "../base/result.ts";
+import type { Wait } from "../base/waiting.ts";
 import type { Discovery } from "../config/discovery.ts";
 import { registeredId } from "../raft/registered-ids.ts";
 import { formerStorePath } from "../storage/former-member.ts";
@@ -70,7 +71,7 @@ function hasSeenCluster({ standing }: Pick<Directory, "standing">): boolean {
   return standing.kind === "new" && standing.hasSeenCluster === true;
 }
 
-type Waiting = DiscoveryOptions & { readonly wait: (cause: string) => Promise<void> };
+type Waiting = DiscoveryOptions & { readonly wait: (cause: Wait) => Promise<void> };
 
 /** Resolves with undefined if a cluster runs that this data directory is not a founder of. */
 async function foundUnlessRunning(
@@ -123,7 +124,7 @@ async function foundUnlessRunning(
         const founders =
           obstacle === undefined
             ? foundersIn(found, { self, instanceId, clusterSize: ports.clusterSize() })
-            : err(obstacle);
+            : err<Wait>({ reason: "recovering", detail: obstacle });
         members = founders.ok ? founders.value : [];
         if (!founders.ok) {
           await options.wait(founders.error);
@@ -148,7 +149,7 @@ async function foundUnlessRunning(
           dissent ??
           (action.kind === "wait" ? waitingMessage(agreed, action.obstacles) : action.message);
         const keep = `. Before you delete a data directory, move its subdirectory store-${recoverStore} out: it has a surviving log`;
-        await options.wait(recoverStore ? cause + keep : cause);
+        await options.wait({ reason: "forming", detail: recoverStore ? cause + keep : cause });
       }
     }
   } finally {
@@ -164,34 +165,36 @@ function foundersIn(
     instanceId,
     clusterSize,
   }: { readonly self: FirstMember; readonly instanceId: string; readonly clusterSize: number },
-): Result<readonly FirstMember[], string> {
+): Result<readonly FirstMember[], Wait> {
+  const forming = (detail: string) => err<Wait>({ reason: "forming", detail });
   for (const one of responses)
     if (one.kind === "locked" && own(one.set, self.id) === instanceId) return ok(one.members);
   if (failures.length > 0) {
-    return err(
-      `waiting for a member of the cluster, or for all peers if there is no cluster yet: ${failures.join("; ")}`,
-    );
+    return err({
+      reason: "peers_unreachable",
+      detail: `waiting for a member of the cluster, or for all peers if there is no cluster yet: ${failures.join("; ")}`,
+    });
   }
   const applicants = new Map<string, FirstMember & { readonly instanceId: string }>();
   const replicas: typeof applicants = new Map();
   const instances: Record<string, string> = {};
   for (const one of responses) {
     if (one.kind === "established" || one.applicant === undefined) {
-      return err(
+      return forming(
         "a peer is not ready to found a cluster, and its log says why. It may have another KEYHOLD_CLUSTER_NAME, run an earlier " +
           "release, form a cluster without KEYHOLD_PEERS, or wait for a recovery",
       );
     }
     const { mayFound, ...member } = one.applicant;
     if ((applicants.get(member.id)?.instanceId ?? one.instanceId) !== one.instanceId) {
-      return err(`two nodes are named ${member.id}. Give each its own KEYHOLD_NODE_ID`);
+      return forming(`two nodes are named ${member.id}. Give each its own KEYHOLD_NODE_ID`);
     }
     instances[member.id] = one.instanceId;
     if (mayFound) applicants.set(member.id, { ...member, instanceId: one.instanceId });
     else replicas.set(member.id, { ...member, instanceId: one.instanceId });
   }
   if (new Set(responses.flatMap((one) => offeredStore(one) ?? [])).size > 1) {
-    return err(
+    return forming(
       "the nodes offer the logs of different stores. Empty the data directories of those with the wrong one",
     );
   }
@@ -203,13 +206,13 @@ function foundersIn(
     .sort()
     .sort((a, b) => Number(b === survivor) - Number(a === survivor));
   if (names.length < clusterSize) {
-    return err(
+    return forming(
       `a new cluster needs ${clusterSize} voters, but KEYHOLD_PEERS leads to ${names.length} so far: ${names.join(", ")}`,
     );
   }
   const founders = names.slice(0, clusterSize);
   if (!founders.includes(self.id))
-    return err(`waiting for ${founders.join(", ")} to form the cluster`);
+    return forming(`waiting for ${founders.join(", ")} to form the cluster`);
   const chosen = [...applicants.values()].filter(({ id }) => founders.includes(id));
   return ok(
     chosen
@@ -305,8 +308,11 @@ async function register(
         : "No member responds. If the cluster is permanently lost, empty this node's data directory so that it can found another";
     await options.wait(
       obstacle === undefined
-        ? `waiting for the leader to add this node. ${advice}${found.failures.map((failure) => `; ${failure}`).join("")}`
-        : `cannot join: ${obstacle}`,
+        ? {
+            reason: running.length > 0 ? "not_added" : "members_unreachable",
+            detail: `waiting for the leader to add this node. ${advice}${found.failures.map((failure) => `; ${failure}`).join("")}`,
+          }
+        : { reason: "cannot_join", detail: `cannot join: ${obstacle}` },
     );
   }
 }
@@ -352,7 +358,7 @@ export async function awaitStoreStopped(
         missingForRecovery(found, ports.clusterSize()) ??
         missingVoters(found, voters);
       if (obstacle === undefined) return "stopped";
-      await wait(obstacle);
+      await wait({ reason: "recovering", detail: obstacle });
     }
   } finally {
     await closePort();
@@ -450,12 +456,12 @@ function waiter({
   onWaiting,
   signal,
   ports,
-}: BootstrapOptions): (cause: string) => Promise<void> {
+}: BootstrapOptions): (cause: Wait) => Promise<void> {
   let reportAtMs = ports.monotonicMs() + firstLogMs;
   return async (cause) => {
     if (ports.monotonicMs() >= reportAtMs) {
       reportAtMs = ports.monotonicMs() + waitingLogMs;
-      log.warn({}, cause);
+      log.warn({}, cause.detail);
       onWaiting?.(cause);
     }
     await ports.pause(pollMs, signal);

@@ -143,7 +143,7 @@ export async function formCluster(
           const blocked =
             action.kind === "lock" ? options.obstacleToFounding?.(action.set) : undefined;
           if (blocked !== undefined) {
-            log.warn({}, blocked);
+            log.warn({}, blocked.detail);
             options.onWaiting?.(blocked);
           }
           if (action.kind !== "wait") return;
@@ -155,7 +155,7 @@ export async function formCluster(
           const lastErrors = [...failures].map(([id, { detail }]) => `${id}: ${detail}`).join("; ");
           const cause = waitingMessage(formation, obstacles);
           log.warn(lastErrors === "" ? {} : { lastErrors }, cause);
-          options.onWaiting?.(cause);
+          options.onWaiting?.({ reason: "forming", detail: cause });
         },
         { ports, end },
       ).catch(reject);

@@ -40,9 +40,11 @@ export async function findCluster(
         throw new NotAdmitted(`cannot join, because every member rejected this node: ${detail}`);
       if (last !== detail) {
         log.warn({ detail }, "waiting for a member to respond");
-        onWaiting?.(
-          "waiting for a member to respond. Check KEYHOLD_JOIN, and this node's log for the last error",
-        );
+        onWaiting?.({
+          reason: "cannot_join",
+          detail:
+            "waiting for a member to respond. Check KEYHOLD_JOIN, and this node's log for the last error",
+        });
       }
       last = detail;
     }

@@ -3,6 +3,7 @@
  * implement them.
  */
 import type { Result } from "../base/result.ts";
+import type { Wait } from "../base/waiting.ts";
 import type { Config } from "../config/config.ts";
 import type { ProtectionSettings } from "../config/protections.ts";
 import type { NodeId } from "../raft/types.ts";
@@ -97,12 +98,12 @@ export type BootstrapPorts = {
 export type BootstrapOptions = {
   readonly log: BootstrapLog;
   /** Called with the cause while the node waits to form or join a cluster, and so cannot vote. */
-  readonly onWaiting?: (cause: string) => void;
+  readonly onWaiting?: (cause: Wait) => void;
   /**
    * Why this node must not agree to found a cluster with these instances yet. It is polled, and
    * only when nothing else waits.
    */
-  readonly obstacleToFounding?: (set: InstanceSet) => string | undefined;
+  readonly obstacleToFounding?: (set: InstanceSet) => Wait | undefined;
   /**
    * Takes the writes of `Established` that happen while the node serves. Default: `ports.records`.
    */

@@ -7,6 +7,7 @@ import { type Backup, listBackups } from "../backup/catalog.ts";
 import type { Location } from "../backup/location.ts";
 import { messageOf } from "../base/assert.ts";
 import { err, ok, type Result } from "../base/result.ts";
+import type { Wait } from "../base/waiting.ts";
 import { bestSurvivor, restoringFounder } from "../bootstrap/restoring-founder.ts";
 import type { Config } from "../config/config.ts";
 import type { InstanceSet } from "../transport/genesis.ts";
@@ -49,14 +50,16 @@ export class EarlierBackups {
    * Why this node does not agree to found a cluster with these instances. A restoring founder
    * checks its own origin later.
    */
-  obstacleToFounding(set: InstanceSet): string | undefined {
+  obstacleToFounding(set: InstanceSet): Wait | undefined {
     const { restoreFrom, recoverStore, abandonStore } = this.#settings;
     if (bestSurvivor(set) !== undefined || restoreFrom !== "") return undefined;
     if (recoverStore !== "") {
-      return (
-        `KEYHOLD_RECOVER_STORE is set, but no node has a log of store ${recoverStore}. Start a node that has one. ` +
-        "If none is left, remove the setting, and set KEYHOLD_RESTORE_FROM to restore a backup"
-      );
+      return {
+        reason: "no_surviving_log",
+        detail:
+          `KEYHOLD_RECOVER_STORE is set, but no node has a log of store ${recoverStore}. Start a node that has one. ` +
+          "If none is left, remove the setting, and set KEYHOLD_RESTORE_FROM to restore a backup",
+      };
     }
     return abandonStore === "" && restoringFounder(set) !== undefined
       ? undefined
@@ -67,16 +70,18 @@ export class EarlierBackups {
    * Returns why a new cluster must not start from `origin`. Without an origin, the cluster would
    * start empty. Call it until it returns undefined.
    */
-  obstacleTo(origin: Origin | undefined): string | undefined {
+  obstacleTo(origin: Origin | undefined): Wait | undefined {
     const { location } = this;
     if (location === undefined) return undefined;
     const ageMs = performance.now() - this.#listedAtMs;
     if (ageMs >= relistMs && !this.#isListing) void this.#list(location);
     if (ageMs >= listingAgeMsMax || !this.#listed.ok) {
-      return (
-        `cannot check ${location.url} for the backups of an earlier store: ${this.#listed.ok ? "no response yet" : this.#listed.error}. ` +
-        "No cluster is founded until it can be listed. Check KEYHOLD_BACKUP_TO and its credentials, or start without that setting"
-      );
+      return {
+        reason: "backups_unavailable",
+        detail:
+          `cannot check ${location.url} for the backups of an earlier store: ${this.#listed.ok ? "no response yet" : this.#listed.error}. ` +
+          "No cluster is founded until it can be listed. Check KEYHOLD_BACKUP_TO and its credentials, or start without that setting",
+      };
     }
 
     // A store that replaces another one starts at a higher revision, so the first backup belongs to
@@ -86,18 +91,23 @@ export class EarlierBackups {
     const found = `${location.url} holds backups of store ${latest.storeId}, up to revision ${latest.revision}`;
     const abandon = `KEYHOLD_ABANDON_STORE=${latest.storeId}`;
     if (origin === undefined) {
-      return (
-        `${found}, but the data directories are empty. To restore it, set KEYHOLD_RESTORE_FROM=${location.url}. ` +
-        `To start empty instead, set ${abandon}. If that store still runs elsewhere, give this cluster its own KEYHOLD_BACKUP_TO`
-      );
+      return {
+        reason: "empty_beside_backups",
+        backup: { location: location.url, storeId: latest.storeId, revision: latest.revision },
+        detail:
+          `${found}, but the data directories are empty. To restore it, set KEYHOLD_RESTORE_FROM=${location.url}. ` +
+          `To start empty instead, set ${abandon}. If that store still runs elsewhere, give this cluster its own KEYHOLD_BACKUP_TO`,
+      };
     }
     if (latest.storeId === origin.storeId || latest.revision <= origin.revision) return undefined;
     const first =
       origin.storeId === this.#settings.recoverStore ? "move all data directories away and " : "";
-    return (
-      `${found}, which is later than store ${origin.storeId} that this cluster is set to start from. To restore the later store, ` +
-      `${first}set KEYHOLD_RESTORE_FROM=${location.url}. To start without its data, set ${abandon}`
-    );
+    return {
+      reason: "other_store",
+      detail:
+        `${found}, which is later than store ${origin.storeId} that this cluster is set to start from. To restore the later store, ` +
+        `${first}set KEYHOLD_RESTORE_FROM=${location.url}. To start without its data, set ${abandon}`,
+    };
   }
 
   async #list(location: Location): Promise<void> {

@@ -12,6 +12,7 @@ import { loadSurvivor } from "../backup/recover-cluster.ts";
 import { checkSnapshot, InvalidSnapshot } from "../backup/snapshot-reader.ts";
 import { withOwnedNode } from "../backup/stopped-node.ts";
 import { messageOf } from "../base/assert.ts";
+import type { Wait } from "../base/waiting.ts";
 import type { Bootstrapped } from "../bootstrap/bootstrap.ts";
 import { SettingContradicted } from "../bootstrap/errors.ts";
 import { storeIdOf } from "../bootstrap/formation.ts";
@@ -37,7 +38,7 @@ type Host = {
   readonly logger: NodeLogger;
   readonly signal: AbortSignal;
   /** Keeps the probes responding meanwhile. */
-  readonly onWaiting: (cause: string) => void;
+  readonly onWaiting: (cause: Wait) => void;
 };
 
 type Builder = Host & {
@@ -79,7 +80,10 @@ export async function restoreIfFounder(
       signal: host.signal,
       onWaiting(why) {
         host.logger.warn({ why }, "cannot read the backup now; retrying");
-        host.onWaiting("waiting until the backup can be read");
+        host.onWaiting({
+          reason: "backups_unavailable",
+          detail: "waiting until the backup can be read",
+        });
       },
     });
     return established;
@@ -204,7 +208,7 @@ async function awaitNoObstacle(
     const obstacle = earlier.obstacleTo(origin);
     if (obstacle === undefined) return;
     onWaiting(obstacle);
-    if (round % (waitingLogMs / pollMs) === 0) logger.warn({}, obstacle);
+    if (round % (waitingLogMs / pollMs) === 0) logger.warn({}, obstacle.detail);
     await delay(pollMs, undefined, { signal });
   }
 }
@@ -217,7 +221,7 @@ async function configuredSource(builder: Builder): Promise<Source> {
         {},
         "KEYHOLD_RESTORE_FROM is set, so KEYHOLD_ABANDON_STORE does not start an empty store: a backup is restored",
       );
-    onWaiting("restoring a backup from KEYHOLD_RESTORE_FROM");
+    onWaiting({ reason: "restoring", detail: "restoring a backup from KEYHOLD_RESTORE_FROM" });
     return snapshotSource(
       await findSnapshot(config.restoreFrom, s3SettingsOf(config, signal)),
       builder,
@@ -244,7 +248,7 @@ async function survivorSource(
   { config, masterKeys, logger, begin, onWaiting }: Builder,
 ): Promise<Source> {
   const from = formerStorePath(config.dataDir, storeId);
-  onWaiting(`recovering store ${storeId} from this node's log`);
+  onWaiting({ reason: "recovering", detail: `recovering store ${storeId} from this node's log` });
   logger.info({ from }, "recovering from this node's log");
   const state = await begin();
   const revision = await withOwnedNode(from, masterKeys.current(), (node) =>

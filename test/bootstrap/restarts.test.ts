@@ -164,7 +164,10 @@ test.each([
   async (_, settings) => {
     const directory = memoryDirectory();
     await expect(
-      start(directory, { settings, obstacleToFounding: () => "there are backups" }),
+      start(directory, {
+        settings,
+        obstacleToFounding: () => ({ reason: "empty_beside_backups", detail: "there are backups" }),
+      }),
     ).rejects.toBe(waits);
     expect(readIdentity(directory).standing).toEqual({ kind: "new" });
     expect(
@@ -176,7 +179,10 @@ test.each([
 test("an obstacle to founding does not keep a node from joining", async () => {
   const directory = memoryDirectory();
   await expect(
-    start(directory, { responses: [member], obstacleToFounding: () => "there are backups" }),
+    start(directory, {
+      responses: [member],
+      obstacleToFounding: () => ({ reason: "empty_beside_backups", detail: "there are backups" }),
+    }),
   ).rejects.toBe(waits);
   expect(readIdentity(directory).standing).toEqual({ kind: "new", hasSeenCluster: true });
 });
