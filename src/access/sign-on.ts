@@ -45,8 +45,10 @@ export async function reasonIn(response: Response): Promise<string> {
   return body.error_description ?? body.detail ?? `the response has status ${response.status}`;
 }
 
+/** How long a node waits for the provider. */
+export const nodeProviderTimeoutMs = 20_000;
 /** Longer than a node waits for the provider, so that its reason arrives. */
-export const providerTimeoutMs = 25_000;
+export const providerTimeoutMs = nodeProviderTimeoutMs + 5_000;
 
 /** Returns the URL to open. With `mustAuthenticate`, the provider ignores its own session. */
 export async function beginSignOn(

@@ -19,16 +19,20 @@ export function transferOptions(
   { mapBytesMax }: Config,
   peerTimeoutMs: number,
 ): SnapshotTransferOptions {
+  // A chunk waits for the receiver's disk, which may take longer than an election.
+  const chunkTimeoutMs = Math.max(5000, 10 * peerTimeoutMs);
+  const attemptsMax = 10;
+  const retryDelayMs = 500;
   return {
     chunkBytesMax: sentChunkBytesMax,
-    // A chunk waits for the receiver's disk, which may take longer than an election.
-    chunkTimeoutMs: Math.max(5000, 10 * peerTimeoutMs),
-    attemptsMax: 10,
-    retryDelayMs: 500,
+    chunkTimeoutMs,
+    attemptsMax,
+    retryDelayMs,
     failureDelayMsMax: 30_000,
     // Enough for 3.5 GiB at 4 MiB/s, which even a busy disk delivers.
     transferMsMax: 15 * 60_000,
-    idleMsMax: 60_000,
+    // The receiver keeps a transfer for as long as the sender retries one chunk.
+    idleMsMax: attemptsMax * (chunkTimeoutMs + retryDelayMs),
     // Rows are larger in LMDB than in chunks, so a snapshot beyond this size cannot fit.
     receivedBytesMax: mapBytesMax,
     newTransferId: randomUUID,

@@ -135,7 +135,7 @@ export function challengeIn(headers: IncomingHttpHeaders): string | undefined {
 }
 
 /** Longer than any round trip between two requests of one client. */
-const challengeMsMax = 30_000;
+export const challengeMsMax = 30_000;
 
 /**
  * Issues and redeems challenges. Each carries its own MAC, so issuing one to an unauthenticated

@@ -2,9 +2,10 @@
  * Posts snapshot chunks on keep-alive connections of their own, so that a chunk never delays a Raft
  * message.
  */
+
 import type { ClientRequest, IncomingMessage } from "node:http";
 import type { NodeId } from "../raft/types.ts";
-import { challengeIn } from "./authentication.ts";
+import { challengeIn, challengeMsMax } from "./authentication.ts";
 import { checkResponder, type Identity, requestHeaders } from "./handshake.ts";
 import { accessTo, PeerAgents } from "./peer-connection.ts";
 import { authenticationError, openRequest, type PeerRequest, readText } from "./peer-request.ts";
@@ -27,7 +28,7 @@ export type ChunkCall = {
 };
 
 /** Well below the time for which the peer accepts a challenge. */
-const challengeKeptMsMax = 10_000;
+const challengeKeptMsMax = challengeMsMax / 3;
 
 export class ChunkClient {
   readonly #identity: Identity;

@@ -142,9 +142,9 @@ const unauthenticatedLimits = { perAddressMax: 32, allMax: connectionsMax / 2 };
 const unauthenticatedReads = { priority: "peer", heldBytesMax: 32 * 1024 * 1024 } as const;
 /**
  * Longer than a live sender's network stalls, and short enough that a dead sender frees its slot
- * soon.
+ * soon. A longer peer timeout replaces it.
  */
-const chunkSilenceMsMax = 5000;
+const chunkSilenceMsMin = 5000;
 
 export class PeerServer {
   readonly #options: PeerServerOptions;
@@ -163,7 +163,7 @@ export class PeerServer {
   private constructor(options: PeerServerOptions) {
     this.#options = options;
     this.#chunks = new ChunkRoute({
-      silenceMsMax: chunkSilenceMsMax,
+      silenceMsMax: Math.max(chunkSilenceMsMin, options.peerTimeoutMs),
       onChunk: options.onSnapshotChunk,
       respond: (call, body) => this.#respond(call, { status: 200, type: "application/json", body }),
       reject: (call, rejection) => this.#reject(call, rejection),

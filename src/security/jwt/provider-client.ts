@@ -1,5 +1,6 @@
 // A node's requests to identity providers.
 
+import { nodeProviderTimeoutMs } from "../../access/sign-on.ts";
 import { type Dialect, parseProvider, type SignOnSettings } from "../../access/sign-on-settings.ts";
 import { messageOf } from "../../base/assert.ts";
 import { err, ok, type Result } from "../../base/result.ts";
@@ -10,7 +11,7 @@ import { type HttpRequest, requestText } from "../../system/http-client.ts";
 /** The body is JSON. */
 type Relayed = { readonly status: 200 | 400; readonly body: string };
 
-const limits = { timeoutMs: 20_000, bytesMax: 256 * 1024 };
+const limits = { timeoutMs: nodeProviderTimeoutMs, bytesMax: 256 * 1024 };
 const accept = "application/json, */*";
 /** How long the provider's metadata is used, and how long a failure to get it is remembered. */
 const metadataMs = { loaded: 300_000, failed: 2_000 };
