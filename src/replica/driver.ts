@@ -48,6 +48,11 @@ export type DriverOptions = CompactionLimits & {
   /** The target size of one message of forwarded proposals. */
   readonly forwardBytesMax: number;
   /**
+   * Limits the size of one log write. A leader steps down if its disk completes nothing for an
+   * election timeout, so a backlog must not become one long write.
+   */
+  readonly groupCommitBytesMax: number;
+  /**
    * Must differ between incarnations of a node, so that a late response cannot match a new
    * ReadIndex request.
    */
@@ -180,6 +185,7 @@ export class Driver<Applied extends EntryResult = EntryResult> {
           ...(options.checkpoints ?? checkpointLimits),
           entriesMax: options.logEntriesMax / 2,
         },
+        groupCommitBytesMax: options.groupCommitBytesMax,
         events: {
           onCheckpointed: () => {
             this.#isUpkeepDue = true;

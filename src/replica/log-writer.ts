@@ -31,12 +31,6 @@ export type WriteStats = {
 type Persist = Extract<Effect, { readonly kind: "persist" }>;
 
 /**
- * Limits the size of one log write. A leader steps down if its disk completes nothing for an
- * election timeout, so a backlog must not become one long write.
- */
-const groupCommitBytesMax = 2 * 1024 * 1024;
-
-/**
  * Executes the core's persist effects with group commit: one log write is in flight at a time, and
  * the effects that arrive meanwhile share the next. Checkpoints run concurrently with log writes.
  * Installing a snapshot excludes both.
@@ -45,6 +39,7 @@ export class LogWriter {
   readonly #disk: Disk;
   readonly #events: LogWriterEvents;
   readonly #state: Checkpointer;
+  readonly #groupCommitBytesMax: number;
   #queued: Persist[] = [];
   /** The newest snapshot in `#queued`. */
   #snapshot: SnapshotMeta | undefined;
@@ -59,6 +54,7 @@ export class LogWriter {
     ports: { readonly disk: Disk; readonly tables: StagedTables },
     options: {
       readonly checkpoints: CheckpointLimits & CheckpointEntriesMax;
+      readonly groupCommitBytesMax: number;
       readonly events: LogWriterEvents;
     },
   ) {
@@ -66,6 +62,7 @@ export class LogWriter {
     this.#disk = ports.disk;
     this.#state = new Checkpointer(ports, checkpoints);
     this.#events = events;
+    this.#groupCommitBytesMax = options.groupCommitBytesMax;
   }
 
   /** The applied index of the newest checkpoint. */
@@ -138,7 +135,7 @@ export class LogWriter {
   }
 
   #append(): void {
-    const pending = this.#take(groupCommitBytesMax);
+    const pending = this.#take(this.#groupCommitBytesMax);
     const { write, sequence } = pending;
     this.#logWrites += 1;
     this.#logEntries += write.entries.length;

@@ -30,7 +30,7 @@ import { Commands } from "./writes/commands.ts";
 import { Renewals } from "./writes/renewals.ts";
 import { WriteWindow, windowBytesDefault } from "./writes/write-window.ts";
 
-export type StoreOptions = DriverOptions & {
+export type StoreOptions = Omit<DriverOptions, "groupCommitBytesMax"> & {
   /** Part of the initial state, so it must be the same on every node. */
   readonly storeId: string;
   /**
@@ -149,12 +149,15 @@ export class Store {
       },
       options.stateCheckIntervalMs ?? 0,
     );
-    this.driver = new Driver(options, ports, this.#stateMachine(tables, events), events);
-    this.#window = new WriteWindow(
-      this.driver,
-      ports.clock,
-      options.windowBytesMax ?? windowBytesDefault,
+    const { windowBytesMax = windowBytesDefault } = options;
+    this.driver = new Driver(
+      // One log write can take both windows of a node.
+      { ...options, groupCommitBytesMax: 2 * windowBytesMax },
+      ports,
+      this.#stateMachine(tables, events),
+      events,
     );
+    this.#window = new WriteWindow(this.driver, ports.clock, windowBytesMax);
   }
 
   /**

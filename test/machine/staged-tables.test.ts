@@ -47,6 +47,10 @@ const step = fc.oneof(
   { weight: 4, arbitrary: fc.record({ kind: fc.constant("delete" as const), key }) },
   { weight: 2, arbitrary: fc.record({ kind: fc.constant("freeze" as const) }) },
   { weight: 2, arbitrary: fc.record({ kind: fc.constant("settle" as const) }) },
+  {
+    weight: 1,
+    arbitrary: fc.record({ kind: fc.constant("install" as const), keys: fc.array(key) }),
+  },
   { weight: 4, arbitrary: fc.record({ kind: fc.constant("range" as const), range }) },
 );
 
@@ -67,6 +71,14 @@ describe("staged tables", () => {
           } else if (one.kind === "delete") {
             staged.delete(table, one.key);
             plain.delete(one.key);
+          } else if (one.kind === "install") {
+            for (const [name] of [...base.range(table, {})]) base.delete(table, name);
+            plain.clear();
+            for (const name of one.keys) {
+              base.put(table, name, "installed");
+              plain.set(name, "installed");
+            }
+            staged.reset();
           } else if (one.kind === "range") {
             expect([...staged.range(table, one.range)]).toEqual(rowsOf(plain, one.range));
           } else if (one.kind === "settle" && staged.writing) {

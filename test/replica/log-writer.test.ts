@@ -76,6 +76,7 @@ function setUp() {
   const writer = new LogWriter(
     { disk, tables },
     {
+      groupCommitBytesMax: 2 * 1024 * 1024,
       checkpoints: {
         changeAgeMsMax: 200,
         rowsMax: 4_000,

@@ -125,4 +125,22 @@ export const storageMutants: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "gaps-survive-a-snapshot",
+    why: "Range reads skip the rows of an installed snapshot where the earlier state had deletions.",
+    caughtBy: "test/machine/staged-tables.test.ts",
+    edits: [
+      {
+        file: "src/machine/state/staged-tables.ts",
+        find: "this.#gaps = this.#noGaps();",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "backlog-in-one-log-write",
+    why: "One log write outlasts the election timeout on a slow disk, and a holder loses its lock.",
+    caughtBy: "test/simulation/schedules.test.ts",
+    edits: [{ file: "src/service/store.ts", find: "2 * windowBytesMax", replace: "Infinity" }],
+  },
 ];
