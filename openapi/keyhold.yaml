@@ -6082,7 +6082,12 @@ components:
       additionalProperties: false
       required: [operations]
       properties:
-        operations: { type: array, minItems: 1, maxItems: 512, items: { $ref: "#/components/schemas/BatchOperation" } }
+        operations: { type: array, maxItems: 512, items: { $ref: "#/components/schemas/BatchOperation" }, description: May be empty only with `connectionId`. }
+        connectionId:
+          description: |
+            From a socket's `hello`. It shows that the socket's client can reach this route. If this node has that socket, it allows
+            config writes on it and sends `calls:writable`. The response is the same if it does not.
+          $ref: "#/components/schemas/ConnectionId"
         inOrder:
           type: boolean
           description: Whether operations on the same key, lock or lease run in batch order. Defaults to true.
@@ -6230,7 +6235,7 @@ components:
       type: object
       required: [answers]
       properties:
-        answers: { type: array, minItems: 1, maxItems: 512, items: { $ref: "#/components/schemas/BatchAnswer" } }
+        answers: { type: array, maxItems: 512, items: { $ref: "#/components/schemas/BatchAnswer" } }
     BatchAnswer:
       type: object
       description: The response that the operation would get as a separate request.
@@ -7522,6 +7527,16 @@ components:
             progressMs: { type: integer, format: int64, minimum: 1, description: The interval between `watch:progress` messages on an idle watch. }
             heartbeatMs: { type: integer, format: int64, minimum: 1, description: "The interval between heartbeats. Nodes up to version 0.2.0 omit it, and reject `heartbeat` in `watch:open`." }
             confirmMs: { type: integer, format: int64, minimum: 1, description: "The longest useful time from `watch:confirmed` to the next `watch:confirm`. Nodes up to version 0.3.0 omit it, and reject `confirm` in `watch:open`." }
+        calls:
+          type: object
+          description: |
+            Present if the connection accepts `calls` and `ping`, and each of its watches has its own flow control. Event streams and
+            nodes up to version 0.4.0 omit it.
+          required: [connectionId, position, inFlightMax]
+          properties:
+            connectionId: { $ref: "#/components/schemas/ConnectionId" }
+            position: { type: string, description: As the `Keyhold-Position` header. }
+            inFlightMax: { type: integer, minimum: 1, description: "The maximum number of unanswered calls. Further calls get `overloaded`. Long polls, renewals and releases do not count." }
     WatchOpen:
       type: object
       additionalProperties: false
@@ -7934,6 +7949,94 @@ components:
         leaseId: { $ref: "#/components/schemas/LeaseId" }
         reason: { type: string, enum: [broken, leaseEnded] }
         broken: { $ref: "#/components/schemas/LockBreak" }
+    ConnectionId: { type: string, minLength: 1, maxLength: 64, description: Identifies one socket. It cannot be guessed. }
+    CallId: { type: integer, format: int64, minimum: 0, maximum: 9007199254740991, description: Chosen by the client. It must differ from the ids of the socket's unanswered calls. }
+    SocketCallsText:
+      type: string
+      description: "`SocketCalls` as JSON text, so that numbers keep their spelling. The whole message may have 64 KiB."
+      contentMediaType: application/json
+      contentSchema: { $ref: "#/components/schemas/SocketCalls" }
+    SocketCalls:
+      type: object
+      additionalProperties: false
+      description: |
+        Calls that start together, in order, and do not wait for each other. Each behaves like a separate request and gets exactly one
+        answer in `answers`. A malformed call gets `invalid_request`. The node closes the connection if it cannot read a call's `id`.
+      required: [calls]
+      properties:
+        token: { type: string, description: Authenticates the calls of this message instead of the connection's credential. }
+        calls: { type: array, items: { $ref: "#/components/schemas/SocketCall" } }
+        cancel:
+          type: array
+          description: Ends these long polls, as closing an HTTP connection does. Each still gets its answer. Other ids are ignored.
+          items: { $ref: "#/components/schemas/CallId" }
+    SocketCall:
+      type: object
+      additionalProperties: false
+      required: [id, timeoutMs, operation]
+      properties:
+        id: { $ref: "#/components/schemas/CallId" }
+        timeoutMs: { type: integer, minimum: 1, maximum: 86400000, description: As the `Keyhold-Timeout-Ms` header. }
+        storeId: { description: As the `Keyhold-Store` header., $ref: "#/components/schemas/StoreId" }
+        holdMs: { type: integer, minimum: 0, maximum: 60000, description: "For `acquireLock` only: how long to long poll before the answer is 202. Without it, the call does not long poll." }
+        traceparent: { type: string, description: As the `traceparent` header. Defaults to that header of the handshake. }
+        operation: { $ref: "#/components/schemas/SocketOperation" }
+    SocketOperation:
+      description: |
+        `putConfig`, `deleteConfig`, `addConfig`, `grantLease` and `revokeLease` get `invalid_request` until the node has sent
+        `calls:writable`. See `connectionId` in `runBatch`.
+      oneOf:
+        - $ref: "#/components/schemas/BatchOperation"
+        - $ref: "#/components/schemas/CancelWaitOperation"
+        - $ref: "#/components/schemas/GetJobOperation"
+    CancelWaitOperation:
+      type: object
+      additionalProperties: false
+      required: [operation, name, ticket]
+      properties:
+        operation: { const: cancelWait }
+        name: { $ref: "#/components/schemas/Key" }
+        ticket: { $ref: "#/components/schemas/Ticket" }
+        idempotencyKey: { $ref: "#/components/schemas/IdempotencyKey" }
+        requestSince: { $ref: "#/components/schemas/Position" }
+    GetJobOperation:
+      type: object
+      additionalProperties: false
+      required: [operation, name]
+      properties:
+        operation: { const: getJob }
+        name: { $ref: "#/components/schemas/Key" }
+    SocketAnswers:
+      type: object
+      required: [position, answers]
+      properties:
+        position: { type: string, description: As the `Keyhold-Position` header. }
+        answers: { type: array, minItems: 1, items: { $ref: "#/components/schemas/SocketAnswer" } }
+    SocketAnswer:
+      type: object
+      description: |
+        The response that the call would get as a separate request. A read gets 503 `overloaded` with the limit `batchAnswerBytes` if
+        its result exceeds 64 KiB, or if the client has too much unread output. Repeat that read over REST.
+      required: [id, status, body]
+      properties:
+        id: { $ref: "#/components/schemas/CallId" }
+        notifies:
+          const: true
+          description: |
+            The call has subscribed this socket: to `lock:lost` and `lock:asked` for the lease of `acquireLock` or `keepAliveLease`, or
+            to one `job:changed` for `getJob`. It is omitted if the socket has too many subscriptions.
+        status: { type: integer, minimum: 200, maximum: 599 }
+        body: { description: "The JSON body that the operation documents for this status, which may be a problem." }
+    JobChangedMessage:
+      type: object
+      description: |
+        The job's record or the holder of its lock may have changed since `getJob`, or the node is no longer current. This ends the
+        subscription. The next `getJob` starts another.
+      required: [name]
+      properties:
+        name: { $ref: "#/components/schemas/Key" }
+    EmptyMessage: { type: object, additionalProperties: false }
+    PingAck: { type: object, required: [ok], properties: { ok: { const: true } } }
 
 # Responses for a path or method that matches no operation.
 x-unmatched:
@@ -7968,7 +8071,12 @@ x-socket-io:
     "lock:granted": { payload: { $ref: "#/components/schemas/LockGrantedMessage" } }
     "lock:asked": { payload: { $ref: "#/components/schemas/LockAskedMessage" } }
     "lock:lost": { payload: { $ref: "#/components/schemas/LockLostMessage" } }
+    answers: { payload: { $ref: "#/components/schemas/SocketAnswers" } }
+    "calls:writable": { payload: { $ref: "#/components/schemas/EmptyMessage" } }
+    "job:changed": { payload: { $ref: "#/components/schemas/JobChangedMessage" } }
   clientToServer:
+    calls: { x-permission: authenticated, payload: { $ref: "#/components/schemas/SocketCallsText" } }
+    ping: { x-permission: authenticated, payload: { $ref: "#/components/schemas/EmptyMessage" }, ack: { $ref: "#/components/schemas/PingAck" } }
     "watch:open": { x-permission: authenticated, payload: { $ref: "#/components/schemas/WatchOpen" }, ack: { $ref: "#/components/schemas/WatchOpenAck" } }
     "watch:ack": { x-permission: authenticated, payload: { $ref: "#/components/schemas/WatchAck" } }
     "watch:confirm": { x-permission: authenticated, payload: { $ref: "#/components/schemas/WatchConfirm" } }

@@ -252,6 +252,7 @@ type Handler = (
 ) => void | Promise<void>;
 
 const handlers: ReadonlyMap<string, Handler> = new Map<string, Handler>([
+  ["ping", (_client, _message, reply) => reply({ ok: true })],
   ["watch:open", ({ session }, message, reply) => session.open(message, reply)],
   ["watch:ack", ({ session }, message) => session.acknowledge(message)],
   ["watch:confirm", ({ session }, message) => session.confirm(message)],

@@ -3553,7 +3553,13 @@ export interface components {
             readonly revision: components["schemas"]["Revision"];
         };
         readonly BatchRequest: {
+            /** @description May be empty only with `connectionId`. */
             readonly operations: readonly components["schemas"]["BatchOperation"][];
+            /**
+             * @description From a socket's `hello`. It shows that the socket's client can reach this route. If this node has that socket, it allows
+             *     config writes on it and sends `calls:writable`. The response is the same if it does not.
+             */
+            readonly connectionId?: components["schemas"]["ConnectionId"];
             /** @description Whether operations on the same key, lock or lease run in batch order. Defaults to true. */
             readonly inOrder?: boolean;
         };
@@ -5043,6 +5049,17 @@ export interface components {
                  */
                 readonly confirmMs?: number;
             };
+            /**
+             * @description Present if the connection accepts `calls` and `ping`, and each of its watches has its own flow control. Event streams and
+             *     nodes up to version 0.4.0 omit it.
+             */
+            readonly calls?: {
+                readonly connectionId: components["schemas"]["ConnectionId"];
+                /** @description As the `Keyhold-Position` header. */
+                readonly position: string;
+                /** @description The maximum number of unanswered calls. Further calls get `overloaded`. Long polls, renewals and releases do not count. */
+                readonly inFlightMax: number;
+            };
         };
         readonly WatchOpen: {
             readonly watchId: components["schemas"]["WatchId"];
@@ -5419,6 +5436,89 @@ export interface components {
             /** @enum {string} */
             readonly reason: "broken" | "leaseEnded";
             readonly broken?: components["schemas"]["LockBreak"];
+        };
+        /** @description Identifies one socket. It cannot be guessed. */
+        readonly ConnectionId: string;
+        /**
+         * Format: int64
+         * @description Chosen by the client. It must differ from the ids of the socket's unanswered calls.
+         */
+        readonly CallId: number;
+        /** @description `SocketCalls` as JSON text, so that numbers keep their spelling. The whole message may have 64 KiB. */
+        readonly SocketCallsText: string;
+        /**
+         * @description Calls that start together, in order, and do not wait for each other. Each behaves like a separate request and gets exactly one
+         *     answer in `answers`. A malformed call gets `invalid_request`. The node closes the connection if it cannot read a call's `id`.
+         */
+        readonly SocketCalls: {
+            /** @description Authenticates the calls of this message instead of the connection's credential. */
+            readonly token?: string;
+            readonly calls: readonly components["schemas"]["SocketCall"][];
+            /** @description Ends these long polls, as closing an HTTP connection does. Each still gets its answer. Other ids are ignored. */
+            readonly cancel?: readonly components["schemas"]["CallId"][];
+        };
+        readonly SocketCall: {
+            readonly id: components["schemas"]["CallId"];
+            /** @description As the `Keyhold-Timeout-Ms` header. */
+            readonly timeoutMs: number;
+            /** @description As the `Keyhold-Store` header. */
+            readonly storeId?: components["schemas"]["StoreId"];
+            /** @description For `acquireLock` only: how long to long poll before the answer is 202. Without it, the call does not long poll. */
+            readonly holdMs?: number;
+            /** @description As the `traceparent` header. Defaults to that header of the handshake. */
+            readonly traceparent?: string;
+            readonly operation: components["schemas"]["SocketOperation"];
+        };
+        /**
+         * @description `putConfig`, `deleteConfig`, `addConfig`, `grantLease` and `revokeLease` get `invalid_request` until the node has sent
+         *     `calls:writable`. See `connectionId` in `runBatch`.
+         */
+        readonly SocketOperation: components["schemas"]["BatchOperation"] | components["schemas"]["CancelWaitOperation"] | components["schemas"]["GetJobOperation"];
+        readonly CancelWaitOperation: {
+            /** @constant */
+            readonly operation: "cancelWait";
+            readonly name: components["schemas"]["Key"];
+            readonly ticket: components["schemas"]["Ticket"];
+            readonly idempotencyKey?: components["schemas"]["IdempotencyKey"];
+            readonly requestSince?: components["schemas"]["Position"];
+        };
+        readonly GetJobOperation: {
+            /** @constant */
+            readonly operation: "getJob";
+            readonly name: components["schemas"]["Key"];
+        };
+        readonly SocketAnswers: {
+            /** @description As the `Keyhold-Position` header. */
+            readonly position: string;
+            readonly answers: readonly components["schemas"]["SocketAnswer"][];
+        };
+        /**
+         * @description The response that the call would get as a separate request. A read gets 503 `overloaded` with the limit `batchAnswerBytes` if
+         *     its result exceeds 64 KiB, or if the client has too much unread output. Repeat that read over REST.
+         */
+        readonly SocketAnswer: {
+            readonly id: components["schemas"]["CallId"];
+            /**
+             * @description The call has subscribed this socket: to `lock:lost` and `lock:asked` for the lease of `acquireLock` or `keepAliveLease`, or
+             *     to one `job:changed` for `getJob`. It is omitted if the socket has too many subscriptions.
+             * @constant
+             */
+            readonly notifies?: true;
+            readonly status: number;
+            /** @description The JSON body that the operation documents for this status, which may be a problem. */
+            readonly body: unknown;
+        };
+        /**
+         * @description The job's record or the holder of its lock may have changed since `getJob`, or the node is no longer current. This ends the
+         *     subscription. The next `getJob` starts another.
+         */
+        readonly JobChangedMessage: {
+            readonly name: components["schemas"]["Key"];
+        };
+        readonly EmptyMessage: Record<string, never>;
+        readonly PingAck: {
+            /** @constant */
+            readonly ok: true;
         };
     };
     responses: {
@@ -7005,6 +7105,19 @@ export type LockAck = components['schemas']['LockAck'];
 export type LockGrantedMessage = components['schemas']['LockGrantedMessage'];
 export type LockAskedMessage = components['schemas']['LockAskedMessage'];
 export type LockLostMessage = components['schemas']['LockLostMessage'];
+export type ConnectionId = components['schemas']['ConnectionId'];
+export type CallId = components['schemas']['CallId'];
+export type SocketCallsText = components['schemas']['SocketCallsText'];
+export type SocketCalls = components['schemas']['SocketCalls'];
+export type SocketCall = components['schemas']['SocketCall'];
+export type SocketOperation = components['schemas']['SocketOperation'];
+export type CancelWaitOperation = components['schemas']['CancelWaitOperation'];
+export type GetJobOperation = components['schemas']['GetJobOperation'];
+export type SocketAnswers = components['schemas']['SocketAnswers'];
+export type SocketAnswer = components['schemas']['SocketAnswer'];
+export type JobChangedMessage = components['schemas']['JobChangedMessage'];
+export type EmptyMessage = components['schemas']['EmptyMessage'];
+export type PingAck = components['schemas']['PingAck'];
 export type ResponseUnauthenticated = components['responses']['Unauthenticated'];
 export type ResponsePermissionDenied = components['responses']['PermissionDenied'];
 export type ResponseRoleNotFound = components['responses']['RoleNotFound'];

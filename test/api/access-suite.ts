@@ -52,7 +52,7 @@ export function describeAccess(): void {
     expect(Object.keys(samples).sort()).toEqual(contract.operations.map(({ id }) => id).sort());
   });
 
-  test("the matrix has at least 878 cells for operations, and 100 for messages", () => {
+  test("the matrix has at least 878 cells for operations, and 124 for messages", () => {
     const cellsOf = (asked: readonly { readonly permission: string }[]) => ({
       voidTokens: asked.length * Object.keys(voidTokens).length,
       tooLittle: asked.flatMap(({ permission }) => grantsIn(permission)).length,
@@ -61,10 +61,10 @@ export function describeAccess(): void {
     const { voidTokens: invalid, tooLittle, justEnough } = cellsOf(closed);
     expect(invalid + tooLittle + justEnough).toBeGreaterThanOrEqual(878);
     expect({ ...cellsOf(socketSamples), revokedLater: socketSamples.length }).toEqual({
-      voidTokens: 80,
+      voidTokens: 100,
       tooLittle: 4,
-      justEnough: 8,
-      revokedLater: 8,
+      justEnough: 10,
+      revokedLater: 10,
     });
   });
 
@@ -143,6 +143,9 @@ const harmless: Readonly<Record<string, string>> = {
   "watch:ack": "silence",
   "watch:confirm": "silence",
   "watch:close": "ok",
+  // The sample has no calls. socket-calls.test.ts covers their authorization.
+  calls: "silence",
+  ping: "ok",
 };
 
 function describeMessage(sample: SocketSample, api: () => GuardedApi): void {

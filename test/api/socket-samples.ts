@@ -9,7 +9,7 @@ import type { TestApi } from "./harness.ts";
 /** A message from the OpenAPI spec, with a valid payload. */
 export type SocketSample = {
   readonly event: string;
-  readonly payload: object;
+  readonly payload: object | string;
   /**
    * The message's `x-permission`, or, if its targets are authorized one by one, what the sample's
    * targets require.
@@ -20,12 +20,14 @@ export type SocketSample = {
 
 const hold = { name: "over-a-socket", leaseId: "l1", fence: 1 };
 const samples: Readonly<
-  Record<string, { readonly payload: object; readonly targetsTake?: string }>
+  Record<string, { readonly payload: object | string; readonly targetsTake?: string }>
 > = {
   "watch:open": {
     payload: { watchId: "w", targets: [{ kind: "config", key: "k" }], from: "now" },
     targetsTake: "read:config",
   },
+  calls: { payload: '{"calls":[]}' },
+  ping: { payload: {} },
   "watch:ack": { payload: { watchId: "w" } },
   "watch:confirm": { payload: { watchId: "w", leaseIds: ["l1"] } },
   "watch:close": { payload: { watchId: "w" } },
