@@ -1,11 +1,13 @@
 import type { IncomingMessage } from "node:http";
 import express, { type Express } from "express";
 import type { KeyholdService } from "../src/service/service.ts";
+import { readinessOf } from "../src/service/service.ts";
 import type { Authentication } from "./auth/authenticate.ts";
 import { JwtConnections } from "./auth/jwt-connections.ts";
 import type { Contract } from "./contract/contract.ts";
 import { normalizeKeyPath } from "./contract/key-path.ts";
 import { invalidRequest, type Problem, problemReply } from "./contract/problem.ts";
+import type { NodeFacts } from "./contract/wire-format.ts";
 import { bindEtcdRoutes } from "./etcd/routes.ts";
 import { preflightReply } from "./http/cors.ts";
 import { createHeadCheck } from "./http/head-check.ts";
@@ -18,6 +20,7 @@ import { bindPages, type Pages } from "./http/pages.ts";
 import { createResponder } from "./http/responder.ts";
 import type { ApiLimits } from "./limits/defaults.ts";
 import { createFlowControl } from "./limits/flow-control.ts";
+import { gaugesOfFacts } from "./metrics/node-facts.ts";
 import type { Metrics } from "./metrics/registry.ts";
 import type { ApiPorts, Logger } from "./ports.ts";
 import { bindFallbacks, bindRestRoutes } from "./rest/routes.ts";
@@ -49,6 +52,10 @@ export type AppOptions = {
    */
   readonly certificateDaysLeft?: () => number | null;
   readonly hasPeerCertificate?: boolean;
+  /** Returns the id of the master key that this node encrypts with, if it has one. */
+  readonly encryptionKeyId?: NodeFacts["encryptionKeyId"];
+  /** Returns the last measurement of the data disk. */
+  readonly disk?: NodeFacts["disk"];
   /** Returns the number of requests that have arrived and are not read yet. */
   readonly unread?: () => number;
   /** Called with every unexpected error, after it is logged. */
@@ -87,6 +94,8 @@ export function createApp(options: AppOptions): App {
     hostNames = [],
     onInternalError = () => undefined,
     noLeaderAdvice = () => undefined,
+    encryptionKeyId = () => undefined,
+    disk = () => undefined,
   } = options;
   const { certificateDaysLeft = () => null, hasPeerCertificate = false } = options;
   const { flow, close: closeFlow } = createFlowControl(options);
@@ -116,20 +125,23 @@ export function createApp(options: AppOptions): App {
   };
   const context = { ...shared, ...flow, closing, onClosing };
   const { version } = (document as { readonly info: { readonly version: string } }).info;
-  metrics.add({ name: "keyhold_build_info", value: () => [{ labels: { version }, value: 1 }] });
-
-  const routes = createExpress();
-  const classes = createNativeClasses(routes, ports.clock);
-  bindRestRoutes(routes, context, {
-    document,
-    noLeaderAdvice,
+  const readiness = () => readinessOf(service.status(), { closing: isClosing, noLeaderAdvice });
+  const facts = {
     version,
     auth,
     certificateDaysLeft,
     hasPeerCertificate,
-  });
+    encryptionKeyId,
+    disk,
+    readiness,
+  };
+  for (const gauge of gaugesOfFacts(facts)) metrics.add(gauge);
+
+  const routes = createExpress();
+  const classes = createNativeClasses(routes, ports.clock);
+  bindRestRoutes(routes, context, { ...facts, document });
   if (options.pages !== undefined) bindPages(routes, options.pages, responder);
-  if (options.etcdFace === true) bindEtcdRoutes(routes, context, noLeaderAdvice);
+  if (options.etcdFace === true) bindEtcdRoutes(routes, context, readiness);
   bindFallbacks(routes, context);
 
   const checkHead = createHeadCheck({ service, headersMax: limits.headersMax, hostNames });

@@ -6456,6 +6456,23 @@ components:
         version: { type: string, description: "The Keyhold release that this node runs. Releases before 0.2.0 omit it." }
         requiresAuthentication: { type: boolean, description: "Whether this node requires clients to authenticate. Releases before 0.2.0 omit it." }
         encryptsAtRest: { type: boolean, description: "Whether this node encrypts its data directory and the backups that it writes. Releases up to 0.3.0 omit it." }
+        encryptionKeyId: { type: [string, "null"], description: "The id of this node's current master key, which the backups that it writes need. It is not secret. Null without encryption at rest. Releases up to 0.4.0 omit it." }
+        disk:
+          description: The file system of this node's data directory, measured every few seconds. Null if its size is unknown. Releases up to 0.4.0 omit it.
+          type: [object, "null"]
+          required: [freeBytes, totalBytes]
+          properties:
+            freeBytes: { type: number, minimum: 0 }
+            totalBytes: { type: number, minimum: 0 }
+        notReady:
+          type: array
+          description: Why `/readyz` fails on this node. Empty if the node is ready. Releases up to 0.4.0 omit it.
+          items:
+            type: object
+            required: [reason, detail]
+            properties:
+              reason: { $ref: "#/components/schemas/NotReadyReason" }
+              detail: { type: string }
         clusterRequires:
           type: array
           description: What a new node needs in order to join, because a member has it. The values are `encryption` and `authentication`. Releases up to 0.3.0 omit it.
@@ -6578,12 +6595,17 @@ components:
       properties:
         status: { const: ok }
         checks: { type: array, description: "The individual checks, with `verbose`.", items: { $ref: "#/components/schemas/HealthCheck" } }
+    NotReadyReason:
+      type: string
+      description: A code for why a node is not ready. The manual lists the codes under Troubleshooting. A later release may add others.
+      examples: [no_leader]
     HealthCheck:
       type: object
       required: [name, ok, detail]
       properties:
         name: { type: string }
         ok: { type: boolean }
+        reason: { $ref: "#/components/schemas/NotReadyReason" }
         detail: { type: string }
 
     # ---- problems: one schema per code; the base lists all codes
@@ -7157,6 +7179,20 @@ components:
             code: { const: no_leader }
             status: { const: 503 }
             title: { type: string, examples: [No leader available] }
+            waiting:
+              type: object
+              description: Present if the node has not formed or joined a cluster yet. Releases up to 0.4.0 omit it.
+              required: [reason]
+              properties:
+                reason: { $ref: "#/components/schemas/NotReadyReason" }
+                backup:
+                  type: object
+                  description: With the reason `empty_beside_backups`, the backup that the node has found.
+                  required: [location, storeId, revision]
+                  properties:
+                    location: { type: string }
+                    storeId: { type: string }
+                    revision: { $ref: "#/components/schemas/Revision" }
             retryAfterMs: { $ref: "#/components/schemas/RetryAfterMs" }
     OverloadedProblem:
       allOf:

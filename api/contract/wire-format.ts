@@ -2,6 +2,7 @@
 // unchanged, so that no number is rounded and no property is reordered.
 import { isUtf8 } from "node:buffer";
 import { at, unreachable } from "../../src/base/assert.ts";
+import type { DiskSpace } from "../../src/base/disk-space.ts";
 import type {
   Change,
   ChangeBatch,
@@ -14,6 +15,7 @@ import type {
   LockView,
   NodeStatus,
   PastVersion,
+  ReadinessCheck,
   Rollout,
   RunView,
 } from "../../src/service/service.ts";
@@ -208,11 +210,23 @@ export type NodeFacts = {
   readonly auth: "off" | "required";
   readonly hasPeerCertificate: boolean;
   readonly certificateDaysLeft: () => number | null;
+  readonly encryptionKeyId: () => string | undefined;
+  readonly disk: () => DiskSpace | undefined;
+  /** The checks of `/readyz`. */
+  readonly readiness: () => readonly ReadinessCheck[];
 };
 
 export function clusterShape(
   status: NodeStatus,
-  { version, auth, hasPeerCertificate, certificateDaysLeft }: NodeFacts,
+  {
+    version,
+    auth,
+    hasPeerCertificate,
+    certificateDaysLeft,
+    encryptionKeyId,
+    disk,
+    readiness,
+  }: NodeFacts,
 ): Schemas["ClusterStatus"] {
   return {
     clusterId: status.clusterId,
@@ -249,6 +263,11 @@ export function clusterShape(
     hasPeerCertificate,
     requiresAuthentication: auth === "required",
     encryptsAtRest: status.protections.includes("encryption"),
+    encryptionKeyId: encryptionKeyId() ?? null,
+    disk: disk() ?? null,
+    notReady: readiness().flatMap((check) =>
+      check.ok ? [] : { reason: check.reason, detail: check.detail },
+    ),
     clusterRequires: status.requires,
     version,
   };

@@ -2,7 +2,7 @@
 // calls with the caller's permissions.
 import type { Express, Request, Response } from "express";
 import { ok, type Result } from "../../src/base/result.ts";
-import { readinessOf } from "../../src/service/service.ts";
+import type { ReadinessCheck } from "../../src/service/service.ts";
 import { parseJson } from "../contract/json-text.ts";
 import { serviceProblem } from "../contract/problem.ts";
 import type { Reply } from "../contract/reply.ts";
@@ -21,7 +21,7 @@ const fieldBytesMax = 16 * 1024;
 export function bindEtcdRoutes(
   app: Express,
   context: EtcdContext,
-  noLeaderAdvice: () => string | undefined,
+  readiness: () => readonly ReadinessCheck[],
 ): void {
   const bind = (path: string, call: GatewayCall): void => {
     const template = `/v3${path}`;
@@ -36,10 +36,7 @@ export function bindEtcdRoutes(
   bind("/auth/authenticate", signIn);
   bind("/*call", unsupportedCall);
   app.get("/health", (_request, response) => {
-    const { service, closing } = context;
-    const isReady = readinessOf(service.status(), { closing: closing(), noLeaderAdvice }).every(
-      (check) => check.ok,
-    );
+    const isReady = readiness().every((check) => check.ok);
     const reply = {
       status: isReady ? 200 : 503,
       headers: jsonHeaders,

@@ -1,7 +1,8 @@
 /**
  * Stands in for the API while a node waits to form or join a cluster, so that probes and
- * `keyhold doctor` can see the cause. `/livez` is 200 and `/readyz` is 503 `not_ready`. Everything
- * else is 503 `no_leader`, which makes clients retry on another node.
+ * `keyhold doctor` can see the cause. `/livez` is 200, `/readyz` is 503 `not_ready`, and `/metrics`
+ * has only the reason. Everything else is 503 `no_leader`, which makes clients retry on another node.
+ * The node has no tokens to check yet, so no response says more than `/readyz`.
  */
 import { createServer, type IncomingMessage } from "node:http";
 import type { Wait } from "../../src/base/waiting.ts";
@@ -10,6 +11,7 @@ import { terminateTls } from "../../src/security/tls/tls-port.ts";
 import { noLeaderProblem, notReady, problemReply } from "../contract/problem.ts";
 import type { Reply } from "../contract/reply.ts";
 import { defaultApiLimits } from "../limits/defaults.ts";
+import { metricSpecs } from "../metrics/definitions.ts";
 import { type ApiTls, type ListenOptions, listen } from "./listen.ts";
 import { jsonHeaders } from "./responder.ts";
 
@@ -28,7 +30,7 @@ export function createWaitingServer(options: {
   readonly onListenFailed: (error: unknown) => void;
 }): WaitingServer {
   const { handshakes, headersTimeoutMs } = defaultApiLimits;
-  let cause = "";
+  let cause: Wait;
   let listening: Promise<unknown> | undefined;
   const server = createServer((request, response) => {
     const { status, headers, body } = replyTo(request, cause);
@@ -39,7 +41,7 @@ export function createWaitingServer(options: {
   const waiting = new UnauthenticatedConnections(handshakes);
   return {
     show(next) {
-      cause = next.detail;
+      cause = next;
       if (listening !== undefined) return;
       if (options.tls !== undefined) {
         terminateTls(server, {
@@ -67,13 +69,25 @@ export function createWaitingServer(options: {
   };
 }
 
-function replyTo({ url = "" }: IncomingMessage, cause: string): Reply {
+function replyTo({ url = "" }: IncomingMessage, { detail, ...waiting }: Wait): Reply {
   const [path, query] = url.split("?");
   if (path === "/livez")
     return { status: 200, headers: jsonHeaders, body: JSON.stringify({ status: "ok" }) };
-  if (path !== "/readyz") return problemReply(noLeaderProblem(cause));
+  if (path === "/metrics") return metricsReply(waiting);
+  if (path !== "/readyz")
+    return problemReply({ ...noLeaderProblem(detail), extensions: { waiting } });
   const checks = new URLSearchParams(query).has("verbose")
-    ? [{ name: "formation", ok: false, detail: cause }]
+    ? [{ name: "formation", ok: false, reason: waiting.reason, detail }]
     : undefined;
-  return problemReply(notReady(`formation: ${cause}`, checks));
+  return problemReply(notReady(`formation: ${detail}`, checks));
+}
+
+function metricsReply({ reason }: Pick<Wait, "reason">): Reply {
+  const name = "keyhold_not_ready";
+  const { help, type } = metricSpecs[name];
+  return {
+    status: 200,
+    headers: ["Content-Type", "text/plain; version=0.0.4; charset=utf-8"],
+    body: `# HELP ${name} ${help}\n# TYPE ${name} ${type}\n${name}{reason="${reason}"} 1\n`,
+  };
 }

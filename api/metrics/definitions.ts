@@ -38,8 +38,13 @@ export const metricGroups = {
       "cluster_id",
       "node_id",
     ),
+    keyhold_encryption_key_info: gauge(
+      "Always 1; the label is the id of this node's current master key, or none",
+      "key_id",
+    ),
   },
   "Requests and clients": {
+    keyhold_not_ready: gauge("1 for each reason for which /readyz fails", "reason"),
     keyhold_http_request_duration_seconds: histogram(
       "Time from the request headers to the response, by method, route template and status",
       "method",
@@ -150,6 +155,8 @@ export const metricGroups = {
     keyhold_storage_bytes: gauge("Size of the data file"),
     keyhold_storage_used_bytes: gauge("Bytes in use in the data file"),
     keyhold_storage_bytes_max: gauge("Size to which the data file may grow"),
+    keyhold_disk_free_bytes: gauge("Space left on the file system of the data directory"),
+    keyhold_disk_size_bytes: gauge("Size of the file system of the data directory"),
     keyhold_log_writes: counter("Synced writes to the Raft log"),
     keyhold_log_write_seconds: counter(
       "Time spent writing and syncing the log; divide by log writes for the mean latency",

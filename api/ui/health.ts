@@ -1,5 +1,6 @@
 // Summarizes a cluster: how many failures it tolerates, and what to do.
 import type { ClusterNodes } from "../../openapi/client/index.ts";
+import { isReady, notReadyAmong, notReadyText } from "../../src/doctor/readiness.ts";
 
 /** A member and its own status, which is null if it does not respond. */
 export type NodeView = ClusterNodes["nodes"][number];
@@ -41,6 +42,12 @@ export function healthOf(nodes: readonly NodeView[]): Health {
   }
   if (leader === undefined)
     return { tone: "warn", headline: "Leader election in progress", advice: `${count}.` };
+  const statuses = nodes.flatMap(({ status }) => status ?? []);
+  const reasons = notReadyAmong(statuses)
+    .map((one) => `${notReadyText(one)}.`)
+    .join(" ");
+  if (!statuses.some(isReady))
+    return { tone: "bad", headline: "No node is ready", advice: reasons };
   const leads = `${leader.id} is the leader in term ${leader.status?.term ?? 0}.`;
   if (voters.length === 1) {
     return {
@@ -62,6 +69,8 @@ export function healthOf(nodes: readonly NodeView[]): Health {
     spare === 1 ? "The cluster tolerates one failure." : `The cluster tolerates ${spare} failures.`;
   if (missing !== "")
     return { tone: "warn", headline: `${count}`, advice: `${tolerates} ${leads} ${start}.` };
+  if (reasons !== "")
+    return { tone: "warn", headline: "Not every node is ready", advice: `${reasons} ${leads}` };
   return {
     tone: "good",
     headline: `All ${voters.length} voters are available`,

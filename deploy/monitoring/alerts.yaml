@@ -61,6 +61,42 @@ groups:
           summary: 'Cluster {{ $labels.cluster_id }} has no leader, so writes fail.'
           runbook: docs/operations/troubleshooting.md#no-leader
 
+      - alert: KeyholdClusterNotReady
+        expr: |
+          group by (namespace, cluster_id) (
+            keyhold_node_info and on (namespace, job, instance) keyhold_raft_has_leader == 1
+          ) unless group by (namespace, cluster_id) (
+            keyhold_node_info unless on (namespace, job, instance) keyhold_not_ready == 1
+          )
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Cluster {{ $labels.cluster_id }} has a leader, but no node is ready to serve clients.'
+          runbook: docs/operations/troubleshooting.md#a-node-is-not-ready
+
+      # The reason is no label of these alerts, because each change of it would restart the five minutes.
+      - alert: KeyholdNodeNotReady
+        expr: |
+          keyhold_node_info and on (namespace, job, instance) keyhold_not_ready == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Node {{ $labels.node_id }} of cluster {{ $labels.cluster_id }} is not ready.'
+          runbook: docs/operations/troubleshooting.md#a-node-is-not-ready
+
+      - alert: KeyholdNodeWaiting
+        expr: |
+          max without (reason) (keyhold_not_ready) == 1
+          unless on (namespace, job, instance) keyhold_node_info
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The node at {{ $labels.instance }} has not formed or joined a cluster.'
+          runbook: docs/operations/troubleshooting.md#a-node-is-not-ready
+
       - alert: KeyholdPeerDown
         expr: |
           (keyhold_members - 1 - keyhold_peers_connected > 0)
@@ -160,6 +196,17 @@ groups:
           summary: 'Cluster {{ $labels.cluster_id }} uses {{ $value | humanizePercentage }} of its storage quota.'
           runbook: docs/operations/troubleshooting.md#the-quota-is-exceeded
 
+      - alert: KeyholdDiskNearlyFull
+        expr: |
+          (keyhold_disk_free_bytes < clamp(keyhold_disk_size_bytes / 10, 256 * 2^20, 10 * 2^30))
+          * on (namespace, job, instance) group_left (cluster_id, node_id) keyhold_node_info
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Node {{ $labels.node_id }} of cluster {{ $labels.cluster_id }} has {{ $value | humanize1024 }}B left on its data disk.'
+          runbook: docs/operations/troubleshooting.md#the-disk-is-full
+
       - alert: KeyholdQuarantined
         expr: |
           (keyhold_quarantined == 1)
@@ -239,6 +286,21 @@ groups:
         annotations:
           summary: 'Cluster {{ $labels.cluster_id }} has no backup from the last two backup intervals.'
           runbook: docs/operations/troubleshooting.md#backups-are-overdue
+
+      - alert: KeyholdMasterKeysDiffer
+        expr: |
+          count by (namespace, cluster_id) (
+            group by (namespace, cluster_id, key_id) (
+              keyhold_encryption_key_info
+              * on (namespace, job, instance) group_left (cluster_id, node_id) keyhold_node_info
+            )
+          ) > 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The nodes of cluster {{ $labels.cluster_id }} have different master keys, so one key may not open all backups.'
+          runbook: docs/operations/encryption.md#members-have-different-keys
 
       - alert: KeyholdJobUnhealthy
         expr: |

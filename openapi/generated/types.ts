@@ -3993,6 +3993,18 @@ export interface components {
             readonly requiresAuthentication?: boolean;
             /** @description Whether this node encrypts its data directory and the backups that it writes. Releases up to 0.3.0 omit it. */
             readonly encryptsAtRest?: boolean;
+            /** @description The id of this node's current master key, which the backups that it writes need. It is not secret. Null without encryption at rest. Releases up to 0.4.0 omit it. */
+            readonly encryptionKeyId?: string | null;
+            /** @description The file system of this node's data directory, measured every few seconds. Null if its size is unknown. Releases up to 0.4.0 omit it. */
+            readonly disk?: {
+                readonly freeBytes: number;
+                readonly totalBytes: number;
+            } | null;
+            /** @description Why `/readyz` fails on this node. Empty if the node is ready. Releases up to 0.4.0 omit it. */
+            readonly notReady?: readonly {
+                readonly reason: components["schemas"]["NotReadyReason"];
+                readonly detail: string;
+            }[];
             /** @description What a new node needs in order to join, because a member has it. The values are `encryption` and `authentication`. Releases up to 0.3.0 omit it. */
             readonly clusterRequires?: readonly string[];
             /** @description Whether this node has a peer certificate. Traffic to a member is encrypted only if its `peerUrl` is https. */
@@ -4169,9 +4181,15 @@ export interface components {
             /** @description The individual checks, with `verbose`. */
             readonly checks?: readonly components["schemas"]["HealthCheck"][];
         };
+        /**
+         * @description A code for why a node is not ready. The manual lists the codes under Troubleshooting. A later release may add others.
+         * @example no_leader
+         */
+        readonly NotReadyReason: string;
         readonly HealthCheck: {
             readonly name: string;
             readonly ok: boolean;
+            readonly reason?: components["schemas"]["NotReadyReason"];
             readonly detail: string;
         };
         /** @enum {string} */
@@ -4664,6 +4682,16 @@ export interface components {
             readonly status?: 503;
             /** @example No leader available */
             readonly title?: string;
+            /** @description Present if the node has not formed or joined a cluster yet. Releases up to 0.4.0 omit it. */
+            readonly waiting?: {
+                readonly reason: components["schemas"]["NotReadyReason"];
+                /** @description With the reason `empty_beside_backups`, the backup that the node has found. */
+                readonly backup?: {
+                    readonly location: string;
+                    readonly storeId: string;
+                    readonly revision: components["schemas"]["Revision"];
+                };
+            };
             readonly retryAfterMs: components["schemas"]["RetryAfterMs"];
         };
         readonly OverloadedProblem: components["schemas"]["Problem"] & {
@@ -6977,6 +7005,7 @@ export type TransferRequest = components['schemas']['TransferRequest'];
 export type MembershipChanged = components['schemas']['MembershipChanged'];
 export type LeadershipTransferred = components['schemas']['LeadershipTransferred'];
 export type Health = components['schemas']['Health'];
+export type NotReadyReason = components['schemas']['NotReadyReason'];
 export type HealthCheck = components['schemas']['HealthCheck'];
 export type ErrorCode = components['schemas']['ErrorCode'];
 export type Problem = components['schemas']['Problem'];

@@ -115,7 +115,7 @@ export const options = {
     env: "KEYHOLD_ENCRYPTION_KEY_FILE",
     flag: "--encryption-key-file",
     description:
-      "Master keys for encryption at rest: 64 hex digits per line, current key first. Set it before the first start.",
+      "Master keys for encryption at rest: 64 hex digits per line, current key first. Give every node the same keys, before its first start.",
   },
   apiHost: {
     kind: "text",

@@ -1,7 +1,10 @@
 import type { BackupStatus } from "../../openapi/client/index.ts";
+import { isNearlyFull } from "../base/disk-space.ts";
 import { memberName } from "../base/member-name.ts";
+import { notReadyAmong, notReadyText } from "./readiness.ts";
 import {
   type ClusterView,
+  canServe,
   failuresLeft,
   healthOf,
   type MemberView,
@@ -57,20 +60,22 @@ export function findingsOf(view: ClusterView, endpoints: readonly string[]): rea
     left < 0
       ? "regain a quorum first"
       : "start it empty with KEYHOLD_PEERS, or use `keyhold member replace`";
+  const isOnlyUnready = leaderId !== null && left >= 0 && !canServe(view);
   const repair =
     unreachable.length > 0
       ? "start the unreachable nodes"
       : "check the peer network and the nodes' logs";
   return [
     {
-      level: leaderId === null || left < 0 ? "wrong" : left === 0 && voters > 1 ? "warning" : "ok",
+      level: !canServe(view) ? "wrong" : left === 0 && voters > 1 ? "warning" : "ok",
       what: healthOf(view),
-      help: voters === 1 ? "" : repair,
+      help: isOnlyUnready ? "see the findings below" : voters === 1 ? "" : repair,
     },
     ...foreignFindings(view),
     ...lineageFindings(view),
     ...members.flatMap(({ id, own }) => (own?.diverged === true ? [divergedFinding(id)] : [])),
     ...mismatchFindings(view),
+    ...readinessFindings(view),
     ...namesakes.flatMap(namesakeFindings),
     ...unreachable
       .filter((member) => !namesakes.flat().includes(member) || member.kind !== "learner")
@@ -131,7 +136,7 @@ export function findingsOf(view: ClusterView, endpoints: readonly string[]): rea
       what: `a certificate of ${id} ${(own?.certificateDaysLeft ?? 0) < 0 ? "has expired" : `expires in ${own?.certificateDaysLeft} days`}`,
       help: "replace the certificate files; no restart is needed",
     })),
-    ...backupFindings(view.backups, Date.now()),
+    ...durabilityFindings(view),
     ...warnIf(
       learners.length > 0,
       `learners that do not vote yet: ${names(learners)}`,
@@ -153,6 +158,52 @@ export function findingsOf(view: ClusterView, endpoints: readonly string[]): rea
       `expected behind a proxy; otherwise use ${urls.join(", ")}`,
     ),
   ];
+}
+
+/** These reasons have findings of their own, with more specific advice. */
+const explainedReasons = ["no_leader", "replaced", "diverged", "quarantined"];
+
+function readinessFindings({ members }: ClusterView): readonly Finding[] {
+  return notReadyAmong(members.flatMap(({ own }) => own ?? []))
+    .filter(({ reason }) => !explainedReasons.includes(reason))
+    .map((one) => ({
+      level: "warning",
+      what: notReadyText(one),
+      help: "if this lasts, see docs/operations/troubleshooting.md#a-node-is-not-ready",
+    }));
+}
+
+/** Whether the cluster can keep storing data, and whether it could be restored. */
+export function durabilityFindings(view: ClusterView): readonly Finding[] {
+  return [
+    ...view.members.flatMap(diskFindings),
+    ...keyFindings(view),
+    ...backupFindings(view.backups, Date.now()),
+  ];
+}
+
+function diskFindings({ id, own }: MemberView): readonly Finding[] {
+  if (!own?.disk) return [];
+  const mib = (bytes: number) => Math.floor(bytes / 2 ** 20).toLocaleString("en-US");
+  return warnIf(
+    isNearlyFull(own.disk),
+    `the data disk of ${id} is nearly full: ${mib(own.disk.freeBytes)} of ${mib(own.disk.totalBytes)} MiB are free`,
+    "free space or enlarge the disk; the node exits when it is full, and deleting data does not shrink its files",
+  );
+}
+
+/** Any member can become the leader, which encrypts the backups with its own key. */
+function keyFindings({ members }: ClusterView): readonly Finding[] {
+  const keyIds = new Set(members.flatMap(({ own }) => own?.encryptionKeyId ?? []));
+  const groups = [...keyIds].map((keyId) => {
+    const holders = members.filter(({ own }) => own?.encryptionKeyId === keyId);
+    return `${keyId} on ${holders.map(({ id }) => id).join(", ")}`;
+  });
+  return warnIf(
+    groups.length > 1,
+    `the members have different master keys (${groups.join("; ")}), and a backup opens only with the key of the leader that wrote it`,
+    "put the cluster's key on the first line of every key file, and keep the other key below it; see docs/operations/encryption.md#members-have-different-keys",
+  );
 }
 
 /** The findings for nodes that belong to another cluster, or may. */

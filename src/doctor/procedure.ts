@@ -7,7 +7,8 @@
 import type { BackupStatus, ClusterStatus } from "../../openapi/client/index.ts";
 import { memberName } from "../base/member-name.ts";
 import type { Result } from "../base/result.ts";
-import type { FailedNode, RunningNode, Store, Survey } from "./survey.ts";
+import type { WaitReason } from "../base/waiting.ts";
+import type { FailedNode, RunningNode, Store, Survey, WaitingNode } from "./survey.ts";
 
 export type KnownBackup = {
   readonly name: string;
@@ -97,18 +98,15 @@ export type Procedure =
  */
 const successorGapMin = 500_000_000;
 
-// A waiting node gives its cause only as text. A survivor in the middle of a recovery waits too, so
-// a cause that matches none of these leads to no procedure that loses data.
+// A survivor in the middle of a recovery waits too, so any reason but these, or an unknown one,
+// leads to no procedure that loses data.
 
-/** All founders have responded to this node, and none has a log. */
-const besideBackupsCause =
-  /^(.*) holds backups of store (\w+), up to revision (\d+), but the data directories are empty/;
-const noLogCause = /but no node has a log of store/;
-/** This node is empty. */
-const joiningCause = /waiting for the leader to add this node/;
-const seesMemberCause = /waiting for the leader to add this node\. If a majority/;
-/** This node has no state, but it may have set a log aside for a recovery. */
-const peersCause = /waiting for a member of the cluster, or for all peers/;
+const allAreEmpty: readonly WaitReason[] = ["empty_beside_backups", "no_surviving_log"];
+const nodeIsEmpty: readonly WaitReason[] = ["not_added", "members_unreachable"];
+
+function waitsFor({ reason }: WaitingNode, reasons: readonly WaitReason[]): boolean {
+  return reasons.some((one) => one === reason);
+}
 
 /** Returns undefined if no procedure is needed. */
 export function chooseProcedure(situation: Situation): Procedure | undefined {
@@ -223,7 +221,7 @@ function withoutLeader(store: Store, situation: Situation): Procedure {
     ...otherUrls.filter((url) => !situation.lost.includes(url)),
   ];
   if (nodes.length > 0) return startNodes(situation, { nodes, waiting: [] });
-  if (situation.waiting.some(({ cause }) => !joiningCause.test(cause)))
+  if (situation.waiting.some((node) => !waitsFor(node, nodeIsEmpty)))
     return { kind: "let-nodes-finish" };
 
   const idsWhere = (test: (status: ClusterStatus) => boolean) => [
@@ -264,12 +262,12 @@ function withoutStore(situation: Situation): Procedure {
   const { waiting, failed, lost } = situation;
   const hidden = hiddenNodes(situation);
   if (hidden.length > 0) return { kind: "examine-nodes", urls: hidden };
-  const urlsWaiting = (...causes: readonly RegExp[]) =>
-    waiting.filter(({ cause }) => causes.some((one) => one.test(cause))).map(({ url }) => url);
-  const witnesses = urlsWaiting(seesMemberCause);
+  const urlsWaiting = (...reasons: readonly WaitReason[]) =>
+    waiting.filter((node) => waitsFor(node, reasons)).map(({ url }) => url);
+  const witnesses = urlsWaiting("not_added");
   if (witnesses.length > 0) return { kind: "find-nodes", urls: witnesses };
-  const unproven = urlsWaiting(joiningCause, peersCause);
-  if (unproven.length + urlsWaiting(besideBackupsCause, noLogCause).length < waiting.length)
+  const unproven = urlsWaiting(...nodeIsEmpty, "peers_unreachable");
+  if (unproven.length + urlsWaiting(...allAreEmpty).length < waiting.length)
     return { kind: "let-nodes-finish" };
 
   const silent = failed.map(({ url }) => url);
@@ -344,10 +342,7 @@ type SeenBackup = {
 
 /** The backup with the highest revision that a node has seen. */
 function seenByNodes({ waiting, reported }: Situation): SeenBackup | undefined {
-  const seen = waiting.flatMap(({ cause }) => {
-    const [, location, storeId, revision] = besideBackupsCause.exec(cause) ?? [];
-    return storeId === undefined ? [] : [{ location, storeId, revision: Number(revision) }];
-  });
+  const seen = waiting.flatMap(({ backup }) => backup ?? []);
   const known = reported?.backups.map((one) => ({ ...one, location: reported.destination })) ?? [];
   return [...seen, ...known].sort((a, b) => b.revision - a.revision)[0];
 }

@@ -1,5 +1,7 @@
 /** Queries every node that the endpoints lead to, and groups the nodes by store. */
 import type { ClusterStatus, KeyholdClient } from "../../openapi/client/index.ts";
+import type { Wait } from "../base/waiting.ts";
+import { waitInText } from "./earlier-releases.ts";
 
 export type StatusError = Extract<
   Awaited<ReturnType<KeyholdClient["cluster"]["status"]>>,
@@ -7,7 +9,12 @@ export type StatusError = Extract<
 >["error"];
 
 export type RunningNode = { readonly url: string; readonly status: ClusterStatus };
-export type WaitingNode = { readonly url: string; readonly cause: string };
+export type WaitingNode = Pick<Wait, "backup"> & {
+  readonly url: string;
+  /** A `WaitReason`, or a code that this release does not know. */
+  readonly reason: string;
+  readonly cause: string;
+};
 export type FailedNode = { readonly url: string; readonly code: string; readonly detail: string };
 
 /** The nodes of one store that responded. */
@@ -64,7 +71,7 @@ export async function surveyOf(
     for (const { url, result } of responses) {
       queried.add(url);
       if (result.ok) running.push({ url, status: result.value });
-      else if (isWaiting(result.error)) waiting.push({ url, cause: result.error.detail });
+      else if (isWaiting(result.error)) waiting.push(waitingNode(url, result.error));
       else failed.push({ url, code: result.error.code, detail: result.error.detail });
     }
     urls = storesOf(running).flatMap(({ best }) => memberUrls(best));
@@ -79,6 +86,16 @@ export async function surveyOf(
 /** A status request needs no leader, so only a node without a cluster responds with `no_leader`. */
 function isWaiting({ code }: { readonly code: string }): boolean {
   return code === "no_leader";
+}
+
+function waitingNode(
+  url: string,
+  {
+    detail,
+    waiting,
+  }: { readonly detail: string; readonly waiting?: Omit<WaitingNode, "url" | "cause"> },
+): WaitingNode {
+  return { ...(waiting ?? waitInText(detail)), url, cause: detail };
 }
 
 /** A learner's address is unverified until it has joined, so no token is sent there. */

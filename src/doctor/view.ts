@@ -6,6 +6,7 @@ import type {
 } from "../../openapi/client/index.ts";
 import { assert } from "../base/assert.ts";
 import { type Protection, protectionsIn } from "../base/protections.ts";
+import { isReady, type NotReady, notReadyAmong } from "./readiness.ts";
 import {
   memberMsMax,
   type RunningNode,
@@ -33,6 +34,8 @@ export type ClusterView = {
   /** The number of voters that responded and are not behind. */
   readonly votersUp: number;
   readonly voters: number;
+  /** It includes the nodes at the endpoints that are no members yet. */
+  readonly notReady: readonly NotReady[];
   /**
    * As the leader sees them, or another node if there is none. Undefined if its release has no
    * scheduled backups.
@@ -54,12 +57,12 @@ const lagMax = 1_000;
 export async function viewOf(
   client: KeyholdClient,
   endpoints: readonly string[] = [],
-): Promise<Result<ClusterView, StatusError>> {
+): Promise<Result<ClusterView, StatusError & Pick<ClusterView, "notReady">>> {
   const survey = await surveyOf(client, endpoints);
   const view = await viewIn(survey, client);
   if (view !== undefined) return { ok: true, value: view };
   assert(survey.error !== undefined, "a survey without a store has an error");
-  return { ok: false, error: survey.error };
+  return { ok: false, error: { ...survey.error, notReady: notReadyAmong([], survey.waiting) } };
 }
 
 /** Views the survey's first store, and requests its backups. */
@@ -84,6 +87,10 @@ export async function viewIn(
     source && (await client.cluster.backups({ endpoint: source.url, timeoutMs: 2 * memberMsMax }));
   return {
     ...view,
+    notReady: notReadyAmong(
+      store.nodes.map(({ status }) => status),
+      waiting,
+    ),
     foreign: others.flatMap(({ nodes }) => nodes),
     denying: failed.filter(({ code }) => code === "unauthenticated").map(({ url }) => url),
     backups: backups?.ok === true ? backups.value : undefined,
@@ -119,6 +126,7 @@ export function viewFrom(
     reported,
     members,
     leaderId: leader?.nodeId ?? null,
+    notReady: notReadyAmong(statuses),
     voters: voters.length,
     votersUp: voters.filter(({ own, behind }) => own !== undefined && behind === undefined).length,
   };
@@ -171,6 +179,12 @@ export function failuresLeft({
   return votersUp - (Math.floor(voters / 2) + 1);
 }
 
+/** A leader and a quorum are not enough: a replaced store has both, and rejects every write. */
+export function canServe(view: ClusterView): boolean {
+  const hasReadyNode = view.members.some(({ own }) => own !== undefined && isReady(own));
+  return view.leaderId !== null && failuresLeft(view) >= 0 && hasReadyNode;
+}
+
 /** Describes the cluster's fault tolerance in one sentence. */
 export function healthOf(view: ClusterView): string {
   const { leaderId, voters, votersUp } = view;
@@ -182,6 +196,7 @@ export function healthOf(view: ClusterView): string {
   const left = failuresLeft(view);
   if (left < 0) return `${up}: there is no quorum, so writes fail`;
   if (leaderId === null) return `${up}, but no leader is elected yet`;
+  if (!canServe(view)) return `${up}, but no node is ready to serve clients`;
   if (left === 0) return `${up}: one more failure will lose the quorum`;
   return `${up}: the cluster can tolerate ${left} ${left === 1 ? "failure" : "failures"}`;
 }

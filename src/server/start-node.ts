@@ -10,6 +10,7 @@ import { createWaitingServer } from "../../api/http/waiting-server.ts";
 import { createApiServer } from "../../api/server.ts";
 import { document } from "../../openapi/generated/document.ts";
 import { openLocation } from "../backup/catalog.ts";
+import type { DiskSpace } from "../base/disk-space.ts";
 import { type Bootstrapped, bootstrap } from "../bootstrap/bootstrap.ts";
 import { awaitRemoval } from "../bootstrap/discovery.ts";
 import { type Established, rejoins } from "../bootstrap/establish.ts";
@@ -39,6 +40,7 @@ import { apiLimits, apiTlsOf, hostNamesOf } from "./api-options.ts";
 import { createBackups, type NodeBackups, s3SettingsOf } from "./backups.ts";
 import { daysLeftGauge } from "./certificates.ts";
 import { clusterSizeOf } from "./cluster-size.ts";
+import { monitorDisk } from "./disk-monitor.ts";
 import { EarlierBackups } from "./earlier-backups.ts";
 import { logStorage, mismatchLog, voteLog } from "./event-log.ts";
 import { createFirstAdmin, readSuppliedToken } from "./first-admin.ts";
@@ -97,7 +99,7 @@ async function startWith(config: Config, host: KeyedHost): Promise<RunningNode> 
   const { certificates } = keys;
   const suppliedToken = readSuppliedToken(config);
   const contract = createContract(document);
-  const { service, close, established, gauges, backups } = await openNode(config, host);
+  const { service, close, established, gauges, backups, disk } = await openNode(config, host);
   const closeAll = async () => {
     service.stop();
     await backups.stop();
@@ -124,6 +126,8 @@ async function startWith(config: Config, host: KeyedHost): Promise<RunningNode> 
     hostNames: hostNamesOf(config),
     certificateDaysLeft: certificates.daysLeft,
     hasPeerCertificate: certificates.peers !== undefined,
+    encryptionKeyId: () => keys.master.current()?.keyId,
+    disk,
     noLeaderAdvice: () =>
       membershipWarning({ ...config, nodeId: established.nodeId }, service.membership()),
   }).catch(async (error: unknown) => {
@@ -359,6 +363,7 @@ async function openNode(config: Config, host: KeyedHost): Promise<OpenNode> {
     close,
     backups,
     established,
+    disk: monitorDisk(config.dataDir, logger, closing.signal),
     gauges: [...loop.gauges, ...gaugesOf({ service, storage, transport, protocolErrors })],
   };
 }
@@ -464,5 +469,6 @@ type OpenNode = {
   readonly close: () => Promise<void>;
   readonly backups: NodeBackups;
   readonly established: Established;
+  readonly disk: () => DiskSpace | undefined;
   readonly gauges: readonly NodeGauge[];
 };

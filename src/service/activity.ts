@@ -4,6 +4,9 @@ import type { Ticket } from "../machine/types.ts";
 import type { NodeId, Term } from "../raft/types.ts";
 import type { CommandResult } from "./types.ts";
 
+/** `recovering`: the node rejected the write, because its state is wrong or its store is replaced. */
+type WriteOutcome = CommandResult["kind"] | "recovering";
+
 const lockWaitBounds = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 300, 1800];
 
 /**
@@ -13,10 +16,11 @@ const lockWaitBounds = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10,
 export class Activity {
   leaderChanges = 0;
   proposals = 0;
-  readonly proposalFailures: Record<Exclude<CommandResult["kind"], "applied">, number> = {
+  readonly proposalFailures: Record<Exclude<WriteOutcome, "applied">, number> = {
     noLeader: 0,
     outcomeUnknown: 0,
     overloaded: 0,
+    recovering: 0,
     shuttingDown: 0,
     upgradeInProgress: 0,
   };
@@ -38,7 +42,7 @@ export class Activity {
     this.leaderChanges += 1;
   }
 
-  proposalEnded(kind: CommandResult["kind"], elapsedMs: number): void {
+  proposalEnded(kind: WriteOutcome, elapsedMs: number): void {
     this.proposals += 1;
     if (kind === "applied") this.commitSeconds.observe(elapsedMs / 1000);
     else this.proposalFailures[kind] += 1;

@@ -310,7 +310,7 @@ export class KeyholdNode implements KeyholdService {
   ): Promise<Result<CommandResults[Kind], ServiceError>> {
     // The node's own writes remain, such as those that recover administrator access.
     if (this.#replacedBy !== null && options.caller.kind !== "node")
-      return replacedError(this.#replacedBy);
+      return this.#rejectWrite(this.#replacedBy);
     return this.#writer.write<Kind>(command, options);
   }
 
@@ -319,7 +319,7 @@ export class KeyholdNode implements KeyholdService {
    * miss its grant. It needs no slot among the pending writes: the lock's queue has its own limit.
    */
   async acquire(command: Acquire, options: AcquireOptions): Promise<Acquired> {
-    if (this.#replacedBy !== null) return replacedError(this.#replacedBy);
+    if (this.#replacedBy !== null) return this.#rejectWrite(this.#replacedBy);
     const { caller, signal } = options;
     // A pause of the process before the long poll starts must not make the request last longer.
     const deadlineMs = this.#nowMs() + options.timeoutMs + options.holdMs;
@@ -605,6 +605,11 @@ export class KeyholdNode implements KeyholdService {
     // The remainder is carried over to the next check.
     this.#autopilot?.check(this.#ticks - (this.#ticks % ticksPerPublication), this.#nowMs());
     this.#pinHistory(this.#nowMs());
+  }
+
+  #rejectWrite(replacedBy: string): Promise<Result<never, NotCurrent>> {
+    this.activity.proposalEnded("recovering", 0);
+    return replacedError(replacedBy);
   }
 }
 

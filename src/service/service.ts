@@ -89,7 +89,7 @@ export type { MembershipChange, NodeId, Role } from "../raft/types.ts";
 export { isNodeId, toLogIndex, toNodeId } from "../raft/types.ts";
 export type { LeadershipTransferResult } from "../replica/leadership-transfers.ts";
 export type { TransferProgress } from "../replica/snapshots/snapshot-transfer.ts";
-export { readinessOf } from "./cluster/readiness.ts";
+export { notReadyReasons, type ReadinessCheck, readinessOf } from "./cluster/readiness.ts";
 export {
   type ChangeRecord,
   listRecords,

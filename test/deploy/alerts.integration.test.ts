@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { parse } from "yaml";
+import { notReadyReasons } from "../../src/service/cluster/readiness.ts";
 import { anchorsOf, root } from "../docs/pages.ts";
 import { temporaryDirectory } from "../kit/temporary-directory.ts";
 import { lacks, program } from "../programs.ts";
@@ -21,11 +22,26 @@ const histogram = (name: string, le: number, slow: number) => ({
   [`${name}_bucket{le="+Inf"}`]: rising(100),
 });
 
+const notReady = (reason: string, values = constant(1)) => ({
+  [`keyhold_not_ready{reason="${reason}"}`]: values,
+});
+const disk = (totalMib: number, freeMib: number) => ({
+  keyhold_disk_size_bytes: constant(totalMib * 2 ** 20),
+  keyhold_disk_free_bytes: constant(freeMib * 2 ** 20),
+});
+const rotatedAt = (minute: number) => ({
+  'keyhold_encryption_key_info{key_id="old"}': `1+0x${minute - 1} stale`,
+  'keyhold_encryption_key_info{key_id="new"}': `_x${minute} 1+0x60`,
+});
+
 /** One sample a minute from a node that is just short of every threshold. */
 const healthy = {
   up: constant(1),
   keyhold_node_info: constant(1),
   keyhold_raft_has_leader: constant(1),
+  ...notReady("no_leader", constant(0)),
+  ...disk(20_000, 2_000),
+  'keyhold_encryption_key_info{key_id="old"}': constant(1),
   keyhold_members: constant(3),
   keyhold_peers_connected: constant(2),
   keyhold_raft_leader_changes_total: "1+1x4 6+0x55",
@@ -81,6 +97,42 @@ const cases: Case[] = [
   onCluster("KeyholdClusterDown", gone),
   { all: down, fires: { KeyholdClusterDown: [""], KeyholdNodeDown: ["n1", "n2"] } },
   onCluster("KeyholdNoLeader", { keyhold_raft_has_leader: constant(0) }),
+  ...notReadyReasons.map((reason) => onNode("KeyholdNodeNotReady", notReady(reason))),
+  onNode("KeyholdNodeNotReady", {
+    ...notReady("no_leader", "1 0 ".repeat(30).trim()),
+    ...notReady("apply_lag", "0 1 ".repeat(30).trim()),
+  }),
+  { name: "a node that joins in four minutes", n1: notReady("joining", "1+0x4 0+0x55"), fires: {} },
+  {
+    all: notReady("replaced"),
+    fires: { KeyholdClusterNotReady: [""], KeyholdNodeNotReady: ["n1", "n2"] },
+  },
+  {
+    all: { ...notReady("no_leader"), keyhold_raft_has_leader: constant(0) },
+    fires: { KeyholdNoLeader: [""], KeyholdNodeNotReady: ["n1", "n2"] },
+  },
+  // n2 runs a release without the metric.
+  { all: notReady("no_leader", "_"), ...onNode("KeyholdNodeNotReady", notReady("joining")) },
+  {
+    n1: { ...gone, up: constant(1), ...notReady("not_added", "_ 1+0x59") },
+    fires: { KeyholdNodeWaiting: [""] },
+  },
+  {
+    name: "a small and a large disk at their margins",
+    n1: disk(1_000, 256),
+    all: disk(4_000_000, 10_240),
+    fires: {},
+  },
+  ...[disk(1_000, 255), disk(20_000, 1_999), disk(4_000_000, 10_239), disk(1_000, 0)].map((one) =>
+    onNode("KeyholdDiskNearlyFull", one),
+  ),
+  {
+    name: "a key rotation that takes ten minutes",
+    n1: rotatedAt(5),
+    all: rotatedAt(15),
+    fires: {},
+  },
+  { n1: rotatedAt(5), fires: { KeyholdMasterKeysDiffer: [""] } },
   onNode("KeyholdPeerDown", { keyhold_peers_connected: constant(1) }),
   onCluster("KeyholdFrequentLeaderChanges", { keyhold_raft_leader_changes_total: rising(1) }),
   onCluster("KeyholdMemberLagging", { 'keyhold_member_lag_entries{member="n3"}': constant(1_001) }),
@@ -121,9 +173,10 @@ function unitTestOf({ n1 = {}, all = {}, at = "40m", fires }: Case) {
     seriesOf("b", "n1", {}),
     seriesOf("b", "n2", {}),
   ];
+  const clusterOf = (alert) => (alert === "KeyholdNodeWaiting" ? "" : ',cluster_id="a"');
   const firing = Object.entries(fires).flatMap(([alert, ids]) =>
     ids.map((id) => ({
-      labels: `{alertname="${alert}",namespace="a",cluster_id="a"${id && `,node_id="${id}"`}}`,
+      labels: `{alertname="${alert}",namespace="a"${clusterOf(alert)}${id && `,node_id="${id}"`}}`,
       value: 1,
     })),
   );

@@ -76,6 +76,20 @@ const besideBackups = waits(
   "/b holds backups of store old, up to revision 40, but the data directories are empty. To ...",
 );
 
+/** The nodes above are of release 0.4.0. A later one sends a code, and its text does not matter. */
+const codes = new Map([
+  [joining, { reason: "not_added" }],
+  [abandoned, { reason: "members_unreachable" }],
+  [lacksPeers, { reason: "peers_unreachable" }],
+  [recovering, { reason: "recovering" }],
+  [
+    besideBackups,
+    { reason: "empty_beside_backups", backup: { location: "/b", storeId: "old", revision: 40 } },
+  ],
+]);
+const withCode = (node) =>
+  codes.has(node) ? { ...waits("reworded"), waiting: codes.get(node) } : node;
+
 const backup = (storeId, revision, change = {}) => ({
   name: `${storeId}-r${revision}`,
   storeId,
@@ -217,9 +231,16 @@ describe.each(cases)("when %s", (_name, nodes, options, expected) => {
     const { endpoints = urls } = options;
     const chosen = chooseProcedure(await situationOf(nodes, options));
     expect({ chosen }).toMatchObject({ chosen: expected });
+    expect(chooseProcedure(await situationOf(nodes.map(withCode), options))).toEqual(chosen);
     const reversed = await situationOf(nodes, { ...options, endpoints: endpoints.toReversed() });
     expect(chooseProcedure(reversed)?.kind).toBe(expected?.kind);
   });
+});
+
+test("an unknown code loses no data, even if its text is that of an empty node", async () => {
+  const node = { ...besideBackups, waiting: { reason: "of_a_later_release" } };
+  const situation = await situationOf([node, node, node], { backups, lost });
+  expect(chooseProcedure(situation)).toEqual({ kind: "let-nodes-finish" });
 });
 
 test("no mix of nodes loses data while one is silent and not declared lost, or hides its status", async () => {

@@ -46,6 +46,7 @@ describe("a node", () => {
   test("is not ready without a leader, and includes any advice", () => {
     expect(check("leader", { leaderId: null })).toEqual({
       name: "leader",
+      reason: "no_leader",
       ok: false,
       detail: "none known in term 3",
     });
@@ -66,6 +67,7 @@ describe("a node", () => {
     const lagging = check("applied", { appliedIndex: toLogIndex(999) });
     expect(lagging).toEqual({
       name: "applied",
+      reason: "apply_lag",
       ok: false,
       detail: "1001 entries behind commit, at most 1000 allowed",
     });
@@ -74,6 +76,7 @@ describe("a node", () => {
   test("is not ready once shutdown has started", () => {
     expect(check("open", {}, { closing: true })).toEqual({
       name: "open",
+      reason: "shutting_down",
       ok: false,
       detail: "shutting down",
     });
@@ -108,6 +111,7 @@ describe("a new node", () => {
 describe("a node that lost part of its log", () => {
   const waits = {
     name: "state",
+    reason: "quarantined",
     ok: false,
     detail: "part of the log was lost, and no leader has brought it back yet",
   };

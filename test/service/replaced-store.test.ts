@@ -39,9 +39,15 @@ test("a replaced node rejects writes, locks and fence checks, serves other reads
     expect(await read({ kind: "config", key: "a", revision: null })).toMatchObject({ ok: true });
   }
   expect(node.position().revision).toBe(revision);
+  expect(node.activity.proposalFailures.recovering).toBe(2);
   const checks = readinessOf(node.status(), { closing: false, noLeaderAdvice: () => undefined });
   expect(checks.filter(({ ok }) => !ok)).toEqual([
-    { name: "state", ok: false, detail: expect.stringContaining("store later") },
+    {
+      name: "state",
+      ok: false,
+      reason: "replaced",
+      detail: expect.stringContaining("store later"),
+    },
   ]);
 
   node.setReplacedBy(null);

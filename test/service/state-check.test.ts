@@ -191,6 +191,7 @@ describe("a replica that a majority contradicts", () => {
         noLeaderAdvice: () => undefined,
       });
       expect(checks.filter(({ ok }) => !ok).map(({ name }) => name)).toEqual(["state"]);
+      expect(node.activity.proposalFailures.recovering).toBeGreaterThan(0);
     }
     test.cluster.member(2).losesSnapshots = false;
     const { node } = test.cluster.member(2);

@@ -1,17 +1,17 @@
 import { err, ok } from "../../../src/base/result.ts";
-import { readinessOf } from "../../../src/service/service.ts";
+import type { ReadinessCheck } from "../../../src/service/service.ts";
 import { notReady } from "../../contract/problem.ts";
-import type { Diagnostics, RouteContext, Shutdown } from "../../http/context.ts";
+import type { Diagnostics, RouteContext } from "../../http/context.ts";
 import { jsonHeaders } from "../../http/responder.ts";
 import { fail, json } from "../../operations/handler.ts";
 import type { Router } from "../router.ts";
 
-type Context = RouteContext & Pick<Shutdown, "closing"> & Pick<Diagnostics, "metrics">;
+type Context = RouteContext & Pick<Diagnostics, "metrics">;
 
 export type OpsInfo = {
   /** The parsed OpenAPI spec. */
   readonly document: object;
-  readonly noLeaderAdvice: () => string | undefined;
+  readonly readiness: () => readonly ReadinessCheck[];
 };
 
 /** Probes must respond even while other clients do not read their responses. */
@@ -34,11 +34,7 @@ export function bindOpsRoutes(router: Router, context: Context, info: OpsInfo): 
   router.bind(
     "getReadiness",
     ({ query }) => {
-      const { service, closing } = context;
-      const checks = readinessOf(service.status(), {
-        closing: closing(),
-        noLeaderAdvice: info.noLeaderAdvice,
-      });
+      const checks = info.readiness();
       const failed = checks.filter((check) => !check.ok);
       const verbose = query.verbose !== undefined;
       if (failed.length === 0) return json(verbose ? { status: "ok", checks } : { status: "ok" });

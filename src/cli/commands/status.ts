@@ -1,8 +1,11 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { Command } from "commander";
-import { foreignFindings } from "../../doctor/findings.ts";
+import { durabilityFindings, foreignFindings } from "../../doctor/findings.ts";
+import { notReadyText } from "../../doctor/readiness.ts";
+import type { StatusError } from "../../doctor/survey.ts";
 import {
   type ClusterView,
+  canServe,
   failuresLeft,
   healthOf,
   type MemberView,
@@ -35,14 +38,14 @@ export function defineStatus(command: Command): void {
 
 async function once({ client, print, connection }: Session<Flags>): Promise<Exit> {
   const view = await viewOf(client, connection.endpoints);
-  if (!view.ok) return failWith(connection.endpoints.join(", "), view.error);
+  if (!view.ok) return failWithoutView(connection.endpoints, view.error);
   await print(reportOf(view.value));
   say(healthOf(view.value), ...warningsOf(view.value));
   const requires = requirementsOf(view.value);
   if (requires.length > 0) say(`The cluster requires ${requires.join(" and ")}.`);
   // A recovery needs the id.
   if (view.value.leaderId === null) say(`The store id is ${view.value.reported.storeId}.`);
-  return view.value.leaderId === null || failuresLeft(view.value) < 0 ? "unavailable" : "ok";
+  return canServe(view.value) ? "ok" : "unavailable";
 }
 
 /** Redraws the table on a terminal, and appends each report elsewhere. */
@@ -63,18 +66,34 @@ async function refresh({
           reportOf(view.value).human,
           [healthOf(view.value), ...warningsOf(view.value)].join(". "),
         );
+      else if (view.error.notReady.length > 0)
+        redraw(view.error.notReady.map(notReadyText).join("\n"));
       else redraw(`no node is reachable at ${connection.endpoints.join(", ")}`);
     } else if (view.ok) {
       await print(reportOf(view.value));
       for (const warning of warningsOf(view.value)) say(warning);
-    } else failWith(connection.endpoints.join(", "), view.error);
+    } else failWithoutView(connection.endpoints, view.error);
     await delay(flags.every, undefined, { signal }).catch(() => undefined);
   }
   return "ok";
 }
 
+function failWithoutView(
+  endpoints: readonly string[],
+  { notReady, ...error }: StatusError & Pick<ClusterView, "notReady">,
+): Exit {
+  for (const one of notReady) say(notReadyText(one));
+  return failWith(endpoints.join(", "), error);
+}
+
 function warningsOf(view: ClusterView): readonly string[] {
-  return foreignFindings(view).map(({ what }) => `Warning: ${what}; run \`keyhold doctor\``);
+  const problems = [...foreignFindings(view), ...durabilityFindings(view)].filter(
+    ({ level }) => level !== "ok",
+  );
+  return [
+    ...view.notReady.map(notReadyText),
+    ...problems.map(({ what }) => `Warning: ${what}; run \`keyhold doctor\``),
+  ];
 }
 
 function reportOf(view: ClusterView): Report {
@@ -105,6 +124,7 @@ function reportOf(view: ClusterView): Report {
       compactRevision: reported.compactRevision,
       failuresLeft: failuresLeft(view),
       requires: requirementsOf(view),
+      notReady: view.notReady,
       members: items,
     },
     items,
@@ -113,9 +133,18 @@ function reportOf(view: ClusterView): Report {
   };
 }
 
-function rowOf({ id, kind, apiUrl, version, lagEntries, own }: MemberView): readonly Cell[] {
+function rowOf({
+  id,
+  kind,
+  apiUrl,
+  version,
+  lagEntries,
+  own,
+  waiting,
+}: MemberView): readonly Cell[] {
   const serving = own?.quarantined || own?.diverged ? "recovering" : own?.role;
-  const role = own?.replacedBy ? "replaced" : (serving ?? "unreachable");
+  const absent = waiting === undefined ? "unreachable" : "waiting";
+  const role = own?.replacedBy ? "replaced" : (serving ?? absent);
   const shownRole = kind === "voter" ? role : `${role} (${kind})`;
   if (own === undefined)
     return [id, shownRole, null, null, lagEntries, null, null, version, apiUrl, null];

@@ -22,7 +22,7 @@ export const exits = {
     code: 5,
     by: "client",
     meaning:
-      "no node is reachable, the cluster has no leader, or a backup location is unavailable; nothing was written",
+      "no node is reachable or ready, the cluster has no leader, or a backup location is unavailable; nothing was written",
   },
   unknown: {
     code: 6,

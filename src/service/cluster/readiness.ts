@@ -9,12 +9,42 @@ import type { NodeStatus } from "../types.ts";
  */
 const readyLagMax = 1_000;
 
-/** `detail` describes the condition whether or not the check passes. */
-export type ReadinessCheck = {
-  readonly name: "leader" | "applied" | "state" | "open";
-  readonly ok: boolean;
+/** Why a member of a cluster may not be ready. The status and a metric report the same codes. */
+export const notReadyReasons = [
+  "no_leader",
+  "apply_lag",
+  "replaced",
+  "diverged",
+  "quarantined",
+  "joining",
+  "shutting_down",
+] as const;
+
+type Failure = {
+  readonly ok: false;
+  readonly reason: (typeof notReadyReasons)[number];
   readonly detail: string;
 };
+
+/** `detail` describes the condition whether or not the check passes. */
+type Outcome = Failure | { readonly ok: true; readonly detail: string };
+
+export type ReadinessCheck = Outcome & { readonly name: "leader" | "applied" | "state" | "open" };
+
+type Status = Pick<
+  NodeStatus,
+  | "nodeId"
+  | "term"
+  | "leaderId"
+  | "commitIndex"
+  | "appliedIndex"
+  | "quarantined"
+  | "diverged"
+  | "replacedBy"
+  | "foreignPeers"
+  | "voteWithheld"
+  | "members"
+>;
 
 export type ReadinessOptions = {
   /** Whether shutdown has started. */
@@ -31,51 +61,50 @@ const notRepairedYet =
  * Returns all checks in a fixed order. The node should receive traffic only if all of them pass.
  */
 export function readinessOf(
-  status: Pick<
-    NodeStatus,
-    | "nodeId"
-    | "term"
-    | "leaderId"
-    | "commitIndex"
-    | "appliedIndex"
-    | "quarantined"
-    | "diverged"
-    | "replacedBy"
-    | "foreignPeers"
-    | "voteWithheld"
-    | "members"
-  >,
+  status: Status,
   { closing, noLeaderAdvice }: ReadinessOptions,
 ): readonly ReadinessCheck[] {
-  const { leaderId, term, voteWithheld, replacedBy } = status;
+  const { leaderId, term, voteWithheld } = status;
   const leader =
     leaderId === null
       ? withAdvice(`none known in term ${term}`, foreignAdvice(status) ?? noLeaderAdvice())
       : `${leaderId} in term ${term}`;
   const lag = status.commitIndex - status.appliedIndex;
-  const missing = status.quarantined
-    ? (unrecoverableLogAdvice(status) ?? notBackYet)
-    : joiningDetail(status);
-  const damaged = status.diverged ? notRepairedYet : missing;
-  const incomplete =
-    replacedBy === null
-      ? damaged
-      : `store ${replacedBy} has replaced this node's store. Stop this node, and use the later store`;
+  const vote = voteWithheld === null ? "" : `; this node does not vote: ${voteWithheld}`;
+  const behind = `${lag} entries behind commit, at most ${readyLagMax} allowed`;
   return [
     {
       name: "leader",
-      ok: leaderId !== null,
-      detail:
-        voteWithheld === null ? leader : `${leader}; this node does not vote: ${voteWithheld}`,
+      ...(leaderId === null ? fails("no_leader", leader + vote) : passes(leader + vote)),
     },
+    { name: "applied", ...(lag > readyLagMax ? fails("apply_lag", behind) : passes(behind)) },
+    { name: "state", ...stateOutcome(status) },
     {
-      name: "applied",
-      ok: lag <= readyLagMax,
-      detail: `${lag} entries behind commit, at most ${readyLagMax} allowed`,
+      name: "open",
+      ...(closing ? fails("shutting_down", "shutting down") : passes("takes requests")),
     },
-    { name: "state", ok: incomplete === undefined, detail: incomplete ?? "complete" },
-    { name: "open", ok: !closing, detail: closing ? "shutting down" : "takes requests" },
   ];
+}
+
+function passes(detail: string): Outcome {
+  return { ok: true, detail };
+}
+
+function fails(reason: Failure["reason"], detail: string): Outcome {
+  return { ok: false, reason, detail };
+}
+
+function stateOutcome(status: Status): Outcome {
+  const { replacedBy } = status;
+  if (replacedBy !== null)
+    return fails(
+      "replaced",
+      `store ${replacedBy} has replaced this node's store. Stop this node, and use the later store`,
+    );
+  if (status.diverged) return fails("diverged", notRepairedYet);
+  if (status.quarantined) return fails("quarantined", unrecoverableLogAdvice(status) ?? notBackYet);
+  const joining = joiningDetail(status);
+  return joining === undefined ? passes("complete") : fails("joining", joining);
 }
 
 /**

@@ -76,7 +76,7 @@ export class Writer {
     }
 
     // Reserve a slot among the pending writes.
-    if (store.driver.isDiverged) return err({ kind: "recovering" });
+    if (store.driver.isDiverged) return this.#finish({ kind: "recovering" }, startedAtMs);
     const permit = pending.tryAcquire(caller, { weight: commandSize(body), isUrgent: urgent });
     if (!permit.ok) return this.#finish(permit.error, startedAtMs);
 
@@ -151,7 +151,10 @@ export class Writer {
   }
 
   /** Counts the result for the metrics, and unwraps it. */
-  #finish<Value>(result: CommandResult, startedAtMs: number): Result<Value, ServiceError> {
+  #finish<Value>(
+    result: CommandResult | { readonly kind: "recovering" },
+    startedAtMs: number,
+  ): Result<Value, ServiceError> {
     const { activity, clock } = this.#parts;
     activity.proposalEnded(result.kind, clock.monotonicMs() - startedAtMs);
     // Apply returns the outcome that belongs to the command's kind.

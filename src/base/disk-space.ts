@@ -1,0 +1,12 @@
+/** The file system of a data directory. `freeBytes` excludes the blocks reserved for root. */
+export type DiskSpace = { readonly freeBytes: number; readonly totalBytes: number };
+
+/** On a small disk, a tenth may not hold the next extension of the log and the data file. */
+const marginBytesMin = 256 * 2 ** 20;
+/** On a large disk, a tenth is more than a node with default settings can fill. */
+const marginBytesMax = 10 * 2 ** 30;
+
+/** The alert `KeyholdDiskNearlyFull` has the same rule. */
+export function isNearlyFull({ freeBytes, totalBytes }: DiskSpace): boolean {
+  return freeBytes < Math.min(Math.max(totalBytes / 10, marginBytesMin), marginBytesMax);
+}
