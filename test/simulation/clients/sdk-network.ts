@@ -3,6 +3,7 @@ import type { Cluster } from "../world/cluster.ts";
 import type { RandomStream } from "../world/random.ts";
 import type { Scheduler } from "../world/scheduler.ts";
 import type { SimNode } from "../world/sim-node.ts";
+import type { Connection } from "./sdk-connections.ts";
 import type { SdkProcess } from "./sdk-process.ts";
 import type { SdkSocket } from "./sdk-socket.ts";
 
@@ -11,6 +12,13 @@ export type Passage =
   | { readonly kind: "arrives"; readonly delayMs: number }
   /** If `noticed`, the sender sees a connection reset. */
   | { readonly kind: "lost"; readonly noticed: boolean };
+
+/** `sending`: a client is about to send it. `acknowledged`: the node has sent its response. */
+export type SocketMessage = {
+  readonly stage: "sending" | "acknowledged";
+  readonly name: string;
+  readonly node: number;
+};
 
 export type SdkNetworkWorld = {
   readonly scheduler: Scheduler;
@@ -22,7 +30,7 @@ export type SdkNetworkWorld = {
 /**
  * The network between SDK programs and nodes. Requests and responses are lost or late, and
  * connections are refused, reset or die silently. It carries the production requests and responses
- * as bytes.
+ * as bytes. Each handshake, request and socket message takes CPU time on its node.
  */
 export class SdkNetwork {
   readonly counts = {
@@ -41,6 +49,8 @@ export class SdkNetwork {
   readonly random: RandomStream;
   /** The sockets that are still open on a node. */
   readonly sockets = new Set<SdkSocket>();
+  /** Lets a scripted test begin a fault at an exact step of the protocol. */
+  onSocketMessage: (message: SocketMessage) => void = () => undefined;
   readonly #world: SdkNetworkWorld;
   readonly #cuts = new Map<string, number>();
   #calm = false;
@@ -129,6 +139,9 @@ export class SdkNetwork {
     return new Promise((resolve, reject) => {
       const exchange: Exchange = { open: true, hangUp: new AbortController(), request };
       const { signal } = request;
+      if (signal.aborted) return reject(signal.reason);
+      const { connections } = process;
+      const connection = connections.take(nodeOf(request.url));
       const finish = (act: () => void): void =>
         process.run(() => {
           if (!exchange.open) return;
@@ -136,26 +149,30 @@ export class SdkNetwork {
           process.requests.delete(exchange);
           act();
         });
-      const fail = (code: string): void => finish(() => reject(networkError(code)));
+      const fail = (code: string): void =>
+        finish(() => {
+          connections.close(connection);
+          reject(networkError(code));
+        });
+      const answered = (answer: () => Response): void =>
+        finish(() => {
+          const response = answer();
+          if (response.headers.get("connection") === "close") connections.close(connection);
+          else connections.returnToPool(connection);
+          resolve(response);
+        });
       const abort = (): void => {
         exchange.open = false;
         process.requests.delete(exchange);
+        connections.close(connection);
         this.hangUp(exchange);
         reject(signal.reason);
       };
-      if (signal.aborted) return abort();
       signal.addEventListener("abort", () => exchange.open && abort(), { once: true });
       process.requests.add(exchange);
       const send = (body: ArrayBuffer | null): void => {
         if (exchange.open)
-          this.#send({
-            process,
-            request,
-            body,
-            exchange,
-            answered: (answer) => finish(() => resolve(answer())),
-            fail,
-          });
+          this.#send({ process, request, body, exchange, connection, answered, fail });
       };
       if (request.body === null) send(null);
       else void request.arrayBuffer().then(send);
@@ -173,7 +190,7 @@ export class SdkNetwork {
   }
 
   #send(sending: Sending): void {
-    const { process, request, exchange, fail } = sending;
+    const { process, request, exchange, connection, fail } = sending;
     const index = nodeOf(request.url);
     const machine = process.machine.number;
     const way = this.passage(machine, index, sending.body?.byteLength);
@@ -194,8 +211,9 @@ export class SdkNetwork {
         if (this.#calm || this.random.chance(0.7))
           this.scheduler.after(this.delayMs(), () => fail("ECONNRESET"));
       };
+      if (connection.peer !== null && connection.peer !== running) return gone();
       running.onGone.add(gone);
-      node.later(0, () => {
+      const serve = (): void => {
         this.scheduler.touched();
         const { method, headers, url } = request;
         const received = new Request(url, {
@@ -216,6 +234,11 @@ export class SdkNetwork {
             });
           })
           .catch(gone);
+      };
+      process.connections.establish(connection, running, () => {
+        // A client that has left during the handshake never sends its request.
+        if (exchange.hangUp.signal.aborted) running.onGone.delete(gone);
+        else running.api.work.add(request.method === "GET" ? "httpRead" : "httpWrite", serve);
       });
     });
   }
@@ -257,6 +280,7 @@ type Sending = {
   readonly request: Request;
   readonly body: ArrayBuffer | null;
   readonly exchange: Exchange;
+  readonly connection: Connection;
   readonly answered: (answer: () => Response) => void;
   readonly fail: (code: string) => void;
 };

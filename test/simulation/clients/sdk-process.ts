@@ -4,6 +4,7 @@ import {
   type KeyholdClient,
 } from "../../../openapi/client/index.ts";
 import type { RandomStream } from "../world/random.ts";
+import { SdkConnections } from "./sdk-connections.ts";
 import { type SdkMachine, TimerSet } from "./sdk-machine.ts";
 import type { Exchange, SdkNetwork } from "./sdk-network.ts";
 import { SdkSocket } from "./sdk-socket.ts";
@@ -16,6 +17,7 @@ export class SdkProcess {
   readonly machine: SdkMachine;
   readonly requests = new Set<Exchange>();
   readonly sockets = new Set<SdkSocket>();
+  readonly connections: SdkConnections;
   readonly client: KeyholdClient;
   readonly environment: Environment;
   /** The number of request ids generated. */
@@ -38,6 +40,7 @@ export class SdkProcess {
     },
   ) {
     this.machine = machine;
+    this.connections = new SdkConnections(machine.scheduler);
     this.#network = world.network;
     this.#clientTimers = new TimerSet(machine);
     this.#programTimers = new TimerSet(machine);

@@ -1,31 +1,23 @@
 import type { WatchSocket, WatchSocketOptions } from "../../../openapi/client/index.ts";
+import type { Work } from "../world/client-work.ts";
 import { Lane } from "../world/lane.ts";
 import type { SimSocket } from "../world/sim-socket.ts";
+import type { Connection } from "./sdk-connections.ts";
 import { nodeOf, type SdkNetwork } from "./sdk-network.ts";
 import type { SdkProcess } from "./sdk-process.ts";
 
 /** Socket.IO closes a connection that is silent for a ping interval plus the ping timeout. */
 const silenceMs = 45_000;
 
-const eventNames = [
-  "hello",
-  "watch:snapshot",
-  "watch:events",
-  "watch:synced",
-  "watch:progress",
-  "watch:confirmed",
-  "watch:renewed",
-  "watch:error",
-] as const;
-
 /**
- * A simulated watch socket. Messages arrive in order in each direction until the connection breaks.
- * Each side then notices at once or after a timeout.
+ * A simulated Socket.IO connection, for messages of any name. They arrive in order in each
+ * direction until the connection breaks. Each side then notices at once or after a timeout.
  */
 export class SdkSocket {
   readonly #network: SdkNetwork;
   readonly #process: SdkProcess;
   readonly #node: number;
+  readonly #connection: Connection;
   readonly #handlers = new Map<string, (payload: never) => void>();
   #onClose: (detail: string) => void = () => undefined;
   /** The node's end, once connected. */
@@ -41,6 +33,7 @@ export class SdkSocket {
     this.#network = network;
     this.#process = process;
     this.#node = nodeOf(options.endpoint);
+    this.#connection = process.connections.dial(this.#node);
     const { scheduler } = network;
     const world = {
       after: (delayMs: number, run: () => void) => void scheduler.after(delayMs, run),
@@ -60,25 +53,18 @@ export class SdkSocket {
   /** The SDK's end. */
   get near(): WatchSocket {
     return {
-      emit: (name, payload, answered) => {
-        if ("leaseIds" in payload) this.#network.counts.socketRenewals++;
-        this.#up(() =>
-          this.#far?.emit(
-            name,
-            payload,
-            answered && ((answer) => this.#down(() => answered(answer as never))),
-          ),
-        );
+      emit: (name, payload, answered) => this.#emit(name, payload, answered),
+      on: (name, handler) => {
+        if (!this.#handlers.has(name)) this.#subscribe(name);
+        this.#handlers.set(name, handler);
       },
-      on: (name, handler) => void this.#handlers.set(name, handler),
       onClose: (handler) => {
         this.#onClose = handler;
       },
       close: () => {
         const newest = [...this.#process.sockets].at(-1);
         if (!this.#over && !this.#broken && newest !== this) this.#process.takeovers++;
-        this.#over = true;
-        this.#process.sockets.delete(this);
+        this.#closeNear();
         this.#network.scheduler.after(this.#network.delayMs(), () => this.#closeFar());
       },
     };
@@ -89,6 +75,27 @@ export class SdkSocket {
     this.#broken = true;
     this.#network.scheduler.after(this.#network.delayMs(), () => this.#closeFar());
     this.#notifyClosed("transport close", this.#network.delayMs());
+  }
+
+  #emit(name: string, payload: object, answered: ((answer: never) => void) | undefined): void {
+    const network = this.#network;
+    const node = this.#node;
+    if ("leaseIds" in payload) network.counts.socketRenewals++;
+    network.onSocketMessage({ stage: "sending", name, node });
+    if (answered === undefined) this.#up("socketMessage", () => this.#far?.emit(name, payload));
+    else
+      this.#up("socketCall", () =>
+        this.#far?.emit(name, payload, (answer) => {
+          this.#down(() => answered(answer as never));
+          network.onSocketMessage({ stage: "acknowledged", name, node });
+        }),
+      );
+  }
+
+  #subscribe(name: string): void {
+    this.#far?.on(name, (payload) =>
+      this.#down(() => this.#handlers.get(name)?.(payload as never)),
+    );
   }
 
   #connect(): void {
@@ -113,14 +120,13 @@ export class SdkSocket {
       }
       const gone = (): void => this.#break();
       running.onGone.add(gone);
-      node.later(0, () => {
+      this.#process.connections.establish(this.#connection, running, () => {
         if (this.#over || this.#broken) return;
         scheduler.touched();
         const far = running.api.connect();
         this.#far = far;
         this.#network.sockets.add(this);
-        for (const name of eventNames)
-          far.on(name, (payload) => this.#down(() => this.#handlers.get(name)?.(payload as never)));
+        for (const name of this.#handlers.keys()) this.#subscribe(name);
         far.onClose(() => {
           running.onGone.delete(gone);
           this.#network.sockets.delete(this);
@@ -128,7 +134,7 @@ export class SdkSocket {
           this.#farClosed = true;
           if (!this.#broken) this.#notifyClosed("transport close", this.#network.delayMs());
         });
-        for (const act of this.#unsent.splice(0)) this.#up(act);
+        for (const send of this.#unsent.splice(0)) send();
       });
       if (!this.#network.calm)
         scheduler.after(
@@ -159,36 +165,41 @@ export class SdkSocket {
     this.#network.scheduler.after(afterMs, () =>
       this.#process.run(() => {
         if (this.#over) return;
-        this.#over = true;
-        this.#process.sockets.delete(this);
+        this.#closeNear();
         this.#onClose(detail);
       }),
     );
+  }
+
+  #closeNear(): void {
+    this.#over = true;
+    this.#process.sockets.delete(this);
+    this.#process.connections.close(this.#connection);
   }
 
   #closeFar(): void {
     const far = this.#far;
     if (far === null || this.#farClosed) return;
     this.#farClosed = true;
-    this.#atNode(() => far.close());
+    this.#atNode("close", () => far.close());
   }
 
-  #atNode(act: () => void): void {
-    this.#network.nodeAt(this.#node)?.later(0, () => {
+  #atNode(work: Work, act: () => void): void {
+    this.#connection.peer?.api.work.add(work, () => {
       this.#network.scheduler.touched();
       act();
     });
   }
 
-  #up(act: () => void): void {
+  #up(work: Work, act: () => void): void {
     if (this.#far === null) {
-      this.#unsent.push(act);
+      this.#unsent.push(() => this.#up(work, act));
       return;
     }
     const delayMs = this.#passes();
     if (delayMs === null) return;
     this.#lanes.up.send(delayMs, () => {
-      if (!this.#broken && !this.#farClosed) this.#atNode(act);
+      if (!this.#broken && !this.#farClosed) this.#atNode(work, act);
     });
   }
 

@@ -8,6 +8,7 @@ import { document } from "../../../openapi/generated/document.ts";
 import { ByteBudget } from "../../../src/flow/limits.ts";
 import type { KeyholdService } from "../../../src/service/service.ts";
 import { testLimits } from "../../api/limits.ts";
+import { ClientWork } from "./client-work.ts";
 import { exchange, resetConnection } from "./memory-exchange.ts";
 import { silentLog } from "./silent-log.ts";
 import { type Backlog, type SimSocket, type SocketOptions, SocketPair } from "./sim-socket.ts";
@@ -68,6 +69,8 @@ type Opened = { readonly app: App; readonly clients: WatchClients; readonly back
  * responses have their wire form. The caller simulates latency and loss.
  */
 export class SimApi {
+  /** A caller queues its input here first, if that is to take CPU time. */
+  readonly work: ClientWork;
   readonly #world: SimApiWorld;
   /** Created when the first client connects. */
   #opened: Opened | null = null;
@@ -76,6 +79,7 @@ export class SimApi {
 
   constructor(world: SimApiWorld) {
     this.#world = world;
+    this.work = new ClientWork(world);
   }
 
   /** What the API gets in place of `realApiPorts`, and its view of the service. */
