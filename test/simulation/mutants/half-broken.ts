@@ -42,6 +42,18 @@ export const halfBrokenMutants: readonly Mutant[] = [
     ],
   },
   {
+    name: "move-forgets-how-current",
+    why: "A watch that moves to a node that then goes silent stays live beyond its bound.",
+    caughtBy: "test/simulation/watch-moves.test.ts",
+    edits: [
+      {
+        file: "openapi/client/watches/watch.ts",
+        find: "successor.takeOverFrom(session);",
+        replace: "",
+      },
+    ],
+  },
+  {
     name: "current-from-the-response",
     why: "A confirmation that was delayed keeps a watch live beyond its bound.",
     caughtBy: "test/client/watch-confirmations.test.ts",
