@@ -9,6 +9,7 @@ const slow = [
   "test/cluster/kill.test.ts",
   "test/fuzz/fuzz.test.ts",
   "test/machine/access/oracle.test.ts",
+  "test/simulation/overload.test.ts",
   "test/simulation/schedules.test.ts",
   "test/simulation/seeds.test.ts",
   "test/api/rest.test.ts",
