@@ -15,6 +15,7 @@ import { runLearners } from "./learners.ts";
 import { runLiveChanges } from "./live-changes.ts";
 import { runLiveness } from "./liveness.ts";
 import { runLoad } from "./load.ts";
+import { runRecovery, troubleNames } from "./recovery/recovery.ts";
 import { runSizes } from "./sizes.ts";
 import { runSizing } from "./sizing.ts";
 import { runStoreSize } from "./store-size.ts";
@@ -56,7 +57,10 @@ bench
   .description(
     "Keyhold beside etcd and Redis: three nodes of each, one system at a time, everything synced",
   )
-  .option("--only <part...>", "rows whose name has one of these parts, such as put or put-64")
+  .option(
+    "--only <part...>",
+    "rows whose name has one of these parts, such as put, put-64 or separate",
+  )
   .addOption(new Option("--systems <name...>", "which (default: all)").choices([...systemNames]))
   .option("--rounds <count>", "how often everything is done; medians are printed", count, 3)
   .option("--seconds <count>", "how long each measurement is", count, 4)
@@ -72,18 +76,18 @@ bench
     (text) => Number(text),
     200_000,
   )
-  .option("--quick", "every row once, and shortly: some three minutes")
+  .option("--quick", "every row once, and shortly: some four minutes")
   .option(
     "--growth",
-    "instead of the usual rows: more clients, keys, nodes, watchers and larger values; takes long",
+    "instead of the usual rows: more callers, keys, nodes, watchers and larger values; takes long",
   )
   .option("--costs", "instead: an idle node, idle leases and large values; about 15 minutes")
   .option(
     "--pairs",
-    "instead: puts, locks and a watch in ten alternating pairs; about eight minutes",
+    "instead: puts, locks and a watch in ten alternating pairs; about seven minutes",
   )
   .option("--keys <count>", "size of the largest store of --growth", count, 1_000_000)
-  .option("--processes <count>", "that share each load", count, 1)
+  .option("--processes <count>", "that share each load; each has its own clients", count, 1)
   .option("--data-dir <dir>", "the disk for all data (default: that of the temporary directory)")
   .option("--json <file>", "write all measurements there")
   .option("--plot <file>", "write an SVG chart of the ratios to etcd there")
@@ -131,6 +135,32 @@ bench
   .option("--data-dir <dir>", "where the nodes' data and logs go, and stay (default: removed)")
   .option("--json <file>", "write all measurements there")
   .action(runFleet);
+
+bench
+  .command("recovery")
+  .description(
+    "applications with TLS and a steady arrival rate through a pause, a leader kill and a tenfold surge, beside etcd; about a minute for each run",
+  )
+  .addOption(
+    new Option("--only <trouble...>", "which troubles")
+      .choices(troubleNames)
+      .default(troubleNames, "all"),
+  )
+  .addOption(
+    new Option("--systems <name...>", "which systems")
+      .choices(["keyhold", "etcd"])
+      .default(["keyhold", "etcd"], "both"),
+  )
+  .option(
+    "--applications <count>",
+    "separate clients (default: 1,000, and 100 for the surge)",
+    count,
+  )
+  .option("--rate <count>", "requests a second, from all applications together", count, 200)
+  .option("--rounds <count>", "runs of each trouble on each system; all are printed", count, 1)
+  .option("--wait-seconds <count>", "how long a cluster may take to become normal", count, 60)
+  .option("--json <file>", "write all measurements there, second by second")
+  .action(runRecovery);
 
 bench
   .command("store-size")

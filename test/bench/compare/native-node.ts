@@ -1,4 +1,4 @@
-/** Runs a node of another system as a process that can be killed and restarted on its data. */
+/** Runs a node as a process that can be killed and restarted on its data. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, openSync } from "node:fs";

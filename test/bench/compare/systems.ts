@@ -94,45 +94,47 @@ export function systemNode(node: TestNode): SystemNode {
   };
 }
 
-async function startEtcd({ nodes: count, directory }: SystemOptions): Promise<System> {
+/** A node's name, and its URLs for clients and for peers. */
+export type Member = { readonly name: string; readonly url: string; readonly peer: string };
+
+/** Members on free loopback ports. `scheme` is that of the clients. */
+export async function freeMembers(count: number, scheme = "http"): Promise<readonly Member[]> {
   const ports = await freePorts(2 * count);
-  const members = Array.from({ length: count }, (_, index) => ({
+  return Array.from({ length: count }, (_, index) => ({
     name: `n${index + 1}`,
-    url: `http://127.0.0.1:${at(ports, 2 * index)}`,
+    url: `${scheme}://127.0.0.1:${at(ports, 2 * index)}`,
     peer: `http://127.0.0.1:${at(ports, 2 * index + 1)}`,
   }));
-  const cluster = members.map(({ name, peer }) => `${name}=${peer}`).join(",");
-  const nodes = members.map(({ name, url, peer }) => {
-    const args = [
-      ...[
-        "--name",
-        name,
-        "--data-dir",
-        join(directory, name),
-        "--log-level",
-        "error",
-        "--logger",
-        "zap",
-      ],
-      ...["--listen-client-urls", url, "--advertise-client-urls", url],
-      ...["--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer],
-      ...[
-        "--initial-cluster",
-        cluster,
-        "--initial-cluster-state",
-        "new",
-        "--quota-backend-bytes",
-        String(8 * 2 ** 30),
-      ],
-    ];
-    return new NativeNode({
-      url,
-      program: "etcd",
-      args,
-      output: join(directory, `${name}.log`),
-      serves: () => etcdWrites(url),
-    });
-  });
+}
+
+/** The command line of one member of a new etcd cluster. */
+export function etcdArguments(
+  { name, url, peer }: Member,
+  members: readonly Member[],
+  directory: string,
+): readonly string[] {
+  return [
+    ...["--name", name, "--data-dir", join(directory, name)],
+    ...["--log-level", "error", "--logger", "zap"],
+    ...["--listen-client-urls", url, "--advertise-client-urls", url],
+    ...["--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer],
+    ...["--initial-cluster", members.map((each) => `${each.name}=${each.peer}`).join()],
+    ...["--initial-cluster-state", "new", "--quota-backend-bytes", String(8 * 2 ** 30)],
+  ];
+}
+
+async function startEtcd({ nodes: count, directory }: SystemOptions): Promise<System> {
+  const members = await freeMembers(count);
+  const nodes = members.map(
+    (member) =>
+      new NativeNode({
+        url: member.url,
+        program: "etcd",
+        args: etcdArguments(member, members, directory),
+        output: join(directory, `${member.name}.log`),
+        serves: () => etcdWrites(member.url),
+      }),
+  );
   return startNative({ name: "etcd", nodes, directory, leader: () => etcdLeader(nodes) });
 }
 
@@ -159,7 +161,8 @@ async function startRedis({ nodes: count, directory }: SystemOptions): Promise<S
 
 type NativeSystem = Pick<System, "name" | "nodes" | "leader"> & { readonly directory: string };
 
-async function startNative({ directory, ...system }: NativeSystem): Promise<System> {
+/** Starts the nodes. Disposing the result kills them and removes `directory`. */
+export async function startNative({ directory, ...system }: NativeSystem): Promise<System> {
   const stop = async () => {
     await Promise.all(system.nodes.map((node) => node.kill()));
     rmSync(directory, { recursive: true, force: true });

@@ -30,6 +30,20 @@ export function provideSystems(names: readonly SystemName[]): void {
   }
 }
 
+/** Compiles a Go program that uses etcd's own client, as Debian packages it. */
+export function buildWithEtcdClient(source: string, program: string): void {
+  const GOPATH = "/usr/share/gocode";
+  const missing = [
+    ...(isInstalled("go") ? [] : ["golang-go"]),
+    ...(existsSync(join(GOPATH, "src/go.etcd.io/etcd/clientv3")) ? [] : ["golang-etcd-server-dev"]),
+  ];
+  if (missing.length > 0) installDebian(missing);
+  execFileSync("go", ["build", "-o", program, source], {
+    env: { ...process.env, GOPATH, GO111MODULE: "off", CGO_ENABLED: "0" },
+    stdio: ["ignore", "ignore", "inherit"],
+  });
+}
+
 /** The version that each system reports. */
 export function versionsOf(names: readonly SystemName[]): Readonly<Record<string, string>> {
   const version = (name: SystemName): string => {
