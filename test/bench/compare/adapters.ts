@@ -23,7 +23,10 @@ export type AdapterPlan = Required<WorkOptions> & {
   readonly adapter: AdapterName;
   readonly work: WorkName;
   readonly urls: readonly string[];
+  /** The number of concurrent callers. */
   readonly clients: number;
+  /** Whether each caller has a client of its own, and shares no connection or batch with another. */
+  readonly separate?: boolean;
   /** The number of the first client, where several processes share a load. */
   readonly firstClient: number;
 };
@@ -35,6 +38,22 @@ export type Adapter = { readonly operation: Operation; readonly close: () => voi
  * Resolves when operations can start. Clients are spread over the nodes, but an SDK picks its own.
  */
 export async function openAdapter(plan: AdapterPlan): Promise<Adapter> {
+  if (plan.separate !== true) return openShared(plan);
+
+  const adapters = await Promise.all(
+    Array.from({ length: plan.clients }, (_, index) =>
+      openShared({ ...plan, clients: 1, firstClient: plan.firstClient + index }),
+    ),
+  );
+  return {
+    operation: (client) => at(adapters, client - plan.firstClient).operation(client),
+    close: () => {
+      for (const adapter of adapters) adapter.close();
+    },
+  };
+}
+
+async function openShared(plan: AdapterPlan): Promise<Adapter> {
   switch (plan.adapter) {
     case "keyhold-rest":
       return openHttp(plan, createWork(plan.work, plan));

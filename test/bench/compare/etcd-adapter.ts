@@ -1,7 +1,4 @@
-/**
- * Runs the workloads over etcd's gRPC API. Clients share sixteen connections, as goroutines share
- * etcd's client.
- */
+/** Runs the workloads over etcd's gRPC API. The callers share up to sixteen connections. */
 
 import { at, unreachable } from "../../../src/base/assert.ts";
 import type { Operation } from "../closed-loop.ts";
@@ -17,7 +14,7 @@ const ttlSeconds = 3_600;
 export async function openEtcd(plan: AdapterPlan): Promise<Adapter> {
   const connections = Array.from(
     { length: Math.min(connectionsMax, plan.clients) },
-    (_, index) => new EtcdClient(at(plan.urls, index % plan.urls.length)),
+    (_, index) => new EtcdClient(at(plan.urls, (plan.firstClient + index) % plan.urls.length)),
   );
   const of = (client: number) => at(connections, client % connections.length);
   const locks = plan.work === "lock" || plan.work === "contended-lock";

@@ -19,7 +19,7 @@ export function growthRows(keysMax: number): readonly Row[] {
         id: `clients-${clients}`,
         work: "put",
         clients,
-        title: `put, ${count(clients)} clients`,
+        title: `put, ${count(clients)} callers of one client`,
       }),
     ),
     ...[64, 1_024, 16_384].map((bytes) =>

@@ -8,9 +8,10 @@ const top = 56;
 const barHeight = 14;
 const rowHeight = 38;
 const colors = { "keyhold-sdk": "#1f6feb", "keyhold-rest": "#e08a1e" } as const;
+const legends = { "keyhold-sdk": "SDK", "keyhold-rest": "REST, a connection for each caller" };
 
 /**
- * An SVG bar chart of Keyhold's speed relative to etcd, for the rows that have an SDK and a REST
+ * An SVG bar chart of Keyhold's speed relative to etcd, for the rows that have an SDK or a REST
  * side.
  */
 export function plotOf(rows: readonly Row[], measurements: readonly Measurement[]): string {
@@ -28,7 +29,9 @@ export function plotOf(rows: readonly Row[], measurements: readonly Measurement[
       `<text x="${axisX - 10}" y="${top + index * rowHeight + 19}" text-anchor="end">${title}</text>`,
   );
   const shapes = bars.flatMap(({ row, side, ratio }) => {
-    const y = top + shown.indexOf(row) * rowHeight + (side === "keyhold-sdk" ? 0 : barHeight + 1);
+    const isAlone = bars.filter((bar) => bar.row === row).length === 1;
+    const offset = isAlone ? barHeight / 2 : side === "keyhold-sdk" ? 0 : barHeight + 1;
+    const y = top + shown.indexOf(row) * rowHeight + offset;
     return [
       `<rect x="${axisX}" y="${y}" width="${xOf(ratio)}" height="${barHeight}" fill="${colors[side]}"/>`,
       `<text x="${axisX + Math.max(xOf(ratio), xOf(1)) + 5}" y="${y + 12}">${ratio.toFixed(2)}</text>`,
@@ -36,7 +39,7 @@ export function plotOf(rows: readonly Row[], measurements: readonly Measurement[
   });
   const legend = (["keyhold-sdk", "keyhold-rest"] as const).flatMap((side, index) => [
     `<rect x="${16 + index * 70}" y="34" width="12" height="12" fill="${colors[side]}"/>`,
-    `<text x="${33 + index * 70}" y="45">${sides[side].title}</text>`,
+    `<text x="${33 + index * 70}" y="45">${legends[side]}</text>`,
   ]);
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${bottom + 8}" width="${width}" font-family="sans-serif" font-size="13">`,

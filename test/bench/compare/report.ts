@@ -16,7 +16,7 @@ export function lineOf({ round, row, side, measured }: Measurement): string {
     measured["loopP99Ms"] === undefined
       ? ""
       : `, event loops late by p99 ${number(measured["loopP99Ms"])} ms`;
-  return `${String(round).padStart(2)}  ${row.padEnd(18)} ${side.padEnd(13)} ${textOf(measured)}${loop}`;
+  return `${String(round).padStart(2)}  ${row.padEnd(23)} ${side.padEnd(13)} ${textOf(measured)}${loop}`;
 }
 
 /**

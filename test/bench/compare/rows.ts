@@ -1,5 +1,5 @@
 /** The comparison's rows. Each is one workload, run on every side that supports it. */
-import type { WorkName } from "../work.ts";
+import { type WorkName, workNames } from "../work.ts";
 import type { AdapterName } from "./adapters.ts";
 import { measureIdle, measureIdleLeases, measureLargeValues } from "./costs.ts";
 import type { LoadPool } from "./load-pool.ts";
@@ -19,7 +19,7 @@ export const sides = {
   "keyhold-sdk": { system: "keyhold", title: "SDK", adapter: "keyhold-sdk" },
   keyhold: { system: "keyhold", title: "Keyhold", adapter: "keyhold-rest" },
   "etcd-gateway": { system: "etcd", title: "etcd, JSON gateway", adapter: "etcd-gateway" },
-  "etcd-native": { system: "etcd", title: "etcd", adapter: "etcd-native" },
+  "etcd-native": { system: "etcd", title: "etcd, gRPC", adapter: "etcd-native" },
   etcd: { system: "etcd", title: "etcd", adapter: "etcd-native" },
   redlock: { system: "redis", title: "Redlock", adapter: "redlock" },
 } as const satisfies Record<
@@ -69,15 +69,20 @@ export const systems: readonly Pair[] = [["keyhold", "etcd"]];
 const rate: Verdict = { metric: "perSecond", better: "more" };
 const latency: Verdict = { metric: "p50Ms", better: "less" };
 
-/** A short warmup with the same load. The system itself is already warm. */
-const warmupSeconds = 0.5;
+/**
+ * A short warmup with the same load. The system is already warm, but only from a shared client, and
+ * separate clients must also connect.
+ */
+const warmupSeconds = { shared: 0.5, separate: 2 };
 
-/** One workload with a number of concurrent clients. */
+/** One workload with a number of concurrent callers. */
 export type Load = {
   /** Default: the workload's name and the client count. */
   readonly id?: string;
   readonly work: WorkName;
   readonly clients: number;
+  /** Each caller has a client of its own. By default, the callers of a process share one. */
+  readonly separate?: boolean;
   readonly title: string;
   readonly verdict?: Verdict;
   readonly nodes?: number;
@@ -87,28 +92,43 @@ export type Load = {
   readonly prepare?: (stage: Stage) => Promise<void>;
 };
 
+const workTitles: Readonly<Record<WorkName, string>> = {
+  put: "put",
+  cas: "compare-and-set",
+  get: "linearizable get",
+  "stale-get": "stale get",
+  lock: "uncontended locks",
+  "contended-lock": "one contended lock",
+};
+
 const loads: readonly Load[] = [
-  { work: "put", clients: 64, title: "put, 64 clients" },
-  { work: "put", clients: 512, title: "put, 512 clients" },
-  { work: "put", clients: 1, title: "put, 1 client", verdict: latency },
+  ...workNames.map((work) => ({
+    id: `separate-${work}`,
+    work,
+    clients: 64,
+    separate: true,
+    title: `${workTitles[work]}, 64 separate clients`,
+  })),
+  ...workNames.map((work) => ({
+    work,
+    clients: 64,
+    title: `${workTitles[work]}, 64 callers of one client`,
+  })),
+  { work: "put", clients: 512, title: "put, 512 callers of one client" },
   {
     id: "put-five-nodes",
     work: "put",
     clients: 64,
-    title: "put, 64 clients, five nodes",
+    title: "put, five nodes, 64 callers of one client",
     nodes: 5,
   },
-  { work: "cas", clients: 64, title: "compare-and-set, 64 clients" },
-  { work: "get", clients: 64, title: "linearizable get, 64 clients" },
-  { work: "stale-get", clients: 64, title: "stale get, 64 clients" },
-  { work: "lock", clients: 64, title: "lock and unlock, 64 clients, each its own lock" },
-  { work: "contended-lock", clients: 64, title: "one lock, 64 contenders" },
+  { work: "put", clients: 1, title: "put, 1 caller (by median latency)", verdict: latency },
 ];
 
 function idleRow(settleSeconds: number): Row {
   return {
     id: "idle",
-    title: "an idle node",
+    title: "an idle node with an empty store",
     verdict: { metric: "corePercent", better: "less" },
     pairs: systems,
     cold: true,
@@ -143,7 +163,7 @@ export const costRows: readonly Row[] = [
   ...[100, 1_000].map(
     (kb): Row => ({
       id: `values-${kb}kb`,
-      title: `put, values of ${kb.toLocaleString("en-US")} KB, 8 clients`,
+      title: `put, values of ${kb.toLocaleString("en-US")} KB, 8 separate clients`,
       verdict: { metric: "valueMbPerSecond", better: "more" },
       pairs: systems,
       // A cluster of its own, in which no leases expire.
@@ -176,13 +196,15 @@ export const rows: readonly Row[] = [
 
 /** A row for one workload, through every adapter that supports it. */
 export function loadRow(load: Load): Row {
-  const { work, clients, title, verdict = rate, nodes = 3 } = load;
+  const { work, clients, title, verdict = rate, nodes = 3, separate = false } = load;
+  const pairs = work === "lock" || work === "contended-lock" ? locks : config;
   return {
     id: load.id ?? `${work}-${clients}`,
     nodes,
     title,
     verdict,
-    pairs: work === "lock" || work === "contended-lock" ? locks : config,
+    // Plain HTTP has a connection for each caller and no batches in either shape.
+    pairs: separate ? [["keyhold-sdk", "etcd-native"]] : pairs,
     measure: async (stage, side) => {
       await load.prepare?.(stage);
       const { system, pool } = stage;
@@ -194,7 +216,8 @@ export function loadRow(load: Load): Row {
         adapter,
         work,
         clients,
-        warmupSeconds,
+        separate,
+        warmupSeconds: warmupSeconds[separate ? "separate" : "shared"],
         urls: system.urls,
         processIds,
       };
@@ -214,7 +237,7 @@ type WatchPlan = Omit<DeliveryOptions, "seconds"> & { readonly id?: string };
 export function watchRow({ id, watchers, each, rate: changes }: WatchPlan): Row {
   return {
     id: id ?? `watch-${watchers}-by-${each}`,
-    title: `${watchers.toLocaleString("en-US")} watches, ${each} to a connection, ${changes} changes a second: put to handler`,
+    title: `${watchers.toLocaleString("en-US")} watches, ${each > 1 ? "up to " : ""}${each} to a connection, ${changes} changes a second: put to arrival`,
     verdict: latency,
     pairs: systems,
     measure: ({ system, scale }) =>

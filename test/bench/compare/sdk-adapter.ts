@@ -1,7 +1,8 @@
-/** Runs the workloads through Keyhold's SDK. All callers share one client, as in a service. */
+/** Runs the workloads through Keyhold's SDK. The callers share one client, which batches calls. */
 
 import { createClient, type KeyholdClient } from "../../../openapi/client/index.ts";
 import { unreachable } from "../../../src/base/assert.ts";
+import { lab } from "../../security/tls/lab.ts";
 import type { Operation } from "../closed-loop.ts";
 import { keyNames } from "../key-names.ts";
 import type { Adapter, AdapterPlan } from "./adapters.ts";
@@ -10,7 +11,8 @@ const callMsMax = 60_000;
 
 /** Opens one client for all nodes. */
 export function openSdk(plan: AdapterPlan): Adapter {
-  const client = createClient({ endpoints: plan.urls, requestTimeoutMs: callMsMax });
+  // Clients without a `ca` share the connection pool of their process, also for plain HTTP.
+  const client = createClient({ endpoints: plan.urls, ca: lab.cert, requestTimeoutMs: callMsMax });
   return { operation: operationOf(plan, client), close: () => client.close() };
 }
 
