@@ -3,6 +3,7 @@ import type { KeyholdClient } from "../../openapi/client/client.ts";
 import { pagesOf } from "../../openapi/client/connection/calls.ts";
 import { unwrap } from "../../openapi/client/result.ts";
 import { at } from "../../src/base/assert.ts";
+import { clusterVersionSupported } from "../../src/machine/versions.ts";
 import { until } from "../kit/until.ts";
 import type { RandomStream } from "../simulation/world/random.ts";
 import { type Cluster, stuckMs, survivor } from "./cluster.ts";
@@ -20,10 +21,10 @@ export type FaultContext = {
 type Fault = (context: FaultContext) => Promise<void>;
 
 /**
- * Replaces the release with the current build, node by node. The cluster version must then rise.
+ * Replaces the release with the current build, node by node. The cluster version must then be the
+ * newest that this build supports.
  */
 export async function rollingUpgrade({ cluster, random }: FaultContext): Promise<void> {
-  const before = await until("a node returns its status", stuckMs, () => cluster.status(survivor));
   for (const name of random.sample(nodeNames, nodeNames.length)) {
     await cluster.stop(name, "SIGTERM");
     cluster.useCurrentBuild(name);
@@ -31,9 +32,9 @@ export async function rollingUpgrade({ cluster, random }: FaultContext): Promise
     await cluster.untilHealthy();
     await delay(1500);
   }
-  await until("the cluster version rises", stuckMs, async () => {
+  await until("the cluster version is the newest", stuckMs, async () => {
     const version = (await cluster.status(survivor))?.clusterVersion ?? 0;
-    return version > before.clusterVersion || undefined;
+    return version === clusterVersionSupported || undefined;
   });
 }
 

@@ -2,6 +2,7 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, vi } from "vitest";
+import { clusterVersionSupported } from "../../src/machine/versions.ts";
 import { endAll, Running } from "../cli/command.ts";
 import { secret, startReceiver, summaries } from "../cli/notify/receiver.ts";
 import { freeBasePort, freePorts } from "../kit/ports.ts";
@@ -16,9 +17,16 @@ import { helpCommands } from "./surface.ts";
 
 const msMax = 60_000;
 
+/** The newest cluster version of a release's checkout, or 0 if it predates that file. */
+function clusterVersionOf(root: string): number {
+  const file = join(root, "src/machine/versions.ts");
+  const source = existsSync(file) ? readFileSync(file, "utf8") : "";
+  return Number(/clusterVersionSupported = (\d+)/.exec(source)?.[1] ?? 0);
+}
+
 /** A release's CLI beside the newest cluster. It skips the commands that the release lacks. */
 async function siteOf(commit: string) {
-  const { main } = builtRelease(commit);
+  const { root, main } = builtRelease(commit);
   // Node.js parses extra certificates at every start, and there are hundreds of starts.
   vi.stubEnv("NODE_EXTRA_CA_CERTS", "");
   onTestFinished(() => void vi.unstubAllEnvs());
@@ -67,6 +75,7 @@ async function siteOf(commit: string) {
   return {
     ...newest,
     commit,
+    supportsClusterVersion: clusterVersionOf(root) === clusterVersionSupported,
     main,
     self,
     provider,
@@ -133,6 +142,7 @@ async function rules({ run, write }) {
   await run("schema get more/", "number");
   await run("schema rm more/");
   await run("policy set more/ --keys 77");
+  await run("policy update more/ --keep-versions 3");
   await run("policy ls", "more/");
   await run("policy get more/", "77");
   await run("policy rm more/");
@@ -157,7 +167,9 @@ async function identityAndReviews({ run, has, entry, asAdmin }) {
   await run("staged reject prod/b");
   for (const decision of has("request propose") ? ["reject", "withdraw", "approve"] : []) {
     const proposed = await run("request propose prod/c 3 prod/d 4 -o json", "", asAnn);
-    const { id, revision } = JSON.parse(proposed);
+    const { id } = JSON.parse(proposed);
+    const refresh = `request refresh ${id} ${JSON.parse(proposed).revision} -o json`;
+    const { revision } = JSON.parse((await run(refresh, "", asAnn)) || proposed);
     await run("request ls", `${id}`);
     await run(`request show ${id}`, "prod/d");
     await run(`request ${decision} ${id} ${revision}`, "", decision === "withdraw" ? asAnn : {});
@@ -192,6 +204,19 @@ async function coordination({ run, self, asAdmin }) {
   await run("lease ls", lease);
   await run(`lease renew ${lease}`);
   await run(`lease revoke ${lease}`);
+}
+
+async function jobs({ run, runUntil, has }) {
+  if (!has("job run")) return;
+  await run("job once report --tick 1 -- echo printed", "printed");
+  await run("job once report --tick 2 -- false", "", { status: 1 });
+  await run("job ls", "report");
+  await run("job show report", "failed");
+  await run("job retry report --wait 0s");
+  await run("job rm report");
+  // Tabs, because the line is split at spaces.
+  const line = "job run often --cron *\t*\t*\t*\t*\t* -- echo printed";
+  await (await runUntil(line, ({ stdout }) => stdout.includes("printed"))).end();
 }
 
 async function neighbours({ run, runUntil, has, asAdmin, entry }) {
@@ -252,10 +277,10 @@ async function signIn(first: string): Promise<void> {
 }
 
 /** `compatibility.integration.test.ts` restores the saved files with the current release. */
-async function snapshots({ run, commit, directory }) {
+async function snapshots({ run, commit, supportsClusterVersion, directory }) {
   await run("snapshot save saved");
   // Until 0.2.0, a snapshot had only keys, which every release can read.
-  const isReadable = commit === "fa7984d";
+  const isReadable = commit === "fa7984d" || supportsClusterVersion;
   const [shows, options] = isReadable ? ["", {}] : [/upgrade Keyhold/, { status: 2 }];
   await run("snapshot inspect saved");
   await run("snapshot verify saved", shows, options);
@@ -267,6 +292,7 @@ async function snapshots({ run, commit, directory }) {
 async function membership({ run, cluster, catchUp, asAdmin }) {
   await run("status", "leader");
   await run("doctor");
+  await run("healthcheck", "", { env: { KEYHOLD_API_PORT: new URL(cluster.urls[0]).port } });
   await run("transfer n1");
   const add = async (id: string) => {
     const { node, member } = await cluster.newcomer(id);
@@ -317,15 +343,23 @@ async function local({ run, runUntil }) {
 }
 
 /** An earlier release must leave a data directory of the newest cluster usable. */
-async function dataDirectory({ run, cluster, environment, main, unused, asAdmin }) {
+async function dataDirectory(site) {
+  const { run, cluster, environment, main, supportsClusterVersion, unused, asAdmin } = site;
   const [, node] = cluster.nodes;
   await node.stop();
   await run(`recover ${node.dataDir}`);
-  await run(`recover-cluster ${node.dataDir}`, "upgrade this node", { status: 2 });
-  // A release exits on a setting that it does not know, before it opens the directory.
-  node.start(main, Object.fromEntries(Object.keys(environment).map((name) => [name, undefined])));
   unused.delete("server");
-  expect.soft(await node.untilEnded(msMax), node.lastOutput).toBe(78);
+  if (supportsClusterVersion) {
+    await run(`recover-cluster ${node.dataDir} --dry-run`, "term");
+    node.start(main);
+    await node.untilReady();
+    expect.soft(await node.stop(), node.lastOutput).toBe(0);
+  } else {
+    await run(`recover-cluster ${node.dataDir}`, "upgrade this node", { status: 2 });
+    // A release exits on a setting that it does not know, before it opens the directory.
+    node.start(main, Object.fromEntries(Object.keys(environment).map((name) => [name, undefined])));
+    expect.soft(await node.untilEnded(msMax), node.lastOutput).toBe(78);
+  }
   node.start();
   await node.untilReady();
   await asAdmin("PUT /v1/config/afterwards", 1);
@@ -341,6 +375,7 @@ export async function runEveryCommand(commit: string): Promise<void> {
     rules,
     identityAndReviews,
     coordination,
+    jobs,
     neighbours,
     contextsAndLogin,
     snapshots,

@@ -108,6 +108,7 @@ async function config({ call, shows, start, has }) {
   await shows("typed/", "config.schemas.list");
   await call("config.schemas.delete", "typed/");
   await call("config.policies.set", "small/", { keysMax: 77 });
+  await call("config.policies.update", "small/", { keptVersionsMax: 3 });
   await shows("77", "config.policies.get", "small/");
   await shows("small/", "config.policies.list");
   await shows("small/", "config.policies.usage");
@@ -153,6 +154,25 @@ async function coordination({ call, shows, has, asAdmin }) {
   await call("barriers.arrive", "ready", { parties: 1, waitMs: 30_000 });
 }
 
+async function jobs({ call, shows, start, has }) {
+  if (!has("jobs.run")) return;
+  await shows("done", "jobs.run", "report", { ...ttl, tick: 1 }, () => "done");
+  const failed = await start("jobs.run", "report", { ...ttl, tick: 2 }, () => {
+    throw new Error("out of paper");
+  });
+  expect(failed.ok).toBe(false);
+  await shows("out of paper", "jobs.get", "report");
+  await shows("report", "jobs.list");
+  await call("jobs.retry", "report");
+  await call("jobs.remove", "report");
+
+  let hasRun = false;
+  const options = { ...ttl, cron: "* * * * * *", onRun: () => (hasRun = true) };
+  const schedule = start("jobs.schedule", "often", options, () => undefined);
+  await until("the scheduled job has run", 30_000, () => hasRun);
+  await schedule.stop();
+}
+
 async function identityAndReviews({ call, shows, has, connect, asAdmin }) {
   if (!has("identity.whoami")) return;
   await shows("admin", "identity.whoami");
@@ -181,7 +201,10 @@ async function identityAndReviews({ call, shows, has, connect, asAdmin }) {
       { key: "prod/b", value: 3 },
     ]);
     await shows("prod/b", "config.requests.list");
-    await (decision === "withdraw" ? ann.call : call)(`config.requests.${decision}`, amended);
+    const latest = (await ann.call("config.requests.refresh", amended)) ?? amended;
+    await (decision === "withdraw" ? ann.call : call)(`config.requests.${decision}`, latest);
+    await shows("prod/b", "config.requests.get", latest.id);
+    await shows("ann", "config.requests.records", { state: "decided" });
     expect(await storedAt("prod/b")).toBe(decision === "approve" ? 3 : undefined);
   }
 
@@ -219,7 +242,8 @@ describe.each(releases)("the SDK of %s", (commit) => {
 
   test("runs every method against the newest cluster", { timeout: 300_000 }, async () => {
     const site = await siteOf(commit);
-    for (const part of [config, coordination, identityAndReviews, membership]) await part(site);
+    for (const part of [config, coordination, jobs, identityAndReviews, membership])
+      await part(site);
     await site.call("shutdown", { interrupt: true, timeoutMs: 1_000 });
     site.start("close");
     expect([...site.unused], "methods that were not called").toEqual([]);

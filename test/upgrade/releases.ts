@@ -9,6 +9,7 @@ const commands: Readonly<Record<string, string>> = {
   fa7984d: "dist/bin/keyhold.js",
   fbefeb12: "dist/bin/keyhold.js",
   "3398e793": "dist/bin/keyhold.js",
+  c00a11f8: "dist/bin/keyhold.js",
 };
 
 export const releases = Object.keys(commands);

@@ -8,13 +8,13 @@ import { freeBasePort } from "../kit/ports.ts";
 import { temporaryDirectory } from "../kit/temporary-directory.ts";
 import { until } from "../kit/until.ts";
 import { nodesOf, send } from "./fixture.ts";
-import { builtRelease } from "./releases.ts";
+import { builtRelease, releases } from "./releases.ts";
 
 const waitMsMax = 120_000;
 
 const options = { timeout: 900_000 };
 
-test.for(["fa7984d", "fbefeb12", "3398e793"])(
+test.for(releases.slice(1))(
   "a rolling upgrade from %s is invisible to its SDK and CLI",
   options,
   async (commit) => {
