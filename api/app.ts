@@ -4,6 +4,7 @@ import type { KeyholdService } from "../src/service/service.ts";
 import { readinessOf } from "../src/service/service.ts";
 import type { Authentication } from "./auth/authenticate.ts";
 import { JwtConnections } from "./auth/jwt-connections.ts";
+import { createCallServer } from "./calls/socket-calls.ts";
 import type { Contract } from "./contract/contract.ts";
 import { normalizeKeyPath } from "./contract/key-path.ts";
 import { invalidRequest, type Problem, problemReply } from "./contract/problem.ts";
@@ -123,7 +124,8 @@ export function createApp(options: AppOptions): App {
     metrics,
     onInternalError,
   };
-  const context = { ...shared, ...flow, closing, onClosing };
+  const forCalls = { ...shared, ...flow, closing, onClosing };
+  const context = { ...forCalls, calls: createCallServer(forCalls) };
   const { version } = (document as { readonly info: { readonly version: string } }).info;
   const readiness = () => readinessOf(service.status(), { closing: isClosing, noLeaderAdvice });
   const facts = {

@@ -1,7 +1,7 @@
 import { type IncomingMessage, STATUS_CODES } from "node:http";
 import type { Duplex } from "node:stream";
 import { callerUriOf } from "../../src/security/tls/certificate-names.ts";
-import type { KeyholdService, Position } from "../../src/service/service.ts";
+import type { Caller, KeyholdService, Position } from "../../src/service/service.ts";
 import type { Reply } from "../contract/reply.ts";
 import type { BodyWriter } from "../limits/body-writer.ts";
 import type { Metrics } from "../metrics/registry.ts";
@@ -45,10 +45,23 @@ export type Responder = {
   logIfDenied(response: AppResponse, status: number): void;
   /** Logs a denial that has no HTTP response, such as one on a Socket.IO connection. */
   logDenied(denied: DeniedRequest): void;
+  /** Counts and logs a call on a socket like a request. `source` is called only for a log line. */
+  recordCall(call: AnsweredCall, reply: Reply, source: () => CallSource): void;
   /** The id of the request in its response, in log lines and in the audit log. */
   requestIdOf(request: IncomingMessage): string;
   /** Logs that a write exceeded the storage quota. */
   logQuotaExceeded(): void;
+};
+
+type AnsweredCall = Pick<AccessLogEntry, "method" | "route" | "ms"> & {
+  /** Undefined if authentication failed. */
+  readonly caller: Caller | undefined;
+};
+
+/** Where a call on a socket came from. */
+export type CallSource = Pick<AccessLogEntry, "traceId" | "client"> & {
+  readonly address: string;
+  readonly requestId: string;
 };
 
 /** How long a client has to read the response of `sendRaw`. */
@@ -135,6 +148,18 @@ export function createResponder({
     logIfDenied,
     logDenied,
     requestIdOf,
+    recordCall({ method, route, ms, caller }, reply, source) {
+      const { status } = reply;
+      metrics.observeRequest({ method, route, status, seconds: ms / 1000 });
+      const isDenied = status === 401 || status === 403;
+      if (!hasAccessLog && !isDenied && status < 500 && ms < slowMs) return;
+      const { address, ...ids } = source();
+      if (isDenied) logDenied({ status, caller, route, address, ...ids });
+      const principal = caller?.kind === "principal" ? caller.name : null;
+      const entry = { method, route, status, ms, principal, ...ids };
+      logger.debug(entry, "answered");
+      logTrouble(entry, reply, undefined);
+    },
     sendRaw(socket, reply, request) {
       const statusLine = `HTTP/1.1 ${reply.status} ${STATUS_CODES[reply.status] ?? ""}\r\n`;
       const framing = [

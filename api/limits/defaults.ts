@@ -36,6 +36,23 @@ export type ApiLimits = {
   /** The size of a page of config, stored or as text. A single entry may exceed it. */
   readonly pageBytesMax: number;
   readonly watch: WatchLimits;
+  readonly calls: CallLimits;
+};
+
+/** Limits the calls on one socket. */
+type CallLimits = {
+  /** Unanswered calls, other than the exempt ones. */
+  readonly inFlightMax: number;
+  /** Unanswered long polls. As many renewals and releases may be unanswered. */
+  readonly exemptMax: number;
+  /** The result of one read. */
+  readonly answerBytesMax: number;
+  /** A read is rejected if it would take the answers that wait to be sent past this size. */
+  readonly unsentBytesMax: number;
+  /** Subscriptions to `job:changed`. */
+  readonly jobsPerSocketMax: number;
+  /** Those of all sockets. */
+  readonly jobsMax: number;
 };
 
 /** Limits what is read from WebSockets whose own output the kernel has not taken. */
@@ -54,7 +71,7 @@ export type WatchLimits = {
   readonly leasesPerSocketMax: number;
   /** Unacknowledged packets per watch. */
   readonly windowPackets: number;
-  /** Unacknowledged bytes per socket. */
+  /** Unacknowledged bytes per socket. Each of its watches has a share: see `WatchCredit`. */
   readonly windowBytes: number;
   /** A target size. A single revision may exceed it. */
   readonly packetBytesMax: number;
@@ -143,6 +160,16 @@ export const defaultApiLimits: FixedApiLimits = {
   },
   // About 10 ms of work. Pages of small values end by row count first.
   pageBytesMax: 1024 * 1024,
+  calls: {
+    inFlightMax: 512,
+    // The node's limits on waiters and on pending writes usually apply first.
+    exemptMax: 20_000,
+    answerBytesMax: 64 * 1024,
+    // As much as a snapshot page. A renewal's answer may be behind it.
+    unsentBytesMax: 256 * 1024,
+    jobsPerSocketMax: 10_000,
+    jobsMax: 100_000,
+  },
   watch: {
     socketsMax: 10_000,
     // As many as one message can renew. A client with more leases opens another connection.

@@ -41,6 +41,7 @@ export class LoadShedding {
   #current = { period: 0, open: 0 };
   #periods = [this.#current];
   #delayed = 0;
+  #queued = 0;
   #rejected = 0;
   #backlogSinceMs: number | undefined;
 
@@ -64,7 +65,7 @@ export class LoadShedding {
     }
 
     let served = 0;
-    let backlog = this.#delayed + this.#ports.unread();
+    let backlog = this.#delayed + this.#queued + this.#ports.unread();
     for (const { period: began, open } of this.#periods) {
       if (period - began < periodsCounted.served) served += open;
       if (period - began < periodsCounted.backlog) backlog += open;
@@ -91,6 +92,11 @@ export class LoadShedding {
     };
   }
 
+  /** Counts the `calls` messages that have arrived and are not parsed yet. */
+  countQueued(change: number): void {
+    this.#queued += change;
+  }
+
   /** Counts a rejected request or batch operation, and returns its error. */
   reject(): Problem {
     this.#rejected += 1;
@@ -104,16 +110,16 @@ export class LoadShedding {
   /**
    * Resolves well before the client's timeout. A rejection costs nearly as much as a response, so
    * immediate retries would use up the node. The delay prevents them, because a connection has one
-   * request at a time.
+   * request at a time, or a limited number of calls.
    */
   async delayRejection({
     timeoutMs,
     bytes,
   }: {
     readonly timeoutMs: number;
-    readonly bytes: Uint8Array;
+    readonly bytes?: Uint8Array;
   }): Promise<void> {
-    if (bytes.byteLength > delayedBytesMax) return;
+    if (bytes !== undefined && bytes.byteLength > delayedBytesMax) return;
     // Jitter, so that clients that arrived together do not retry together.
     const share = (1 + ((this.#rejected * goldenRatio) % 1)) / 2;
     const delayMs = Math.ceil(share * Math.min(this.#limits.refusalDelayMsMax, 0.8 * timeoutMs));

@@ -60,15 +60,17 @@ export class RateLimiter {
     this.#bucketsOf(caller)?.requestsPerSecond.take(1, this.#nowMs());
   }
 
+  /** Charges traffic that no meter attributes to `caller`. */
+  chargeBytes(caller: Caller, bytes: number): void {
+    this.#bucketsOf(caller)?.bytesPerSecond.take(bytes, this.#nowMs());
+  }
+
   /** Charges the traffic on `socket` until `lifetime` closes. */
   meter(caller: Caller, socket: Socket, lifetime: Pick<Socket | ServerResponse, "once">): void {
     if (this.#limits.bytesPerSecond === 0 || caller.kind !== "principal") return;
     const charge = (): void => {
       const bytes = socket.bytesRead + socket.bytesWritten;
-      this.#bucketsOf(caller)?.bytesPerSecond.take(
-        bytes - (this.#chargedBytes.get(socket) ?? 0),
-        this.#nowMs(),
-      );
+      this.chargeBytes(caller, bytes - (this.#chargedBytes.get(socket) ?? 0));
       this.#chargedBytes.set(socket, bytes);
     };
     // If the client disconnected during authentication, `close` has already been emitted.

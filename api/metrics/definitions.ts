@@ -62,6 +62,9 @@ export const metricGroups = {
       "Time from the admission of a client write until it is committed and applied on this node",
     ),
     keyhold_batch_operations: counter("Operations received in batches"),
+    keyhold_socket_calls_total: counter(
+      "Calls received on Socket.IO connections. Each also counts as a request to its REST route",
+    ),
     keyhold_connections: gauge("Open client connections"),
     keyhold_connections_dropped: counter("Client connections closed without a response"),
     keyhold_tls_waiting: gauge("Client connections that have not completed the TLS handshake"),

@@ -1,24 +1,27 @@
 // The lock operations that REST routes, batches and Socket.IO messages share.
 import { assert } from "../../src/base/assert.ts";
-import { ok, type Result } from "../../src/base/result.ts";
+import { extended } from "../../src/base/objects.ts";
+import { err, ok, type Result } from "../../src/base/result.ts";
 import {
   type HoldTerms,
   type LockAcquired,
   type ReadOptions,
   termsOf,
   toFence,
+  toTicket,
   type WriteOptions,
 } from "../../src/service/service.ts";
 import type { BodyOf } from "../contract/contract.ts";
 import { leaseIdOf, ownerOf } from "../contract/fields.ts";
-import type { Problem } from "../contract/problem.ts";
+import { type Problem, tooManyOpen } from "../contract/problem.ts";
 import { remaining } from "../contract/wire-format.ts";
 import type { RouteContext } from "../http/context.ts";
 import type { FlowControl } from "../limits/flow-control.ts";
 import { failForHolder } from "./broken-holds.ts";
-import { fail, json, type RouteResult, readHeaders } from "./handler.ts";
+import { fail, json, neverAborted, type RouteResult, readHeaders } from "./handler.ts";
 import { executeForHolder } from "./holder-writes.ts";
 import { type Acquire, type LockWait, type LockWaitContext, waitForLock } from "./lock-wait.ts";
+import { fullPollMs, type LongPoll, longPollOf } from "./long-poll.ts";
 
 type AcquireRequest = { readonly name: string; readonly body: BodyOf<"acquireLock"> };
 
@@ -39,6 +42,41 @@ export async function acquire(
   return acquired.ok
     ? acquiredJson(request.name, acquired.value, requestId, context)
     : fail(acquired.error, context);
+}
+
+type PollOptions = {
+  readonly query: Parameters<typeof longPollOf>[0];
+  readonly write: WriteOptions;
+  /** Returns a signal that aborts when the client leaves. It is called only for a long poll. */
+  readonly signal: () => AbortSignal;
+};
+
+/** Acquires a lock, and long-polls as `query` says while the request is queued. */
+export async function acquireOrPoll(
+  request: AcquireRequest,
+  options: PollOptions,
+  context: LockWaitContext,
+): Promise<RouteResult> {
+  const { query, write } = options;
+  const poll = longPollOf(query, context.limits);
+  if (!poll.ok) return poll;
+  const { waitMs = 0 } = request.body;
+  if (waitMs === 0 && poll.value.kind !== "untilDone")
+    return acquire(request, extended(write, { holdMs: 0, signal: neverAborted }), context);
+
+  const signal = options.signal();
+  if (poll.value.kind !== "short")
+    return acquireAndWait(request, { write, signal, limit: limitOf(poll.value, waitMs) }, context);
+  const slot = context.waiters.tryAcquire(write.caller);
+  if (!slot.ok) return err(tooManyOpen(slot.error));
+  const { holdMs } = poll.value;
+  return acquire(request, extended(write, { holdMs, signal }), context).finally(slot.value);
+}
+
+/** A wait that fits into its poll ends with `wait_timeout`, which takes a moment to commit. */
+function limitOf(poll: LongPoll, waitMs: number): LockWait["limit"] {
+  if (poll.kind === "untilDone" || waitMs <= poll.holdMs) return undefined;
+  return { afterMs: poll.holdMs, waiter: poll.holdMs === fullPollMs ? "stays" : "leaves" };
 }
 
 /** Executes an acquire with `waitForLock`. */
@@ -125,6 +163,21 @@ export async function release(
       context,
     );
   return json({ name, fence, ...released.value });
+}
+
+/** Takes a waiter out of the queue. */
+export async function cancelWait(
+  { name, ticket }: { readonly name: string; readonly ticket: number },
+  options: WriteOptions,
+  context: RouteContext & Pick<FlowControl, "rateLimiter">,
+): Promise<RouteResult> {
+  const cancelled = await executeForHolder<"lockCancel">(
+    { kind: "lockCancel", name, ticket: toTicket(ticket) },
+    options,
+    context,
+  );
+  if (!cancelled.ok) return fail(cancelled.error, context);
+  return json({ name, ticket, revision: cancelled.value.revision });
 }
 
 /** Checks that a fencing token still holds a lock. */

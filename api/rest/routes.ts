@@ -9,10 +9,10 @@ import {
   problemReply,
 } from "../contract/problem.ts";
 import type { NodeFacts } from "../contract/wire-format.ts";
-import type { Diagnostics, Shutdown } from "../http/context.ts";
+import type { Diagnostics } from "../http/context.ts";
 import { type AppResponse, isForSocket } from "../http/native-classes.ts";
 import { traceIdOf } from "../http/request-headers.ts";
-import type { FlowControl } from "../limits/flow-control.ts";
+import type { WatchContext } from "../watch/context.ts";
 import { bindBatchRoute } from "./batches/batch-routes.ts";
 import { bindBackupRoutes, bindSnapshotRoute } from "./cluster/backup-routes.ts";
 import { bindClusterRoutes } from "./cluster/cluster-routes.ts";
@@ -42,7 +42,7 @@ import { createRouter, expressPath, type RouterContext } from "./router.ts";
 const upgradeMissing =
   "This path accepts only WebSocket connections. If there is a proxy, it must pass the Upgrade and Connection headers.";
 
-type Context = RouterContext & Diagnostics & Shutdown & FlowControl;
+type Context = RouterContext & WatchContext;
 type FallbackContext = Pick<RouterContext, "responder" | "contract"> & Diagnostics;
 
 /**

@@ -8,6 +8,9 @@ export const watchNamespace = "/watch";
  * heads.
  */
 const joinedBytesMax = 16 * 1024;
+/** Limits the frames that one tail keeps, because no cache accounts for their memory. */
+const keptBytesMax = 12 * 1024;
+const messageOverheadBytes = 256;
 
 /**
  * The end of a message `["event",{"watchId":"...",...}]`, from the first field that all watches
@@ -17,9 +20,8 @@ export class SharedTail {
   readonly #event: string;
   readonly #bytes: Buffer;
   readonly #fields: string;
-  /** The latest message of each kind. Most clients use the same watch id. */
-  #plain: SharedMessage | null = null;
-  #withAck: SharedMessage | null = null;
+  /** Clients number their watches alike, so a few ids cover most of them. */
+  readonly #messages: SharedMessage[] = [];
 
   /** `bytes` must not change afterwards. */
   constructor(event: string, bytes: Buffer, fields = "") {
@@ -44,8 +46,9 @@ export class SharedTail {
 
   /** The whole message for one watch. A message with a `seq` shares only its tail. */
   messageFor(watchId: string, requestsAck: boolean, seq?: number): SharedMessage {
-    const known = requestsAck ? this.#withAck : this.#plain;
-    if (seq === undefined && known?.watchId === watchId) return known;
+    if (seq === undefined)
+      for (const known of this.#messages)
+        if (known.watchId === watchId && known.requestsAck === requestsAck) return known;
     const made = new SharedMessage(watchId, {
       event: this.#event,
       requestsAck,
@@ -53,9 +56,8 @@ export class SharedTail {
       fields: this.#fields,
       tail: this.#bytes,
     });
-    if (seq !== undefined) return made;
-    if (requestsAck) this.#withAck = made;
-    else this.#plain = made;
+    const keptMax = Math.max(2, keptBytesMax / (this.length + messageOverheadBytes));
+    if (seq === undefined && this.#messages.length < keptMax) this.#messages.push(made);
     return made;
   }
 }
@@ -117,7 +119,7 @@ function frameOf(message: SharedMessage): readonly Buffer[] {
     : [Buffer.concat([header, text]), tail];
 }
 
-/** The frame of a small event. */
+/** The frame of an event for one socket. */
 export function eventFrame(event: string, json: string): Buffer {
   const text = `42${watchNamespace},["${event}",${json}]`;
   // The heartbeats of one tick are equal.

@@ -3,6 +3,7 @@ import {
   type Caller,
   type Change,
   type KeyholdService,
+  type LeaseId,
   mayKnow,
   thisNode,
   type Watch,
@@ -13,11 +14,19 @@ import { breakShape } from "../operations/broken-holds.ts";
 export type NoticeSink = { readonly caller: Caller; send(event: string, json: string): void };
 
 export type LockNotices = {
-  /** Subscribes `sink` to the locks of `leaseId`, until the lease ends or is unregistered. */
-  register(leaseId: string, sink: NoticeSink): void;
-  unregister(leaseId: string, sink: NoticeSink): void;
+  /**
+   * Call it before a command whose lease `sink` will register. Changes are read in a later task than
+   * the one that applies them, so `register` then covers those that were applied with the command.
+   */
+  prepare(sink: NoticeSink): void;
+  /**
+   * Subscribes `sink` to the locks of `leaseId`, until the lease ends or is unregistered. Returns
+   * false if a notice may be missed.
+   */
+  register(leaseId: LeaseId, sink: NoticeSink): boolean;
+  unregister(leaseId: LeaseId, sink: NoticeSink): void;
   unregisterAll(sink: NoticeSink): void;
-  has(leaseId: string, sink: NoticeSink): boolean;
+  has(leaseId: LeaseId, sink: NoticeSink): boolean;
   /** How many leases are registered for `sink`. */
   count(sink: NoticeSink): number;
   close(): void;
@@ -29,13 +38,20 @@ const bytesPerRead = 1024 * 1024;
 
 /**
  * Notifies sockets about the locks of the leases that they renew. One watch serves all sockets, and
- * is open while any lease is registered.
+ * is open while any lease is registered or any sink is prepared, so quick lock cycles do not reopen
+ * it.
  */
 export function createLockNotices(
-  service: Pick<KeyholdService, "openWatch" | "position" | "permissionsOf" | "breakOf">,
+  service: Pick<
+    KeyholdService,
+    "openWatch" | "position" | "permissionsOf" | "breakOf" | "remainingMs"
+  >,
 ): LockNotices {
-  const sinksByLease = new Map<string, Set<NoticeSink>>();
-  const leasesBySink = new Map<NoticeSink, Set<string>>();
+  const sinksByLease = new Map<LeaseId, Set<NoticeSink>>();
+  const leasesBySink = new Map<NoticeSink, Set<LeaseId>>();
+  const prepared = new Set<NoticeSink>();
+  /** Registered leases whose end the watch may have passed or skipped. */
+  const maybeEnded = new Set<LeaseId>();
   let watch: Watch | null = null;
 
   const open = (): void => {
@@ -43,8 +59,8 @@ export function createLockNotices(
     const opened = service.openWatch({
       caller: thisNode,
       targets: [
-        { kind: "lock", prefix: "" },
-        { kind: "lease", prefix: "" },
+        { kind: "lock", prefix: "", events: ["lockGranted", "lockReleased", "lockReleaseAsked"] },
+        { kind: "lease", prefix: "", events: ["leaseEnded"] },
       ],
       from: null,
       onReady: drain,
@@ -55,24 +71,37 @@ export function createLockNotices(
     watch?.close();
     watch = null;
   };
+  const isNeeded = (): boolean => sinksByLease.size + prepared.size > 0;
   const reopen = (): void => {
     closeWatch();
-    if (sinksByLease.size > 0) open();
+    for (const leaseId of sinksByLease.keys()) maybeEnded.add(leaseId);
+    if (isNeeded()) open();
   };
-  const drop = (leaseId: string, sink: NoticeSink): void => {
+  const drop = (leaseId: LeaseId, sink: NoticeSink): void => {
     const sinks = sinksByLease.get(leaseId);
     sinks?.delete(sink);
-    if (sinks?.size === 0) sinksByLease.delete(leaseId);
+    if (sinks?.size === 0) {
+      sinksByLease.delete(leaseId);
+      maybeEnded.delete(leaseId);
+    }
     const leases = leasesBySink.get(sink);
     leases?.delete(leaseId);
     if (leases?.size === 0) leasesBySink.delete(sink);
-    if (sinksByLease.size === 0) closeWatch();
+    if (!isNeeded()) closeWatch();
+  };
+  const dropEnded = (): void => {
+    if (maybeEnded.size === 0 || watch?.revision !== service.position().revision) return;
+    for (const leaseId of maybeEnded)
+      if (service.remainingMs(leaseId) === 0)
+        for (const sink of sinksByLease.get(leaseId) ?? []) drop(leaseId, sink);
+    maybeEnded.clear();
   };
   const notify = (change: Change): void => {
+    const sinks =
+      "leaseId" in change && change.leaseId !== null && sinksByLease.get(change.leaseId);
+    if (!sinks) return;
     const notice = noticeOf(change, service);
     if (notice === null) return;
-    const sinks = sinksByLease.get(notice.leaseId);
-    if (sinks === undefined) return;
     for (const sink of [...sinks]) {
       if (notice.event === null) drop(notice.leaseId, sink);
       else if (mayReceive(service, sink.caller, change)) sink.send(notice.event, notice.json);
@@ -99,20 +128,30 @@ export function createLockNotices(
       for (const change of batch.changes) if (change.kind !== "leaseEnded") notify(change);
       for (const change of batch.changes) if (change.kind === "leaseEnded") notify(change);
     }
+    dropEnded();
   }
 
   return {
+    prepare(sink) {
+      prepared.add(sink);
+      if (watch === null) open();
+    },
     register(leaseId, sink) {
-      if (watch !== null && leasesBySink.get(sink)?.has(leaseId) === true) return;
+      if (watch !== null && leasesBySink.get(sink)?.has(leaseId) === true) return true;
       const sinks = sinksByLease.get(leaseId) ?? new Set();
       sinksByLease.set(leaseId, sinks.add(sink));
       const leases = leasesBySink.get(sink) ?? new Set();
       leasesBySink.set(sink, leases.add(leaseId));
       if (watch === null) open();
+      // A retry can recall the grant of a lease that has ended since.
+      if (service.remainingMs(leaseId) === 0) maybeEnded.add(leaseId);
+      return watch !== null && !maybeEnded.has(leaseId);
     },
     unregister: drop,
     unregisterAll(sink) {
       for (const leaseId of [...(leasesBySink.get(sink) ?? [])]) drop(leaseId, sink);
+      prepared.delete(sink);
+      if (!isNeeded()) closeWatch();
     },
     has: (leaseId, sink) => leasesBySink.get(sink)?.has(leaseId) === true,
     count: (sink) => leasesBySink.get(sink)?.size ?? 0,
@@ -133,7 +172,7 @@ function mayReceive(
 function noticeOf(
   change: Change,
   service: Pick<KeyholdService, "position" | "breakOf">,
-): { readonly leaseId: string; readonly event: string | null; readonly json: string } | null {
+): { readonly leaseId: LeaseId; readonly event: string | null; readonly json: string } | null {
   switch (change.kind) {
     case "lockGranted": {
       if (change.ticket === null) return null;

@@ -30,6 +30,8 @@ export function adaptSocket(
   const idle = (): boolean => connection.writableLength === 0 && !isBuffering();
   const settle = (): void => {
     if (idle()) settled();
+    // More was written in the meantime.
+    else awaitKernel();
   };
   // Emitted when the kernel has taken what went through Engine.IO.
   socket.conn.transport.on("ready", settle);
@@ -39,7 +41,7 @@ export function adaptSocket(
     settle();
   };
   const awaitKernel = (): void => {
-    if (isAwaitingKernel || connection.writableLength === 0) return;
+    if (isAwaitingKernel || connection.writableLength === 0 || !connection.writable) return;
     isAwaitingKernel = true;
     // The callback of an empty write runs once the kernel has taken all earlier ones. `drain`
     // follows only large writes.

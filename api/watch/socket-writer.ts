@@ -27,14 +27,14 @@ const gatheredBytesMax = 16 * 1024;
 
 /**
  * Writes to one socket, and accounts for output that the kernel has not taken: at most one large
- * message, and limited small ones.
+ * message, limited small ones, and the answers to calls.
  */
 export class SocketWriter {
-  /** Summed over all watches of the socket. */
-  unacknowledgedBytes = 0;
   readonly #options: SocketWriterOptions;
   #smallBytes = 0;
   #busySinceMs: number | null = null;
+  /** Whether the kernel has yet to take a shared message. */
+  #hasLarge = false;
   #closed = false;
   /** Shared messages for the next `flush`. */
   #gathered: SharedMessage[] = [];
@@ -44,9 +44,22 @@ export class SocketWriter {
     this.#options = options;
   }
 
-  /** Whether the next large message may be sent. */
+  /**
+   * Whether the next large message may be sent. It may follow other output, because a steady flow of
+   * answers would otherwise starve the watches.
+   */
   get idle(): boolean {
-    return this.#busySinceMs === null || this.#options.channel.idle();
+    return !this.#hasLarge || this.#options.channel.idle();
+  }
+
+  /** Whether the kernel has yet to take any output. */
+  get isBehind(): boolean {
+    return this.#busySinceMs !== null && !this.#options.channel.idle();
+  }
+
+  /** False while the unread output of all sockets is at its limit. */
+  get hasBudget(): boolean {
+    return this.#options.budget.hasRoom;
   }
 
   /** Whether another message fits into the next write. */
@@ -61,10 +74,27 @@ export class SocketWriter {
 
   /** Sends a small message at once, even if output is unread. */
   send(event: string, json: string): void {
-    if (this.#gathered.length > 0) this.#options.channel.cork?.();
+    if (this.#gathered.length > 0) this.cork();
     this.flush();
     this.#options.channel.emit(event, json);
     this.countSmall(Buffer.byteLength(json));
+  }
+
+  /** Sends what calls have requested. Their own limits apply instead of `smallBytesMax`. */
+  sendRequested(event: string, json: string): void {
+    if (this.#closed) return;
+    this.#options.channel.emit(event, json);
+    this.#count(Buffer.byteLength(json));
+  }
+
+  /** Joins the messages of the current tick into one write. */
+  cork(): void {
+    this.#options.channel.cork?.();
+  }
+
+  /** Accounts for output that is held back until the kernel has caught up. */
+  countWaiting(bytes: number): void {
+    if (this.isBehind) this.#count(bytes);
   }
 
   /** Adds a message of any size to the next `flush`. Call it only while `idle`. */
@@ -83,6 +113,7 @@ export class SocketWriter {
     this.#gathered = [];
     this.#gatheredBytes = 0;
     this.#options.channel.emitShared(messages);
+    this.#hasLarge = true;
     this.#count(bytes);
   }
 
@@ -96,6 +127,7 @@ export class SocketWriter {
   /** The channel is idle again. */
   settled(): void {
     this.#smallBytes = 0;
+    this.#hasLarge = false;
     this.#busySinceMs = null;
     this.#options.budget.set(this, 0);
   }

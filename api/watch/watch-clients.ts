@@ -2,7 +2,7 @@ import { ByteBudget } from "../../src/flow/limits.ts";
 import type { Caller } from "../../src/service/service.ts";
 import { invalidRequest, problemShape } from "../contract/problem.ts";
 import { Confirmations } from "./confirmations.ts";
-import type { WatchContext } from "./context.ts";
+import type { CallSession, CallSocket, WatchContext } from "./context.ts";
 import type { InboundBacklog } from "./inbound.ts";
 import { compileLockChecks, LockMessages } from "./lock-messages.ts";
 import { createLockNotices } from "./lock-notices.ts";
@@ -50,13 +50,14 @@ export type WatchClient = {
 };
 
 export type WatchClients = {
-  connect(connection: ClientConnection): WatchClient;
+  /** Only a connection with a `handshake` accepts calls. An event stream has none. */
+  connect(connection: ClientConnection, handshake?: CallSocket["handshake"]): WatchClient;
   /** Bytes that clients have not read yet. */
   sendingBytes(): number;
   /**
-   * Fails every watch with `shutting_down`, and closes its connection. Many clients are
-   * disconnected gradually, over at most `withinMs`, so that they do not all reach the other nodes
-   * at once. Each is served until it is disconnected.
+   * Fails every watch with `shutting_down`, and closes its connection once the calls in flight are
+   * answered. Many clients are dismissed gradually, over at most `withinMs`, so that they do not all
+   * reach the other nodes at once. Each is served until it is dismissed.
    */
   shutDown(withinMs?: number): Promise<void>;
 };
@@ -78,24 +79,27 @@ function createWatchClients(context: WatchContext): WatchClients {
     checkClients(clients, host),
   );
   return {
-    connect(connection) {
+    connect(connection, handshake) {
       const client = createClient(
         connection,
         host,
         new LockMessages(connection.caller, lockChecks, context),
+        handshake,
       );
-      const { session, writer } = client;
+      const { session, writer, calls } = client;
       clients.add(client);
       return {
-        greet: () => session.greet(),
+        greet: () => session.greet(calls?.greeting()),
         receive: (event, message, reply) => receive(client, { event, message, reply }),
         settled() {
           writer.settled();
+          calls?.onWriterIdle();
           session.onWriterIdle();
         },
         gone() {
           clients.delete(client);
           client.locks.close();
+          calls?.close();
           session.dispose();
         },
       };
@@ -149,15 +153,16 @@ function createHost(context: WatchContext, clientCount: () => number): SessionHo
 type Connected = {
   readonly session: WatchSession;
   readonly locks: LockMessages;
+  readonly calls: CallSession | undefined;
   readonly writer: SocketWriter;
   /** Logs the reason, closes the connection at once, and drops unread output. */
   disconnectSlow(reason: string): void;
   failed(error: unknown, event?: string): void;
-  /** Fails its watches with `shutting_down`, and then closes the connection. */
+  /** Fails its watches with `shutting_down`, answers its calls, and then closes the connection. */
   dismiss(): void;
   /**
-   * Closes the connection once its credential has been invalid for a while. Its watches have
-   * received the error by then.
+   * Closes the connection once its credential, and the last token of its calls, have been invalid
+   * for a while. Its watches have received the error by then.
    */
   closeIfUnauthenticated(nowMs: number): void;
 };
@@ -166,6 +171,7 @@ function createClient(
   connection: ClientConnection,
   host: SessionHost,
   locks: LockMessages,
+  handshake: CallSocket["handshake"] | undefined,
 ): Connected {
   const { context } = host;
   const writer = new SocketWriter({
@@ -195,20 +201,29 @@ function createClient(
     backlog: connection.backlog,
     setReading: (reading) => connection.setReading(reading),
   });
+  const { caller } = connection;
+  const disconnect = (): void => connection.disconnect();
+  const calls =
+    handshake &&
+    context.calls.open({ caller, handshake, writer, notices: host.notices, disconnect, failed });
+  const isValid = (one: Caller): boolean => context.service.permissionsOf(one).ok;
   let unauthenticatedSinceMs: number | undefined;
   const client: Connected = {
     session,
     locks,
+    calls,
     writer,
     failed,
     dismiss() {
       session.shutDown();
-      connection.disconnect();
+      if (calls === undefined) disconnect();
+      else calls.drain(disconnect);
     },
     closeIfUnauthenticated(nowMs) {
-      unauthenticatedSinceMs = context.service.permissionsOf(connection.caller).ok
-        ? undefined
-        : (unauthenticatedSinceMs ?? nowMs);
+      unauthenticatedSinceMs =
+        isValid(caller) || isValid(calls?.caller ?? caller)
+          ? undefined
+          : (unauthenticatedSinceMs ?? nowMs);
       if (nowMs - (unauthenticatedSinceMs ?? nowMs) >= context.limits.watch.unauthenticatedMsMax)
         connection.destroy();
     },
@@ -252,7 +267,6 @@ type Handler = (
 ) => void | Promise<void>;
 
 const handlers: ReadonlyMap<string, Handler> = new Map<string, Handler>([
-  ["ping", (_client, _message, reply) => reply({ ok: true })],
   ["watch:open", ({ session }, message, reply) => session.open(message, reply)],
   ["watch:ack", ({ session }, message) => session.acknowledge(message)],
   ["watch:confirm", ({ session }, message) => session.confirm(message)],
@@ -268,7 +282,7 @@ const rejectUnknown: Handler = (_client, _message, reply) => {
   reply({ ok: false, error: problemShape(invalidRequest(detail)) });
 };
 
-const messageNames: readonly string[] = [...handlers.keys()];
+const messageNames: readonly string[] = [...handlers.keys(), "calls", "ping"];
 
 type Received = {
   readonly event: string;
@@ -278,9 +292,13 @@ type Received = {
 
 /** Must not throw into the transport, whatever the client sends. */
 function receive(
-  { session, locks, writer, failed }: Connected,
+  { session, locks, calls, writer, failed }: Connected,
   { event, message, reply }: Received,
 ): void {
+  if (event === "calls" && calls !== undefined) {
+    session.receive({ isRenewal: false, handle: calls.receive(message) });
+    return;
+  }
   if (reply === undefined && !handlers.has(event)) return;
   const handle = handlers.get(event) ?? rejectUnknown;
   const sendReply = (ack: object): void => {
@@ -289,6 +307,11 @@ function receive(
     reply(json);
     writer.countSmall(json.length);
   };
+  // A ping tests the connection, so it does not wait behind other messages.
+  if (event === "ping") {
+    sendReply({ ok: true });
+    return;
+  }
   session.receive({
     isRenewal: event === "lease:keepalive",
     handle: async () => {

@@ -1,17 +1,23 @@
 import type { WatchLimits } from "../limits/defaults.ts";
-import type { SocketWriter } from "./socket-writer.ts";
 
 type Sent = { readonly lastSeq: number; readonly messages: number; readonly bytes: number };
+
+/** A watch's share of `windowBytes` does not shrink further beyond this many watches. */
+export const windowSharesMax = 16;
 
 /**
  * Credit-based flow control for one watch. The client acknowledges only messages that request it:
  * one in many small ones, and every large one.
+ *
+ * The watches of a socket have equal shares of its byte window, which limits the bytes ahead of an
+ * answer. No watch can use the share of another, so one that is not acknowledged blocks only itself.
  */
 export class WatchCredit {
   readonly #limits: Pick<WatchLimits, "windowPackets" | "windowBytes">;
-  readonly #writer: SocketWriter;
+  readonly #watchCount: () => number;
   /** Unacknowledged messages. */
   #messages = 0;
+  #bytes = 0;
   #lastSeq = 0;
   /** Sent after the last message that requested an acknowledgement. */
   #unrequestedMessages = 0;
@@ -19,16 +25,22 @@ export class WatchCredit {
   /** What each outstanding acknowledgement covers, oldest first. */
   #requested: Sent[] = [];
 
-  constructor(limits: Pick<WatchLimits, "windowPackets" | "windowBytes">, writer: SocketWriter) {
+  constructor(
+    limits: Pick<WatchLimits, "windowPackets" | "windowBytes">,
+    watchCount: () => number,
+  ) {
     this.#limits = limits;
-    this.#writer = writer;
+    this.#watchCount = watchCount;
   }
 
   get hasRoom(): boolean {
-    return (
-      this.#messages < this.#limits.windowPackets &&
-      this.#writer.unacknowledgedBytes < this.#limits.windowBytes
-    );
+    // The share may have shrunk below the bytes for which no acknowledgement was requested.
+    if (!this.isOwed) return true;
+    return this.#messages < this.#limits.windowPackets && this.#bytes < this.#windowBytes;
+  }
+
+  get #windowBytes(): number {
+    return this.#limits.windowBytes / Math.min(this.#watchCount(), windowSharesMax);
   }
 
   /** Sequence numbers start at 1. */
@@ -43,19 +55,18 @@ export class WatchCredit {
 
   /**
    * Counts a message, and returns whether it must request an acknowledgement. That happens at half
-   * of the watch's message window, or at a quarter of the socket's byte window, so that unrequested
-   * bytes of several watches can never fill it.
+   * of the message window, or at a quarter of the byte window.
    */
   take(bytes: number): boolean {
     this.#messages += 1;
     this.#lastSeq += 1;
     this.#unrequestedMessages += 1;
     this.#unrequestedBytes += bytes;
-    this.#writer.unacknowledgedBytes += bytes;
-    const { windowPackets, windowBytes } = this.#limits;
+    this.#bytes += bytes;
+    const { windowPackets } = this.#limits;
     if (
       this.#unrequestedMessages * 2 < windowPackets &&
-      this.#writer.unacknowledgedBytes * 4 < windowBytes
+      this.#unrequestedBytes * 4 < this.#windowBytes
     )
       return false;
     this.#requested.push({
@@ -73,21 +84,12 @@ export class WatchCredit {
     const taken = this.#requested.shift();
     if (taken === undefined) return;
     this.#messages -= taken.messages;
-    this.#writer.unacknowledgedBytes -= taken.bytes;
+    this.#bytes -= taken.bytes;
   }
 
   /** A cumulative acknowledgement: the client has handled every message up to `seq`. */
   acknowledgedUpTo(seq: number): void {
     while (this.#requested[0] !== undefined && this.#requested[0].lastSeq <= seq)
       this.acknowledged();
-  }
-
-  /** Returns the watch's bytes to the socket's window. */
-  close(): void {
-    while (this.isOwed) this.acknowledged();
-    this.#messages -= this.#unrequestedMessages;
-    this.#writer.unacknowledgedBytes -= this.#unrequestedBytes;
-    this.#unrequestedMessages = 0;
-    this.#unrequestedBytes = 0;
   }
 }

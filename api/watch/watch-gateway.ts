@@ -4,9 +4,12 @@ import { createServer, type IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import { Server, type Socket } from "socket.io";
 import { ByteBudget } from "../../src/flow/limits.ts";
+import { callerUriOf } from "../../src/security/tls/certificate-names.ts";
 import { authenticateCaller } from "../auth/authenticate.ts";
 import { problemShape } from "../contract/problem.ts";
 import { socketPath } from "../http/native-classes.ts";
+import { addressOf, traceIdOf } from "../http/request-headers.ts";
+import type { CallSource } from "../http/responder.ts";
 import type { WatchContext } from "./context.ts";
 import { watchNamespace } from "./frames.ts";
 import { InboundBacklog, InboundBackpressure } from "./inbound.ts";
@@ -57,6 +60,7 @@ export function createWatchGateway(context: WatchContext): WatchGateway {
         adaptSocket(socket, guarded.get(socket.conn) ?? unknownConnection(), () =>
           client.settled(),
         ),
+        () => sourceOf(socket.request, context),
       );
       bindMessages(socket, client);
       client.greet();
@@ -82,6 +86,15 @@ export function createWatchGateway(context: WatchContext): WatchGateway {
     destroyAll() {
       for (const connection of connections) connection.destroy();
     },
+  };
+}
+
+function sourceOf(request: IncomingMessage, { responder }: WatchContext): CallSource {
+  return {
+    address: addressOf(request),
+    requestId: responder.requestIdOf(request),
+    traceId: traceIdOf(request),
+    client: callerUriOf(request.socket),
   };
 }
 

@@ -203,7 +203,7 @@ export class WatchSession {
   }
 
   /** Sends `hello`, the first message of a connection, with this node's position and limits. */
-  greet(): void {
+  greet(calls: Schemas["Hello"]["calls"]): void {
     const { service, limits } = this.#host.context;
     const { storeId, nodeId, term, revision } = service.position();
     const hello: Schemas["Hello"] = {
@@ -221,6 +221,7 @@ export class WatchSession {
         heartbeatMs: this.#host.heartbeatMs,
         confirmMs,
       },
+      ...(calls && { calls }),
     };
     this.#writer.send("hello", JSON.stringify(hello));
   }
@@ -278,8 +279,9 @@ export class WatchSession {
       return;
     }
     const nowMs = this.#host.nowMs();
-    this.#streams.get(checked.value.watchId)?.stream.acknowledge(checked.value.seq, nowMs);
-    this.#feedBlocked(nowMs);
+    const stream = this.#streams.get(checked.value.watchId)?.stream;
+    stream?.acknowledge(checked.value.seq, nowMs);
+    if (stream?.blockedFor(0, nowMs)) this.#feed(stream);
   }
 
   /** `watch:confirm`. One for a closed watch is ignored, and a malformed one fails its watch. */
@@ -322,15 +324,6 @@ export class WatchSession {
       renewed: (renewal) => send(renewal, () => stream.renewed(renewal, nowMs())),
       failed,
     });
-  }
-
-  /**
-   * The socket's byte window is shared, so credit that one watch returns may unblock others.
-   * Nothing else would wake them.
-   */
-  #feedBlocked(nowMs: number): void {
-    for (const { stream } of this.#streams.values())
-      if (stream.blockedFor(0, nowMs)) this.#feed(stream);
   }
 
   close(message: unknown, reply: (ack: Schemas["WatchCloseAck"]) => void): void {
@@ -388,7 +381,7 @@ export class WatchSession {
     }
     for (const { leaseId, ttlMs } of renewed.value.renewals) {
       if (ttlMs === null) notices.unregister(leaseId, this.#noticeSink);
-      else if (caller.kind !== "anyone") notices.register(leaseId, this.#noticeSink);
+      else notices.register(leaseId, this.#noticeSink);
     }
     reply({ ok: true, renewals: renewalsShape(renewed.value) });
   }
@@ -404,13 +397,12 @@ export class WatchSession {
   #tick(nowMs: number): void {
     this.#tickDue = false;
     const { slowConsumerMs } = this.#host.context.limits.watch;
-    const streams = [...this.#streams.values()].map(({ stream }) => stream);
-    if (streams.some((stream) => stream.blockedFor(slowConsumerMs, nowMs))) {
-      const detail = `The client sent no watch:ack for ${slowConsumerMs} ms. Reopen the watch after the last revision received.`;
-      for (const stream of streams)
-        if (stream.silentFor(slowConsumerMs, nowMs)) stream.fail({ code: "slow_consumer", detail });
+    for (const { stream } of this.#streams.values()) {
+      if (stream.blockedFor(slowConsumerMs, nowMs) && stream.silentFor(slowConsumerMs, nowMs)) {
+        const detail = `The client sent no watch:ack for ${slowConsumerMs} ms. Reopen the watch after the last revision received.`;
+        stream.fail({ code: "slow_consumer", detail });
+      } else stream.reportProgress(nowMs);
     }
-    for (const { stream } of this.#streams.values()) stream.reportProgress(nowMs);
   }
 
   shutDown(): void {
@@ -471,6 +463,7 @@ export class WatchSession {
         // messages share whole WebSocket frames with those of other clients.
         isNumbered: request.timeoutMs === undefined,
         writer: this.#writer,
+        watchCount: () => this.#streams.size,
         encoder,
         limits: context.limits.watch,
         currentRevision: () => context.service.position().revision,
@@ -496,7 +489,6 @@ export class WatchSession {
     this.#streamsToServe.delete(found.stream);
     this.#host.targets.release(found.targets);
     found.release();
-    this.#feedBlocked(this.#host.nowMs());
   }
 
   #checkOpen(request: Schemas["WatchOpen"]): WatchEnd | null {

@@ -18,6 +18,8 @@ export type WatchStreamOptions = {
   /** Whether its messages carry `seq`, which the first release's clients require. */
   readonly isNumbered: boolean;
   readonly writer: SocketWriter;
+  /** The number of watches on the socket. */
+  readonly watchCount: () => number;
   readonly encoder: WatchEncoder;
   readonly limits: WatchLimits;
   /** The revision that this node has reached. */
@@ -73,7 +75,7 @@ export class WatchStream {
 
   constructor(options: WatchStreamOptions, nowMs: number) {
     this.#options = options;
-    this.#credit = new WatchCredit(options.limits, options.writer);
+    this.#credit = new WatchCredit(options.limits, options.watchCount);
     this.#snapshot = options.snapshot;
     this.#lastAckMs = nowMs;
     this.#lastSentMs = nowMs;
@@ -199,7 +201,6 @@ export class WatchStream {
   close(): void {
     if (this.#ended) return;
     this.#ended = true;
-    this.#credit.close();
     this.#snapshot?.close();
     this.#options.watch.close();
   }

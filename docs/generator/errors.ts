@@ -57,7 +57,9 @@ const overloads: Record<OverloadLimit, string> = {
   requestTimeoutMs: "The request timed out in a queue on the node.",
   batchWaitingBytes: "Too many bytes of batches, transactions and large JSON bodies are queued.",
   batchTimeoutMs: "Such a request, or an operation in a batch, timed out before it started.",
-  batchAnswerBytes: "The batch's response is full. Send this read separately.",
+  batchAnswerBytes:
+    "The result does not fit into the batch's response or the socket's output. Send this read as a separate request.",
+  callsInFlight: "Too many calls on one Socket.IO connection have no answer yet.",
   heavyRequestsMax:
     "An expensive request, such as a rollback or a wide transaction, waited half its timeout for a slot.",
   refusalsAtOnceMax:

@@ -2,6 +2,7 @@ import { jsonDepthMax } from "../../api/contract/json-text.ts";
 import { defaultApiLimits as api } from "../../api/limits/defaults.ts";
 import { batchBytesMax } from "../../api/limits/work-queues.ts";
 import { batchOperationsMax } from "../../api/rest/batches/batch-routes.ts";
+import { windowSharesMax } from "../../api/watch/watch-credit.ts";
 import { narrowedTargetsMax, targetsMax } from "../../api/watch/watch-opening.ts";
 import { depthMax, fileBytesMax } from "../../src/formats/reading.ts";
 import * as machine from "../../src/machine/limits.ts";
@@ -54,8 +55,17 @@ const groups: Record<string, Record<string, string>> = {
     "Targets of one watch": count(targetsMax),
     "Targets after prefixes are narrowed to the caller's grants": count(narrowedTargetsMax),
     "Unacknowledged messages of one watch": count(api.watch.windowPackets),
-    "Unacknowledged events of one Socket.IO client": bytes(api.watch.windowBytes),
+    "Unacknowledged events of one watch": `${bytes(api.watch.windowBytes)}, divided by the watches on its socket; at least ${bytes(api.watch.windowBytes / windowSharesMax)}`,
     "Message from a Socket.IO client": bytes(api.watch.messageBytesMax),
+  },
+  "Calls on one Socket.IO connection": {
+    "Unanswered calls": count(api.calls.inFlightMax),
+    "Unanswered renewals and releases, counted separately": count(api.calls.exemptMax),
+    "Long polls, counted separately": count(api.calls.exemptMax),
+    "Result of one read": bytes(api.calls.answerBytesMax),
+    "Results of reads that wait to be sent": bytes(api.calls.unsentBytesMax),
+    "Leases with notices": count(api.watch.leasesPerSocketMax),
+    "Jobs with notices": `${count(api.calls.jobsPerSocketMax)}; ${count(api.calls.jobsMax)} for all connections of a node`,
   },
   "Each node": {
     "Client connections": count(api.connectionsMax),

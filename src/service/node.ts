@@ -72,6 +72,7 @@ import { AuthorizedWatches } from "./watches/authorized-watches.ts";
 import { changeLogOf } from "./watches/change-log.ts";
 import { Freshness } from "./watches/freshness.ts";
 import { historyPins } from "./watches/history-pins.ts";
+import { JobWatches } from "./watches/job-watches.ts";
 import { WatchHub } from "./watches/watch-hub.ts";
 import { openSnapshot } from "./watches/watch-snapshot.ts";
 import { PendingWrites } from "./writes/pending-writes.ts";
@@ -147,6 +148,7 @@ export class KeyholdNode implements KeyholdService {
   readonly #hub: WatchHub;
   readonly #ports: NodePorts;
   readonly #lockWaits = new LockWaits();
+  readonly #jobWatches = new JobWatches((name) => this.#driver.tables.get("jobs", name));
   readonly #brokenHolds = new BrokenHolds();
   readonly #reader: Reader;
   readonly #stateReader: StateReader;
@@ -179,15 +181,18 @@ export class KeyholdNode implements KeyholdService {
       onBatches: (batches) => {
         this.#stateReader.publish(batches);
         this.#lockWaits.publish(batches);
+        this.#jobWatches.publish(batches);
         this.#hub.publish(batches);
         this.activity.publish(batches);
       },
       onPurged: () => this.#hub.forgetHistory(),
-      onDiverged: () => this.#lockWaits.close(),
+      onJobCommand: (name) => this.#jobWatches.check(name),
+      onDiverged: () => this.#endWaits(),
       onStateReplaced: () => {
         this.#stateReader.stateReplaced();
         this.#brokenHolds.stateReplaced();
         this.#lockWaits.stateReplaced();
+        this.#jobWatches.notifyAll();
         this.#hub.stateReplaced();
         this.activity.stateReplaced();
       },
@@ -412,6 +417,11 @@ export class KeyholdNode implements KeyholdService {
     return ok(this.#watches.snapshot(snapshot, { caller, targets }));
   }
 
+  readonly watchJob: KeyholdService["watchJob"] = (name, onChange) =>
+    this.#replacedBy === null
+      ? this.#jobWatches.add(name, contained(onChange, this.#events.onRequestFailed))
+      : undefined;
+
   readonly visibleTargets: KeyholdService["visibleTargets"] = (targets, options) =>
     this.#authorizer.confirmed(options, () => this.#watches.visible(targets, options));
 
@@ -580,8 +590,14 @@ export class KeyholdNode implements KeyholdService {
   /** Runs on each tick too, because a request that was already accepted may start to wait later. */
   #endWaitsIfReplaced(): void {
     if (this.#replacedBy === null) return;
-    this.#lockWaits.loseAll();
+    this.#endWaits();
     this.#freshness.endWatches();
+  }
+
+  /** This node may not see the changes that its clients wait for. */
+  #endWaits(): void {
+    this.#lockWaits.loseAll();
+    this.#jobWatches.notifyAll();
   }
 
   #tick(ticks: number): void {
@@ -593,7 +609,7 @@ export class KeyholdNode implements KeyholdService {
       this.#store.proposeAsNode({ kind: "leaseRenew", leaseIds }, deadlineMs),
     );
     this.#watches.tick();
-    if (this.#freshness.tick(this.#lockWaits.count > 0)) this.#lockWaits.loseAll();
+    if (this.#freshness.tick(this.#lockWaits.count + this.#jobWatches.count > 0)) this.#endWaits();
     this.#ticks = (this.#ticks % ticksPerPublication) + ticks;
     if (this.#ticks < ticksPerPublication) return;
     this.#store.stateCheck.tick({

@@ -50,6 +50,7 @@ export type OverloadLimit =
   | "batchWaitingBytes"
   | "batchTimeoutMs"
   | "batchAnswerBytes"
+  | "callsInFlight"
   | "heavyRequestsMax"
   | "refusalsAtOnceMax"
   | "jwtChecks"

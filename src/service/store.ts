@@ -1,7 +1,7 @@
 import { assert } from "../base/assert.ts";
 import { err, ok, type Result } from "../base/result.ts";
 import { batchedBytesMax, encodeBatch, encodeCommand } from "../codec/command-codec.ts";
-import { type Applied, applyEntries } from "../machine/apply.ts";
+import { type Applied, type AppliedEntry, applyEntries } from "../machine/apply.ts";
 import type { Origin } from "../machine/audit.ts";
 import { type Caller, loggedCaller, thisNode } from "../machine/caller.ts";
 import type { ChangeBatch } from "../machine/change.ts";
@@ -62,6 +62,8 @@ export type StoreEvents = DriverEvents & {
   readonly onBatches: (batches: readonly ChangeBatch[]) => void;
   /** A snapshot replaced the state, so some changes were never reported to `onBatches`. */
   readonly onStateReplaced: () => void;
+  /** A command that names this job was applied. It may have changed the job without a revision. */
+  readonly onJobCommand?: (name: string) => void;
   /** An applied entry has erased past values, so cached changes must be dropped. */
   readonly onPurged?: () => void;
   /**
@@ -234,7 +236,9 @@ export class Store {
       tables,
       validate: (message) => this.#commands.protocolErrorIn(message),
       apply: (entries) => {
-        const results = applyEntries(tables, this.#decode(entries), rowsPerStep);
+        const jobs: string[] = [];
+        const results = applyEntries(tables, notingJobs(this.#decode(entries), jobs), rowsPerStep);
+        for (const name of jobs) events.onJobCommand?.(name);
         if (this.#decodedCheck !== undefined) this.stateCheck.applied(this.#decodedCheck);
         this.#decodedCheck = undefined;
         return results;
@@ -297,5 +301,18 @@ export class Store {
       yield opened;
       if (this.#decodedCheck !== undefined) return;
     }
+  }
+}
+
+/** Passes `entries` on, and adds the jobs that their commands name to `jobs`. */
+function* notingJobs(entries: Iterable<AppliedEntry>, jobs: string[]): Generator<AppliedEntry> {
+  const note = ({ body }: { readonly body: CommandBody }): void => {
+    if (body.kind.startsWith("job") && "name" in body) jobs.push(body.name);
+  };
+  for (const entry of entries) {
+    const { payload } = entry;
+    if (payload.kind === "command") note(payload.command);
+    else if (payload.kind === "batch") payload.commands.forEach(note);
+    yield entry;
   }
 }

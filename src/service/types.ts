@@ -415,6 +415,12 @@ export interface KeyholdService {
     options: { readonly caller: Caller },
   ): Result<WatchSnapshot, WatchOpenError>;
   /**
+   * Calls `onChange` once, when the job's record or the holder of its lock changes, or when this
+   * node may miss such a change. It runs during apply, so it must do little. Checks no permission.
+   * Returns a function that cancels it, or undefined if this node's store has been replaced.
+   */
+  watchJob(name: string, onChange: () => void): (() => void) | undefined;
+  /**
    * Narrows `targets` to what the caller may read. Fails if nothing is left of one. A result longer
    * than `targetsMax` is incomplete.
    */

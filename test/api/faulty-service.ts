@@ -166,6 +166,8 @@ export class FaultyService implements KeyholdService {
   remainingMs: KeyholdService["remainingMs"] = (leaseId, holds) =>
     this.#service.remainingMs(leaseId, holds);
 
+  watchJob: KeyholdService["watchJob"] = (name, onChange) => this.#service.watchJob(name, onChange);
+
   historyEpoch = () => this.#service.historyEpoch();
   position: KeyholdService["position"] = () => this.#service.position();
 

@@ -83,7 +83,7 @@ describe("a slow client", () => {
     }
   });
 
-  test("receives its other watches again when a watch that took the whole window is closed, or ended", async () => {
+  test("receives its other watches while one has a full window, and after that one is closed or ended", async () => {
     const small = await startApi({
       watch: { windowBytes: 4_096, slowConsumerMs: 200, progressIntervalMs: 50 },
     });
@@ -104,10 +104,14 @@ describe("a slow client", () => {
         await put(`${ends}/large/a`, JSON.stringify("x".repeat(5_000)), small);
         await watcher.until(() => watcher.batches("large").length === 1);
         const revision = await put(`${ends}/other/a`, "1", small);
+        await watcher.until(() => watcher.batches("other").length === 1);
+        expect(watcher.of("watch:error")).toEqual([]);
+        await put(`${ends}/large/b`, "1", small);
         if (ends === "closed") await watcher.ask("watch:close", { watchId: "large" });
         else await watcher.until(() => watcher.of("watch:error", "large").length === 1);
-        await watcher.until(() => watcher.batches("other").length === 1);
-        expect(watcher.revisions("other")).toEqual([revision]);
+        const later = await put(`${ends}/other/b`, "1", small);
+        await watcher.until(() => watcher.batches("other").length === 2);
+        expect(watcher.revisions("other")).toEqual([revision, later]);
       }
     } finally {
       await small.stop();

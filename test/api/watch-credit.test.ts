@@ -4,16 +4,6 @@ import { SocketWriter } from "../../api/watch/socket-writer.ts";
 import { WatchCredit } from "../../api/watch/watch-credit.ts";
 import { ByteBudget } from "../../src/flow/limits.ts";
 
-function outlet(): SocketWriter {
-  return new SocketWriter({
-    channel: { emit: () => undefined, emitShared: () => undefined, idle: () => true },
-    budget: new ByteBudget(1),
-    smallBytesMax: 1,
-    nowMs: () => 0,
-    onOverflow: () => undefined,
-  });
-}
-
 test("messages of many watches share one write, and precede later messages", () => {
   const writes: string[] = [];
   const gathering = new SocketWriter({
@@ -38,7 +28,7 @@ test("messages of many watches share one write, and precede later messages", () 
 });
 
 test("small messages are acknowledged at half of the window, and each acknowledgement gives that half back", () => {
-  const credit = new WatchCredit({ windowPackets: 8, windowBytes: 1_000_000 }, outlet());
+  const credit = new WatchCredit({ windowPackets: 8, windowBytes: 1_000_000 }, () => 1);
   const asked = Array.from({ length: 8 }, () => credit.take(10));
   expect(asked).toEqual([false, false, false, true, false, false, false, true]);
   expect(credit.hasRoom).toBe(false);
@@ -48,29 +38,32 @@ test("small messages are acknowledged at half of the window, and each acknowledg
 });
 
 test("a large message is acknowledged at once", () => {
-  const credit = new WatchCredit({ windowPackets: 64, windowBytes: 1_000 }, outlet());
+  const credit = new WatchCredit({ windowPackets: 64, windowBytes: 1_000 }, () => 1);
   expect(credit.take(250)).toBe(true);
 });
 
-test("messages that request no acknowledgement never fill the socket's window", () => {
-  const socket = outlet();
-  const credits = Array.from(
-    { length: 100 },
-    () => new WatchCredit({ windowPackets: 64, windowBytes: 1_000 }, socket),
-  );
-  let blocked = 0;
-  for (let round = 0; round < 50; round++) {
-    for (const credit of credits) {
-      if (credit.hasRoom) credit.take(20);
-      else blocked += 1;
-    }
-    expect(
-      credits.some((credit) => credit.hasRoom) || credits.some((credit) => credit.isOwed),
-    ).toBe(true);
-    for (const credit of credits) while (credit.isOwed) credit.acknowledged();
-    expect(socket.unacknowledgedBytes).toBeLessThan(1_000 / 4);
-  }
-  expect(blocked).toBeGreaterThan(0);
-  for (const credit of credits) credit.close();
-  expect(socket.unacknowledgedBytes).toBe(0);
+test.each([
+  [1, 160],
+  [4, 40],
+  [100, 10],
+])("one of %i watches on a socket may have %i of 160 kB unacknowledged", (watches, share) => {
+  const credit = new WatchCredit({ windowPackets: 1_000, windowBytes: 160_000 }, () => watches);
+  while (credit.hasRoom) credit.take(1_000);
+  expect(credit.lastSeq).toBe(share);
+});
+
+test("a watch whose share shrinks never waits for an acknowledgement that it did not request", () => {
+  let watches = 1;
+  const credit = new WatchCredit({ windowPackets: 64, windowBytes: 1_000 }, () => watches);
+  expect(credit.take(200)).toBe(false);
+  watches = 10;
+  expect([credit.hasRoom, credit.take(1), credit.hasRoom]).toEqual([true, true, false]);
+  credit.acknowledged();
+  expect(credit.hasRoom).toBe(true);
+});
+
+test("sockets that name a watch alike share its frame, also between sockets with other names", () => {
+  const tail = new SharedTail("watch:events", Buffer.alloc(200));
+  const frames = ["w", "w1", "w2", "w", "w1", "w2"].map((id) => tail.messageFor(id, false).frame);
+  expect(new Set(frames).size).toBe(3);
 });

@@ -1,10 +1,11 @@
-// Runs one operation of a batch through the same function as its single-request route, so that both
-// give the same result.
+// Runs one operation of a batch, or one call on a socket, through the same function as its REST
+// route, so that all give the same result.
 import { unreachable } from "../../../src/base/assert.ts";
 import { extended } from "../../../src/base/objects.ts";
 import { err, type Result } from "../../../src/base/result.ts";
 import {
   isRule,
+  type Origin,
   type ReadOptions,
   toRevision,
   type WriteOptions,
@@ -13,32 +14,37 @@ import type { Contract, Schemas } from "../../contract/contract.ts";
 import { keyError } from "../../contract/key-path.ts";
 import { invalidRequest, type Problem, validationProblem } from "../../contract/problem.ts";
 import { hotEntryJson } from "../../contract/wire-format.ts";
-import type { RouteContext } from "../../http/context.ts";
-import { originOf } from "../../http/request-headers.ts";
-import type { FlowControl } from "../../limits/flow-control.ts";
-import { isPatient } from "../../limits/request-timeout.ts";
 import {
   jsonText,
   neverAborted,
   parsePosition,
   type RouteResult,
 } from "../../operations/handler.ts";
-import { acquire, release, verify } from "../../operations/locks.ts";
+import { acquire, acquireOrPoll, cancelWait, release, verify } from "../../operations/locks.ts";
 import { deleteEntry, readEntry, writeEntry } from "../config/config-routes.ts";
 import { add } from "../config/counter-routes.ts";
 import { versionOf } from "../config/values.ts";
+import { getJob } from "../locks/job-routes.ts";
 import { grant, renew, revoke } from "../locks/lease-routes.ts";
+import type { LockRouteContext } from "../locks/lock-routes.ts";
 import { preconditionOf } from "../preconditions.ts";
-import type { Exchange } from "../router.ts";
 
-type Context = RouteContext & Pick<FlowControl, "rateLimiter">;
+type Context = LockRouteContext;
 
 export type BatchOperation = Schemas["BatchOperation"];
+type AnyOperation = Schemas["SocketOperation"];
 
 /** Validates one operation against the OpenAPI spec. */
-export type OperationCheck = (operation: unknown) => Result<BatchOperation, Problem>;
+export type OperationCheck<Operation = BatchOperation> = (
+  operation: unknown,
+) => Result<Operation, Problem>;
 
-const schemaNames = {
+export const notUnicode = invalidRequest(
+  "The operation contains an unpaired surrogate, which is not valid Unicode.",
+  "body",
+);
+
+export const batchSchemas = {
   getConfig: "GetConfigOperation",
   putConfig: "PutConfigOperation",
   deleteConfig: "DeleteConfigOperation",
@@ -51,8 +57,19 @@ const schemaNames = {
   revokeLease: "RevokeLeaseOperation",
 } as const satisfies Record<BatchOperation["operation"], keyof Schemas>;
 
+export const socketSchemas = {
+  ...batchSchemas,
+  cancelWait: "CancelWaitOperation",
+  getJob: "GetJobOperation",
+} as const satisfies Record<AnyOperation["operation"], keyof Schemas>;
+
+type SchemaName = (typeof socketSchemas)[keyof typeof socketSchemas];
+
 /** The `operation` field selects the schema. */
-export function compileOperationCheck(contract: Contract): OperationCheck {
+export function compileOperationCheck<Name extends SchemaName>(
+  contract: Contract,
+  schemaNames: Readonly<Record<string, Name>>,
+): OperationCheck<Schemas[Name]> {
   const checks = new Map(
     Object.entries(schemaNames).map(([name, schema]) => [name, contract.part(schema)]),
   );
@@ -73,21 +90,28 @@ export function compileOperationCheck(contract: Contract): OperationCheck {
 }
 
 /** The spec limits the characters of a key or lock name, but the service limits its bytes. */
-function nameError(operation: BatchOperation): string | null {
+function nameError(operation: AnyOperation): string | null {
   if ("key" in operation) return keyError(operation.key);
   return "name" in operation ? keyError(operation.name) : null;
 }
 
-export function readsOnly({ operation }: BatchOperation): boolean {
-  return operation === "getConfig" || operation === "verifyLock";
+export function readsOnly({ operation }: AnyOperation): boolean {
+  return operation === "getConfig" || operation === "verifyLock" || operation === "getJob";
 }
 
-type OperationCall = Required<Pick<ReadOptions, "caller" | "timeoutMs" | "isWanted">> &
-  Pick<Exchange<"runBatch">, "request">;
+type OperationCall = Required<Pick<ReadOptions, "caller" | "timeoutMs" | "isWanted">> & {
+  readonly isPatient: boolean;
+  /** Called only for an operation that is audited. */
+  readonly origin: () => Origin;
+  /** Lets `acquireLock` long-poll. */
+  readonly poll?: { readonly holdMs: number; readonly signal: AbortSignal } | undefined;
+  /** Called at the moment at which `getJob` reads. */
+  readonly onRead?: (() => void) | undefined;
+};
 
 /** Returns the result that a single request would get. Rejects only on unexpected errors. */
 export function executeOperation(
-  operation: BatchOperation,
+  operation: AnyOperation,
   call: OperationCall,
   context: Context,
 ): Promise<RouteResult> {
@@ -101,7 +125,7 @@ export function executeOperation(
       const precondition = preconditionOf(operation.expect);
       return deleteEntry(
         { key: operation.key, precondition },
-        keyWriteOptionsOf(operation, call, context),
+        keyWriteOptionsOf(operation, call),
         context,
       );
     }
@@ -111,12 +135,17 @@ export function executeOperation(
         writeOptionsOf(operation, call),
         context,
       );
-    case "acquireLock": {
-      const options = extended(writeOptionsOf(operation, call), {
-        holdMs: 0,
-        signal: neverAborted,
-      });
-      return acquire({ name: operation.name, body: operation }, options, context);
+    case "acquireLock":
+      return acquireLock(operation, call, context);
+    case "cancelWait":
+      return cancelWait(operation, writeOptionsOf(operation, call), context);
+    case "getJob": {
+      const onRead = (): void => call.onRead?.();
+      return getJob(
+        operation.name,
+        { consistency: "linearizable", minRevision: null, caller, timeoutMs, isWanted, onRead },
+        context,
+      );
     }
     case "releaseLock":
       return release(operation, writeOptionsOf(operation, call), context);
@@ -132,13 +161,26 @@ export function executeOperation(
       return renew(operation.leaseId, writeOptionsOf({}, call), context);
     case "revokeLease": {
       const options = extended(writeOptionsOf(operation, call), {
-        origin: originOf(call.request, context),
+        origin: call.origin(),
       });
       return revoke(operation.leaseId, options, context);
     }
     default:
       return unreachable(operation);
   }
+}
+
+function acquireLock(
+  operation: Schemas["AcquireLockOperation"],
+  call: OperationCall,
+  context: Context,
+): Promise<RouteResult> {
+  const request = { name: operation.name, body: operation };
+  const write = writeOptionsOf(operation, call);
+  const { poll } = call;
+  return poll === undefined
+    ? acquire(request, extended(write, { holdMs: 0, signal: neverAborted }), context)
+    : acquireOrPoll(request, { query: poll, write, signal: () => poll.signal }, context);
 }
 
 async function getEntry(
@@ -170,24 +212,23 @@ function putEntry(
     comment,
     precondition: preconditionOf(operation.expect),
   };
-  return writeEntry(entry, keyWriteOptionsOf(operation, call, context), context);
+  return writeEntry(entry, keyWriteOptionsOf(operation, call), context);
 }
 
 /** The change of a rule is audited with its origin. */
 function keyWriteOptionsOf(
   operation: Named & { readonly key: string },
   call: OperationCall,
-  context: Context,
 ): WriteOptions {
   const options = writeOptionsOf(operation, call);
-  return isRule(operation.key) ? { ...options, origin: originOf(call.request, context) } : options;
+  return isRule(operation.key) ? { ...options, origin: call.origin() } : options;
 }
 
 type Named = { readonly idempotencyKey?: string; readonly requestSince?: string };
 
 function writeOptionsOf(
   { idempotencyKey, requestSince }: Named,
-  { caller, timeoutMs, request }: OperationCall,
+  { caller, timeoutMs, isPatient }: OperationCall,
 ): WriteOptions {
   const since = requestSince === undefined ? null : parsePosition(requestSince);
   return {
@@ -195,6 +236,6 @@ function writeOptionsOf(
     timeoutMs,
     requestId: idempotencyKey ?? null,
     since,
-    isPatient: isPatient(request),
+    isPatient,
   };
 }

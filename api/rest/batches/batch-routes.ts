@@ -13,22 +13,25 @@ import {
   rateLimited,
   serviceProblem,
 } from "../../contract/problem.ts";
-import type { Diagnostics, RouteContext } from "../../http/context.ts";
-import { traceIdOf } from "../../http/request-headers.ts";
+import { originOf, traceIdOf } from "../../http/request-headers.ts";
 import type { FlowControl } from "../../limits/flow-control.ts";
+import { isPatient } from "../../limits/request-timeout.ts";
 import { batchBytesMax } from "../../limits/work-queues.ts";
 import { jsonText, type RouteResult } from "../../operations/handler.ts";
+import type { LockWaitContext } from "../../operations/lock-wait.ts";
+import type { WatchContext } from "../../watch/context.ts";
 import { checkJsonType, type Exchange, isAlwaysServed, type Router } from "../router.ts";
 import {
   type BatchOperation,
+  batchSchemas,
   compileOperationCheck,
   executeOperation,
+  notUnicode,
   type OperationCheck,
   readsOnly,
 } from "./batch-operations.ts";
 
-export type BatchContext = RouteContext &
-  Diagnostics &
+export type BatchContext = LockWaitContext &
   Pick<FlowControl, "bodyWriter" | "rateLimiter" | "shedding"> & { readonly contract: Contract };
 
 /** A full batch is a few milliseconds of work. */
@@ -36,8 +39,11 @@ export const batchOperationsMax = 512;
 /** The levels of JSON around each value. They do not count toward the value's depth limit. */
 const nestingAroundValues = 3;
 
-export function bindBatchRoute(router: Router, context: BatchContext): void {
-  const check = compileOperationCheck(context.contract);
+export function bindBatchRoute(
+  router: Router,
+  context: BatchContext & Pick<WatchContext, "calls">,
+): void {
+  const check = compileOperationCheck(context.contract, batchSchemas);
   let operationCount = 0;
   context.metrics.add({ name: "keyhold_batch_operations", value: () => operationCount });
   router.bind(
@@ -45,6 +51,8 @@ export function bindBatchRoute(router: Router, context: BatchContext): void {
     async (exchange) => {
       const batch = readBatch(exchange);
       if (!batch.ok) return batch;
+      const { connectionId } = batch.value;
+      if (connectionId !== undefined) context.calls.allowWrites(connectionId);
       operationCount += batch.value.operations.length;
       return runBatch(batch.value, { exchange, context, check });
     },
@@ -64,6 +72,7 @@ type Batch = {
   readonly operations: readonly unknown[];
   readonly inOrder: boolean;
   readonly isUnicode: boolean;
+  readonly connectionId: string | undefined;
 };
 
 function readBatch({ request, bytes }: Exchange<"runBatch">): Result<Batch, Problem> {
@@ -74,7 +83,7 @@ function readBatch({ request, bytes }: Exchange<"runBatch">): Result<Batch, Prob
   const { value: body, isUnicode } = parsed.value;
   if (typeof body !== "object" || body === null || Array.isArray(body))
     return invalid("The body must be an object with `operations`.");
-  const { operations, inOrder = true, ...others } = body as Record<string, unknown>;
+  const { operations, inOrder = true, connectionId, ...others } = body as Record<string, unknown>;
   if (!isUnicode && hasLoneSurrogate(others))
     return invalid("The body contains an unpaired surrogate, which is not valid Unicode.");
   const [unknown] = Object.keys(others);
@@ -85,9 +94,14 @@ function readBatch({ request, bytes }: Exchange<"runBatch">): Result<Batch, Prob
     );
   if (typeof inOrder !== "boolean")
     return invalid("`inOrder` must be true or false.", "body/inOrder");
+  if (connectionId !== undefined && !isConnectionId(connectionId))
+    return invalid(
+      "`connectionId` must be the string from a socket's `hello`.",
+      "body/connectionId",
+    );
   if (
     !Array.isArray(operations) ||
-    operations.length === 0 ||
+    (operations.length === 0 && connectionId === undefined) ||
     operations.length > batchOperationsMax
   )
     return invalid(
@@ -95,17 +109,16 @@ function readBatch({ request, bytes }: Exchange<"runBatch">): Result<Batch, Prob
       "body/operations",
     );
   noteSpelling(body, bytes, nestingAroundValues);
-  return ok({ operations, inOrder, isUnicode });
+  return ok({ operations, inOrder, isUnicode, connectionId });
+}
+
+function isConnectionId(value: unknown): value is string {
+  return typeof value === "string" && value.length >= 1 && value.length <= 64;
 }
 
 function invalid(detail: string, path = "body"): Result<never, Problem> {
   return err(invalidRequest(detail, path.slice(0, 200)));
 }
-
-const notUnicode = invalidRequest(
-  "The operation contains an unpaired surrogate, which is not valid Unicode.",
-  "body",
-);
 
 type Run = {
   readonly exchange: Exchange<"runBatch">;
@@ -135,7 +148,7 @@ async function runBatch(
         : results.execute(operation, exchange.timeoutMs);
     return inOrder ? order.add(operation, begin) : begin(false);
   });
-  if (exchange.isShed && started.every((text) => typeof text === "string"))
+  if (exchange.isShed && started.length > 0 && started.every((text) => typeof text === "string"))
     await context.shedding.delayRejection(exchange);
   return jsonText(`{"answers":[${(await Promise.all(started)).join(",")}]}`);
 }
@@ -183,9 +196,10 @@ export class BatchResults {
     const isWanted = (): boolean => this.#isWithinLimit && !this.#exchange.response.destroyed;
     try {
       const { caller, response } = this.#exchange;
+      const origin = () => originOf(response.req, this.#context);
       const result = await executeOperation(
         operation,
-        { caller, timeoutMs, isWanted, request: response.req },
+        { caller, timeoutMs, isWanted, origin, isPatient: isPatient(response.req) },
         this.#context,
       );
       if (!isRead) return this.text(result);

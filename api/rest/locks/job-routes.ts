@@ -1,5 +1,10 @@
 import { err, ok, type Result } from "../../../src/base/result.ts";
-import { type JobSchedule, jobErrorBytesMax, toFence } from "../../../src/service/service.ts";
+import {
+  type JobSchedule,
+  jobErrorBytesMax,
+  type ReadOptions,
+  toFence,
+} from "../../../src/service/service.ts";
 import { decodeCursor } from "../../contract/cursor.ts";
 import { ownerOf } from "../../contract/fields.ts";
 import { invalidRequest, type Problem } from "../../contract/problem.ts";
@@ -25,7 +30,7 @@ type Context = RouteContext & Pick<FlowControl, "rateLimiter">;
 export function bindJobRoutes(router: Router, context: Context): void {
   router.bind("startJob", (exchange) => startJob(exchange, context));
   router.bind("finishJob", (exchange) => finishJob(exchange, context));
-  router.bind("getJob", (exchange) => getJob(exchange, context));
+  router.bind("getJob", (exchange) => getJob(exchange.path.name, readOptionsOf(exchange), context));
   router.bind("listJobs", (exchange) => listJobs(exchange, context), {
     backpressure: "beforeHandler",
   });
@@ -98,9 +103,13 @@ function storable(text: string): string {
   return Buffer.from(bytes.buffer, 0, written).toString();
 }
 
-async function getJob(exchange: Exchange<"getJob">, context: Context): Promise<RouteResult> {
-  const options = readOptionsOf(exchange);
-  const found = await context.service.read({ kind: "job", name: exchange.path.name }, options);
+/** Reads a job. Calls on a socket share it. */
+export async function getJob(
+  name: string,
+  options: ReadOptions,
+  context: RouteContext,
+): Promise<RouteResult> {
+  const found = await context.service.read({ kind: "job", name }, options);
   if (!found.ok) return fail(found.error, context);
   if (found.value === null) return fail({ kind: "jobNotFound" }, context);
   return json(jobShape(found.value), { headers: readHeaders(options, context) });

@@ -1,17 +1,13 @@
 import { at } from "../../../src/base/assert.ts";
-import { extended } from "../../../src/base/objects.ts";
-import { err } from "../../../src/base/result.ts";
-import { toTicket, waitersShownMax } from "../../../src/service/service.ts";
+import { waitersShownMax } from "../../../src/service/service.ts";
 import { decodeCursor } from "../../contract/cursor.ts";
 import { commentOf, keyOf, ownerOf, parseItems } from "../../contract/fields.ts";
-import { tooManyOpen } from "../../contract/problem.ts";
 import { lockShape } from "../../contract/wire-format.ts";
 import { originOf } from "../../http/request-headers.ts";
 import type { FlowControl } from "../../limits/flow-control.ts";
 import {
   fail,
   json,
-  neverAborted,
   pageLimitOf,
   pageShape,
   type RouteResult,
@@ -20,10 +16,14 @@ import {
   signalOf,
   writeOptionsOf,
 } from "../../operations/handler.ts";
-import { executeForHolder } from "../../operations/holder-writes.ts";
-import type { LockWait, LockWaitContext } from "../../operations/lock-wait.ts";
-import { acquire, acquireAndWait, leaseChoiceOf, release, verify } from "../../operations/locks.ts";
-import { fullPollMs, type LongPoll, longPollOf } from "../../operations/long-poll.ts";
+import type { LockWaitContext } from "../../operations/lock-wait.ts";
+import {
+  acquireOrPoll,
+  cancelWait,
+  leaseChoiceOf,
+  release,
+  verify,
+} from "../../operations/locks.ts";
 import type { Exchange, Router } from "../router.ts";
 
 export type LockRouteContext = LockWaitContext & Pick<FlowControl, "rateLimiter">;
@@ -46,38 +46,21 @@ export function bindLockRoutes(router: Router, context: LockRouteContext): void 
   router.bind("listLocks", (exchange) => listLocks(exchange, context), {
     backpressure: "beforeHandler",
   });
-  router.bind("cancelWait", (exchange) => cancelWait(exchange, context));
+  router.bind("cancelWait", (exchange) =>
+    cancelWait(exchange.path, writeOptionsOf(exchange), context),
+  );
   router.bind("breakLock", (exchange) => breakLock(exchange, context));
   router.bind("askForRelease", (exchange) => askForRelease(exchange, context));
 }
 
 /** Acquires a lock, and long-polls while the request is queued. */
-export async function acquireLock(
+export function acquireLock(
   exchange: Exchange<"acquireLock">,
   context: LockRouteContext,
 ): Promise<RouteResult> {
-  const { path, query, body, response, caller } = exchange;
-  const request = { name: path.name, body };
-  const poll = longPollOf(query, context.limits);
-  if (!poll.ok) return poll;
-  const write = writeOptionsOf(exchange);
-  const { waitMs = 0 } = body;
-  if (waitMs === 0 && poll.value.kind !== "untilDone")
-    return acquire(request, extended(write, { holdMs: 0, signal: neverAborted }), context);
-
-  const signal = signalOf(response);
-  if (poll.value.kind !== "short")
-    return acquireAndWait(request, { write, signal, limit: limitOf(poll.value, waitMs) }, context);
-  const slot = context.waiters.tryAcquire(caller);
-  if (!slot.ok) return err(tooManyOpen(slot.error));
-  const { holdMs } = poll.value;
-  return acquire(request, extended(write, { holdMs, signal }), context).finally(slot.value);
-}
-
-/** A wait that fits into its poll ends with `wait_timeout`, which takes a moment to commit. */
-function limitOf(poll: LongPoll, waitMs: number): LockWait["limit"] {
-  if (poll.kind === "untilDone" || waitMs <= poll.holdMs) return undefined;
-  return { afterMs: poll.holdMs, waiter: poll.holdMs === fullPollMs ? "stays" : "leaves" };
+  const { path, query, body, response } = exchange;
+  const options = { query, write: writeOptionsOf(exchange), signal: () => signalOf(response) };
+  return acquireOrPoll({ name: path.name, body }, options, context);
 }
 
 async function acquireLocks(
@@ -137,21 +120,6 @@ async function listLocks(
   return json(pageShape("locks", page.value, page.value.items.map(lockShape)), {
     headers: readHeaders(options, context),
   });
-}
-
-async function cancelWait(
-  exchange: Exchange<"cancelWait">,
-  context: LockRouteContext,
-): Promise<RouteResult> {
-  const { path } = exchange;
-  const ticket = toTicket(path.ticket);
-  const cancelled = await executeForHolder<"lockCancel">(
-    { kind: "lockCancel", name: path.name, ticket },
-    writeOptionsOf(exchange),
-    context,
-  );
-  if (!cancelled.ok) return fail(cancelled.error, context);
-  return json({ name: path.name, ticket, revision: cancelled.value.revision });
 }
 
 async function breakLock(

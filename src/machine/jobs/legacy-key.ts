@@ -69,10 +69,15 @@ export function checkLegacyClaim(draft: Draft, put: BodyOf<"configPut">): Comman
   return { kind: "revisionMismatch", actual: draft.tables.get("config", key)?.modRevision ?? null };
 }
 
+/** The name of the job whose last run `key` would hold. */
+export function jobOfLegacyKey(key: string): string | undefined {
+  return key.endsWith(suffix) && key !== suffix ? key.slice(0, -suffix.length) : undefined;
+}
+
 /** Call it after a put. The key may be pruned before the job's next command would see it. */
 export function noteLegacyPut({ tables }: Draft, key: string): void {
-  if (!key.endsWith(suffix) || key === suffix) return;
-  const name = key.slice(0, -suffix.length);
+  const name = jobOfLegacyKey(key);
+  if (name === undefined) return;
   const job = tables.get("jobs", name);
   if (job === undefined) return;
   const adopted = adopt(job, readLegacyKey(tables, name));

@@ -28,6 +28,11 @@ export function observedService(service: KeyholdService, touched: () => void): K
           options.onReady();
         },
       }),
+    watchJob: (name, onChange) =>
+      service.watchJob(name, () => {
+        touched();
+        onChange();
+      }),
     openSnapshot: (targets, options) => service.openSnapshot(targets, options),
     visibleTargets: (targets, options) => observed(service.visibleTargets(targets, options)),
     identify: (token, options) => observed(service.identify(token, options)),

@@ -174,7 +174,8 @@ export class SimApi {
     this.#world.touched();
     this.#opened.app.beginClosing();
     void this.#opened.clients.shutDown();
-    for (const socket of [...this.#sockets]) socket.closeGracefully();
+    // A session closes its socket by itself, once it has answered the calls in flight.
+    for (const socket of [...this.#sockets]) if (!socket.hasSession) socket.closeGracefully();
   }
 
   #open(): Opened {

@@ -112,18 +112,25 @@ export class SocketPair {
         unfinishedBytes: () => 0,
         evict: () => this.break("transport close"),
       });
-      this.#session = entry.clients.connect({
-        caller: anyone,
-        channel: this.#channel(),
-        backlog: this.#backlog,
-        peer: "a client",
-        setReading: (reading) => this.#setReading(reading),
-        isConnected: () => !this.#nodeEnded,
-        disconnect: () => this.closeGracefully(),
-        destroy: () => this.break("transport close"),
-      });
+      this.#session = entry.clients.connect(
+        {
+          caller: anyone,
+          channel: this.#channel(),
+          backlog: this.#backlog,
+          peer: "a client",
+          setReading: (reading) => this.#setReading(reading),
+          isConnected: () => !this.#nodeEnded,
+          disconnect: () => this.closeGracefully(),
+          destroy: () => this.break("transport close"),
+        },
+        () => ({ address: "a client", requestId: "socket" }),
+      );
       this.#session.greet();
     });
+  }
+
+  get hasSession(): boolean {
+    return this.#session !== null;
   }
 
   /** The node closes the connection after its pending messages. */
