@@ -2,7 +2,7 @@
 // fail the others.
 import { err, ok, type Result } from "../../src/base/result.ts";
 import { hasLoneSurrogate, type Schemas } from "../contract/contract.ts";
-import { isDeeperThan, jsonDepthMax, parseParts } from "../contract/json-text.ts";
+import { emptyDeeperThan, isDeeperThan, jsonDepthMax, parseParts } from "../contract/json-text.ts";
 import { noteSpelling } from "../contract/number-spelling.ts";
 import { invalidRequest, type Problem } from "../contract/problem.ts";
 import { fullPollMs } from "../operations/long-poll.ts";
@@ -33,7 +33,9 @@ export function parseCalls(
 ): CallMessage | undefined {
   if (typeof text !== "string" || hasLoneSurrogate(text)) return undefined;
   const bytes = Buffer.from(text);
-  const parsed = parseParts(bytes, Number.POSITIVE_INFINITY);
+  const hasDeepValue = isDeeperThan(bytes, jsonDepthMax + nestingAroundValues);
+  if (hasDeepValue) emptyDeeperThan(bytes, jsonDepthMax + nestingAroundValues);
+  const parsed = parseParts(bytes, nestingAroundValues + 1);
   if (!parsed.ok) return undefined;
   const { value: body, isUnicode } = parsed.value;
   if (!isObject(body)) return undefined;
@@ -45,7 +47,6 @@ export function parseCalls(
     return { token: undefined, calls: calls.map(({ id }) => ({ id, checked: error })), cancel: [] };
 
   noteSpelling(body, bytes, nestingAroundValues);
-  const hasDeepValue = isDeeperThan(bytes, jsonDepthMax + nestingAroundValues);
   const checkCall = (call: Fields): Result<Call, Problem> => {
     if (!isUnicode && hasLoneSurrogate(call)) return err(notUnicode);
     if (hasDeepValue && exceedsDepth(call["operation"], jsonDepthMax + 1))

@@ -103,6 +103,23 @@ export function isDeeperThan(bytes: Buffer, depthMax: number): boolean {
   return false;
 }
 
+/**
+ * Overwrites the contents of arrays and objects beyond `depthMax` with spaces. The text is then safe
+ * to parse, and a part that was too deep still is, by one level.
+ */
+export function emptyDeeperThan(bytes: Buffer, depthMax: number): void {
+  for (let at = 0, depth = 0, from = 0; at < bytes.length; at++) {
+    const byte = bytes[at];
+    if (byte === quote) {
+      at = stringEnd(bytes, at + 1);
+    } else if (byte === openBracket || byte === openBrace) {
+      if (depth++ === depthMax) from = at + 1;
+    } else if (byte === closeBracket || byte === closeBrace) {
+      if (--depth === depthMax) bytes.fill(" ", from, at);
+    }
+  }
+}
+
 /** The index of the closing quote of the string whose content starts at `from`. */
 function stringEnd(bytes: Buffer, from: number): number {
   let at = from;

@@ -161,6 +161,12 @@ export class InboundBackpressure {
   readonly #options: BackpressureOptions;
   #isPaused = false;
   #sessionReads = true;
+  #cancelEviction: (() => void) | undefined;
+  /**
+   * Delays an eviction, and returns a function that cancels it. A client that makes calls needs this:
+   * it sends while its answers are being written, which with TLS takes time even if it reads.
+   */
+  delayEviction: ((evict: () => void) => () => void) | undefined;
 
   constructor(options: BackpressureOptions) {
     this.#options = options;
@@ -175,24 +181,29 @@ export class InboundBackpressure {
   }
 
   #received(bytes: number): void {
-    const { socket, budget, connectionBytesMax, setReading, onEvict } = this.#options;
+    const { socket, budget, connectionBytesMax, setReading } = this.#options;
     if (socket.destroyed || socket.writableLength === 0) return;
     // The callback of an empty write runs once the kernel has taken all earlier ones. `drain`
     // follows only large writes.
     if (budget.bytesOf(this) === 0) socket.write("", () => this.#reset());
     budget.add(this, bytes);
     if (budget.bytesOf(this) <= connectionBytesMax) return;
-    if (!budget.hasRoom) {
-      onEvict();
-      socket.destroy();
-    } else if (!this.#isPaused) {
-      this.#isPaused = true;
-      setReading(false);
-    }
+    if (!this.#isPaused) setReading(false);
+    this.#isPaused = true;
+    if (budget.hasRoom) return;
+    if (this.delayEviction === undefined) this.#evict();
+    else this.#cancelEviction ??= this.delayEviction(() => this.#evict());
+  }
+
+  #evict(): void {
+    this.#options.onEvict();
+    this.#options.socket.destroy();
   }
 
   #reset(): void {
     const { socket, budget, setReading } = this.#options;
+    this.#cancelEviction?.();
+    this.#cancelEviction = undefined;
     budget.set(this, 0);
     if (this.#isPaused && !socket.destroyed) setReading(this.#sessionReads);
     this.#isPaused = false;

@@ -42,7 +42,7 @@ const rarePingFactor = 6;
 
 /** The gateway does not listen. The HTTP server passes upgrades to `handleUpgrade`. */
 export function createWatchGateway(context: WatchContext): WatchGateway {
-  const { pingIntervalMs } = context.limits.watch;
+  const { pingIntervalMs, slowConsumerContendedMs } = context.limits.watch;
   const clients = watchClientsOf(context);
   const guard = connectionGuard(context);
   // Engine.IO has one ping interval for all connections of a server.
@@ -56,10 +56,13 @@ export function createWatchGateway(context: WatchContext): WatchGateway {
     io.of(watchNamespace).on("connection", (socket) => {
       const connection = socket.request.socket;
       context.rateLimiter.meter((socket.data as SocketData).caller, connection, connection);
+      const guards = guarded.get(socket.conn) ?? unknownConnection();
+      socket.once("calls", () => {
+        guards.backpressure.delayEviction = (evict) =>
+          context.ports.timers.after(slowConsumerContendedMs, evict);
+      });
       const client: WatchClient = clients.connect(
-        adaptSocket(socket, guarded.get(socket.conn) ?? unknownConnection(), () =>
-          client.settled(),
-        ),
+        adaptSocket(socket, guards, () => client.settled()),
         () => sourceOf(socket.request, context),
       );
       bindMessages(socket, client);

@@ -78,6 +78,28 @@ test("a client that sends without reading is disconnected when the budget is ful
   expect(cuts()).toBe(1);
 });
 
+test("a delayed eviction is cancelled only if the client reads in time", async () => {
+  const { gate, client, accepted, cuts } = await startEcho({
+    connectionBytesMax: 4096,
+    allBytesMax: 0,
+  });
+  const due = new Set<() => void>();
+  gate.delayEviction = (evict) => {
+    due.add(evict);
+    return () => due.delete(evict);
+  };
+  const bytes = Buffer.alloc(64 * 1024 * 1024);
+  client.write(bytes);
+  await until(() => due.size === 1);
+  client.resume();
+  await until(() => client.bytesRead === bytes.length);
+  expect([due.size, cuts()]).toEqual([0, 0]);
+  client.pause().write(Buffer.concat([bytes, bytes]));
+  await until(() => due.size === 1);
+  for (const evict of due) evict();
+  expect([accepted.destroyed, cuts()]).toEqual([true, 1]);
+});
+
 test("a socket that its session has paused stays paused when backpressure ends", async () => {
   const { gate, client, accepted, readings } = await startEcho({
     connectionBytesMax: 4096,

@@ -1,5 +1,6 @@
 import { describe, expect, onTestFinished, test } from "vitest";
 import { until } from "../kit/until.ts";
+import { certificateOf, lab, replaceable } from "../security/tls/lab.ts";
 import { CallClient, outcomes, ownApi } from "./call-client.ts";
 import { sendAs, startGuardedApi } from "./guarded-api.ts";
 import { type StartOptions, send, type TestApi } from "./harness.ts";
@@ -81,6 +82,17 @@ describe("calls", () => {
     ]);
     for (const message of [{ token: 1 }, { cancel: ["1"] }, { other: 1 }])
       expect((await client.call(operation, {}, message)).status).toBe(400);
+  });
+
+  test("with a value that would overflow the parser's stack fail alone", async () => {
+    const client = await (await CallClient.open(shared.api)).allowWrites(shared.api);
+    const call = (id: number, value: string) =>
+      `{"id":${id},"timeoutMs":9000,"operation":{"operation":"putConfig","key":"beside","value":${value}}}`;
+    const deep = `${"[".repeat(30_000)}12345678901234567890${"]".repeat(30_000)}`;
+    client.socket.emit("calls", `{"calls":[${call(1, deep)},${call(2, "[1.10]")}]}`);
+    await client.until(() => client.answers.length === 2 || client.socket.disconnected);
+    expect(outcomes(client.answers)).toEqual(["invalid_request", 201]);
+    expect((await send(shared.api, "GET", "/v1/config/beside")).text).toContain("[1.10]");
   });
 
   test.each([{ calls: [] }, "{", "null", '{"calls":[{}]}'])(
@@ -224,6 +236,20 @@ describe("limits", () => {
     expect((await client.call(get("k"))).status).toBe(404);
   });
 
+  test("a TLS client that sends while its answers are being written stays connected", async () => {
+    const api = await ownApi({
+      tls: { credentials: replaceable(await certificateOf("n1")), certificates: "unasked" },
+      watch: { inbound: { connectionBytesMax: 4_096, allBytesMax: 0 } },
+    });
+    const client = await CallClient.open(api, { ca: lab.cert });
+    for (let sent = 0; sent < 100; sent++) {
+      void client.call(get("k"), { traceparent: "x".repeat(20_000) });
+      await new Promise(setImmediate);
+    }
+    await client.until(() => client.answers.length === 100 || client.socket.disconnected);
+    expect(client.answers).toHaveLength(100);
+  });
+
   test("a large result is left to REST, and many results do not disconnect a client", async () => {
     const api = await ownApi({ watch: { smallBytesMax: 1_000 } });
     await shared.put("large", JSON.stringify("é".repeat(33_000)), api);
@@ -291,6 +317,26 @@ describe("with authentication", () => {
     await client.until(() => client.of("lock:lost").length === 1);
     await revoke("next");
     await until(() => client.socket.disconnected);
+  });
+
+  test("calls fail once the connection's JWT has expired, unless they carry a new one", async () => {
+    const { on, principal } = await start({
+      verifyJwt: async () => ({
+        ok: true,
+        value: { jwtPrincipal: "jwt:app", expiresAtMs: Date.now() + 2_000 },
+      }),
+      watch: { unauthenticatedMsMax: 60_000 },
+    });
+    await principal(grants, "reader");
+    await on.service.execute(
+      { kind: "principalPut", name: "jwt:app", roles: ["reader"] },
+      { caller: { kind: "node" }, requestId: null, timeoutMs: 5_000 },
+    );
+    const client = await CallClient.open(on, { auth: { token: "a.first.jwt" } });
+    const expiredAtMs = Date.now() + 2_000;
+    await until(() => Date.now() > expiredAtMs);
+    expect((await client.call(get("own/k"))).status).toBe(401);
+    expect((await client.call(get("own/k"), {}, { token: "a.second.jwt" })).status).toBe(404);
   });
 
   test("each call counts toward the rate limit, which spares the holder's renewal", async () => {
