@@ -1,6 +1,7 @@
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { waitInText } from "../../src/doctor/earlier-releases.ts";
 import { keyringOf, newKey } from "../../src/security/encryption.ts";
 import { keyhold } from "../cli/command.ts";
 import { temporaryDirectory } from "../kit/temporary-directory.ts";
@@ -46,6 +47,9 @@ test("status gives each node's reason after a loss of data, with and without a s
     await expect
       .poll(() => metricsOf(node), patiently)
       .toContain(`not_ready{reason="${reason}"} 1`);
+    const { waiting, detail } = await (await fetch(`${node.apiUrl}/v1/cluster`)).json();
+    // The CLI of 0.4.0 must find the same reason in the text.
+    if (node === n1) expect(waitInText(detail)).toEqual(waiting);
     const stderr = expect.stringContaining(`${name} is not ready (${reason})`);
     expect(await run(cluster, "status")).toMatchObject({ status: 5, stderr });
   };
@@ -54,4 +58,23 @@ test("status gives each node's reason after a loss of data, with and without a s
   await expectReason(n1, n1.apiUrl, "not_added");
   await n3.kill();
   await expectReason(n1, n1.apiUrl, "members_unreachable");
+
+  const startEmpty = async (settings) => {
+    await n1.kill();
+    rmSync(n1.dataDir, { recursive: true });
+    n1.start(undefined, { KEYHOLD_INITIAL_CLUSTER: "", ...settings });
+  };
+  await startEmpty({ KEYHOLD_PEERS: cluster.peerUrls.join() });
+  await expectReason(n1, n1.apiUrl, "peers_unreachable");
+
+  const alone = { KEYHOLD_PEERS: cluster.peerUrls[0], KEYHOLD_CLUSTER_SIZE: "1" };
+  const storeId = "0123456789abcdef";
+  await startEmpty({ ...alone, KEYHOLD_RECOVER_STORE: storeId });
+  await expectReason(n1, n1.apiUrl, "no_surviving_log");
+
+  const backups = temporaryDirectory();
+  for (const suffix of ["", ".verified"])
+    writeFileSync(join(backups, `keyhold-20260101T000000000Z-${storeId}-r2.snapshot${suffix}`), "");
+  await startEmpty({ ...alone, KEYHOLD_BACKUP_TO: backups });
+  await expectReason(n1, n1.apiUrl, "empty_beside_backups");
 });
