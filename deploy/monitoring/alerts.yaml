@@ -198,7 +198,10 @@ groups:
 
       - alert: KeyholdDiskNearlyFull
         expr: |
-          (keyhold_disk_free_bytes < clamp(keyhold_disk_size_bytes / 10, 256 * 2^20, 10 * 2^30))
+          (
+            keyhold_disk_free_bytes < clamp(keyhold_disk_size_bytes / 10, 256 * 2^20, 10 * 2^30)
+            and keyhold_disk_free_bytes < keyhold_disk_size_bytes / 2
+          )
           * on (namespace, job, instance) group_left (cluster_id, node_id) keyhold_node_info
         for: 5m
         labels:

@@ -8,5 +8,6 @@ const marginBytesMax = 10 * 2 ** 30;
 
 /** The alert `KeyholdDiskNearlyFull` has the same rule. */
 export function isNearlyFull({ freeBytes, totalBytes }: DiskSpace): boolean {
-  return freeBytes < Math.min(Math.max(totalBytes / 10, marginBytesMin), marginBytesMax);
+  const margin = Math.min(Math.max(totalBytes / 10, marginBytesMin), marginBytesMax);
+  return freeBytes < margin && freeBytes < totalBytes / 2;
 }

@@ -123,6 +123,7 @@ const cases: Case[] = [
     all: disk(4_000_000, 10_240),
     fires: {},
   },
+  { name: "a tiny disk that is half empty", n1: disk(200, 100), fires: {} },
   ...[disk(1_000, 255), disk(20_000, 1_999), disk(4_000_000, 10_239), disk(1_000, 0)].map((one) =>
     onNode("KeyholdDiskNearlyFull", one),
   ),

@@ -54,6 +54,7 @@ test("doctor groups the members by master key, and ignores those that report non
 });
 
 test.each([
+  [200, 100],
   [1_000, 256],
   [20_000, 2_000],
   [4_000_000, 10_240],
