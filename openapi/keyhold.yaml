@@ -7572,7 +7572,7 @@ components:
           properties:
             connectionId: { $ref: "#/components/schemas/ConnectionId" }
             position: { type: string, description: As the `Keyhold-Position` header. }
-            inFlightMax: { type: integer, minimum: 1, description: "The maximum number of unanswered calls. Further calls get `overloaded`. Long polls, renewals and releases do not count." }
+            inFlightMax: { type: integer, format: int64, minimum: 1, description: "The maximum number of unanswered calls. Further calls get `overloaded`. Long polls, renewals and releases do not count." }
     WatchOpen:
       type: object
       additionalProperties: false

@@ -5085,7 +5085,10 @@ export interface components {
                 readonly connectionId: components["schemas"]["ConnectionId"];
                 /** @description As the `Keyhold-Position` header. */
                 readonly position: string;
-                /** @description The maximum number of unanswered calls. Further calls get `overloaded`. Long polls, renewals and releases do not count. */
+                /**
+                 * Format: int64
+                 * @description The maximum number of unanswered calls. Further calls get `overloaded`. Long polls, renewals and releases do not count.
+                 */
                 readonly inFlightMax: number;
             };
         };
