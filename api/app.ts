@@ -88,6 +88,9 @@ export type App = {
   close(): void;
 };
 
+/** The share of a shutdown in which watches end. The rest is for the last responses. */
+export const watchShareOfDeadline = 0.8;
+
 export function createApp(options: AppOptions): App {
   const { service, ports, limits, logger, metrics, contract, document } = options;
   const {

@@ -1,6 +1,6 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { ReadThrottle } from "../src/flow/net/read-throttle.ts";
-import { type App, type AppOptions, createApp } from "./app.ts";
+import { type App, type AppOptions, createApp, watchShareOfDeadline } from "./app.ts";
 import type { Problem } from "./contract/problem.ts";
 import { handleConnectionErrors, unknownExpectation } from "./http/connection-errors.ts";
 import {
@@ -41,9 +41,6 @@ export type ApiServer = {
   /** After `close`, resolves once the last watch has ended. Until then, watches need the service. */
   watchesEnded(): Promise<void>;
 };
-
-/** The rest of the deadline is for the last responses. */
-const watchShareOfDeadline = 0.8;
 
 /**
  * Serves REST and Socket.IO on one port. Rejects with the system error if the address cannot be

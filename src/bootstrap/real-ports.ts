@@ -22,18 +22,30 @@ export type RealPortsOptions = Pick<BootstrapPorts, "clusterSize"> & {
   readonly log: BootstrapLog;
 };
 
+function queryTimeoutMs({ tickMs, electionTicks }: Config): number {
+  return Math.max(1000, tickMs * electionTicks);
+}
+
+/**
+ * A round of discovery fails if one query does, so each gets time for a TLS handshake with a node
+ * that is busy starting.
+ */
+export function discoveryTimeoutMs(config: Config): number {
+  return 3 * queryTimeoutMs(config);
+}
+
 /** Lock the data directory before using `records` or `setAside`. */
 export function realPorts(
   config: Config,
   { credentials, clusterSize, log }: RealPortsOptions,
 ): BootstrapPorts {
-  const { nodeId, dataDir, tickMs, electionTicks } = config;
+  const { nodeId, dataDir } = config;
   const ownUrl = config.discovery?.self.peerUrl;
   const caller = {
     nodeId: toNodeId(nodeId),
     access: accessOf(config),
     agents: new PeerAgents(credentials),
-    timeoutMs: Math.max(1000, tickMs * electionTicks),
+    timeoutMs: queryTimeoutMs(config),
   };
   return {
     records: recordsIn(dataDir),
@@ -47,12 +59,10 @@ export function realPorts(
     },
     clusterSize,
     resolve,
-    // A round fails if one query does, so each gets time for a TLS handshake with a node that is
-    // busy starting.
     discover: (peerUrl, discovery) =>
       requestGenesis(peerUrl, {
         ...caller,
-        timeoutMs: 3 * caller.timeoutMs,
+        timeoutMs: discoveryTimeoutMs(config),
         ownUrl,
         expected: null,
         discovery,

@@ -8,6 +8,7 @@ import type { BootstrapPorts } from "../bootstrap/ports.ts";
 import { membersIn, survey } from "../bootstrap/survey.ts";
 import type { Config } from "../config/config.ts";
 import { type Discovery, urlHost } from "../config/discovery.ts";
+import type { AutopilotOptions } from "../service/cluster/autopilot.ts";
 import type { DiscoveryRequest, Roster } from "../transport/genesis.ts";
 
 type Settings = Pick<
@@ -17,7 +18,8 @@ type Settings = Pick<
   readonly discovery: Pick<Discovery, "peerUrls" | "self">;
 };
 
-type Ports = Pick<BootstrapPorts, "resolve" | "discover" | "monotonicMs" | "pause">;
+type Ports = Pick<BootstrapPorts, "resolve" | "discover" | "monotonicMs" | "pause"> &
+  Pick<AutopilotOptions, "stateOf">;
 
 export type StopOutcome =
   | { readonly kind: "permitted" }
@@ -89,9 +91,15 @@ class Peers {
       if (this.#leaderUrl === undefined) return this.#withoutLeader(failures);
     }
 
-    const { rosters, failures } = await this.#query([this.#leaderUrl], {
-      stop: this.#settings.discovery.self.id,
-    });
+    const contact = await this.#query([this.#leaderUrl], {});
+    const [leader] = contact.rosters;
+    const wait = leader && (await this.#waitUnderEarlierRelease(leader));
+    if (wait !== undefined) return wait;
+
+    const { rosters, failures } =
+      leader === undefined
+        ? contact
+        : await this.#query([this.#leaderUrl], { stop: this.#settings.discovery.self.id });
     const [roster] = rosters;
     // A leader of 0.3.0 permits any name that does not belong to a voter.
     const notMember = roster && this.#notMember(roster);
@@ -116,6 +124,20 @@ class Peers {
       this.#notMember(roster) ??
       (isAccepted ? { kind: "permitted" } : { kind: "unavailable", failures })
     );
+  }
+
+  /**
+   * A leader of a release before 0.5.0 counts a stopping voter again once its permit has expired.
+   * It decides correctly only when that voter has exited.
+   */
+  async #waitUnderEarlierRelease(leader: Roster): Promise<Wait | undefined> {
+    if (leader.isStopping !== undefined || leader.isShuttingDown) return undefined;
+    const others = leader.members.filter(
+      ({ id }) => memberName(id) !== this.#settings.discovery.self.id,
+    );
+    const states = await Promise.all(others.map((member) => this.#ports.stateOf(member)));
+    const stopping = others[states.indexOf("stopping")];
+    return stopping && { kind: "wait", obstacle: `${stopping.id} is stopping` };
   }
 
   /**

@@ -2,6 +2,7 @@
 import { randomInt, randomUUID } from "node:crypto";
 import type { Established } from "../bootstrap/establish.ts";
 import { storeIdOf } from "../bootstrap/formation.ts";
+import type { RealPortsOptions } from "../bootstrap/real-ports.ts";
 import { type Config, leasePromiseMsOf } from "../config/config.ts";
 import { protectionsOf } from "../config/protections.ts";
 import type { MigrationOptions } from "../migration/migrate.ts";
@@ -10,8 +11,8 @@ import type { SnapshotTransferOptions } from "../replica/snapshots/snapshot-tran
 import type { NodeOptions } from "../service/node.ts";
 import { renewalsMax } from "../service/service.ts";
 import { planBudget } from "../storage/budget.ts";
-import type { NodeLogger } from "./host.ts";
 import { forwardBytesMax, messageBytesMax, sentChunkBytesMax } from "./limit-relations.ts";
+import { realMemberState } from "./member-state.ts";
 
 const MIB = 1024 * 1024;
 
@@ -95,15 +96,15 @@ export function nodeOptions(config: Config, established: Established): NodeOptio
 
 export function autopilotOptions(
   config: Config,
-  clusterSize: () => number,
-  logger: NodeLogger,
+  { clusterSize, credentials, log }: RealPortsOptions,
 ): NodeOptions["autopilot"] {
   if (config.discovery === undefined) return undefined;
   return {
     isEnabled: config.autopilot,
     clusterSize,
     deadMs: config.autopilotDeadMs,
-    onChanged: (change) => logger.info({ change }, "changed the membership automatically"),
+    stateOf: realMemberState(config, credentials),
+    onChanged: (change) => log.info({ change }, "changed the membership automatically"),
   };
 }
 

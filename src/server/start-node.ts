@@ -4,7 +4,6 @@
  * start here.
  */
 
-import { setTimeout as delay } from "node:timers/promises";
 import { createContract } from "../../api/contract/contract.ts";
 import { createWaitingServer } from "../../api/http/waiting-server.ts";
 import { createApiServer } from "../../api/server.ts";
@@ -31,7 +30,6 @@ import { SchemaProcess } from "../schemas/schema-process.ts";
 import { obstacleToEarlierRelease } from "../service/cluster/instances.ts";
 import { unrecoverableLogAdvice } from "../service/cluster/readiness.ts";
 import { KeyholdNode } from "../service/node.ts";
-import { thisNode } from "../service/service.ts";
 import { BackgroundWriter } from "../storage/checksummed-file.ts";
 import { LmdbStorage } from "../storage/lmdb-storage.ts";
 import { accessOf } from "../transport/authentication.ts";
@@ -64,13 +62,8 @@ import { proposeApproval } from "./recovery.ts";
 import { startRejoining } from "./rejoin.ts";
 import { promoteFounders, restoreIfFounder } from "./restore-from.ts";
 import { type Retire, retirement, retirementKindOf } from "./retirement.ts";
+import { stopServing } from "./stop-serving.ts";
 import { transportLog } from "./transport-log.ts";
-
-/**
- * At shutdown, how long requests in flight may run before the node stops and long polls are cut
- * short.
- */
-const drainMs = 500;
 
 /**
  * Resolves when the API is listening; `/readyz` reports when a leader is known. Rejects if a port,
@@ -185,16 +178,7 @@ async function startWith(config: Config, host: KeyedHost): Promise<RunningNode> 
     async stop() {
       stopping.abort();
       const backupsStopped = backups.stop();
-      const closed = api.close(config.shutdownGraceMs);
-      // A transfer lets the successor take over immediately, without an election timeout.
-      if (service.status().role === "leader")
-        await service.transferLeadership(null, { caller: thisNode, timeoutMs: drainMs });
-      await api.watchesEnded();
-      // A long poll for a lock can last a minute. Stopping the service completes it with a
-      // response.
-      await Promise.race([closed, delay(Math.min(drainMs, config.shutdownGraceMs))]);
-      service.stop();
-      await closed;
+      await stopServing({ service, api, timers: realTime.timers }, config.shutdownGraceMs);
       // Stop reloading before the data directory is unlocked, because a key rotation writes to it.
       keys.close();
       await Promise.all([keys.master.idle(), backupsStopped, promoting, approving, creatingAdmin]);
@@ -297,7 +281,7 @@ async function openNode(config: Config, host: KeyedHost): Promise<OpenNode> {
   const service: KeyholdNode = new KeyholdNode(
     {
       ...nodeOptions(config, established),
-      autopilot: autopilotOptions(config, clusterSize, logger),
+      autopilot: autopilotOptions(config, portOptions),
     },
     { ...realTime, timers: loop.timers, disk: storage, network, snapshots, schemas },
     {
@@ -456,10 +440,11 @@ async function openTransport(
     onGenesis: (discovery) => {
       const view = service.genesis();
       if (view === undefined) return undefined;
-      const more = discovery && {
-        roster: { clusterName: config.clusterName, ...service.roster(discovery) },
-      };
-      return { kind: "established", clusterId, ...view, ...more };
+      const genesis = { kind: "established", clusterId, ...view } as const;
+      if (discovery === undefined) return genesis;
+      return service
+        .roster(discovery)
+        .then((roster) => ({ ...genesis, roster: { clusterName: config.clusterName, ...roster } }));
     },
   });
 }

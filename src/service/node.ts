@@ -127,6 +127,11 @@ export type NodeEvents = DriverEvents & {
   readonly onRequestFailed: (error: unknown) => void;
 };
 
+type Roster = StopResponse & {
+  readonly members: readonly NamedAddress[];
+  readonly isStopping: boolean;
+};
+
 type Acquire = Extract<CommandBody, { readonly kind: "lockAcquire" }>;
 type Acquired = Result<CommandResults["lockAcquire"], ServiceError>;
 type AcquireOptions = Parameters<KeyholdService["acquire"]>[1];
@@ -164,6 +169,7 @@ export class KeyholdNode implements KeyholdService {
   readonly #tickWaits: (() => void)[] = [];
   #ticker: Ticks | undefined;
   #ticks = 0;
+  #isStopping = false;
   #replacedBy: string | null = null;
 
   constructor(options: NodeOptions, ports: NodePorts, events: NodeEvents) {
@@ -229,7 +235,11 @@ export class KeyholdNode implements KeyholdService {
     });
     this.#pinHistory = historyPins(id, { hub: this.#hub, store: this.#store });
     const { instanceId, stateBytesMax, protections = [], autopilot } = options;
-    if (autopilot !== undefined) this.#autopilot = new Autopilot(autopilot, driver);
+    if (autopilot !== undefined)
+      this.#autopilot = new Autopilot(autopilot, driver, {
+        monotonicMs: () => this.#nowMs(),
+        isStopping: () => this.#isStopping,
+      });
     const version = (options.driver.software ?? softwareVersion).supported;
     if (instanceId !== null)
       this.#publication = new SelfPublication(
@@ -249,12 +259,18 @@ export class KeyholdNode implements KeyholdService {
     );
   }
 
+  /** From now on, no leader counts on this node when it lets another stop. It keeps serving. */
+  beginStopping(): void {
+    this.#isStopping = true;
+  }
+
   /**
    * Fails pending requests with `shuttingDown`, or with `outcomeUnknown` if they may have been
    * executed. A client that waits for a lock receives its queue position, and can resume on another
    * node.
    */
   stop(): void {
+    this.beginStopping();
     this.#ticker?.stop();
     this.#reader.close();
     this.#lockWaits.close();
@@ -484,24 +500,25 @@ export class KeyholdNode implements KeyholdService {
    * The applied members, for a node that discovers its cluster. The leader also handles its request
    * to join or to stop, and every node notes a shutdown.
    */
-  roster({ join, ...request }: StopRequest & { readonly join?: NamedAddress }): StopResponse & {
-    readonly members: readonly NamedAddress[];
-  } {
-    const members = appliedMembers(this.#driver.tables);
+  roster({ join, ...request }: StopRequest & { readonly join?: NamedAddress }): Promise<Roster> {
+    const roster = { members: appliedMembers(this.#driver.tables), isStopping: this.#isStopping };
     const isLeader = this.#driver.raft.status.role === "leader";
     if (this.#autopilot === undefined)
-      return isLeader ? { members, obstacle: join && addByHandAdvice } : { members };
-    const roster = {
-      members,
-      leaderUrl: isLeader ? this.ownAddress()?.peerUrl : undefined,
-      ...this.#autopilot.respondToStop(request, this.#nowMs()),
-    };
-    if (join === undefined || !isLeader) return roster;
-    const { id, peerUrl, apiUrl } = join;
-    return {
-      ...roster,
-      obstacle: this.#autopilot.register(id, { peerUrl, apiUrl }, this.#nowMs()),
-    };
+      return Promise.resolve({
+        ...roster,
+        obstacle: isLeader ? join && addByHandAdvice : undefined,
+      });
+    const leaderUrl = isLeader ? this.ownAddress()?.peerUrl : undefined;
+    const obstacle =
+      join &&
+      this.#autopilot.register(
+        join.id,
+        { peerUrl: join.peerUrl, apiUrl: join.apiUrl },
+        this.#nowMs(),
+      );
+    return this.#autopilot
+      .respondToStop(request, this.#nowMs())
+      .then((response) => ({ ...roster, leaderUrl, obstacle, ...response }));
   }
 
   /** The instance ID of a node, from the applied state or from the log after it. */

@@ -93,6 +93,8 @@ export type Roster = {
   readonly knownLeaderUrl?: string | undefined;
   /** Whether an operator has told the responding node that all members may stop. Since 0.4.0. */
   readonly isShuttingDown?: boolean;
+  /** Whether the responding process has begun to stop. Since 0.5.0. */
+  readonly isStopping?: boolean | undefined;
 };
 
 /**
@@ -348,7 +350,7 @@ function memberOf(value: unknown): FirstMember {
 }
 
 function rosterOf(value: unknown): Roster {
-  const { clusterName, members, leaderUrl, obstacle, knownLeaderUrl, isShuttingDown } =
+  const { clusterName, members, leaderUrl, obstacle, knownLeaderUrl, isShuttingDown, isStopping } =
     recordOf(value);
   return {
     clusterName: textOf(clusterName),
@@ -357,6 +359,7 @@ function rosterOf(value: unknown): Roster {
     obstacle: obstacle === undefined ? undefined : textOf(obstacle),
     knownLeaderUrl: knownLeaderUrl === undefined ? undefined : textOf(knownLeaderUrl),
     isShuttingDown: isShuttingDown === true,
+    isStopping: isStopping === undefined ? undefined : isStopping === true,
   };
 }
 

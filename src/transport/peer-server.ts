@@ -87,7 +87,9 @@ export type PeerServerOptions = {
   /** Called for each stream, liveness connection and chunk. */
   readonly checkPeer: CheckPeer;
   /** The response for a node that wants to join, or undefined while there is none. */
-  readonly onGenesis: (discovery: DiscoveryRequest | undefined) => GenesisResponse | undefined;
+  readonly onGenesis: (
+    discovery: DiscoveryRequest | undefined,
+  ) => GenesisResponse | undefined | Promise<GenesisResponse>;
   /** Why a node of a release up to 0.3.0 must not join, if it must not. */
   readonly obstacleToEarlierRelease?: (() => string | undefined) | undefined;
   /** A caller was rejected because its cluster id differs. */
@@ -329,7 +331,7 @@ export class PeerServer {
     this.#unauthenticated.remove(request.socket);
     this.#readThrottle.unthrottle(request.socket);
     if (request.url === genesisPath && request.method === "GET") {
-      this.#serveGenesis(call);
+      void this.#serveGenesis(call);
       return;
     }
     if (request.url === probePath && request.method === "GET") {
@@ -438,7 +440,7 @@ export class PeerServer {
     response.end();
   }
 
-  #serveGenesis(call: AuthenticatedCall): void {
+  async #serveGenesis(call: AuthenticatedCall): Promise<void> {
     const { request } = call;
     const discovery = discoveryRequestIn(request.headers);
     // A node that discovers its peers reaches itself too, and may have the name of this member.
@@ -454,7 +456,7 @@ export class PeerServer {
       this.#reject(call, { status: 403, code: "release_outdated", detail });
       return;
     }
-    const genesis = caller.ok ? this.#options.onGenesis(discovery) : undefined;
+    const genesis = caller.ok ? await this.#options.onGenesis(discovery) : undefined;
     if (!caller.ok) this.#reject(call, caller.error);
     else if (genesis === undefined) {
       this.#reject(call, {

@@ -96,7 +96,9 @@ export type HttpTransportOptions = {
    */
   readonly onRejectedPermanently?: (by: NodeId, code: string, detail: string) => void;
   /** The response for nodes that want to join. By default there is none. */
-  readonly onGenesis?: (discovery: DiscoveryRequest | undefined) => GenesisResponse | undefined;
+  readonly onGenesis?: (
+    discovery: DiscoveryRequest | undefined,
+  ) => GenesisResponse | undefined | Promise<GenesisResponse>;
   /** Why a node of a release up to 0.3.0 must not join, if it must not. */
   readonly obstacleToEarlierRelease?: () => string | undefined;
 };

@@ -9,7 +9,7 @@ import { TestNode } from "../kit/test-node.ts";
  * The nodes a, b and c, which find each other through KEYHOLD_PEERS. They are not started yet, and
  * end with the test. `environmentOf` gives any other name the ports of a.
  */
-export async function discoveringNodes() {
+export async function discoveringNodes(settings: Readonly<Record<string, string>> = {}) {
   const directory = mkdtempSync(join(tmpdir(), "keyhold-test-"));
   const names = ["a", "b", "c"];
   const ports = await freePorts(6);
@@ -23,6 +23,7 @@ export async function discoveringNodes() {
       KEYHOLD_DATA_DIR: join(directory, id),
       KEYHOLD_PEER_PORT: String(ports[index]),
       KEYHOLD_API_PORT: String(ports[3 + index]),
+      ...settings,
     };
   };
   const nodes = names.map((id) => {

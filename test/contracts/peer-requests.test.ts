@@ -70,7 +70,7 @@ async function simulated({ onCall, onChunk, onQuery }) {
   };
   to.process.transfer.receive = (peer, { header, chunk }, respond) =>
     enter(() => onChunk(peer, header, chunk).then(respond));
-  to.respondTo = () => (to.alive ? (onQuery() ?? null) : null);
+  to.respondTo = (_discovery, respond) => respond(to.alive ? (onQuery() ?? null) : null);
 
   const { apiUrl, peerUrl } = addressOf(n2);
   const { queryPeer } = new Startup(n1, {

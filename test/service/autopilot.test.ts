@@ -3,6 +3,8 @@ import { toNodeId } from "../../src/raft/types.ts";
 import { Autopilot, nextChange } from "../../src/service/cluster/autopilot.ts";
 
 const learner = toNodeId("d.i0123abcd");
+const options = { deadMs: 1000, onChanged: () => {}, stateOf: async () => "running" as const };
+const node = { monotonicMs: () => 0, isStopping: () => false };
 
 test.each([
   { version: 5, changes: 0 },
@@ -19,8 +21,9 @@ test.each([
       changeMembership: (request: unknown) => started.push(request),
     };
     const autopilot = new Autopilot(
-      { isEnabled: true, clusterSize: () => 3, deadMs: 1000, onChanged: () => {} },
+      { isEnabled: true, clusterSize: () => 3, ...options },
       driver as never,
+      node,
     );
     autopilot.register(learner, { peerUrl: "http://d:1", apiUrl: "http://d:2" }, 0);
     expect(started).toHaveLength(changes);
@@ -30,7 +33,13 @@ test.each([
 /** The leader of five voters, of which `outdated` have published version 5. */
 function upgrading({ outdated, silent, learners = [], clusterSize = () => 5 }) {
   const started = [];
-  const membership = { voters: [..."abcde"], votersOutgoing: [], learners, learnersNext: [] };
+  const membership = {
+    voters: [..."abcde"],
+    votersOutgoing: [],
+    learners,
+    learnersNext: [],
+    addresses: { [learner]: {} },
+  };
   const driver = {
     raft: {
       options: { id: "a", tickMs: 50, electionTicks: 10 },
@@ -46,8 +55,9 @@ function upgrading({ outdated, silent, learners = [], clusterSize = () => 5 }) {
     changeMembership: ({ change }) => started.push(change),
   };
   const autopilot = new Autopilot(
-    { isEnabled: true, clusterSize, deadMs: 1000, onChanged: () => {} },
+    { isEnabled: true, clusterSize, ...options },
     driver as never,
+    node,
   );
   const register = (id) => {
     autopilot.check(1, 0);
@@ -56,13 +66,13 @@ function upgrading({ outdated, silent, learners = [], clusterSize = () => 5 }) {
   return { autopilot, register, started };
 }
 
-test("a node that lost its volume before its upgrade registers, and replaces its old self", () => {
+test("a node that lost its volume before its upgrade registers, and replaces its old self", async () => {
   const joining = upgrading({ outdated: ["d"], silent: ["d"] });
   expect(joining.register(learner)).toBe(undefined);
   expect(joining.started).toMatchObject([{ kind: "addLearner", id: learner }]);
   const joined = upgrading({ outdated: ["d"], silent: ["d"], learners: [learner] });
   joined.autopilot.check(1, 0);
-  expect(joined.started).toEqual([{ kind: "replace", id: "d", by: learner }]);
+  await expect.poll(() => joined.started).toEqual([{ kind: "replace", id: "d", by: learner }]);
 });
 
 test("two nodes that lost their volumes before their upgrade do not block each other", () => {

@@ -1,3 +1,4 @@
+import { setImmediate } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { err, ok } from "../../src/base/result.ts";
 import { announceShutdown, awaitStopPermit } from "../../src/server/await-stop-permit.ts";
@@ -13,7 +14,9 @@ function leader(
     votersOutgoing: [...outgoing],
     learners,
     learnersNext: [],
-    addresses: { a: { peerUrl: "http://a" }, b: { peerUrl: "http://b" } },
+    addresses: Object.fromEntries(
+      [...voters, ...outgoing, ...learners].map((id) => [id, { peerUrl: `http://${id}` }]),
+    ),
   };
   const status = {
     id: "a",
@@ -26,6 +29,7 @@ function leader(
     commitIndex: 5000,
   };
   const troubles = {};
+  const states = {};
   const started = [];
   const driver = {
     raft: {
@@ -46,24 +50,33 @@ function leader(
   };
   let size = voters.length;
   const autopilot = new Autopilot(
-    { isEnabled: true, clusterSize: () => size, deadMs: 30_000, onChanged() {} },
+    {
+      isEnabled: true,
+      clusterSize: () => size,
+      deadMs: 30_000,
+      onChanged() {},
+      stateOf: async ({ id }) => states[id] ?? "running",
+    },
     driver as never,
+    { monotonicMs: () => nowMs, isStopping: () => states["a"] === "stopping" },
   );
   let nowMs = 0;
   const pass = (durationMs: number) => {
     nowMs += durationMs;
     autopilot.check(durationMs / 50, nowMs);
+    return setImmediate();
   };
-  pass(0);
-  pass(10_500);
+  void pass(0);
+  void pass(10_500);
   size = clusterSize;
   return {
     status,
     troubles,
+    states,
     started,
     pass,
     respond: (request: object) => autopilot.respondToStop(request, nowMs),
-    stop: (name: string) => autopilot.respondToStop({ stop: name }, nowMs).obstacle,
+    stop: async (name: string) => (await autopilot.respondToStop({ stop: name }, nowMs)).obstacle,
   };
 }
 
@@ -74,76 +87,80 @@ test.each([
   { trouble: "has never responded", b: { silentTicks: null } },
   { trouble: "receives a snapshot", b: { flow: "snapshot" } },
   { trouble: "lags", b: { matchIndex: 3999 } },
-])("one of three voters must not stop while another $trouble", ({ b }) => {
+])("one of three voters must not stop while another $trouble", async ({ b }) => {
   const { troubles, stop } = leader("abc");
   troubles["b"] = b;
-  expect([stop("c"), stop("b")]).toEqual([
+  expect([await stop("c"), await stop("b")]).toEqual([
     expect.stringMatching(/lose its quorum.*: b$/),
     undefined,
   ]);
 });
 
-test("of voters that ask at the same time, only as many may stop as the cluster can spare", () => {
+test("of voters that ask at the same time, only as many may stop as the cluster can spare", async () => {
   const { stop } = leader("abcde");
-  expect([..."edc"].map(stop)).toEqual([undefined, undefined, expect.stringMatching(/: d, e$/)]);
+  expect(await Promise.all([..."edc"].map(stop))).toEqual([
+    undefined,
+    undefined,
+    expect.stringMatching(/: d, e$/),
+  ]);
   const oneDead = leader("abcde");
   oneDead.troubles["b"] = silent;
-  expect([..."ede"].map(oneDead.stop)).toEqual([
+  expect(await Promise.all([..."ede"].map(oneDead.stop))).toEqual([
     undefined,
     expect.stringMatching(/: b, e$/),
     undefined,
   ]);
 });
 
-test("a permit expires, and its node then counts only if it responds", () => {
+test("a permit expires, and its node then counts only if it responds", async () => {
   const { troubles, pass, stop } = leader("abc");
-  stop("c");
-  pass(10_450);
-  expect(stop("b")).toMatch(/: c$/);
+  await stop("c");
+  await pass(10_450);
+  expect(await stop("b")).toMatch(/: c$/);
   troubles["c"] = silent;
-  pass(50);
-  expect(stop("b")).toMatch(/: c$/);
+  await pass(50);
+  expect(await stop("b")).toMatch(/: c$/);
   troubles["c"] = {};
-  expect(stop("b")).toBe(undefined);
+  expect(await stop("b")).toBe(undefined);
 });
 
-test("a permit is not renewed once another voter has failed", () => {
+test("a permit is not renewed once another voter has failed", async () => {
   const { troubles, stop } = leader("abc");
-  expect(stop("c")).toBe(undefined);
+  expect(await stop("c")).toBe(undefined);
   troubles["b"] = silent;
-  expect(stop("c")).toMatch(/: b$/);
+  expect(await stop("c")).toMatch(/: b$/);
 });
 
-test("a new leader grants no permit until those of its predecessor have expired", () => {
+test("a new leader grants no permit until those of its predecessor have expired", async () => {
   const { status, pass, stop } = leader("abc");
   status.currentTerm = 2;
-  expect(stop("c")).toMatch(/^the leader is new/);
-  pass(10_500);
-  expect(stop("c")).toBe(undefined);
+  expect(await stop("c")).toMatch(/^the leader is new/);
+  await pass(10_500);
+  expect(await stop("c")).toBe(undefined);
 });
 
-test("a joint membership needs both of its quorums", () => {
+test("a joint membership needs both of its quorums", async () => {
   const { troubles, stop } = leader("abd", { outgoing: "abc" });
   troubles["c"] = silent;
-  expect(stop("b")).toMatch(/: c$/);
+  expect(await stop("b")).toMatch(/: c$/);
 });
 
-test("the only voter may stop, also under a new leader, but neither of two", () => {
+test("the only voter may stop, also under a new leader, but neither of two", async () => {
   const { status, stop } = leader("a");
   status.currentTerm = 2;
-  expect(stop("a")).toBe(undefined);
-  expect([..."abab"].map(leader("ab").stop)).toEqual(
+  expect(await stop("a")).toBe(undefined);
+  expect(await Promise.all([..."abab"].map(leader("ab").stop))).toEqual(
     Array(4).fill(expect.stringMatching(/only 2 voters/)),
   );
 });
 
 /** All voters ask every second for ten minutes, and stay down once they may. Returns the rest. */
-function askTogether({ troubles, pass, stop }: ReturnType<typeof leader>, names: string) {
+async function askTogether({ troubles, pass, stop }: ReturnType<typeof leader>, names: string) {
   let running = [...names];
   for (let second = 0; second < 600; second++) {
-    for (const name of running) if (stop(name) === undefined) troubles[name] = silent;
+    for (const name of running) if ((await stop(name)) === undefined) troubles[name] = silent;
     running = running.filter((name) => troubles[name] === undefined);
-    pass(1_000);
+    await pass(1_000);
   }
   return running.join("");
 }
@@ -152,78 +169,131 @@ test.each([
   ["cba", "ba"],
   ["edcba", "cba"],
   ["gfedcba", "dcba"],
-])("if the voters %s keep asking together, %s keep running", (names, running) => {
-  expect(askTogether(leader(names), names)).toBe(running);
+])("if the voters %s keep asking together, %s keep running", async (names, running) => {
+  expect(await askTogether(leader(names), names)).toBe(running);
 });
 
-test.each(["ba", "cba", "edcba"])("after a request to shut down, all of %s may stop", (names) => {
-  const cluster = leader(names);
-  cluster.respond({ shutdown: "b" });
-  expect(askTogether(cluster, names)).toBe("");
-});
+test.each(["ba", "cba", "edcba"])(
+  "after a request to shut down, all of %s may stop",
+  async (names) => {
+    const cluster = leader(names);
+    await cluster.respond({ shutdown: "b" });
+    expect(await askTogether(cluster, names)).toBe("");
+  },
+);
 
-test("a follower notes a shutdown, and honours it as leader for one minute", () => {
+test("a follower notes a shutdown, and honours it as leader for one minute", async () => {
   const { status, troubles, pass, respond, stop } = leader("abc");
   troubles["b"] = silent;
   Object.assign(status, { role: "follower", leaderId: "b" });
-  expect(respond({ shutdown: "c" })).toEqual({ isShuttingDown: true, knownLeaderUrl: "http://b" });
+  expect(await respond({ shutdown: "c" })).toEqual({
+    isShuttingDown: true,
+    knownLeaderUrl: "http://b",
+  });
   Object.assign(status, { role: "leader", leaderId: "a", currentTerm: 2 });
-  pass(59_950);
-  expect(stop("c")).toBe(undefined);
-  pass(20_000);
-  expect(stop("c")).toMatch(/: b$/);
+  await pass(59_950);
+  expect(await stop("c")).toBe(undefined);
+  await pass(20_000);
+  expect(await stop("c")).toMatch(/: b$/);
 });
 
-test("a name that is no member's finds no leader to permit it, and cannot shut the cluster down", () => {
+test("a name that is no member's finds no leader to permit it, and cannot shut the cluster down", async () => {
   const { respond } = leader("abc");
-  expect(respond({ stop: "x" })).toHaveProperty("leaderUrl", undefined);
-  expect(respond({ stop: "c" })).not.toHaveProperty("leaderUrl");
-  expect(respond({ shutdown: "x" }).isShuttingDown).toBe(false);
+  expect(await respond({ stop: "x" })).toHaveProperty("leaderUrl", undefined);
+  expect(await respond({ stop: "c" })).not.toHaveProperty("leaderUrl");
+  expect((await respond({ shutdown: "x" })).isShuttingDown).toBe(false);
 });
 
-test("only a voter that has a leader names it", () => {
+test("only a voter that has a leader names it", async () => {
   const { status, respond } = leader("bcd", { learners: ["a"] });
   Object.assign(status, { role: "follower", leaderId: "b" });
-  expect(respond({}).knownLeaderUrl).toBe(undefined);
+  expect((await respond({})).knownLeaderUrl).toBe(undefined);
   status.membership.voters.push("a");
-  expect(respond({}).knownLeaderUrl).toBe("http://b");
+  expect((await respond({})).knownLeaderUrl).toBe("http://b");
   status.leaderId = null;
-  expect(respond({}).knownLeaderUrl).toBe(undefined);
+  expect((await respond({})).knownLeaderUrl).toBe(undefined);
 });
 
-test("a learner may stop, and is not promoted while it does", () => {
+test("a learner may stop, and is not promoted while it does", async () => {
   const { troubles, started, pass, stop } = leader("abc", {
     learners: ["d.i0123abcd"],
     clusterSize: 5,
   });
   troubles["b"] = silent;
-  expect(stop("d")).toBe(undefined);
-  pass(10_450);
+  expect(await stop("d")).toBe(undefined);
+  await pass(10_450);
   expect(started).toEqual([]);
-  pass(50);
+  await pass(50);
   expect(started).toEqual([{ kind: "promote", id: "d.i0123abcd" }]);
 });
 
-test("a new leader does not raise the quorum with a learner that its predecessor may have let stop", () => {
+test("a new leader does not raise the quorum with a learner that its predecessor may have let stop", async () => {
   const { status, started, pass, stop } = leader("abc", {
     learners: ["d.i0123abcd"],
     clusterSize: 5,
   });
   // With d as a fourth voter, these two permits would leave no majority.
-  expect([stop("d"), stop("b")]).toEqual([undefined, undefined]);
+  expect([await stop("d"), await stop("b")]).toEqual([undefined, undefined]);
   status.currentTerm = 2;
-  pass(0);
-  pass(10_450);
+  await pass(0);
+  await pass(10_450);
   expect(started).toEqual([]);
-  pass(50);
+  await pass(50);
   expect(started).toEqual([{ kind: "promote", id: "d.i0123abcd" }]);
 });
 
-test.each(["a", "ab", "abce"])("a new leader of the voters %s promotes at once", (voters) => {
+test.each(["a", "ab", "abce"])("a new leader of the voters %s promotes at once", async (voters) => {
   const { status, started, pass } = leader(voters, { learners: ["d.i0123abcd"], clusterSize: 5 });
   status.currentTerm = 2;
-  pass(0);
+  await pass(0);
   expect(started).toEqual([{ kind: "promote", id: "d.i0123abcd" }]);
+});
+
+test.each(["stopping", "unreachable"])(
+  "a voter that replicates, has no permit and is %s does not count",
+  async (state) => {
+    const { states, stop } = leader("abc");
+    states["b"] = state;
+    expect(await stop("c")).toMatch(/: b$/);
+    states["b"] = "running";
+    expect(await stop("c")).toBe(undefined);
+  },
+);
+
+test("a leader that is stopping does not count itself", async () => {
+  const { states, stop } = leader("abc");
+  states["a"] = "stopping";
+  expect(await stop("c")).toMatch(/: a$/);
+});
+
+test("a voter's response does not count if it had a permit when it was queried", async () => {
+  const { pass, stop } = leader("abc");
+  await stop("b");
+  const obstacle = stop("c");
+  await pass(20_000);
+  expect(await obstacle).toMatch(/: b$/);
+});
+
+test("a leader that steps down while it queries the voters grants no permit", async () => {
+  const { status, stop } = leader("abc");
+  const obstacle = stop("c");
+  status.role = "follower";
+  expect(await obstacle).toMatch(/stepped down/);
+});
+
+test("a learner is promoted only if it responds that it is running, and is still needed then", async () => {
+  const id = "d.i0123abcd";
+  const { status, states, started, pass } = leader("abc", { learners: [id], clusterSize: 4 });
+  states[id] = "stopping";
+  await pass(60_000);
+  states[id] = "running";
+  const queried = pass(500);
+  status.membership.voters.push("e");
+  await queried;
+  expect(started).toEqual([]);
+  status.membership.voters.pop();
+  await pass(500);
+  expect(started).toEqual([{ kind: "promote", id }]);
 });
 
 const own = "https://127.0.0.1:7101";
@@ -255,6 +325,7 @@ async function waiting(
         : err({ detail: `${url} is down` });
     },
     monotonicMs: () => nowMs,
+    stateOf: async () => "running",
     pause: async (delayMs) => {
       nowMs += delayMs;
     },

@@ -101,7 +101,7 @@ describe("a wait without short polls", () => {
     await take();
     const answer = post(near, path, body, init);
     await untilQueued();
-    near.process.api.shutDown();
+    void near.process.api.close(5000);
     const { status, body: problem } = await answer();
     expect([status, problem.code]).toEqual(end);
     expect(lock()).toEqual(onlyFirst);
@@ -114,7 +114,7 @@ describe("a wait without short polls", () => {
     await untilQueued();
     cluster.network.clog({ from: far.index, to: near.index, durationMs: 200 });
     await release();
-    near.process.api.shutDown();
+    void near.process.api.close(5000);
     expect(await answer()).toMatchObject({ status: 200, body: { fence: expect.any(Number) } });
   });
 
@@ -221,7 +221,7 @@ describe("an arrival at a barrier without short polls", () => {
     const { near, far, post, pass, cutOff } = await start();
     const answer = post(near, "/v1/barriers/b", { parties: 2 });
     await pass(500);
-    if (how === "stops") near.process.api.shutDown();
+    if (how === "stops") void near.process.api.close(5000);
     else cutOff(near, 15_000);
     const { status, body } = await answer();
     expect(status).toBe(504);

@@ -143,7 +143,7 @@ test("a waiting promotion ends when the leader stops", async () => {
   const world = await withLearner();
   const result = world.begin(promote(world));
   await world.wait(310);
-  world.leader.stop({ downMs: null });
+  world.leader.process.service.stop();
   await world.cluster.scheduler.settled();
   expect(await result()).toEqual({ kind: "shuttingDown", tenths: 3 });
 });

@@ -4,6 +4,7 @@ import { announceShutdown, awaitStopPermit } from "../../src/server/await-stop-p
 import { selfManaged } from "./autopilot-run.ts";
 import { ProbeWrites } from "./clients/probe-writes.ts";
 import type { RunOptions } from "./faults/plan.ts";
+import type { SimNode } from "./world/sim-node.ts";
 import { clusterName } from "./world/startup.ts";
 
 const tickMs = 50;
@@ -43,19 +44,22 @@ export async function supervised(seed: number, settings: Partial<RunOptions> = {
   return {
     ...run,
     after,
+    /** Connects idle Socket.IO clients. A node that stops sends 100 of them away each second. */
+    connect: (node: SimNode, clients: number) =>
+      Array.from({ length: clients }, () => node.listener?.api.connect()),
     okToStop: (machine: string, name?: string) => command(awaitStopPermit, machine, name),
     shutDown: (machine: string) => command(announceShutdown, machine),
   };
 }
 
 /**
- * Replaces all machines at once, among partitions and pauses. A node takes up to eight seconds to
- * stop after its permit, and its new machine up to 40 to start. A majority must run throughout, and
- * every machine must be replaced in the end. Returns how many were down at most, and throws on a
- * finding.
+ * Replaces all machines at once, among partitions and pauses. A node is signalled up to eight
+ * seconds after its permit, takes up to 25 to send its clients away, and its new machine takes up to
+ * 40 to start. A majority must be neither stopping nor down throughout, and every machine must be
+ * replaced in the end. Returns how many were down at most, and throws on a finding.
  */
 export async function runExpiry(seed: number): Promise<number> {
-  const { set, cluster, clockRates, fail, runUntil, settle, after, okToStop } =
+  const { set, cluster, clockRates, fail, runUntil, settle, after, connect, okToStop } =
     await supervised(seed);
   const random = cluster.streams.checks;
   const nodes = set.mounted;
@@ -67,15 +71,21 @@ export async function runExpiry(seed: number): Promise<number> {
   const fastestClock = Math.max(1, ...clockRates);
 
   for (const node of nodes) {
-    const stop = () => {
-      set.log(`${node.id} stops`);
-      downMax = Math.max(downMax, down.add(node.id).size);
+    connect(node, random.pick([0, 300, 2500]));
+    const replace = () => {
+      if (node.stopping) return after(100, replace);
       node.crash({ downMs: null });
       after(random.between(1000, 40_000), () => {
         down.delete(node.id);
         replaced++;
         if (!node.up) node.start();
       });
+    };
+    const stop = () => {
+      set.log(`${node.id} stops`);
+      downMax = Math.max(downMax, down.add(node.id).size);
+      node.stop({ downMs: null, graceMs: 35_000 });
+      replace();
     };
     const ask = () =>
       void okToStop(node.id).then(({ kind }) => {

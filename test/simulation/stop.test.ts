@@ -1,4 +1,6 @@
 import { expect, test } from "vitest";
+import { anyone } from "../../src/machine/caller.ts";
+import { ProbeWrites } from "./clients/probe-writes.ts";
 import { runExpiry, supervised } from "./stop-run.ts";
 import { calmDisk } from "./world/disk-model.ts";
 import { calmNetwork } from "./world/network-model.ts";
@@ -71,18 +73,86 @@ test("a new leader permits no stop while a voter with its predecessor's permit m
 
 test("a leader that was paused for longer than a permit lasts does not count the voter that used it", async () => {
   const { leader, followers, pass, runUntil } = await calm(3);
-  const obstacleOf = ({ id }) => leader.respondTo({ stop: id }).roster.obstacle;
-  expect(obstacleOf(followers[0])).toBe(undefined);
+  const obstacles: (string | undefined)[] = [];
+  const ask = ({ id }) =>
+    leader.respondTo({ stop: id }, ({ roster }) => obstacles.push(roster.obstacle));
+  ask(followers[0]);
+  await pass(1);
   leader.pause({ durationMs: 15_000, keepsInbound: true });
   // Its machine goes away without closing a connection, so only its silence shows that it is gone.
   followers[0].pause({ durationMs: 60_000, keepsInbound: false });
   await pass(1);
   await runUntil(() => !leader.paused, 40);
-  const isPermitted = () => obstacleOf(followers[1]) === undefined;
   expect(leader.role).toBe("leader");
-  expect(obstacleOf(followers[1])).toMatch(/would lose its quorum/);
-  // The leader needs an election timeout to notice the silent voter, so ask throughout.
-  expect(await runUntil(isPermitted, 2)).toBe(false);
+  ask(followers[1]);
+  await pass(4);
+  expect(obstacles).toEqual([undefined, expect.stringMatching(/would lose its quorum/)]);
+});
+
+test.each([
+  { first: "follower", earlier: "no node" },
+  { first: "leader", earlier: "no node" },
+  { first: "leader", earlier: "that node" },
+  { first: "follower", earlier: "the others" },
+  { first: "leader", earlier: "all nodes" },
+])(
+  "a $first that takes 20 s to stop counts as down until it has restarted, with 0.4.0 on $earlier",
+  async ({ first, earlier }) => {
+    const { set, leader, followers, outcomes, pass, runUntil, connect, okToStop } = await calm(3);
+    const stopping = first === "leader" ? leader : followers[0];
+    for (const node of set.mounted)
+      node.release.reportsStopping = ![
+        "all nodes",
+        node === stopping ? "that node" : "the others",
+      ].includes(earlier);
+    const ask = ({ id }) => void okToStop(id).then(({ kind }) => outcomes.push(kind));
+    connect(stopping, 2100);
+    ask(stopping);
+    await runUntil(() => outcomes.length === 1, 10);
+    stopping.stop({ downMs: null, graceMs: 30_000 });
+    ask(followers[1]);
+
+    await pass(38);
+    expect([stopping.role, outcomes]).toEqual(["follower", ["permitted"]]);
+    await pass(20);
+    expect([stopping.up, outcomes]).toEqual([false, ["permitted"]]);
+    stopping.start();
+    await pass(10);
+    expect(outcomes).toEqual(["permitted", "permitted"]);
+  },
+);
+
+test("a stopping node delivers changes to each watch until it sends that client away", async () => {
+  const { cluster, leader, followers, pass, connect } = await calm(3);
+  const last = connect(followers[0], 500).at(-1);
+  const received: string[] = [];
+  last.emit(
+    "watch:open",
+    { watchId: "w", targets: [{ kind: "config", prefix: "" }], from: "now" },
+    () => {},
+  );
+  last.on("watch:events", () => received.push("change"));
+  last.onClose((reason) => received.push(reason));
+  await pass(2);
+  followers[0].stop({ downMs: null });
+  await pass(4);
+  new ProbeWrites().write(cluster, new Set([leader.index]));
+  await pass(6);
+  expect([...new Set(received)]).toEqual(["change", "io server disconnect"]);
+  expect(followers[0].up).toBe(false);
+});
+
+test("a node that is elected while it stops hands the leadership over before it exits", async () => {
+  const { cluster, leader, followers, pass, runUntil, connect } = await calm(3);
+  const [stopping] = followers;
+  connect(stopping, 500);
+  await pass(1);
+  stopping.stop({ downMs: null });
+  void leader.process.service.transferLeadership(stopping.id, { caller: anyone, timeoutMs: 1000 });
+  await pass(2);
+  expect(stopping.role).toBe("leader");
+  expect(await runUntil(() => !stopping.up, 10)).toBe(true);
+  expect(cluster.leader()).not.toBe(null);
 });
 
 test.each([1, 2])("machines that expire together keep a majority with seed %i", async (seed) => {

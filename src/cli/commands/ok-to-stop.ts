@@ -46,11 +46,13 @@ async function okToStop({ config: path, shutdown = false }: Flags): Promise<Exit
     { announceShutdown, awaitStopPermit },
     { openCertificates },
     { withLocalSecret },
+    { realMemberState },
   ] = await Promise.all([
     import("../../bootstrap/real-ports.ts"),
     import("../../server/await-stop-permit.ts"),
     import("../../server/certificates.ts"),
     import("../../server/local-secret.ts"),
+    import("../../server/member-state.ts"),
   ]);
   const ignore = (): void => {};
   const log = {
@@ -66,9 +68,10 @@ async function okToStop({ config: path, shutdown = false }: Flags): Promise<Exit
     clusterSize: () => discovery.clusterSize,
     log,
   });
+  const stateOf = realMemberState(config, certificates.peers);
   const onWaiting = (obstacle: string) => say(`${config.nodeId} must not stop yet: ${obstacle}`);
   const request = shutdown ? announceShutdown : awaitStopPermit;
-  const outcome = await request({ ...config, discovery }, ports, onWaiting).finally(
+  const outcome = await request({ ...config, discovery }, { ...ports, stateOf }, onWaiting).finally(
     certificates.close,
   );
 

@@ -17,7 +17,9 @@ import { wantedRole } from "../../raft/registered-ids.ts";
 import type { MemberAddress, Membership, MembershipChange, NodeId } from "../../raft/types.ts";
 import type { Driver } from "../../replica/driver.ts";
 import type { ChangeResult } from "../../replica/membership-changes.ts";
-import { StopPermits } from "./stop-permits.ts";
+import type { Clock } from "../../replica/ports.ts";
+import type { NamedAddress } from "./instances.ts";
+import { type MemberState, StopPermits } from "./stop-permits.ts";
 
 export type AutopilotOptions = {
   /**
@@ -29,8 +31,12 @@ export type AutopilotOptions = {
   readonly clusterSize: () => number;
   /** A member that has been silent for this long is dead. */
   readonly deadMs: number;
+  /** Queries another member. It settles within a timeout, and never rejects. */
+  readonly stateOf: (member: NamedAddress) => Promise<MemberState>;
   readonly onChanged: (change: MembershipChange) => void;
 };
+
+type OwnNode = Pick<Clock, "monotonicMs"> & { readonly isStopping: () => boolean };
 
 /** Each field is the name of the node that asks. */
 export type StopRequest = { readonly stop?: string; readonly shutdown?: string };
@@ -99,16 +105,12 @@ function isNamesake(a: NodeId, b: NodeId): boolean {
 export class Autopilot {
   readonly #options: AutopilotOptions;
   readonly #driver: Pick<Driver, "raft" | "tables" | "changeMembership">;
+  readonly #node: OwnNode;
   /**
    * Counted in ticks, which stop while this process is paused, so that its own pause makes no
    * member look dead.
    */
   #silentMs: ReadonlyMap<NodeId, number> = new Map();
-  /**
-   * The clock of the stop permits, also counted in ticks. Otherwise a permit could expire during a
-   * pause, before this node has noticed that its holder is silent.
-   */
-  #runningMs = 0;
   /** The silent members under whose name another node has asked to join. */
   #superseded: readonly NodeId[] = [];
   #clusterSize = 0;
@@ -120,15 +122,16 @@ export class Autopilot {
   constructor(
     options: AutopilotOptions,
     driver: Pick<Driver, "raft" | "tables" | "changeMembership">,
+    node: OwnNode,
   ) {
     this.#options = options;
     this.#driver = driver;
+    this.#node = node;
   }
 
   /** Call every few ticks, with the number that have passed. */
   check(ticks: number, nowMs: number): void {
-    const { isEnabled, deadMs } = this.#options;
-    const { raft, tables } = this.#driver;
+    const { raft } = this.#driver;
     const { id: self, tickMs, electionTicks } = raft.options;
     const clusterSize = this.#options.clusterSize();
     // The nodes that a scale-down stops still look alive. Removing another, dead voter now would
@@ -142,17 +145,41 @@ export class Autopilot {
       silent.map(({ id }) => [id, (this.#silentMs.get(id) ?? 0) + ticks * tickMs]),
     );
     this.#superseded = this.#superseded.filter((id) => this.#silentMs.has(id));
-    this.#runningMs += ticks * tickMs;
+    const change = this.#dueChange(nowMs);
+    if (change?.kind === "promote") void this.#startIfRunning(change, change.id, nowMs);
+    else if (change?.kind === "replace") void this.#startIfRunning(change, change.by, nowMs);
+    else if (change !== undefined) this.#start(change, nowMs);
+  }
+
+  /** A learner that is stopping must not get a vote. */
+  async #startIfRunning(
+    change: MembershipChange,
+    learner: NodeId,
+    queriedAtMs: number,
+  ): Promise<void> {
+    this.#isChanging = true;
+    const isRunning = await this.#isRunning(learner);
+    this.#isChanging = false;
+    // The storage of a stopping leader may be closed by now.
+    if (!isRunning || this.#node.isStopping()) return;
+    const isStillDue = JSON.stringify(this.#dueChange(queriedAtMs)) === JSON.stringify(change);
+    if (isStillDue) this.#start(change, this.#node.monotonicMs());
+  }
+
+  /** The next change, given the permits that were valid at `sinceMs` or later. */
+  #dueChange(sinceMs: number): MembershipChange | undefined {
+    const { isEnabled, deadMs } = this.#options;
+    const { raft, tables } = this.#driver;
     const permits = this.#stopPermits();
-    if (!isEnabled || !this.#mayChange() || this.#outdatedMember() !== undefined) return;
+    if (!isEnabled || !this.#mayChange() || this.#outdatedMember() !== undefined) return undefined;
     const { voters, learners } = raft.status.membership;
     const caughtUp = learners
-      .filter((id) => !this.#silentMs.has(id) && permits?.isStopping(id, this.#runningMs) !== true)
+      .filter((id) => !this.#silentMs.has(id) && permits?.has(id, sinceMs) !== true)
       .filter((id) => tables.get("nodes", id) !== undefined && raft.promotionError(id) === null);
     const change = nextChange({
       voters,
       learners,
-      clusterSize,
+      clusterSize: this.#clusterSize,
       deadMs,
       silentMs: this.#silentMs,
       caughtUp,
@@ -160,8 +187,9 @@ export class Autopilot {
     // An earlier leader may have let this learner stop, and as many voters as it could spare. A
     // single voter has none to spare, so a restored cluster need not wait.
     const raisesQuorum = change?.kind === "promote" && voters.length % 2 === 1;
-    if (raisesQuorum && voters.length > 1 && permits?.mayHaveUnknown(this.#runningMs)) return;
-    if (change !== undefined) this.#start(change, nowMs);
+    return raisesQuorum && voters.length > 1 && permits?.mayHaveUnknown(sinceMs)
+      ? undefined
+      : change;
   }
 
   /**
@@ -186,7 +214,7 @@ export class Autopilot {
    * Handles the request of `keyhold ok-to-stop`, on any node. Every node notes a shutdown, because
    * leadership passes on as the nodes stop, and the last of them have no leader.
    */
-  respondToStop({ stop, shutdown }: StopRequest, nowMs: number): StopResponse {
+  async respondToStop({ stop, shutdown }: StopRequest, nowMs: number): Promise<StopResponse> {
     const { id: self, role, leaderId, membership } = this.#driver.raft.status;
     const isMember = (name: string) => membersOf(membership).some((id) => memberName(id) === name);
     if (shutdown !== undefined && isMember(shutdown))
@@ -201,11 +229,30 @@ export class Autopilot {
     if (stop === undefined || role !== "leader") return view;
     // The CLI of 0.3.0 would wait forever behind an obstacle. It gives up if it finds no leader.
     if (!isMember(stop)) return { ...view, leaderUrl: undefined };
-    return isShuttingDown ? view : { ...view, obstacle: this.#requestStop(stop) };
+    return isShuttingDown ? view : { ...view, obstacle: await this.#requestStop(stop, nowMs) };
   }
 
   /** Permits the node with this name to stop, or returns why the cluster cannot spare it now. */
-  #requestStop(name: string): string | undefined {
+  async #requestStop(name: string, queriedAtMs: number): Promise<string | undefined> {
+    const others = this.#caughtUpVoters().filter((id) => memberName(id) !== name);
+    const areRunning = await Promise.all(others.map((id) => this.#isRunning(id)));
+
+    const permits = this.#stopPermits();
+    if (permits === undefined) return "the leader has just stepped down";
+    const healthy = this.#caughtUpVoters().filter((id) => areRunning[others.indexOf(id)]);
+    const { membership } = this.#driver.raft.status;
+    return permits.request(name, { ...membership, healthy, queriedAtMs }, this.#node.monotonicMs());
+  }
+
+  async #isRunning(id: NodeId): Promise<boolean> {
+    const { options, status } = this.#driver.raft;
+    if (id === options.id) return !this.#node.isStopping();
+    const address = own(status.membership.addresses, id);
+    return address !== undefined && (await this.#options.stateOf({ id, ...address })) === "running";
+  }
+
+  /** Includes this node, which leads. */
+  #caughtUpVoters(): readonly NodeId[] {
     const { raft } = this.#driver;
     const { id: self, electionTicks, promoteLagEntriesMax } = raft.options;
     const { membership, commitIndex } = raft.status;
@@ -216,8 +263,7 @@ export class Autopilot {
           flow === "replicate" && (silentTicks ?? Infinity) <= electionTicks,
       )
       .filter(({ matchIndex }) => commitIndex - matchIndex <= promoteLagEntriesMax);
-    const healthy = [self, ...followers.map(({ id }) => id)];
-    return this.#stopPermits()?.request(name, { ...membership, healthy }, this.#runningMs);
+    return [self, ...followers.map(({ id }) => id)].filter((id) => isVoter(membership, id));
   }
 
   #stopPermits(): StopPermits | undefined {
@@ -226,7 +272,7 @@ export class Autopilot {
     if (this.#stops === undefined || this.#stops.term !== status.currentTerm)
       this.#stops = {
         term: status.currentTerm,
-        permits: new StopPermits(options.tickMs * options.electionTicks, this.#runningMs),
+        permits: new StopPermits(options.tickMs * options.electionTicks, this.#node.monotonicMs()),
       };
     return this.#stops.permits;
   }

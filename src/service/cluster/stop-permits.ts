@@ -3,22 +3,30 @@
  * several nodes at once, and each of them would see that the others still run. So they ask the
  * leader, which counts a node as down from the moment that it may stop.
  *
+ * A permit covers only the time until the node begins to stop. From then on, the node itself says
+ * that it is stopping, to whichever leader queries it, and only a restart clears that. So a voter
+ * counts only if it had no permit when the leader queried it, and responded that it is running.
+ *
  * That all voters ask says nothing about why: machines that were started together expire together.
  */
 import { memberName } from "../../base/member-name.ts";
 import type { Membership, NodeId } from "../../raft/types.ts";
 
+export type MemberState = "running" | "stopping" | "unreachable";
+
 /** What the leader knows about the members. */
 type VoterHealth = Pick<Membership, "voters" | "votersOutgoing"> & {
-  /** The members that respond and have caught up, and the leader. */
+  /** The members that have caught up, and have responded that they are running. */
   readonly healthy: readonly NodeId[];
+  /** When the leader queried them. A permit that has expired since may have been used. */
+  readonly queriedAtMs: number;
 };
 
 /**
- * Time for a node to shut down. It is silent, or running again, by the end of this and an election
- * timeout.
+ * The time that a supervisor has to signal the node. A permit expires, because an operator may ask
+ * and then leave the node running.
  */
-const shutdownMs = 10_000;
+const signalWithinMs = 10_000;
 
 /**
  * The permits of one leader in one term. They are not replicated, so a new leader first lets its
@@ -27,15 +35,16 @@ const shutdownMs = 10_000;
 export class StopPermits {
   readonly #permitMs: number;
   readonly #sinceMs: number;
-  /** By node name. */
+  /** By member name, so the limit on member IDs also limits this map. */
   readonly #expiriesMs = new Map<string, number>();
 
   constructor(electionMs: number, nowMs: number) {
-    this.#permitMs = shutdownMs + electionMs;
+    // The election timeout allows for the response to reach the supervisor.
+    this.#permitMs = signalWithinMs + electionMs;
     this.#sinceMs = nowMs;
   }
 
-  isStopping(id: string, nowMs: number): boolean {
+  has(id: string, nowMs: number): boolean {
     return nowMs < (this.#expiriesMs.get(memberName(id)) ?? Number.NEGATIVE_INFINITY);
   }
 
@@ -46,27 +55,23 @@ export class StopPermits {
 
   /** Grants a permit to a member, or returns why it must wait and ask again. */
   request(name: string, health: VoterHealth, nowMs: number): string | undefined {
-    for (const [other, expiryMs] of this.#expiriesMs)
-      if (nowMs >= expiryMs) this.#expiriesMs.delete(other);
-
-    const obstacle = this.#obstacle(name, health, nowMs);
+    const obstacle = this.#obstacle(name, health);
     if (obstacle === undefined) this.#expiriesMs.set(name, nowMs + this.#permitMs);
     return obstacle;
   }
 
   #obstacle(
     name: string,
-    { voters, votersOutgoing, healthy }: VoterHealth,
-    nowMs: number,
+    { voters, votersOutgoing, healthy, queriedAtMs }: VoterHealth,
   ): string | undefined {
     const all = [...new Set([...voters, ...votersOutgoing])];
     const others = all.filter((id) => memberName(id) !== name);
     const isLearner = others.length === all.length;
     // A cluster of one has no other voter to wait for.
     if (isLearner || others.length === 0) return undefined;
-    if (this.mayHaveUnknown(nowMs))
+    if (this.mayHaveUnknown(queriedAtMs))
       return "the leader is new, and its predecessor may have let another voter stop";
-    const staying = others.filter((id) => healthy.includes(id) && !this.isStopping(id, nowMs));
+    const staying = others.filter((id) => healthy.includes(id) && !this.has(id, queriedAtMs));
     const hasQuorum = (set: readonly NodeId[]) =>
       set.length === 0 || 2 * set.filter((id) => staying.includes(id)).length > set.length;
     if (hasQuorum(voters) && hasQuorum(votersOutgoing)) return undefined;

@@ -200,7 +200,7 @@ export class SdkNetwork {
     }
     this.scheduler.after(way.delayMs, () => {
       const node = this.nodeAt(index);
-      const running = node?.process ?? null;
+      const running = node?.listener ?? null;
       if (node === undefined || running === null) {
         this.counts.refused++;
         this.scheduler.after(this.delayMs(), () => fail("ECONNREFUSED"));

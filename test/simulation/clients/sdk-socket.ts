@@ -112,7 +112,7 @@ export class SdkSocket {
     scheduler.after(way.delayMs, () => {
       if (this.#over || this.#broken) return;
       const node = this.#network.nodeAt(this.#node);
-      const running = node?.process ?? null;
+      const running = node?.listener ?? null;
       if (node === undefined || running === null) {
         this.#broken = true;
         this.#notifyClosed("cannot connect: refused", this.#network.delayMs());

@@ -283,7 +283,7 @@ class ConfigWitness {
     const reads = this.#reads.get(process) ?? { sentAtMs: null, currentSinceMs: nowMs };
     this.#reads.set(process, reads);
     const isReachable =
-      node.alive &&
+      node.listener !== null &&
       !cluster.halfBroken.isSilent(node.index) &&
       cluster.machineAt(node.index) === node;
     if (!isReachable || nowMs - (reads.sentAtMs ?? nowMs) > promptReadMs)
@@ -369,7 +369,7 @@ class LockWitness {
     );
     const round = { atMs: scheduler.nowMs, tookMs, mishaps: before.mishaps };
     this.#rounds.push(round);
-    for (const node of nodes) if (node.alive) this.#probe(node, round);
+    for (const node of nodes) if (node.listener !== null) this.#probe(node, round);
   }
 
   async #keep(): Promise<void> {

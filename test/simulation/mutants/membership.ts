@@ -4,6 +4,7 @@ const caughtBy = "test/simulation/autopilot.test.ts";
 const discovery = "src/bootstrap/discovery.ts";
 const autopilot = "src/service/cluster/autopilot.ts";
 const permits = "src/service/cluster/stop-permits.ts";
+const sequence = "src/server/stop-serving.ts";
 const stopRuns = "test/simulation/stop.test.ts";
 
 export const membershipMutants: readonly Mutant[] = [
@@ -71,7 +72,7 @@ export const membershipMutants: readonly Mutant[] = [
     name: "stopping-voter-counts",
     why: "Voters that ask at the same time each count on the others, and all stop.",
     caughtBy: stopRuns,
-    edits: [{ file: permits, find: "&& !this.isStopping(id, nowMs)", replace: "" }],
+    edits: [{ file: permits, find: "&& !this.has(id, queriedAtMs)", replace: "" }],
   },
   {
     name: "new-leader-forgets-permits",
@@ -80,15 +81,21 @@ export const membershipMutants: readonly Mutant[] = [
     edits: [{ file: permits, find: "nowMs < this.#sinceMs + this.#permitMs", replace: "false" }],
   },
   {
-    name: "permit-expires-in-pause",
+    name: "unreachable-voter-counts",
     why: "A leader that was paused counts a voter that has stopped meanwhile, and permits a second stop.",
+    caughtBy: "test/service/stop-permits.test.ts",
+    edits: [{ file: autopilot, find: '=== "running"', replace: '!== "stopping"' }],
+  },
+  {
+    name: "stop-outlasts-permit",
+    why: "A node that still sends its clients away counts as healthy, and a second voter stops.",
     caughtBy: stopRuns,
-    edits: [
-      {
-        file: autopilot,
-        find: "this.#runningMs += ticks * tickMs",
-        replace: "this.#runningMs = nowMs",
-      },
-    ],
+    edits: [{ file: sequence, find: "service.beginStopping();", replace: "" }],
+  },
+  {
+    name: "service-stops-before-watches",
+    why: "The clients that a stopping node has not sent away yet get no more changes.",
+    caughtBy: stopRuns,
+    edits: [{ file: sequence, find: "await api.watchesEnded();", replace: "" }],
   },
 ];

@@ -57,12 +57,15 @@ export class ClusterCalls {
       network.isBlocked(a.index, b.index) || (!isCalm() && random.chance(0.1));
     const silent = (): void =>
       void scheduler.after(random.between(1, 1000), () => onResponse(null));
-    scheduler.after(random.exponential(3), () => {
-      const answer = fails(from, machine) ? null : machine.respondTo(discovery);
-      if (answer === null) return silent();
-      scheduler.after(random.exponential(3), () =>
-        fails(machine, from) ? silent() : onResponse(answer),
-      );
-    });
+    const respond = (answer: GenesisResponse | null): void => {
+      if (answer === null) silent();
+      else
+        scheduler.after(random.exponential(3), () =>
+          fails(machine, from) ? silent() : onResponse(answer),
+        );
+    };
+    scheduler.after(random.exponential(3), () =>
+      fails(from, machine) ? silent() : machine.respondTo(discovery, respond),
+    );
   }
 }

@@ -375,6 +375,8 @@ export class Cluster implements ClusterView {
     node.disk.setRates(calmDisk);
     node.disk.endStall();
     node.disarm();
+    // It would otherwise go down after the faults have ended.
+    if (node.stopping) node.crash({ downMs: null });
     node.resume();
     if (!node.up) node.start();
   }

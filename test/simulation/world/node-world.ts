@@ -45,7 +45,7 @@ export type Process = {
   /** Called when the process exits. */
   readonly onGone: Set<() => void>;
   /** Stops as on SIGTERM: every pending call gets a response. */
-  readonly stop: () => void;
+  readonly stop: (graceMs: number) => Promise<void>;
   /** Called after each step, so that promises it may have settled run before the next event. */
   readonly noteSettled: () => void;
 };

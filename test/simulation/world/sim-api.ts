@@ -1,4 +1,4 @@
-import { type App, createApp } from "../../../api/app.ts";
+import { type App, createApp, watchShareOfDeadline } from "../../../api/app.ts";
 import { type Contract, createContract } from "../../../api/contract/contract.ts";
 import type { ApiLimits } from "../../../api/limits/defaults.ts";
 import type { Metrics } from "../../../api/metrics/registry.ts";
@@ -75,6 +75,9 @@ export class SimApi {
   /** Created when the first client connects. */
   #opened: Opened | null = null;
   #exchanges = 0;
+  /** Set once the port is closed. Ends the shutdown. */
+  #onClosed: (() => void) | null = null;
+  #watchesEnded = Promise.resolve();
   readonly #sockets = new Set<SocketPair>();
 
   constructor(world: SimApiWorld) {
@@ -109,6 +112,7 @@ export class SimApi {
       const end = (settle: () => void): void => {
         if (!onGone.delete(gone)) return;
         this.#exchanges -= 1;
+        this.#checkClosed();
         request.signal.removeEventListener("abort", aborted);
         touched();
         settle();
@@ -150,6 +154,7 @@ export class SimApi {
         isAlive,
         onEnd: () => {
           this.#sockets.delete(pair);
+          this.#checkClosed();
           onGone.delete(gone);
         },
       },
@@ -168,14 +173,30 @@ export class SimApi {
     return pair.client;
   }
 
-  /** Shuts down as on SIGTERM: rejects new requests, and closes watches with `shutting_down`. */
-  shutDown(): void {
-    if (this.#opened === null) return;
-    this.#world.touched();
-    this.#opened.app.beginClosing();
-    void this.#opened.clients.shutDown();
-    // A session closes its socket by itself, once it has answered the calls in flight.
-    for (const socket of [...this.#sockets]) if (!socket.hasSession) socket.closeGracefully();
+  get isListening(): boolean {
+    return this.#onClosed === null;
+  }
+
+  /** See `ApiServer.close`. The connections that outlast the deadline end with the process. */
+  close(deadlineMs: number): Promise<void> {
+    return new Promise((resolve) => {
+      this.#onClosed = resolve;
+      this.#world.touched();
+      this.#world.ports.timers.after(deadlineMs, resolve);
+      if (this.#opened !== null) {
+        this.#opened.app.beginClosing();
+        this.#watchesEnded = this.#opened.clients.shutDown(watchShareOfDeadline * deadlineMs);
+      }
+      this.#checkClosed();
+    });
+  }
+
+  watchesEnded(): Promise<void> {
+    return this.#watchesEnded;
+  }
+
+  #checkClosed(): void {
+    if (!this.isBusy && this.#world.isAlive()) this.#onClosed?.();
   }
 
   #open(): Opened {
@@ -198,6 +219,7 @@ export class SimApi {
       hasPeerCertificate: false,
       onInternalError,
     });
+    if (!this.isListening) app.beginClosing();
     const { context } = app;
     this.#opened = {
       app,

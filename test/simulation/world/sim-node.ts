@@ -1,5 +1,6 @@
 import { assert } from "../../../src/base/assert.ts";
 import type { Established } from "../../../src/bootstrap/establish.ts";
+import { options as settings } from "../../../src/config/options.ts";
 import { readMeta } from "../../../src/machine/state/meta.ts";
 import type { Membership, Message, NodeId, Role } from "../../../src/raft/types.ts";
 import type { KeyholdNode } from "../../../src/service/node.ts";
@@ -57,6 +58,7 @@ export class SimNode implements NodeView {
   readonly #world: NodeWorld<SimNode>;
   /** The process before it has formed or joined a cluster. */
   #startup: Startup | null = null;
+  #signalled: Process | null = null;
   #runs = 0;
   #gone = false;
   #leads = false;
@@ -98,6 +100,14 @@ export class SimNode implements NodeView {
   }
   get alive(): boolean {
     return this.process !== null;
+  }
+  /** The process, unless it has closed its API port. */
+  get listener(): Process | null {
+    return this.process?.api.isListening === true ? this.process : null;
+  }
+  /** Whether the process has been told to stop, and has not exited yet. */
+  get stopping(): boolean {
+    return this.process !== null && this.#signalled === this.process;
   }
   /** Permanently down: its disk is lost, or it was removed from the cluster. */
   get gone(): boolean {
@@ -205,11 +215,25 @@ export class SimNode implements NodeView {
   }
 
   /** As `genesisResponse`. A discovery request may start to add a learner. */
-  respondTo(discovery: DiscoveryRequest | undefined): GenesisResponse | null {
-    const response = this.genesisResponse;
-    if (discovery === undefined || response?.kind !== "established" || this.process === null)
-      return response;
-    return { ...response, roster: { clusterName, ...this.process.service.roster(discovery) } };
+  respondTo(
+    discovery: DiscoveryRequest | undefined,
+    respond: (response: GenesisResponse | null) => void,
+  ): void {
+    const { genesisResponse: response, process } = this;
+    if (discovery === undefined || response?.kind !== "established" || process === null) {
+      respond(response);
+      return;
+    }
+    const { scheduler } = this.#world;
+    const gone = (): void => respond(null);
+    process.onGone.add(gone);
+    scheduler.promised();
+    void process.service.roster(discovery).then((roster) => {
+      if (!process.alive) return;
+      process.onGone.delete(gone);
+      const isStopping = this.release.reportsStopping ? roster.isStopping : undefined;
+      respond({ ...response, roster: { clusterName, ...roster, isStopping } });
+    });
   }
 
   /** A peer tries to open a stream while this node is still starting. */
@@ -373,11 +397,19 @@ export class SimNode implements NodeView {
     for (const run of paused.waiting) if (process.alive) this.#run(process, run);
   }
 
-  /** Stops as on SIGTERM: pending calls get a response first. */
-  stop(options: { readonly downMs: number | null }): void {
+  /** Sends SIGTERM, which starts the production stop sequence. `downMs` counts from the exit. */
+  stop(options: { readonly downMs: number | null; readonly graceMs?: number }): void {
     const process = this.process;
-    if (process === null) return;
-    process.stop();
+    if (process === null || this.stopping) return;
+    this.#signalled = process;
+    this.#run(process, () => {
+      process
+        .stop(options.graceMs ?? settings.shutdownGraceMs.default)
+        .then(() => this.#exit(process, options), process.onFatal);
+    });
+  }
+
+  #exit(process: Process, options: { readonly downMs: number | null }): void {
     const { scheduler } = this.#world;
     scheduler.promised();
     // Crash once the responses have been sent.

@@ -9,6 +9,7 @@ import { Scheduler as WorkScheduler } from "../../../src/flow/scheduler.ts";
 import type { RaftStatus, RaftView } from "../../../src/raft/node.ts";
 import { type Membership, type Message, toLogIndex, toNodeId } from "../../../src/raft/types.ts";
 import type { Disk } from "../../../src/replica/ports.ts";
+import { stopServing } from "../../../src/server/stop-serving.ts";
 import { KeyholdNode, type NodeEvents, type NodePorts } from "../../../src/service/node.ts";
 import { CorruptRecord } from "../../../src/storage/errors.ts";
 import { findMismatch } from "../../../src/storage/state-checks.ts";
@@ -68,7 +69,7 @@ export function openProcess(node: SimNode, world: NodeWorld<SimNode>, host: Proc
   };
   const settings = {
     ...nodeOptions({ ...host, software: node.release.software }, options),
-    autopilot: world.statefulSet?.autopilot,
+    autopilot: world.statefulSet?.autopilotOf(node),
     protections: protectionsOf(protectionSettingsOf(node, world)),
   };
   const timers = processTimers({
@@ -124,14 +125,15 @@ export function openProcess(node: SimNode, world: NodeWorld<SimNode>, host: Proc
     onFatal: host.events.onFatal,
     transfer,
     onGone,
-    stop: () => {
-      process.api.shutDown();
-      service.stop();
-      transfer.close();
+    stop: async (graceMs) => {
+      const { api } = process;
+      await stopServing({ service, api, timers: api.standIns.ports.timers }, graceMs);
+      if (process.alive) transfer.close();
     },
     noteSettled: () => {
       // The API's own calls notify the scheduler when they settle.
-      if (process.api.isBusy || process.calls.count > 0) scheduler.promised();
+      if (process.api.isBusy || !process.api.isListening || process.calls.count > 0)
+        scheduler.promised();
     },
   };
   return process;

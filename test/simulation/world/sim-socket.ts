@@ -129,10 +129,6 @@ export class SocketPair {
     });
   }
 
-  get hasSession(): boolean {
-    return this.#session !== null;
-  }
-
   /** The node closes the connection after its pending messages. */
   closeGracefully(): void {
     if (this.#nodeEnded) return;

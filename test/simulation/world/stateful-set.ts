@@ -11,6 +11,7 @@ import type { BootstrapPorts } from "../../../src/bootstrap/ports.ts";
 import type { Discovery } from "../../../src/config/discovery.ts";
 import { registeredId } from "../../../src/raft/registered-ids.ts";
 import { type NodeId, toNodeId } from "../../../src/raft/types.ts";
+import { memberState } from "../../../src/server/member-state.ts";
 import type { AutopilotOptions } from "../../../src/service/cluster/autopilot.ts";
 import type { Report } from "../checks/finding.ts";
 import { addressOf } from "../faults/operators.ts";
@@ -25,12 +26,13 @@ export const replicaName = "replica";
 const instancesPerName = 12;
 const reconcileMs = 100;
 
-type DiscoveryPorts = Pick<BootstrapPorts, "resolve" | "discover" | "clusterSize">;
+type DiscoveryPorts = Pick<BootstrapPorts, "resolve" | "discover" | "clusterSize"> &
+  Pick<AutopilotOptions, "stateOf">;
 
 export class StatefulSet {
   readonly cluster: Cluster;
   readonly trace = new Trace({ fullTrace: false });
-  readonly autopilot: AutopilotOptions;
+  readonly autopilot: Omit<AutopilotOptions, "stateOf">;
   /** The ids that are not founders'. The last one is for a member that an operator adds. */
   readonly spareIds: readonly NodeId[];
   clusterSize: number;
@@ -123,10 +125,39 @@ export class StatefulSet {
     };
   }
 
+  autopilotOf(node: SimNode): AutopilotOptions {
+    const stateOf: AutopilotOptions["stateOf"] = (member) => {
+      const { scheduler } = this.cluster;
+      const { process } = node;
+      scheduler.promised();
+      if (process === null || !node.release.reportsStopping) return Promise.resolve("running");
+      const later = (run: () => void) =>
+        node.enter(process, () => {
+          scheduler.promised();
+          run();
+        });
+      return this.portsOf(node, later).stateOf(member);
+    };
+    return { ...this.autopilot, stateOf };
+  }
+
   /** `later` runs a continuation in the node's process, unless that has exited. */
   portsOf(node: SimNode, later: (run: () => void) => void): DiscoveryPorts {
     return {
       clusterSize: () => this.clusterSize,
+      stateOf: (member) =>
+        memberState(member, {
+          query: ({ id }) =>
+            new Promise((resolve) =>
+              this.cluster.calls.queryIdentity(
+                node,
+                id,
+                (it) => later(() => resolve(it ?? undefined)),
+                {},
+              ),
+            ),
+          refusesConnections: async (url) => this.nodeOf(new URL(url).hostname).listener === null,
+        }),
       resolve: (url) => {
         if (url !== "http://all:1") return Promise.resolve(ok([url]));
         const urls = [...this.#pods].filter(this.isListed).map((name) => addressOf(name).peerUrl);
