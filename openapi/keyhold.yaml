@@ -6408,9 +6408,10 @@ components:
           properties:
             atMs: { type: integer, format: int64 }
             message: { type: string }
+        owner: { type: string, description: "The id of the store that owns the location. If it is another store, this one has not taken over, or was replaced. Absent until the node has seen a backup or a takeover there. Releases up to 0.4.0 omit it." }
         rivalStores:
           type: array
-          description: The stores that are related to this one by a restore or a recovery, and have served beside it with the same location. Absent if there are none.
+          description: The stores that have served beside this one with the same location, and are not replaced. Absent if there are none.
           items: { type: string }
         backups:
           type: array

@@ -3923,7 +3923,9 @@ export interface components {
                 readonly atMs: number;
                 readonly message: string;
             };
-            /** @description The stores that are related to this one by a restore or a recovery, and have served beside it with the same location. Absent if there are none. */
+            /** @description The id of the store that owns the location. If it is another store, this one has not taken over, or was replaced. Absent until the node has seen a backup or a takeover there. Releases up to 0.4.0 omit it. */
+            readonly owner?: string;
+            /** @description The stores that have served beside this one with the same location, and are not replaced. Absent if there are none. */
             readonly rivalStores?: readonly string[];
             /** @description The verified backups, newest first. Those of other stores, such as the one before a restore, are included. */
             readonly backups: readonly {

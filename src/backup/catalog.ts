@@ -14,15 +14,17 @@ import { messageOf } from "../base/assert.ts";
 import { directoryLocation } from "./directory-location.ts";
 import { firstRevision, type RevisionFloors } from "./first-revision.ts";
 import { FileRetained, type Location, LocationUnavailable } from "./location.ts";
+import {
+  backupFor,
+  type Catalog,
+  describeChoice,
+  type ListedBackup,
+  ownershipOf,
+} from "./ownership.ts";
 import { type S3Settings, s3Location } from "./s3-location.ts";
 
-export type Backup = {
-  readonly name: string;
-  readonly storeId: string;
-  readonly revision: number;
-  readonly createdAtMs: number;
+export type Backup = ListedBackup & {
   readonly bytes: number;
-  readonly isVerified: boolean;
   readonly isConfirmed: boolean;
   readonly isExtra: boolean;
 };
@@ -57,6 +59,12 @@ export function newestFirst(
 
 /** The backups of all stores, newest first, including those that are incomplete. */
 export async function listBackups(location: Location): Promise<readonly Backup[]> {
+  return (await readCatalog(location)).backups;
+}
+
+export async function readCatalog(
+  location: Location,
+): Promise<Pick<Catalog, "names"> & { readonly backups: readonly Backup[] }> {
   const files = await location.list(prefix);
   const names = new Set(files.map(({ name }) => name));
   const backups = files.flatMap(({ name, bytes }) => {
@@ -71,7 +79,16 @@ export async function listBackups(location: Location): Promise<readonly Backup[]
     };
     return [{ name, storeId, revision: Number(revision), createdAtMs, bytes, ...marks }];
   });
-  return backups.sort(newestFirst);
+  return { backups: backups.sort(newestFirst), names: [...names] };
+}
+
+/** Creates an empty file, which another node may have written first. */
+export async function createMark(location: Location, name: string): Promise<void> {
+  try {
+    await location.write(name, []);
+  } catch (error) {
+    if (!(await location.list(name)).some((file) => file.name === name)) throw error;
+  }
 }
 
 export function markVerified(location: Location, name: string): Promise<void> {
@@ -113,25 +130,32 @@ export async function removeBackup(
 export type FoundSnapshot = {
   readonly location: Location;
   readonly name: string;
-  /** A backup of another store, which has a lower revision but was made later. */
-  readonly rival?: string | undefined;
+  /** Set if the location has backups of other stores that are not replaced. Show it to the user. */
+  readonly choice?: string | undefined;
+  /** Set if the choice is open: the newest backups of the other candidates. */
+  readonly rivals?: readonly string[] | undefined;
 };
 
-/** `findCandidates` for a restore, which rejects if the choice is unclear. */
-export async function findSnapshot(url: string, s3: S3Settings): Promise<FoundSnapshot> {
-  const found = await findCandidates(url, s3);
-  if (found.rival === undefined) return found;
-  throw new Error(
-    `it holds backups of several stores. ${found.name} has the highest revision, but ${found.rival} was made later. ` +
-      "Name the file that you want, or remove the backups of the other store",
-  );
+/** `findCandidates` for a restore, which rejects if the choice is open. */
+export async function findSnapshot(
+  url: string,
+  s3: S3Settings,
+  chosen = "",
+): Promise<FoundSnapshot> {
+  const found = await findCandidates(url, s3, chosen);
+  if (found.rivals === undefined) return found;
+  throw new Error(found.choice);
 }
 
 /**
- * Resolves a file's path or URL to that file, and a directory or prefix to its newest verified
- * backup.
+ * Resolves a file's path or URL to that file, and a directory or prefix to the newest verified
+ * backup of its current store. See `ownershipOf` for `chosen`.
  */
-export async function findCandidates(url: string, s3: S3Settings): Promise<FoundSnapshot> {
+export async function findCandidates(
+  url: string,
+  s3: S3Settings,
+  chosen = "",
+): Promise<FoundSnapshot> {
   const isS3 = url.startsWith("s3://");
   if (!isS3 && !statSync(url).isDirectory())
     return { location: directoryLocation(dirname(url)), name: basename(url) };
@@ -147,16 +171,23 @@ export async function findCandidates(url: string, s3: S3Settings): Promise<Found
     });
     if (files.some((file) => file.name === name)) return { location, name };
   }
-  const location = openLocation(url, s3);
-  const verified = (await listBackups(location)).filter(({ isVerified }) => isVerified);
-  const [highest] = verified;
-  if (highest === undefined) throw new Error("it is not a file, and holds no verified backup");
-  // Either may be the wrong one: a rehearsed restore has the highest revision, and an empty
-  // reinstallation the latest time.
-  const later = verified.find(
-    ({ storeId, createdAtMs }) => storeId !== highest.storeId && createdAtMs > highest.createdAtMs,
+  return findBackup(openLocation(url, s3), chosen);
+}
+
+export async function findBackup(location: Location, chosen: string): Promise<FoundSnapshot> {
+  const ownership = ownershipOf(await readCatalog(location), chosen);
+  const { candidates } = ownership;
+  const choice = describeChoice(ownership, location.url);
+  const [name, ...rivals] = new Set(
+    candidates.flatMap(({ storeId }) => backupFor(ownership, storeId)?.name ?? []),
   );
-  return { location, name: highest.name, rival: later?.name };
+  if (name === undefined) {
+    const whose = candidates[0] === undefined ? "" : ` of store ${candidates[0].storeId}`;
+    throw new Error(
+      `it is not a file, and holds no verified backup${whose}${choice === undefined ? "" : `. ${choice}`}`,
+    );
+  }
+  return { location, name, choice, rivals: candidates.length > 1 ? rivals : undefined };
 }
 
 /**

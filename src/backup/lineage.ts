@@ -1,10 +1,15 @@
-// Empty files in a backup location say which store came from which. Each store's nodes write them
-// into their own location, so a rehearsal with another location leaves no trace in this one:
+// Empty files in a backup location relate its stores to each other. A store writes only into its
+// own location, so a drill with another location leaves no trace in this one:
 //
-//     keyhold-store-ID                        this store watches the location
+//     keyhold-store-ID                        this store uses the location
 //     keyhold-store-ID-from-OLD-rREVISION     the same, for a store that was restored from OLD
-//     keyhold-store-ID-outlives-LATER         this store was serving when LATER appeared
-import type { Location } from "./location.ts";
+//     keyhold-store-ID-at-DIGEST              one of its nodes has the peer URL with this digest
+//     keyhold-store-ID-outlives-OTHER         OTHER has not replaced it
+//     keyhold-store-ID-owns-NUMBER            it took the location over; the highest number counts
+//     keyhold-store-ID-owns-NUMBER-not-OLD    the same, and that replaced OLD
+//
+// No file is ever changed, so they need no conditional writes, and suit a bucket with a retention
+// policy. Release 0.4.0 ignores the `at` and `owns` files.
 
 export type StoreOrigin = {
   readonly storeId: string;
@@ -14,57 +19,69 @@ export type StoreOrigin = {
   readonly revision: number;
 };
 
+export type Takeover = {
+  readonly storeId: string;
+  readonly number: number;
+  readonly replaces?: string | undefined;
+};
+
 export type Lineage = {
   /** A store may have several, because each of its nodes can write one. */
   readonly origins: readonly StoreOrigin[];
-  readonly outlivings: readonly { readonly storeId: string; readonly later: string }[];
+  readonly takeovers: readonly Takeover[];
+  addressesOf(storeId: string): readonly string[];
+  outlives(storeId: string, other: string): boolean;
 };
 
 const prefix = "keyhold-store-";
 const originPattern = /^keyhold-store-([0-9a-z]+)(?:-from-([0-9a-z]+)-r(\d{1,16}))?$/;
-const outlivingPattern = /^keyhold-store-([0-9a-z]+)-outlives-([0-9a-z]+)$/;
+const takeoverPattern = /^keyhold-store-([0-9a-z]+)-owns-(\d{1,15})(?:-not-([0-9a-z]+))?$/;
 
 export function originName({ storeId, from, revision }: StoreOrigin): string {
   return from === undefined ? prefix + storeId : `${prefix}${storeId}-from-${from}-r${revision}`;
 }
 
-export function outlivingName(storeId: string, later: string): string {
-  return `${prefix}${storeId}-outlives-${later}`;
+export function addressName(storeId: string, digest: string): string {
+  return `${prefix}${storeId}-at-${digest}`;
 }
 
-export async function readLineage(location: Location): Promise<Lineage> {
-  const names = (await location.list(prefix)).map(({ name }) => name);
+export function outlivingName(storeId: string, other: string): string {
+  return `${prefix}${storeId}-outlives-${other}`;
+}
+
+export function takeoverName({ storeId, number, replaces }: Takeover): string {
+  return `${prefix}${storeId}-owns-${number}${replaces === undefined ? "" : `-not-${replaces}`}`;
+}
+
+export function parseLineage(names: readonly string[]): Lineage {
+  const present = new Set(names);
   return {
     origins: names.flatMap((name) => {
       const [, storeId, from, revision = 0] = originPattern.exec(name) ?? [];
       return storeId === undefined ? [] : [{ storeId, from, revision: Number(revision) }];
     }),
-    outlivings: names.flatMap((name) => {
-      const [, storeId, later] = outlivingPattern.exec(name) ?? [];
-      return storeId === undefined || later === undefined ? [] : [{ storeId, later }];
+    takeovers: names.flatMap((name) => {
+      const [, storeId, number, replaces] = takeoverPattern.exec(name) ?? [];
+      return storeId === undefined ? [] : [{ storeId, number: Number(number), replaces }];
     }),
+    addressesOf(storeId) {
+      const start = addressName(storeId, "");
+      return names.flatMap((name) => (name.startsWith(start) ? [name.slice(start.length)] : []));
+    },
+    outlives: (storeId, other) => present.has(outlivingName(storeId, other)),
   };
 }
 
-/**
- * The relatives of `own` that have issued higher fencing tokens, the latest first. They include
- * more than its descendants: a second restore of the same backup replaces the first one.
- */
-export function laterStores({ origins }: Lineage, own: StoreOrigin): readonly string[] {
-  const all = [own, ...origins];
+/** The given stores, and all that restores connect with them, in either direction. */
+export function relativesOf(
+  { origins }: Lineage,
+  ...storeIds: readonly (string | undefined)[]
+): ReadonlySet<string> {
+  const relatives = new Set(storeIds.filter((id) => id !== undefined));
   // The iteration also visits the ids that it adds.
-  const relatives = new Set([own.storeId]);
   for (const id of relatives) {
-    for (const { storeId, from } of all)
+    for (const { storeId, from } of origins)
       if (from !== undefined && (storeId === id || from === id)) relatives.add(storeId).add(from);
   }
-
-  // A node that is still copying the state knows its store's revision only from the files.
-  const reached = Math.max(
-    ...all.flatMap(({ storeId, revision }) => (storeId === own.storeId ? [revision] : [])),
-  );
-  const later = origins
-    .filter(({ storeId, revision }) => relatives.has(storeId) && revision > reached)
-    .sort((a, b) => b.revision - a.revision);
-  return [...new Set(later.map(({ storeId }) => storeId))];
+  return relatives;
 }

@@ -1,80 +1,108 @@
+import { createHash } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
-import type { Logger } from "../../api/ports.ts";
+import type { BackupStatus, Logger } from "../../api/ports.ts";
 import { messageOf } from "../base/assert.ts";
-import type { Clock } from "../replica/ports.ts";
+import { createMark, readCatalog } from "./catalog.ts";
 import {
-  type Lineage,
-  laterStores,
+  addressName,
   originName,
   outlivingName,
-  readLineage,
+  relativesOf,
   type StoreOrigin,
 } from "./lineage.ts";
 import type { Location } from "./location.ts";
+import { type Ownership, ownershipOf, takeOverCommand } from "./ownership.ts";
+
+/** What a node remembers across restarts. */
+export type Verdict = {
+  /** The location in which the node has completed a check, or found its store replaced. */
+  readonly url: string;
+  readonly replacedBy: string | null;
+  /** The number of the last takeover that the node has seen. */
+  readonly takeover: number;
+  /** Whether the store has had its quorum ever since a listing that left no doubt. */
+  readonly hasServed: boolean;
+};
+
+export const noVerdict: Verdict = { url: "", replacedBy: null, takeover: 0, hasServed: false };
 
 export type ReplacementOptions = {
   readonly location: Location;
-  readonly clock: Clock;
   readonly intervalMs: number;
-  readonly store: () => StoreOrigin;
+  readonly store: () => StoreOrigin & { readonly peerUrl: string | undefined };
+  readonly term: () => number;
+  /** The Raft term in which the node stopped, if that is known. */
+  readonly termBeforeStart: number | undefined;
   /** Resolves with false if no quorum confirms this node's state in time. */
   readonly hasQuorum: () => Promise<boolean>;
   /** The last verdict before this start. */
-  readonly replacedBy: string | null;
-  /** Whether the node has reached a verdict in this location before this start. */
-  readonly knowsLocation: boolean;
-  /** Receives the first verdict in a location, and each change. */
-  readonly onVerdict: (replacedBy: string | null) => Promise<void>;
+  readonly verdict: Verdict;
+  /** Receives each change. It must not reject. */
+  readonly onVerdict: (verdict: Verdict) => Promise<void>;
   readonly logger: Pick<Logger, "info" | "warn" | "error">;
   readonly signal: AbortSignal;
 };
 
-/** After a longer gap between two listings, a restore may have taken place unseen. */
-const gapMsMax = 60_000;
-
 /**
- * Records this store in its backup location, and finds out whether a later one has replaced it.
+ * Records this store in its backup location, and decides whether the node may serve:
  *
- * A rehearsal that shares the location leaves the same files as a real restore. What differs is the
- * earlier store: it is serving during a rehearsal, and stopped or cut off during a restore. So a
- * store that watches a later one appear, and has a quorum, outlives it and records that. Both then
- * report each other as rivals. A store that finds a later one after a start or a gap was replaced.
+ * - It may not if a takeover has replaced its store.
+ * - A later store without a takeover changes nothing for a store that has served throughout,
+ *   however long the location was unreachable. The node records that its store outlives that one.
+ * - Otherwise that later store may be the replacement, and the node stops until another node or a
+ *   takeover says that it is not.
  *
  * Only a file changes the verdict, never a failed or an empty listing.
  */
 export class ReplacementCheck {
   readonly #options: ReplacementOptions;
-  #replacedBy: string | null;
-  #knowsLocation: boolean;
-  #rivals: readonly string[] = [];
-  /** Kept here too, so that a file that could not be written, or was deleted, is written again. */
-  readonly #outlived = new Set<string>();
+  #verdict: Verdict;
   /**
-   * When the last credible listing began. A suspended machine stops only the monotonic clock.
+   * The last term in which the store was known to have served throughout. A leader steps down when
+   * it loses its quorum. So if this term still has one, only this node was down or cut off.
    */
-  #listedAt: { readonly monotonicMs: number; readonly wallTimeMs: number } | undefined;
+  #servingTerm: number | undefined;
+  #quorumLosses = 0;
+  #status: Pick<BackupStatus, "owner" | "rivalStores"> = {};
   #isFailing = false;
 
   constructor(options: ReplacementOptions) {
+    const { verdict, termBeforeStart } = options;
     this.#options = options;
-    this.#replacedBy = options.replacedBy;
-    this.#knowsLocation = options.knowsLocation;
-    if (options.replacedBy !== null) this.#logReplaced(options.replacedBy);
+    this.#verdict = verdict;
+    this.#servingTerm = verdict.hasServed ? termBeforeStart : undefined;
+    void this.#update({ hasServed: false });
+    if (verdict.replacedBy !== null) this.#logReplaced(verdict.replacedBy);
   }
 
-  /** The stores of this lineage that have served at the same time as this one. */
-  get rivals(): readonly string[] {
-    return this.#rivals;
+  get status(): Pick<BackupStatus, "owner" | "rivalStores"> {
+    return this.#status;
   }
 
-  /** Checks after each interval. Resolves after the signal has aborted, and never rejects. */
-  async run(): Promise<void> {
+  /**
+   * Repeats both checks separately, because a listing can hang. Resolves after the signal has
+   * aborted, and never rejects.
+   */
+  async run(firstCheck: Promise<void>): Promise<void> {
     const { intervalMs, signal } = this.#options;
-    for (;;) {
-      await delay(intervalMs, undefined, { signal }).catch(() => undefined);
-      if (signal.aborted) return;
-      await this.check();
-    }
+    const repeat = async (first: Promise<void>, action: () => Promise<void>) => {
+      for (await first; ; await action()) {
+        await delay(intervalMs, undefined, { signal }).catch(() => undefined);
+        if (signal.aborted) return;
+      }
+    };
+    // A shutdown need not wait for a read that has no quorum.
+    void repeat(this.checkQuorum(), () => this.checkQuorum());
+    await repeat(firstCheck, () => this.check());
+  }
+
+  async checkQuorum(): Promise<void> {
+    const { hasQuorum, term, signal } = this.#options;
+    const isConfirmed = await hasQuorum();
+    if (signal.aborted) return;
+    if (!isConfirmed) this.#quorumLosses++;
+    else if (this.#verdict.hasServed) this.#servingTerm = term();
+    await this.#update({ hasServed: isConfirmed && this.#servingTerm === term() });
   }
 
   /** Await one call before the next. Never rejects. */
@@ -94,94 +122,118 @@ export class ReplacementCheck {
   }
 
   async #check(): Promise<void> {
-    const { location, clock, store, hasQuorum, signal } = this.#options;
-    const startedAt = { monotonicMs: clock.monotonicMs(), wallTimeMs: clock.wallTimeMs() };
-    const lineage = await readLineage(location);
+    const { location, store, signal } = this.#options;
+    const { url } = location;
+    const quorumLosses = this.#quorumLosses;
+    const ownership = ownershipOf(await readCatalog(location));
     signal.throwIfAborted();
+    const { owner = null, stores, lineage } = ownership;
     const own = store();
-    const recorded = lineage.outlivings.flatMap(({ storeId, later }) =>
-      storeId === own.storeId ? [later] : [],
-    );
-    for (const id of recorded) this.#outlived.add(id);
-    const later = laterStores(lineage, own);
+    const takeover = Math.max(ownership.takeover, this.#verdict.takeover);
+    this.#report(ownership, own.storeId);
+    if (stores.get(own.storeId)?.role === "replaced") {
+      this.#servingTerm = undefined;
+      return this.#update({ url, replacedBy: owner, takeover, hasServed: false });
+    }
+
     const isRecorded = lineage.origins.some(
       ({ storeId, from }) => storeId === own.storeId && (from === own.from || !own.from),
     );
-
-    // A store that is new to this location, or has just been upgraded, had no chance to record what
-    // it outlived. A missing file alone does not show that: it may have been deleted with the
-    // backups.
-    const isNew = !isRecorded && !this.#knowsLocation;
-    const unexplained = later.filter((id) => !this.#outlived.has(id));
-    if (unexplained.length > 0 && this.#replacedBy === null) {
-      const outlives = isNew || (this.#hasWatched() && (await hasQuorum()));
-      signal.throwIfAborted();
-      if (outlives) for (const id of unexplained) this.#outlived.add(id);
-    }
+    // A store that is new to this location had no chance to record what it outlived. A missing file
+    // alone does not show that: it may have been deleted with the backups.
+    const isNew = !isRecorded && this.#verdict.url !== url && this.#verdict.replacedBy === null;
+    const later = unexplainedStores(ownership, own);
+    if (later.length > 0 && this.#verdict.hasServed) await this.checkQuorum();
+    signal.throwIfAborted();
+    const outlives = isNew || this.#verdict.hasServed;
+    const relatives = relativesOf(lineage, own.storeId, own.from);
+    const replacedBy = outlives
+      ? null
+      : (later.findLast((id) => relatives.has(id)) ??
+        this.#stillReplacedBy(ownership, own.storeId));
+    await this.#update({ replacedBy, takeover });
     // A directory that is not mounted looks empty, and would not show a later store either.
-    if (isRecorded || isNew) this.#listedAt = startedAt;
-    this.#setRivals(lineage, own.storeId, later);
-    const candidates = this.#replacedBy === null ? later : [...later, this.#replacedBy];
-    await this.#setReplacedBy(candidates.find((id) => !this.#outlived.has(id)) ?? null);
-    if (this.#replacedBy !== null) return;
+    const leavesNoDoubt = replacedBy === null && (isRecorded || isNew);
+    if (leavesNoDoubt && quorumLosses === this.#quorumLosses)
+      await this.#update({ hasServed: true });
 
     // In this order, or another node would find the store recorded and the later one unexplained.
-    for (const id of later)
-      if (!recorded.includes(id)) await this.#create(outlivingName(own.storeId, id));
-    if (!isRecorded) await this.#create(originName(own));
-    // Only now, because a restart would forget the outlived stores that have no file.
-    if (!this.#knowsLocation) await this.#options.onVerdict(null);
-    this.#knowsLocation = true;
+    if (outlives)
+      for (const id of later) await createMark(location, outlivingName(own.storeId, id));
+    if (!isRecorded) await createMark(location, originName(own));
+    await this.#update({ url });
+    if (own.peerUrl === undefined) return;
+    const address = createHash("sha256").update(own.peerUrl).digest("hex").slice(0, 12);
+    if (!lineage.addressesOf(own.storeId).includes(address))
+      await createMark(location, addressName(own.storeId, address));
   }
 
-  #hasWatched(): boolean {
-    if (this.#listedAt === undefined) return false;
-    const { monotonicMs, wallTimeMs } = this.#listedAt;
-    const { clock } = this.#options;
-    return Math.max(clock.monotonicMs() - monotonicMs, clock.wallTimeMs() - wallTimeMs) <= gapMsMax;
+  /** The earlier verdict, unless a file revokes it. A listing that lacks a known takeover cannot. */
+  #stillReplacedBy({ owner, takeover, lineage }: Ownership, own: string): string | null {
+    const { replacedBy, takeover: seen } = this.#verdict;
+    if (replacedBy === null || takeover < seen) return replacedBy;
+    const hasTakenOver = owner === own && takeover > seen;
+    return hasTakenOver || (owner !== replacedBy && lineage.outlives(own, replacedBy))
+      ? null
+      : replacedBy;
   }
 
-  async #create(name: string): Promise<void> {
-    const { location } = this.#options;
-    try {
-      await location.write(name, []);
-    } catch (error) {
-      // Another node may have written it first.
-      if (!(await location.list(name)).some((file) => file.name === name)) throw error;
-    }
-  }
-
-  #setRivals({ outlivings }: Lineage, own: string, later: readonly string[]): void {
+  #report({ owner, stores, lineage }: Ownership, own: string): void {
     const { location, logger } = this.#options;
-    const rivals = [
-      ...later.filter((id) => this.#outlived.has(id)),
-      ...outlivings.flatMap((each) => (each.later === own ? [each.storeId] : [])),
-    ];
-    for (const rival of rivals.filter((id) => !this.#rivals.includes(id)))
-      logger.error(
-        { destination: location.url, rival },
-        "another store of this lineage has served at the same time, and both may grant the same lock. " +
-          "Stop the one that clients must not use. Give a rehearsal its own KEYHOLD_BACKUP_TO",
+    const destination = location.url;
+    const rivalStores = [...stores.values()]
+      .filter(({ role }) => role !== "replaced")
+      .map(({ storeId }) => storeId)
+      .filter((id) => lineage.outlives(own, id) || lineage.outlives(id, own));
+    for (const rival of rivalStores.filter((id) => !this.#status.rivalStores?.includes(id)))
+      logger.warn(
+        { destination, rival, owner },
+        "another store has served beside this one, and both may grant the same lock. Start a drill without KEYHOLD_BACKUP_TO",
       );
-    this.#rivals = [...new Set(rivals)];
+    const isNews = owner !== undefined && owner !== this.#status.owner;
+    if (isNews && owner !== own && stores.get(own)?.role !== "replaced")
+      logger.warn(
+        { destination, owner },
+        `this store is a copy: it has not taken its backup location over from store ${owner}. ` +
+          `If it replaces that store, run: ${takeOverCommand(destination, own)}`,
+      );
+    this.#status = {
+      ...(owner === undefined ? {} : { owner }),
+      ...(rivalStores.length === 0 ? {} : { rivalStores }),
+    };
   }
 
-  async #setReplacedBy(replacedBy: string | null): Promise<void> {
-    const { logger, onVerdict } = this.#options;
-    if (replacedBy === this.#replacedBy) return;
-    if (replacedBy !== null) this.#logReplaced(replacedBy);
-    else logger.info({ later: this.#replacedBy }, "this store outlives the later one, and serves");
-    this.#replacedBy = replacedBy;
-    await onVerdict(replacedBy);
+  async #update(change: Partial<Verdict>): Promise<void> {
+    const { logger, onVerdict, signal } = this.#options;
+    const before = this.#verdict;
+    const after = { ...before, ...change };
+    if (signal.aborted || JSON.stringify(after) === JSON.stringify(before)) return;
+    this.#verdict = after;
+    if (after.replacedBy !== before.replacedBy) {
+      if (after.replacedBy !== null) this.#logReplaced(after.replacedBy);
+      else
+        logger.info({ other: before.replacedBy }, "this store is not replaced, and serves again");
+    }
+    await onVerdict(after);
   }
 
   #logReplaced(replacedBy: string): void {
     const { location, store, logger } = this.#options;
-    const file = `${location.url}/${outlivingName(store().storeId, replacedBy)}`;
     logger.error(
       { destination: location.url, replacedBy },
-      `store ${replacedBy} has replaced this node's store, so the node grants no lock and accepts no write. ` +
-        `Stop it, and use the later store. If that store was only a rehearsal, create the empty file ${file}`,
+      `store ${replacedBy} has replaced this node's store, or appeared while it was down, so the node grants no lock and accepts no write. ` +
+        `Stop it, and use that store. If no client has used that store, run: ${takeOverCommand(location.url, store().storeId)}`,
     );
   }
+}
+
+/** The restored stores with higher fencing tokens than `own` that it has not outlived, in order. */
+function unexplainedStores({ stores, lineage }: Ownership, own: StoreOrigin): readonly string[] {
+  // A node that is still copying the state knows its store's revision only from the files.
+  const first = stores.get(own.storeId)?.firstRevision ?? 0;
+  const reached = Math.max(own.revision, first);
+  return [...stores.values()]
+    .filter(({ from, firstRevision }) => from !== undefined && firstRevision > reached)
+    .map(({ storeId }) => storeId)
+    .filter((id) => !lineage.outlives(own.storeId, id));
 }

@@ -815,6 +815,13 @@ export const options = {
     description:
       "A store whose backups a new cluster may leave out: it starts empty, or from an older `KEYHOLD_RESTORE_FROM`.",
   },
+  takeOverFrom: {
+    ...storeId,
+    env: "KEYHOLD_TAKE_OVER_FROM",
+    flag: "--take-over-from",
+    description:
+      "The store that a restore, a recovery or an empty start replaces. The new store becomes the owner of `KEYHOLD_BACKUP_TO`, and the old one stops serving. It acts once.",
+  },
   backupS3Endpoint: {
     kind: "text",
     env: "KEYHOLD_BACKUP_S3_ENDPOINT",

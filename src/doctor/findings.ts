@@ -1,4 +1,5 @@
 import type { BackupStatus } from "../../openapi/client/index.ts";
+import { takeOverCommand } from "../backup/ownership.ts";
 import { isNearlyFull } from "../base/disk-space.ts";
 import { memberName } from "../base/member-name.ts";
 import { notReadyAmong, notReadyText } from "./readiness.ts";
@@ -228,6 +229,15 @@ export function foreignFindings(view: ClusterView): readonly Finding[] {
 /** The findings for other stores that the nodes have found in their backup location. */
 function lineageFindings({ reported, members, backups }: ClusterView): readonly Finding[] {
   const statuses = [reported, ...members.map(({ own }) => own)];
+  const owner = backups?.owner ?? reported.storeId;
+  // No warning, which would fail a script that restores without a takeover and then runs doctor.
+  const notOwner = {
+    level: "ok" as const,
+    what:
+      `this store is a copy: it has not taken its backup location over from store ${owner}. ` +
+      `If it replaces that store, run: ${takeOverCommand(backups?.destination ?? "LOCATION", reported.storeId)}`,
+    help: "",
+  };
   const later = new Set(statuses.flatMap((status) => status?.replacedBy ?? []));
   return [
     ...[...later].map((storeId) => ({
@@ -235,10 +245,11 @@ function lineageFindings({ reported, members, backups }: ClusterView): readonly 
       what: `store ${storeId} has replaced this store, ${reported.storeId}`,
       help: "stop these nodes, keep their data directories, and use the later store",
     })),
+    ...(later.size === 0 && owner !== reported.storeId ? [notOwner] : []),
     ...(backups?.rivalStores ?? []).map((storeId) => ({
       level: "warning" as const,
       what: `store ${storeId} has run beside this one, and both may grant the same lock`,
-      help: "stop the store that clients must not use, and see docs/operations/recovery/replaced-stores.md",
+      help: "stop the store that clients must not use, and if it was a drill, delete its files from the backup location; see docs/operations/recovery/replaced-stores.md",
     })),
   ];
 }

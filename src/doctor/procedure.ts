@@ -5,21 +5,22 @@
  * names it.
  */
 import type { BackupStatus, ClusterStatus } from "../../openapi/client/index.ts";
+import {
+  backupFor,
+  backupsLeftOut,
+  type Catalog,
+  canBeTakenOver,
+  type ListedBackup,
+  type Ownership,
+  ownershipOf,
+} from "../backup/ownership.ts";
+import { at } from "../base/assert.ts";
 import { memberName } from "../base/member-name.ts";
 import type { Result } from "../base/result.ts";
 import type { WaitReason } from "../base/waiting.ts";
 import type { FailedNode, RunningNode, Store, Survey, WaitingNode } from "./survey.ts";
 
-export type KnownBackup = {
-  readonly name: string;
-  readonly storeId: string;
-  readonly revision: number;
-  readonly createdAtMs: number;
-  readonly isVerified: boolean;
-};
-
-/** The contents of a backup location, with the highest revision first. */
-export type Listing = { readonly location: string; readonly backups: readonly KnownBackup[] };
+export type Listing = Catalog & { readonly location: string };
 
 export type Situation = Omit<Survey, "error"> & {
   /** Undefined if no location was given. */
@@ -40,8 +41,18 @@ export type Procedure =
   | { readonly kind: "examine-nodes"; readonly urls: readonly string[] }
   /** These empty nodes are in contact with a member that the survey has not reached. */
   | { readonly kind: "find-nodes"; readonly urls: readonly string[] }
-  | { readonly kind: "choose-a-store"; readonly storeIds: readonly string[] }
-  | { readonly kind: "stop-replaced-store"; readonly nodes: Nodes; readonly laterId: string }
+  | {
+      readonly kind: "choose-a-store";
+      readonly storeIds: readonly string[];
+      readonly location: string | undefined;
+    }
+  | {
+      readonly kind: "stop-replaced-store";
+      readonly nodes: Nodes;
+      readonly storeId: string;
+      readonly laterId: string;
+      readonly location: string | undefined;
+    }
   | {
       readonly kind: "retire-old-nodes";
       /** These join the current store. */
@@ -70,7 +81,9 @@ export type Procedure =
       readonly survivors: Nodes;
       /** Their data directories would stop the recovery. */
       readonly unusable: Nodes;
-      readonly backup: KnownBackup | undefined;
+      readonly backup: ListedBackup | undefined;
+      /** Undefined if the store has no location to take over. */
+      readonly takeOverFrom: string | undefined;
     }
   | {
       readonly kind: "find-backups";
@@ -83,12 +96,14 @@ export type Procedure =
   | {
       readonly kind: "restore";
       readonly location: string;
-      readonly backup: KnownBackup;
+      readonly backup: ListedBackup;
+      readonly takeOverFrom: string;
       readonly unusable: Nodes;
     }
   | {
       readonly kind: "start-empty";
       readonly storeId: string | undefined;
+      readonly takeOverFrom: string | undefined;
       readonly unusable: Nodes;
     };
 
@@ -112,14 +127,21 @@ function waitsFor({ reason }: WaitingNode, reasons: readonly WaitReason[]): bool
 export function chooseProcedure(situation: Situation): Procedure | undefined {
   const [store, ...others] = situation.stores;
   if (store === undefined) return withoutStore(situation);
-  if (store.replacedBy !== undefined) return stopReplaced(situation.stores, store.replacedBy);
+  if (store.replacedBy !== undefined)
+    return stopReplaced(situation.stores, store.replacedBy, situation);
 
   const contenders = contendersOf(store, situation);
-  if (contenders.length > 0) return { kind: "choose-a-store", storeIds: [store.id, ...contenders] };
+  if (contenders.length > 0)
+    return {
+      kind: "choose-a-store",
+      storeIds: [store.id, ...contenders],
+      location: locationOf(situation),
+    };
   if (!store.hasLeader) return withoutLeader(store, situation);
 
   // The majority may only be out of this machine's reach, but the leader may also be stale.
-  if (!hasQuorum(store)) return others.length > 0 ? stopReplaced(others, store.id) : undefined;
+  if (!hasQuorum(store))
+    return others.length > 0 ? stopReplaced(others, store.id, situation) : undefined;
   if (others.length > 0) return retireOldNodes(store, situation);
   const absent = absentMembers(store, situation).filter(({ kind }) => kind !== "learner");
   if (absent.length === 0) return undefined;
@@ -161,8 +183,14 @@ function misplacedMembers(situation: Situation): Nodes {
     .map(({ id }) => id);
 }
 
-function stopReplaced(stores: readonly Store[], laterId: string): Procedure {
-  return { kind: "stop-replaced-store", nodes: stores.flatMap(namesOf), laterId };
+function stopReplaced(stores: readonly Store[], laterId: string, situation: Situation): Procedure {
+  return {
+    kind: "stop-replaced-store",
+    nodes: stores.flatMap(namesOf),
+    storeId: at(stores, 0).id,
+    laterId,
+    location: locationOf(situation),
+  };
 }
 
 function startNodes(
@@ -178,7 +206,7 @@ function startNodes(
 /**
  * The other stores that may be the current one. Neither a leader nor a higher revision settles it
  * alone: old nodes can have a quorum, so can nodes that have founded an empty store by accident,
- * and a rehearsed restore has the highest revision.
+ * and a drill has the highest revision.
  */
 function contendersOf(store: Store, situation: Situation): readonly string[] {
   const backups = knownBackups(situation);
@@ -197,13 +225,29 @@ function contendersOf(store: Store, situation: Situation): readonly string[] {
     if (other.replacedBy === store.id || isPredecessor(other)) return [];
     return [other.replacedBy ?? other.id];
   });
+  return [...new Set([...running, ...contendersInLocation(store, revision, situation)])];
+}
+
+function contendersInLocation(
+  store: Store,
+  revision: number,
+  situation: Situation,
+): readonly string[] {
+  const { listing, reported } = situation;
+  // A node that reports an owner has checked the records, which are not among its backups.
+  if (listing?.ok !== true && reported?.owner !== undefined) return [];
+  const ownership = ownershipOf({
+    backups: knownBackups(situation),
+    names: listing?.ok === true ? listing.value.names : [],
+  });
+  if (ownership.stores.get(store.id)?.role === "replaced")
+    return ownership.candidates.map(({ storeId }) => storeId);
+
   // The findings warn about a rival of a store that serves.
-  const rivals = store.hasLeader ? (situation.reported?.rivalStores ?? []) : [];
-  const backedUp = backups
-    .filter((backup) => backup.revision - revision >= successorGapMin)
+  const rivals = store.hasLeader ? (reported?.rivalStores ?? []) : [];
+  return backupsLeftOut(ownership, { storeId: store.id, revision: revision + successorGapMin })
     .map(({ storeId }) => storeId)
     .filter((storeId) => !rivals.includes(storeId));
-  return [...new Set([...running, ...backedUp])];
 }
 
 function withoutLeader(store: Store, situation: Situation): Procedure {
@@ -254,6 +298,7 @@ function withoutLeader(store: Store, situation: Situation): Procedure {
       survivors,
       unusable: [...idsWhere(({ diverged }) => diverged === true), ...replaced],
       backup: listed(situation).find((one) => one.isVerified && one.storeId === store.id),
+      takeOverFrom: takeOverFrom(store.id, situation),
     }
   );
 }
@@ -284,22 +329,51 @@ function withoutStore(situation: Situation): Procedure {
  */
 function fromBackups(situation: Situation, unusable: Nodes): Procedure {
   const { listing, stores } = situation;
-  const backups = listed(situation);
-  const backup = backups.find(({ isVerified }) => isVerified);
   const search = findBackups(situation, { needsVerified: true });
   if (search !== undefined) return search;
-  if (backup === undefined || listing?.ok !== true) {
-    const storeId = (seenByNodes(situation) ?? backups[0])?.storeId ?? stores[0]?.id;
-    return { kind: "start-empty", storeId, unusable };
+  const ownership = listedOwnership(situation);
+  const current = ownership.owner;
+  const verified = listed(situation).filter(({ isVerified }) => isVerified);
+  if (verified.length === 0 || current === undefined || listing?.ok !== true) {
+    const storeId = (seenByNodes(situation) ?? listed(situation)[0])?.storeId ?? stores[0]?.id;
+    return {
+      kind: "start-empty",
+      storeId,
+      takeOverFrom: takeOverFrom(storeId, situation),
+      unusable,
+    };
   }
 
-  // A rehearsed restore has the highest revision, and an empty reinstallation the latest time.
-  const rivals = backups
-    .filter((other) => other.revision > backup.revision || other.createdAtMs > backup.createdAtMs)
+  const { location } = listing.value;
+  const backup = backupFor(ownership, current);
+  // The command takes over, which cannot rest on the evidence of addresses and times alone.
+  const open = [...ownership.stores.values()]
+    .filter(
+      ({ role, backups }) =>
+        role === "owner" || (backups.length > 0 && (role === "undecided" || backup === undefined)),
+    )
     .map(({ storeId }) => storeId);
-  const storeIds = [...new Set([backup.storeId, ...rivals])];
-  if (storeIds.length > 1) return { kind: "choose-a-store", storeIds };
-  return { kind: "restore", location: listing.value.location, backup, unusable };
+  // The lost nodes of a copy must not come back as the owner's replacement.
+  const copies = stores.filter(({ id }) => ownership.stores.get(id)?.role === "copy");
+  const storeIds = [...new Set([...open.reverse(), ...copies.map(({ id }) => id)])];
+  if (backup === undefined || storeIds.length > 1)
+    return { kind: "choose-a-store", storeIds, location };
+  return { kind: "restore", location, backup, takeOverFrom: current, unusable };
+}
+
+function listedOwnership({ listing }: Situation): Ownership {
+  return ownershipOf(listing?.ok === true ? listing.value : { backups: [], names: [] });
+}
+
+/** The successor of a copy must not take the location from its owner. */
+function takeOverFrom(storeId: string | undefined, situation: Situation): string | undefined {
+  const { owner, stores } = listedOwnership(situation);
+  if (situation.reported?.enabled === false) return undefined;
+  return owner === undefined || canBeTakenOver(stores.get(storeId ?? "")) ? storeId : undefined;
+}
+
+function locationOf({ listing, reported }: Situation): string | undefined {
+  return listing?.ok === true ? listing.value.location : reported?.destination;
 }
 
 /** Returns undefined if the backups are known, or declared lost. */
@@ -323,15 +397,14 @@ function findBackups(situation: Situation, { needsVerified = false } = {}): Proc
   return isUseful ? undefined : { ...search, why: "empty" };
 }
 
-function listed({ listing }: Situation): readonly KnownBackup[] {
+function listed({ listing }: Situation): readonly ListedBackup[] {
   return listing?.ok === true ? listing.value.backups : [];
 }
 
 /** The backups in the listing and those that a node reports, with the highest revision first. */
-function knownBackups(situation: Situation): readonly Omit<KnownBackup, "isVerified">[] {
-  return [...listed(situation), ...(situation.reported?.backups ?? [])].sort(
-    (a, b) => b.revision - a.revision,
-  );
+function knownBackups(situation: Situation): readonly ListedBackup[] {
+  const reported = situation.reported?.backups.map((one) => ({ ...one, isVerified: true })) ?? [];
+  return [...listed(situation), ...reported].sort((a, b) => b.revision - a.revision);
 }
 
 type SeenBackup = {

@@ -89,7 +89,7 @@ export function createBackups(config: Config, node: Node): NodeBackups {
     storeId: service.position().storeId,
     isLeader() {
       const { role, diverged, replacedBy } = service.status();
-      // A new backup of a replaced store would make the next restore ambiguous.
+      // A replaced store no longer changes, and new backups would only displace its earlier ones.
       return role === "leader" && !diverged && replacedBy === null;
     },
     async openSnapshot() {
@@ -114,11 +114,7 @@ export function createBackups(config: Config, node: Node): NodeBackups {
   return {
     port: {
       openSnapshot,
-      async status() {
-        const status = await schedule.status();
-        const { rivals } = replacement;
-        return rivals.length === 0 ? status : { ...status, rivalStores: [...rivals] };
-      },
+      status: async () => ({ ...(await schedule.status()), ...replacement.status }),
     },
     metrics: [
       {
@@ -134,7 +130,7 @@ export function createBackups(config: Config, node: Node): NodeBackups {
       return waitAtMost(firstCheck, firstCheckMsMax, aborted);
     },
     start() {
-      running = Promise.all([firstCheck.then(() => replacement.run()), schedule.run()]);
+      running = Promise.all([replacement.run(firstCheck), schedule.run()]);
     },
     stop() {
       stopping.abort();

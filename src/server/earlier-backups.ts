@@ -3,8 +3,10 @@
  * data directories look the same at a first start and after the loss of all volumes, so only the
  * backup location can distinguish the two.
  */
-import { type Backup, listBackups } from "../backup/catalog.ts";
+import { readCatalog } from "../backup/catalog.ts";
 import type { Location } from "../backup/location.ts";
+import { backupsLeftOut, type Catalog, describeChoice, ownershipOf } from "../backup/ownership.ts";
+import { obstacleToTakeover } from "../backup/takeover.ts";
 import { messageOf } from "../base/assert.ts";
 import { err, ok, type Result } from "../base/result.ts";
 import type { Wait } from "../base/waiting.ts";
@@ -15,7 +17,7 @@ import type { InstanceSet } from "../transport/genesis.ts";
 /** The state that a new cluster would start from. */
 export type Origin = { readonly storeId: string; readonly revision: number };
 
-type Settings = Pick<Config, "restoreFrom" | "recoverStore" | "abandonStore">;
+type Settings = Pick<Config, "restoreFrom" | "recoverStore" | "abandonStore" | "takeOverFrom">;
 
 const relistMs = 2_000;
 /** An older listing may lack the backups of a cluster that has run in the meantime. */
@@ -29,7 +31,7 @@ export class EarlierBackups {
   /** Undefined if the node makes no backups. */
   readonly location: Location | undefined;
   readonly #settings: Settings;
-  #listed: Result<readonly Backup[], string> = ok([]);
+  #listed: Result<Catalog, string> = ok({ backups: [], names: [] });
   #listedAtMs = Number.NEGATIVE_INFINITY;
   #isListing = false;
 
@@ -42,8 +44,8 @@ export class EarlierBackups {
    * The backups of all stores, newest first. It is current once `obstacleTo` has returned
    * undefined.
    */
-  get backups(): readonly Backup[] {
-    return this.#listed.ok ? this.#listed.value : [];
+  get backups(): Catalog["backups"] {
+    return this.#listed.ok ? this.#listed.value.backups : [];
   }
 
   /**
@@ -84,10 +86,18 @@ export class EarlierBackups {
       };
     }
 
-    // A store that replaces another one starts at a higher revision, so the first backup belongs to
-    // the latest store.
-    const [latest] = this.backups;
-    if (latest === undefined || latest.storeId === this.#settings.abandonStore) return undefined;
+    const { abandonStore, takeOverFrom } = this.#settings;
+    const ownership = ownershipOf(this.#listed.value, takeOverFrom);
+    const misnamed = obstacleToTakeover(ownership, location.url, takeOverFrom);
+    if (misnamed !== undefined) return { reason: "other_store", detail: misnamed };
+
+    const latest = backupsLeftOut(ownership, origin)[0] ?? (origin ? undefined : this.backups[0]);
+    if (latest === undefined || latest.storeId === abandonStore) return undefined;
+    // A script may copy the id from this message, so it has one only if there is no choice.
+    const isSettled = ownership.candidates.every(({ role }) => role === "owner");
+    const takeOver = `KEYHOLD_TAKE_OVER_FROM=${isSettled ? ownership.owner : "ID"}`;
+    const stores = describeChoice(ownership, location.url);
+    const choice = stores === undefined ? "" : `. ${stores}`;
     const found = `${location.url} holds backups of store ${latest.storeId}, up to revision ${latest.revision}`;
     const abandon = `KEYHOLD_ABANDON_STORE=${latest.storeId}`;
     if (origin === undefined) {
@@ -96,23 +106,23 @@ export class EarlierBackups {
         backup: { location: location.url, storeId: latest.storeId, revision: latest.revision },
         detail:
           `${found}, but the data directories are empty. To restore it, set KEYHOLD_RESTORE_FROM=${location.url}. ` +
-          `To start empty instead, set ${abandon}. If that store still runs elsewhere, give this cluster its own KEYHOLD_BACKUP_TO`,
+          `To start empty instead, set ${abandon}. With either, set ${takeOver} to replace the old store. ` +
+          `If that store still runs elsewhere, give this cluster its own KEYHOLD_BACKUP_TO instead${choice}`,
       };
     }
-    if (latest.storeId === origin.storeId || latest.revision <= origin.revision) return undefined;
     const first =
       origin.storeId === this.#settings.recoverStore ? "move all data directories away and " : "";
     return {
       reason: "other_store",
       detail:
         `${found}, which is later than store ${origin.storeId} that this cluster is set to start from. To restore the later store, ` +
-        `${first}set KEYHOLD_RESTORE_FROM=${location.url}. To start without its data, set ${abandon}`,
+        `${first}set KEYHOLD_RESTORE_FROM=${location.url}. To start without its data, set ${abandon}${choice}`,
     };
   }
 
   async #list(location: Location): Promise<void> {
     this.#isListing = true;
-    this.#listed = await listBackups(location).then(ok, (error: unknown) => err(messageOf(error)));
+    this.#listed = await readCatalog(location).then(ok, (error: unknown) => err(messageOf(error)));
     [this.#isListing, this.#listedAtMs] = [false, performance.now()];
   }
 }

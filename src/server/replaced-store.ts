@@ -1,8 +1,14 @@
 /** Connects the replacement check to a node, and keeps its verdict across restarts. */
 import { join } from "node:path";
 import type { Location } from "../backup/location.ts";
-import { ReplacementCheck, type ReplacementOptions } from "../backup/replacement-check.ts";
+import {
+  noVerdict,
+  ReplacementCheck,
+  type ReplacementOptions,
+  type Verdict,
+} from "../backup/replacement-check.ts";
 import { messageOf } from "../base/assert.ts";
+import { own } from "../base/objects.ts";
 import type { Config } from "../config/config.ts";
 import { ringOf } from "../machine/audit.ts";
 import { auditRange } from "../machine/state/keys.ts";
@@ -11,7 +17,6 @@ import type { KeyholdNode } from "../service/node.ts";
 import { thisNode } from "../service/service.ts";
 import { readChecksummed, writeChecksummedAsync } from "../storage/checksummed-file.ts";
 import type { NodeLogger } from "./host.ts";
-import { realTime } from "./real-ports.ts";
 
 type Node = {
   readonly service: KeyholdNode;
@@ -21,16 +26,12 @@ type Node = {
   readonly signal: AbortSignal;
 };
 
-/** The content of `LINEAGE`: what the node last found in the location at `url`. */
-type Verdict = {
-  readonly storeId: string;
-  readonly url: string;
-  readonly replacedBy: string | null;
-};
+/** The content of `LINEAGE`. Release 0.4.0 wrote only `storeId`, `url` and `replacedBy`. */
+type Stored = Partial<Verdict> & { readonly storeId: string };
 
 const checkIntervalMs = 10_000;
-/** A cluster that has a quorum elects a leader within this time. */
-const electionMsMax = 10_000;
+/** A cluster that has a quorum elects a leader within this many election timeouts. */
+const electionTimeoutsMax = 10;
 
 /**
  * Applies the stored verdict to the node. Returns undefined without a backup location; a store that
@@ -43,57 +44,60 @@ export function createReplacementCheck(
   const { storeId } = service.position();
   const path = join(config.dataDir, "LINEAGE");
   const file = readChecksummed(path);
-  const stored = file.kind === "present" ? (file.body as Verdict) : undefined;
-  const verdict = stored?.storeId === storeId ? stored : undefined;
-  const replacedBy = verdict?.replacedBy ?? null;
+  const stored = file.kind === "present" ? (file.body as Stored) : undefined;
+  const verdict = { ...noVerdict, ...(stored?.storeId === storeId ? stored : {}) };
+  const { replacedBy } = verdict;
   service.setReplacedBy(replacedBy);
   if (location === undefined) {
     if (replacedBy !== null)
       logger.error(
-        { destination: verdict?.url, replacedBy },
+        { destination: verdict.url, replacedBy },
         `store ${replacedBy} has replaced this node's store, so the node grants no lock and accepts no write. Stop it, and use the later store`,
       );
     return undefined;
   }
 
-  const { url } = location;
+  let writing = Promise.resolve();
   return new ReplacementCheck({
-    ...checkedStore(service),
+    ...checkedStore(service, electionTimeoutsMax * config.electionTicks * config.tickMs),
     location,
-    clock: realTime.clock,
     intervalMs: Math.min(config.backupIntervalMs, checkIntervalMs),
-    replacedBy,
-    knowsLocation: verdict?.url === url,
-    async onVerdict(later) {
-      service.setReplacedBy(later);
-      await writeChecksummedAsync(path, {
-        storeId,
-        url,
-        replacedBy: later,
-      } satisfies Verdict).catch((error: unknown) =>
-        logger.error(
-          { path, why: messageOf(error) },
-          "failed to store whether this node's store was replaced",
-        ),
-      );
+    verdict,
+    onVerdict(next) {
+      service.setReplacedBy(next.replacedBy);
+      writing = writing
+        .then(() => writeChecksummedAsync(path, { ...next, storeId } satisfies Stored))
+        .catch((error: unknown) =>
+          logger.error(
+            { path, why: messageOf(error) },
+            "failed to store whether this node's store was replaced",
+          ),
+        );
+      return writing;
     },
     logger,
     signal,
   });
 }
 
-/** What the check needs to know about a node's store. */
+/** What the check needs to know about a node's store. Call it as the node starts. */
 export function checkedStore(
   service: KeyholdNode,
-): Pick<ReplacementOptions, "store" | "hasQuorum"> {
+  electionMsMax: number,
+): Pick<ReplacementOptions, "store" | "term" | "termBeforeStart" | "hasQuorum"> {
   let origin: { readonly from: string | undefined } | undefined;
+  const { role, term } = service.status();
   return {
+    // An only voter elects itself at once.
+    termBeforeStart: role === "follower" ? term : undefined,
     store() {
-      const { storeId, revision } = service.position();
+      const { storeId, revision, nodeId } = service.position();
       // At revision 0, the node may not have received the restored state yet.
       if (revision > 0) origin ??= { from: restoredFrom(service.inside.tables, storeId) };
-      return { storeId, from: origin?.from, revision };
+      const peerUrl = own(service.membership().addresses, nodeId)?.peerUrl;
+      return { storeId, from: origin?.from, revision, peerUrl };
     },
+    term: () => service.status().term,
     async hasQuorum() {
       const confirmed = await service.read(
         { kind: "leaseList", after: null, limit: 1 },
@@ -104,7 +108,11 @@ export function checkedStore(
           timeoutMs: electionMsMax,
         },
       );
-      return confirmed.ok;
+      // An overloaded node rejects the read without asking its peers.
+      return (
+        confirmed.ok ||
+        (confirmed.error.kind === "overloaded" && service.status().leaderId !== null)
+      );
     },
   };
 }

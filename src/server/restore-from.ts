@@ -5,12 +5,14 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { findSnapshot, reserveFirstRevision } from "../backup/catalog.ts";
 import { firstRevision } from "../backup/first-revision.ts";
+import type { StoreOrigin } from "../backup/lineage.ts";
 import { loadSnapshot } from "../backup/load-snapshot.ts";
 import { type Location, whenAvailable } from "../backup/location.ts";
 import { NewState } from "../backup/new-state.ts";
 import { loadSurvivor } from "../backup/recover-cluster.ts";
 import { checkSnapshot, InvalidSnapshot } from "../backup/snapshot-reader.ts";
 import { withOwnedNode } from "../backup/stopped-node.ts";
+import { takeOverAsFounder } from "../backup/takeover.ts";
 import { messageOf } from "../base/assert.ts";
 import type { Wait } from "../base/waiting.ts";
 import type { Bootstrapped } from "../bootstrap/bootstrap.ts";
@@ -165,6 +167,12 @@ async function restore(config: Config, established: Bootstrapped, host: Host): P
       wallTimeMs,
       delaysLocks: true,
     });
+    // After loading, so that an invalid backup stops no cluster, and before the store can serve.
+    await takeOverIfAsked(
+      config,
+      { storeId, from: origin?.storeId ?? config.abandonStore, revision },
+      host,
+    );
     await loaded.finish();
     if (origin === undefined)
       logger.warn({ abandoned: config.abandonStore, revision, storeId }, "started an empty store");
@@ -173,6 +181,23 @@ async function restore(config: Config, established: Bootstrapped, host: Host): P
   } finally {
     await state?.close();
   }
+}
+
+async function takeOverIfAsked(
+  { takeOverFrom: from }: Config,
+  store: StoreOrigin,
+  { earlier: { location }, logger }: Host,
+): Promise<void> {
+  if (from === "") return;
+  if (location === undefined)
+    logger.warn({ from }, "KEYHOLD_TAKE_OVER_FROM has no effect without KEYHOLD_BACKUP_TO");
+  else if (await takeOverAsFounder(location, store, { from, wallTimeMs: Date.now() }))
+    logger.info({ destination: location.url, from }, "took the backup location over");
+  else
+    logger.warn(
+      { from },
+      "KEYHOLD_TAKE_OVER_FROM has no effect, because that store is already replaced",
+    );
 }
 
 /** Resolves once the backups are known to hold no later store than the source's. */
@@ -222,10 +247,13 @@ async function configuredSource(builder: Builder): Promise<Source> {
         "KEYHOLD_RESTORE_FROM is set, so KEYHOLD_ABANDON_STORE does not start an empty store: a backup is restored",
       );
     onWaiting({ reason: "restoring", detail: "restoring a backup from KEYHOLD_RESTORE_FROM" });
-    return snapshotSource(
-      await findSnapshot(config.restoreFrom, s3SettingsOf(config, signal)),
-      builder,
+    const found = await findSnapshot(
+      config.restoreFrom,
+      s3SettingsOf(config, signal),
+      config.takeOverFrom,
     );
+    if (found.choice !== undefined) logger.warn({ chosen: found.name }, found.choice);
+    return snapshotSource(found, builder);
   }
   if (config.abandonStore === "")
     throw new Error("it is no longer set, although the cluster was founded with it");

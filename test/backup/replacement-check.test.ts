@@ -1,12 +1,11 @@
 import { readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { directoryLocation } from "../../src/backup/directory-location.ts";
 import { LocationUnavailable } from "../../src/backup/location.ts";
-import { ReplacementCheck } from "../../src/backup/replacement-check.ts";
+import { noVerdict, ReplacementCheck } from "../../src/backup/replacement-check.ts";
+import { takeOver } from "../../src/backup/takeover.ts";
 import { memoryDirectory } from "../kit/temporary-directory.ts";
-
-afterEach(() => vi.useRealTimers());
 
 const stores = {
   old: { revision: 40 },
@@ -18,7 +17,14 @@ const stores = {
 
 /** A node of a store after its first check. */
 async function started(directory, storeId, state = {}) {
-  const node = { hasQuorum: true, isCutOff: false, replacedBy: null, errors: [], ...state };
+  const node = {
+    term: 2,
+    hasQuorum: true,
+    isCutOff: false,
+    replacedBy: null,
+    errors: [],
+    ...state,
+  };
   const real = directoryLocation(directory);
   const cutOff = () => Promise.reject(new LocationUnavailable("no route"));
   const check = new ReplacementCheck({
@@ -30,21 +36,30 @@ async function started(directory, storeId, state = {}) {
       },
       write: (...file) => (node.isReadOnly ? cutOff() : real.write(...file)),
     },
-    clock: { monotonicMs: () => performance.now(), wallTimeMs: () => Date.now() },
     intervalMs: 1000,
-    knowsLocation: node.knowsLocation ?? false,
+    term: () => node.term,
+    termBeforeStart: 1,
     store: () => ({ storeId, from: undefined, ...(node.store ?? stores[storeId]) }),
     hasQuorum: async () => node.hasQuorum,
-    replacedBy: node.replacedBy,
-    async onVerdict(replacedBy) {
-      Object.assign(node, { replacedBy, knowsLocation: true });
+    verdict: node.verdict ?? {
+      ...noVerdict,
+      url: node.knowsLocation ? directory : "",
+      replacedBy: node.replacedBy,
+    },
+    async onVerdict(verdict) {
+      Object.assign(node, {
+        verdict,
+        replacedBy: verdict.replacedBy,
+        knowsLocation: verdict.url === directory,
+      });
     },
     logger: { info() {}, warn() {}, error: (_, message) => node.errors.push(message) },
     signal: new AbortController().signal,
   });
   node.check = async () => {
     await check.check();
-    node.rivals = check.rivals;
+    await check.checkQuorum();
+    node.rivals = check.status.rivalStores ?? [];
     return node;
   };
   return node.check();
@@ -56,9 +71,8 @@ async function locationOf(...storeIds) {
   return directory;
 }
 
-function skip(ms) {
-  vi.useFakeTimers({ toFake: ["Date"], now: Date.now() + ms });
-}
+const take = (directory, storeId, wallTimeMs = 0) =>
+  takeOver(directoryLocation(directory), storeId, { wallTimeMs });
 
 test.each([
   ["old", ["old", "restored"], "restored"],
@@ -94,9 +108,8 @@ test("a rehearsal in the same location stops neither a serving store nor its nex
   const production = await started(directory, "old");
   const rehearsal = await started(directory, "restored");
   for (const node of [production, await production.check().then(() => started(directory, "old"))])
-    expect(node).toMatchObject({ replacedBy: null, rivals: ["restored"] });
+    expect(await node.check()).toMatchObject({ replacedBy: null, rivals: ["restored"] });
   expect(await rehearsal.check()).toMatchObject({ replacedBy: null, rivals: ["old"] });
-  expect((await production.check()).errors).toHaveLength(1);
 
   // A real restore after the rehearsal still counts.
   await started(directory, "again");
@@ -109,7 +122,6 @@ test("a store that has outlived another one records that again if the file is mi
   await started(directory, "restored");
   production.isReadOnly = true;
   await production.check();
-  skip(3_600_000);
   production.isReadOnly = false;
   expect((await production.check()).replacedBy).toBe(null);
   expect(readdirSync(directory)).toContain("keyhold-store-old-outlives-restored");
@@ -132,7 +144,7 @@ test("a node that restarts during a rehearsal serves again once another node has
 test("a store that is new to the location outlives the later stores in it", async () => {
   const directory = await locationOf("restored");
   for (const _ of ["first start", "second start"])
-    expect(await started(directory, "old")).toMatchObject({
+    expect(await (await started(directory, "old")).check()).toMatchObject({
       replacedBy: null,
       rivals: ["restored"],
     });
@@ -151,22 +163,54 @@ test("a running node without a quorum is replaced, and stays so when its peers r
   const survivor = await started(directory, "old", { hasQuorum: false });
   await started(directory, "restored");
   expect((await survivor.check()).replacedBy).toBe("restored");
-  survivor.hasQuorum = true;
+  Object.assign(survivor, { hasQuorum: true, term: 3 });
   expect((await survivor.check()).replacedBy).toBe("restored");
 });
 
 test.each([
-  [10_000, null],
-  [61_000, "restored"],
-])("a majority that was cut off for %i ms is replaced by %s", async (ms, replacedBy) => {
+  ["has kept its leader", 1, null],
+  ["has had to elect a leader", 2, "restored"],
+])(
+  "a node restarts during an outage and a drill, and its cluster %s in term %i: it is replaced by %s",
+  async (_, term, replacedBy) => {
+    const directory = memoryDirectory();
+    const { verdict } = await started(directory, "old", { term: 1 });
+    const first = await started(directory, "old", { verdict, term, isCutOff: true });
+    await started(directory, "restored");
+    first.isCutOff = false;
+    expect((await first.check()).replacedBy).toBe(replacedBy);
+  },
+);
+
+test("a takeover holds after its files are deleted, until there is another one", async () => {
   const directory = memoryDirectory();
   const node = await started(directory, "old");
-  node.isCutOff = true;
   await started(directory, "restored");
-  skip(ms);
+  await node.check();
+  await take(directory, "restored", 1000);
+  expect((await node.check()).replacedBy).toBe("restored");
+  for (const part of ["-owns-", "keyhold-"]) {
+    for (const name of readdirSync(directory))
+      if (name.includes(part)) rmSync(join(directory, name));
+    expect((await node.check()).replacedBy).toBe("restored");
+  }
+  await take(directory, "old", 2000);
   expect((await node.check()).replacedBy).toBe(null);
-  node.isCutOff = false;
-  expect((await node.check()).replacedBy).toBe(replacedBy);
+});
+
+test("of two takeovers at the same time, one store serves", async () => {
+  const directory = await locationOf("old", "restored", "again");
+  await Promise.allSettled([take(directory, "restored"), take(directory, "again")]);
+  const serving = [];
+  for (const id of ["old", "restored", "again"])
+    if ((await started(directory, id)).replacedBy === null) serving.push(id);
+  expect(serving).toHaveLength(1);
+});
+
+test("a takeover does not stop an unrelated cluster in the same location", async () => {
+  const directory = await locationOf("old", "restored", "unrelated");
+  await take(directory, "restored");
+  expect((await started(directory, "unrelated")).replacedBy).toBe(null);
 });
 
 test("a node that starts while the location is unreachable serves until it can look", async () => {
@@ -184,12 +228,21 @@ test("an old node that starts before its location is mounted is replaced once it
   expect((await node.check()).replacedBy).toBe("restored");
 });
 
-test("a replaced node stays so beside an unreachable or empty location, until the file that it names exists", async () => {
-  const directory = memoryDirectory();
-  const node = await started(directory, "old", { replacedBy: "restored", isCutOff: true });
-  node.isCutOff = false;
-  expect((await node.check()).replacedBy).toBe("restored");
-  expect(readdirSync(directory)).toEqual([]);
-  writeFileSync(/create the empty file (.*)$/.exec(node.errors[0])[1], "");
-  expect((await node.check()).replacedBy).toBe(null);
-});
+test.each([
+  ["a takeover", (directory) => take(directory, "old")],
+  [
+    "the file that 0.4.0 asked for",
+    (directory) => writeFileSync(join(directory, "keyhold-store-old-outlives-restored"), ""),
+  ],
+])(
+  "a replaced node stays so beside an unreachable or empty location, until %s",
+  async (_, settle) => {
+    const directory = memoryDirectory();
+    const node = await started(directory, "old", { replacedBy: "restored", isCutOff: true });
+    node.isCutOff = false;
+    for (const _ of ["empty", "recorded"]) expect((await node.check()).replacedBy).toBe("restored");
+    expect(node.errors).toEqual([expect.stringContaining(`take-over ${directory} --store old`)]);
+    await settle(directory);
+    expect((await node.check()).replacedBy).toBe(null);
+  },
+);

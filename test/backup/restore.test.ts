@@ -231,7 +231,7 @@ test("a directory is refused if one store has the highest revision and another t
   const production = "keyhold-20260601T000000000Z-production-r900.snapshot";
   addVerified(directory, rehearsal, production);
   await expect(findSnapshot(directory, noS3)).rejects.toThrow(
-    `${rehearsal} has the highest revision, but ${production} was`,
+    new RegExp(`several stores: .*${production}.*${rehearsal}.*keyhold snapshot take-over`),
   );
   expect((await findSnapshot(join(directory, production), noS3)).name).toBe(production);
 });

@@ -39,9 +39,10 @@ class Site {
   fence = 0;
   #disasters = 0;
 
-  static async start({ hasPeers = false, environment = {} } = {}) {
+  static async start({ size = 3, hasPeers = false, environment = {} } = {}) {
     const site = new Site();
     site.cluster = await TestCluster.start({
+      nodes: size,
       environment: { KEYHOLD_BACKUP_TO: site.backups, ...environment },
     });
     site.nodes = [...site.cluster.nodes];
@@ -393,10 +394,65 @@ test("old nodes that return after a restore grant no lock, until the operator le
   n1.start(undefined, { ...site.settings, KEYHOLD_BACKUP_TO: "" });
   await expectReplaced(n1);
 
-  writeFileSync(join(site.backups, `keyhold-store-${old}-outlives-${later}`), "");
+  await site.run(runbooks.get("take-over"));
   await n2.untilReady();
   await expect.poll(async () => (await acquire(n2))?.status, { timeout: msMax }).toBe(200);
-  expect((await site.send(n2, "GET", "/v1/backups")).body.rivalStores).toEqual([later]);
+  expect((await site.send(n2, "GET", "/v1/backups")).body.owner).toBe(old);
+});
+
+test("a drill can be repeated, a copy says what it is, and only a takeover stops production", async () => {
+  const environment = { KEYHOLD_BACKUP_INTERVAL_MS: "1000" };
+  await using site = await Site.start({ size: 1, environment });
+  await using other = await Site.start({ size: 1, environment });
+  const [[production], [clone]] = [site.nodes, other.nodes];
+  const put = () => site.send(production, "PUT", "/v1/config/k", "production");
+  const get = async (node, path) => (await site.send(node, "GET", path))?.body;
+  site.written.set("k", (await put()).body.modRevision);
+  await site.untilBackedUp();
+  const { storeId } = await get(production, "/v1/cluster");
+  Object.assign(other, { storeId, backups: site.backups });
+  const startClone = async (commands) => {
+    await clone.kill();
+    other.lose(clone);
+    other.settings = { KEYHOLD_BACKUP_TO: site.backups };
+    await other.run(commands);
+    await clone.untilReady();
+    expect((await get(clone, "/v1/config/k")).value).toBe("production");
+    await site.send(clone, "PUT", "/v1/config/k", "clone");
+    return (await get(clone, "/v1/cluster")).storeId;
+  };
+
+  for (const _ of ["first", "second"]) {
+    const drill = await startClone(runbooks.get("drill"));
+    expect(readdirSync(site.backups).join()).not.toContain(drill);
+  }
+
+  const withoutTakeover = "KEYHOLD_RESTORE_FROM=s3://backups/keyhold keyhold server";
+  const copy = await startClone(withoutTakeover);
+  await expect
+    .poll(() => get(clone, "/v1/backups"), { timeout: msMax })
+    .toMatchObject({ owner: storeId, rivalStores: [storeId], lastSuccessAtMs: expect.any(Number) });
+  expect((await keyhold(["doctor", "--endpoints", clone.apiUrl])).stdout).toContain(
+    `keyhold snapshot take-over ${site.backups} --store ${copy}`,
+  );
+  expect((await put()).status).toBe(200);
+
+  // Production is down during the next one, and so cannot know what that was.
+  await production.kill();
+  const unseen = await startClone(withoutTakeover);
+  site.start(production);
+  await site.untilWaiting(production, `store ${unseen} has replaced`);
+  expect(await keyhold(["snapshot", "take-over", site.backups, "--store", "typo"])).toMatchObject({
+    status: 2,
+    stderr: expect.stringContaining(storeId),
+  });
+  expect((await put()).body.replacedBy).toBe(unseen);
+  await other.run(runbooks.get("take-over"));
+  await production.untilReady();
+  await site.untilWaiting(clone, `store ${storeId} has replaced`);
+
+  const successor = await startClone(runbooks.get("restore"));
+  await site.untilWaiting(production, `store ${successor} has replaced`);
 });
 
 test("a purge and a key rotation are each followed by a backup", async () => {

@@ -119,12 +119,15 @@ function clientOf(nodes, endpoints) {
 }
 
 /** `backups` is the listing, or why it failed. `seen` is what a node lists. */
-async function situationOf(nodes, { endpoints = urls, backups, seen, rivals, lost = [] } = {}) {
+async function situationOf(
+  nodes,
+  { endpoints = urls, backups, names = [], seen, rivals, lost = [] } = {},
+) {
   const survey = await surveyOf(clientOf(nodes, endpoints), endpoints);
   const listing =
     typeof backups === "string"
       ? { ok: false, error: backups }
-      : backups && { ok: true, value: { location: "/b", backups } };
+      : backups && { ok: true, value: { location: "/b", backups, names } };
   const reported =
     seen === "disabled"
       ? { enabled: false, backups: [] }
@@ -135,6 +138,8 @@ async function situationOf(nodes, { endpoints = urls, backups, seen, rivals, los
 /** All nodes: the strongest claim that an operator can make. */
 const lost = urls;
 const backups = [oldBackup];
+const takenOver = ["keyhold-store-new-owns-1-not-old"];
+const drilled = { backups: [newBackup, oldBackup], names: ["keyhold-store-old-outlives-new"] };
 const kind = (name, fields = {}) => ({ kind: name, ...fields });
 const serving = (node) => [node(leads), node(follows), node(follows)];
 const withMembers = (change) => ({ members: members.map((one) => ({ ...one, ...change(one) })) });
@@ -211,7 +216,14 @@ const cases = [
   ["the only endpoint is lost", [down, old(leads), old(follows)], { endpoints: ["http://n1"], lost: ["http://n1"], backups }, kind("restore", { unusable: ["http://n1"] })],
   ["a survivor waits in a recovery", [lacksPeers, down, recovering], { lost, backups }, kind("let-nodes-finish")],
   ["no certificate is trusted", [untrusted, untrusted, untrusted], { lost, backups }, kind("examine-nodes")],
-  ["all nodes are lost", [down, down, down], { lost, backups: [newBackup, oldBackup] }, kind("restore", { backup: newBackup, unusable: urls })],
+  ["all nodes are lost", [down, down, down], { lost, backups: [newBackup, oldBackup], names: takenOver }, kind("restore", { backup: newBackup, takeOverFrom: "new", unusable: urls })],
+  ["the owner is lost before its first backup", [down, down, down], { lost, backups, names: [...takenOver, "keyhold-store-new-from-old-r9000"] }, kind("restore", { backup: oldBackup, takeOverFrom: "new" })],
+  ["a later store has not taken over", [down, down, down], { lost, backups: [newBackup, oldBackup] }, kind("choose-a-store", { storeIds: ["new", "old"] })],
+  ["all nodes are lost after a drill", [down, down, down], { lost, ...drilled }, kind("restore", { backup: oldBackup, takeOverFrom: "old" })],
+  ["a majority is lost after a drill", [joining, joining, old()], drilled, kind("quorum-loss", { takeOverFrom: "old" })],
+  ["a majority of a copy is lost", [joining, joining, next()], drilled, kind("quorum-loss", { storeId: "new", takeOverFrom: undefined })],
+  ["the only survivor of a copy has diverged", [joining, joining, next({ diverged: true })], drilled, kind("choose-a-store")],
+  ["a survivor has not seen the takeover", [joining, joining, old()], { backups, names: takenOver }, kind("choose-a-store", { storeIds: ["old", "new"] })],
   ["all nodes run empty", [besideBackups, besideBackups, besideBackups], { backups }, kind("restore", { backup: oldBackup, unusable: [] })],
   ["empty nodes see backups that the given location lacks", [besideBackups, besideBackups, besideBackups], { backups: [backup("old", 30)] }, kind("find-backups", { why: "incomplete", location: "/b" })],
   ["empty nodes see backups that are declared lost", [besideBackups, besideBackups, besideBackups], { lost: ["backups"] }, kind("start-empty", { storeId: "old" })],
@@ -263,6 +275,14 @@ test("no mix of nodes loses data while one is silent and not declared lost, or h
 test("declaring a node lost has no effect if it responds, or if its name is unknown", async () => {
   const lost = ["n1", "http://n2", "n3", "n9", "backups"];
   expect(notLost(await situationOf([down, down, old()], { lost }))).toEqual(["n3", "n9"]);
+});
+
+test("a store that has not taken over is told how to, and still passes doctor", async () => {
+  const view = await viewOf(clientOf(serving(next), urls));
+  const backups = { enabled: false, backups: [], destination: "/b c", owner: "old" };
+  expect(findingsOf({ ...view.value, backups }, urls).slice(1)).toMatchObject([
+    { level: "ok", what: expect.stringMatching(/is a copy.* take-over '\/b c' --store new$/) },
+  ]);
 });
 
 test("the findings name a store that has replaced this one, and one that has run beside it", async () => {
@@ -400,8 +420,8 @@ test("what is left lists each store, the other nodes and the newest backups", as
     "store old on n3: 3 voters configured, revision 50 applied, replaced by store new",
     "no response: http://n2",
     "3 verified backups in /b",
-    "newest backup of store new: revision 1800000000000000, 1970-01-01T00:00:02Z",
-    "newest backup of store old: revision 40, 1970-01-01T00:00:01Z",
+    "newest backup of store new (has not taken over): revision 1800000000000000, 1970-01-01T00:00:02Z",
+    "newest backup of store old (the owner): revision 40, 1970-01-01T00:00:01Z",
   ]);
 });
 

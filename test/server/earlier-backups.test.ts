@@ -9,7 +9,7 @@ const files = [
   { name: backupName({ storeId: first, revision: 70, createdAtMs: 1 }), bytes: 1 },
   { name: backupName({ storeId: second, revision: 5_000, createdAtMs: 2 }), bytes: 1 },
 ];
-const none = { restoreFrom: "", recoverStore: "", abandonStore: "" };
+const none = { restoreFrom: "", recoverStore: "", abandonStore: "", takeOverFrom: "" };
 const empty = { a: "1", b: "2" };
 
 /** Resolves once the first listing has ended, if it ever does. */
@@ -31,7 +31,9 @@ test.each([
 ])(
   "a listing that %s does not count as empty, even with a store to abandon",
   async (_, list, why) => {
-    expect((await listed(list, { abandonStore: first })).obstacleToFounding(empty)).toContain(why);
+    expect(
+      (await listed(list, { abandonStore: first })).obstacleToFounding(empty)?.detail,
+    ).toContain(why);
   },
 );
 
@@ -53,8 +55,8 @@ test.each([
     const expected = isAllowed
       ? undefined
       : expect.stringContaining(`KEYHOLD_ABANDON_STORE=${second}`);
-    expect(earlier.obstacleToFounding(empty)).toEqual(expected);
-    expect(earlier.obstacleTo({ storeId: first, revision: 70 })).toEqual(expected);
+    expect(earlier.obstacleToFounding(empty)?.detail).toEqual(expected);
+    expect(earlier.obstacleTo({ storeId: first, revision: 70 })?.detail).toEqual(expected);
   },
 );
 
@@ -70,10 +72,19 @@ test("nodes that are set to recover a store never start empty", () => {
     recoverStore: first,
     abandonStore: second,
   });
-  expect(earlier.obstacleToFounding({ a: "1-restoring" })).toContain(
+  expect(earlier.obstacleToFounding({ a: "1-restoring" })?.detail).toContain(
     `no node has a log of store ${first}`,
   );
   expect(
     earlier.obstacleToFounding({ a: "1", b: survivorMark({ storeId: first, term: 1, index: 1 }) }),
   ).toBeUndefined();
+});
+
+test.each([
+  ["3333333333333333", "has no file of store 3333333333333333"],
+  [second, "which is a copy"],
+])("a takeover from store %s waits, and says why: %s", async (takeOverFrom, why) => {
+  const outlived = { name: `keyhold-store-${first}-outlives-${second}`, bytes: 0 };
+  const earlier = await listed(async () => [...files, outlived], { takeOverFrom });
+  expect(earlier.obstacleTo({ storeId: first, revision: 70 }).detail).toContain(why);
 });

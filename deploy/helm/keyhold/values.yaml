@@ -110,6 +110,8 @@ restoreFrom: ""
 recoverStore: ""
 # The id of a store whose backups a new cluster may disregard. Without restoreFrom, that cluster starts empty.
 abandonStore: ""
+# The id of the store that the new cluster replaces, with any of the three values above. Omit it in a drill.
+takeOverFrom: ""
 
 monitoring:
   # For the Prometheus Operator.

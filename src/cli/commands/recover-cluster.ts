@@ -5,6 +5,7 @@ import {
   keyFileOption,
   masterKeysOf,
   type NewClusterFlags,
+  takeOverAdvice,
   withNewClusterFlags,
 } from "../snapshot/flags.ts";
 import { type Exit, exitCodes } from "../terminal/exit-codes.ts";
@@ -61,6 +62,7 @@ async function recover(directory: string, flags: Flags, isNameGiven: boolean): P
         `${nodeId} is now the only member. Start it without KEYHOLD_INITIAL_CLUSTER, then let the other nodes join with empty data directories. ` +
         `Keep their old ones until you have verified the data.`,
     );
+    say(takeOverAdvice(recovered.storeId));
     return "ok";
   } catch (error) {
     return fail("usage", `the cluster was not recovered: ${named(reasonOf(error))}`);

@@ -4,9 +4,11 @@ import {
   keyFileOption,
   type SourceFlags,
   withNewClusterFlags,
+  withS3Flags,
   withSource,
 } from "../snapshot/flags.ts";
 import type { RestoreFlags, VerifyFlags } from "../snapshot/restore.ts";
+import type { TakeOverFlags } from "../snapshot/take-over.ts";
 import { examples } from "../terminal/messages.ts";
 
 const actions = () => import("../snapshot/restore.ts");
@@ -79,5 +81,18 @@ export function defineSnapshot(command: Command): void {
     )
     .action(async (file: string, flags: RestoreFlags) =>
       setExit(await (await actions()).restore(file, flags)),
+    );
+  withS3Flags(command.command("take-over"))
+    .description(
+      "make a store the owner of a backup location; the store that it replaces stops serving",
+    )
+    .argument("<location>", "directory or s3:// prefix, as in KEYHOLD_BACKUP_TO")
+    .requiredOption("--store <id>", "id of the store that clients must use")
+    .addHelpText(
+      "after",
+      examples("keyhold snapshot take-over s3://backups/keyhold --store 5f0c2a9e41d7b368"),
+    )
+    .action(async (url: string, flags: TakeOverFlags) =>
+      setExit(await (await import("../snapshot/take-over.ts")).takeOverLocation(url, flags)),
     );
 }

@@ -1,11 +1,12 @@
 /** Puts a situation and its procedure into words and commands. */
-import { unreachable } from "../../base/assert.ts";
 import {
-  isSilent,
-  type KnownBackup,
-  type Procedure,
-  type Situation,
-} from "../../doctor/procedure.ts";
+  type ListedBackup,
+  ownershipOf,
+  roleTexts,
+  takeOverCommand,
+} from "../../backup/ownership.ts";
+import { unreachable } from "../../base/assert.ts";
+import { isSilent, type Procedure, type Situation } from "../../doctor/procedure.ts";
 import type { Store } from "../../doctor/survey.ts";
 import { commandLine, plural, shellWord } from "../terminal/text.ts";
 
@@ -83,11 +84,12 @@ export function instructionsOf(procedure: Procedure): Instructions {
           "the writes that only the other store has; they stay in its data directories and backups",
         steps: [
           {
-            text: `Decide which store clients must use: ${procedure.storeIds.join(" or ")}. After a restore or a recovery it is the one with the highest revision, unless that was a rehearsal.`,
+            text: `Decide which store clients must use: ${procedure.storeIds.join(" or ")}. After a restore or a recovery it is the one with the highest revision, unless that was a drill.`,
           },
           { text: "Stop the nodes of every other store, and keep their data directories." },
           {
-            text: "Move the other stores' .snapshot files out of the backup location, and keep them. Their names contain the store's id.",
+            text: "If the stores share a backup location, make the chosen one its owner. Put its id in place of ID:",
+            command: takeOverCommand(procedure.location ?? "LOCATION", "ID"),
           },
           { text: "Start the nodes of the chosen store that still have their data." },
           { text: "Run this command again. Name the stopped nodes in --lost if they are to join." },
@@ -107,7 +109,7 @@ export function instructionsOf(procedure: Procedure): Instructions {
           { text: "Run this command again with their endpoints and the backup location." },
         ],
         notes: [
-          "If the later store was only a rehearsal, the page below says how to keep this one.",
+          `If no client has used store ${procedure.laterId}, as after a drill, keep this store instead: ${takeOverCommand(procedure.location ?? "LOCATION", procedure.storeId)}`,
         ],
         page: replacedPage,
       };
@@ -212,7 +214,10 @@ export function instructionsOf(procedure: Procedure): Instructions {
           ...emptying(unusable),
           {
             text: `Start every node. Keep the data of ${list(survivors)}, and give lost nodes empty directories:`,
-            command: server({ KEYHOLD_RECOVER_STORE: storeId }),
+            command: server({
+              KEYHOLD_RECOVER_STORE: storeId,
+              KEYHOLD_TAKE_OVER_FROM: procedure.takeOverFrom,
+            }),
           },
           {
             text: `Check your data before you delete the survivors' subdirectory store-${storeId}.`,
@@ -253,12 +258,21 @@ export function instructionsOf(procedure: Procedure): Instructions {
           listAll,
           stopAll,
           ...emptying(unusable),
-          { text: "Start every node:", command: server({ KEYHOLD_RESTORE_FROM: file }) },
+          {
+            text: "Start every node:",
+            command: server({
+              KEYHOLD_RESTORE_FROM: file,
+              KEYHOLD_TAKE_OVER_FROM: procedure.takeOverFrom,
+            }),
+          },
           {
             text: "Values that were purged after the backup return, and so do revoked tokens. Purge and revoke them again.",
           },
         ],
-        notes: [ttlNote],
+        notes: [
+          ttlNote,
+          `KEYHOLD_TAKE_OVER_FROM stops store ${procedure.takeOverFrom} wherever it still runs. Omit it in a drill.`,
+        ],
         page: "docs/operations/recovery/restore.md",
       };
     }
@@ -274,7 +288,13 @@ export function instructionsOf(procedure: Procedure): Instructions {
           listAll,
           stopAll,
           ...emptying(unusable),
-          { text: "Start every node:", command: server({ KEYHOLD_ABANDON_STORE: storeId }) },
+          {
+            text: "Start every node:",
+            command: server({
+              KEYHOLD_ABANDON_STORE: storeId,
+              KEYHOLD_TAKE_OVER_FROM: procedure.takeOverFrom,
+            }),
+          },
         ],
         notes: [ttlNote, locationNote],
         page: "docs/operations/recovery/start-empty.md",
@@ -294,8 +314,10 @@ function lostFlag(names: readonly string[]): string {
   return `--lost ${shellWord(names.join(","))}`;
 }
 
-function server(settings: Readonly<Record<string, string>> = {}): string {
-  const words = Object.entries(settings).map(([name, value]) => `${name}=${shellWord(value)}`);
+function server(settings: Readonly<Record<string, string | undefined>> = {}): string {
+  const words = Object.entries(settings).flatMap(([name, value]) =>
+    value === undefined ? [] : [`${name}=${shellWord(value)}`],
+  );
   return [...words, "keyhold server"].join(" ");
 }
 
@@ -326,11 +348,16 @@ function describeBackups({ listing, reported }: Situation): readonly string[] {
   const newest = verified.filter(
     (backup) => verified.find(({ storeId }) => storeId === backup.storeId) === backup,
   );
+  const stores = listing?.ok && newest.length > 1 ? ownershipOf(listing.value).stores : undefined;
+  const roleOf = (storeId: string) => {
+    const role = stores?.get(storeId)?.role;
+    return role === undefined ? "" : ` (${roleTexts[role]})`;
+  };
   return [
     `${plural(verified.length, "verified backup")} in ${where}`,
     ...newest.map(
       (backup) =>
-        `newest backup of store ${backup.storeId}: revision ${backup.revision}, ${timeOf(backup)}`,
+        `newest backup of store ${backup.storeId}${roleOf(backup.storeId)}: revision ${backup.revision}, ${timeOf(backup)}`,
     ),
   ];
 }
@@ -345,7 +372,7 @@ function describeStore({ id, best, nodes, hasLeader, replacedBy }: Store): strin
   );
 }
 
-function timeOf({ createdAtMs }: Pick<KnownBackup, "createdAtMs">): string {
+function timeOf({ createdAtMs }: Pick<ListedBackup, "createdAtMs">): string {
   return new Date(createdAtMs).toISOString().replace(/\.\d+Z$/, "Z");
 }
 

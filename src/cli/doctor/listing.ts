@@ -1,6 +1,6 @@
 import { stat } from "node:fs/promises";
 import { resolve } from "node:path";
-import { listBackups, openLocation } from "../../backup/catalog.ts";
+import { openLocation, readCatalog } from "../../backup/catalog.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import type { Listing } from "../../doctor/procedure.ts";
 import { type S3Flags, s3SettingsFrom } from "../snapshot/flags.ts";
@@ -21,10 +21,10 @@ export async function listLocation(
     // The commands run in another working directory.
     const url = isS3 ? given : resolve(given);
     const location = openLocation(url, { ...s3SettingsFrom(flags), signal });
-    const backups = await listBackups(location);
+    const { backups, names } = await readCatalog(location);
     // A missing directory lists as empty. Here it is a typing error, or another machine's path.
     if (!isS3 && backups.length === 0) await stat(url);
-    return { location: location.url, backups };
+    return { location: location.url, backups, names };
   };
   return Promise.race([list(), timeout]).then(ok, (error: unknown) =>
     err(signal.aborted ? `no response within ${formatDuration(flags.timeout)}` : reasonOf(error)),

@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { firstRevisionMax } from "../../backup/first-revision.ts";
+import { takeOverCommand } from "../../backup/ownership.ts";
 import type { S3Settings } from "../../backup/s3-location.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import { awsVariablesOf } from "../../config/aws.ts";
@@ -24,7 +25,7 @@ export function keyFileOption(description: string): Option {
 export function withSource(command: Command): Command {
   return withS3Flags(command).argument(
     "<file>",
-    "snapshot file or s3:// URL; for a directory or prefix, its newest scheduled backup",
+    "snapshot file or s3:// URL; for a directory or prefix, its owner's newest scheduled backup",
   );
 }
 
@@ -71,6 +72,11 @@ export function withNewClusterFlags(command: Command): Command {
       "start revisions and fencing tokens above this one, whatever the clock says",
       revision,
     );
+}
+
+/** For a store that was created offline, where its backup location is unknown. */
+export function takeOverAdvice(storeId: string): string {
+  return `If this store replaces one that made backups, run this once it has started: ${takeOverCommand("LOCATION", storeId)}`;
 }
 
 function revision(text: string): number {

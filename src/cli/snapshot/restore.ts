@@ -13,7 +13,13 @@ import type { Exit } from "../terminal/exit-codes.ts";
 import { fail, reasonOf, say } from "../terminal/messages.ts";
 import { writeLines } from "../terminal/output.ts";
 import { plural } from "../terminal/text.ts";
-import { masterKeysOf, type NewClusterFlags, type SourceFlags, s3SettingsFrom } from "./flags.ts";
+import {
+  masterKeysOf,
+  type NewClusterFlags,
+  type SourceFlags,
+  s3SettingsFrom,
+  takeOverAdvice,
+} from "./flags.ts";
 
 export type RestoreFlags = SourceFlags &
   NewClusterFlags & { readonly to: string; readonly members: string; readonly delayLocks?: true };
@@ -37,7 +43,7 @@ export async function inspect(file: string, flags: SourceFlags): Promise<Exit> {
   return "ok";
 }
 
-/** If a restore would have to choose between two stores, verifies the newest backup of both. */
+/** If a restore would have to choose between stores, verifies the newest backup of each. */
 export async function verify(file: string, flags: VerifyFlags): Promise<Exit> {
   const snapshot = await open(file, flags, findCandidates);
   if (typeof snapshot === "string") return snapshot;
@@ -50,11 +56,11 @@ export async function verify(file: string, flags: VerifyFlags): Promise<Exit> {
     writeLines([
       `${snapshot.url}: revision ${snapshot.head.revision} restores with ${plural(rows.get("config") ?? 0, "key")}${rest}`,
     ]);
-    if (snapshot.rival === undefined) return "ok";
-    say(
-      `Warning: ${file} holds backups of several stores, so a restore must name a file. Remove those that you no longer need.`,
-    );
-    return await verify(`${snapshot.location.url}/${snapshot.rival}`, flags);
+    for (const rival of snapshot.rivals ?? []) {
+      const exit = await verify(`${snapshot.location.url}/${rival}`, flags);
+      if (exit !== "ok") return exit;
+    }
+    return "ok";
   } catch (error) {
     if (error instanceof InvalidSnapshot) return fail("usage", `${snapshot.url} ${error.message}`);
     if (isOutage(error))
@@ -100,6 +106,7 @@ export async function restore(file: string, flags: RestoreFlags): Promise<Exit> 
       `Restored ${plural(keys - leasedKeys, "key")} as store ${storeId}, revision ${revision}${skipped}. Move each data directory to its node's machine, ` +
         "then start all nodes. Never start two copies of one directory.",
     );
+    say(takeOverAdvice(storeId));
     if (head.rowFormat === undefined) say(`The snapshot has ${keysOnly}.`);
     if (snapshot.heldLocks > 0 && !delaysLocks)
       say(
@@ -143,13 +150,14 @@ async function open(file: string, flags: SourceFlags, find = findSnapshot) {
   if (!keys.ok) return fail("usage", keys.error);
   let url = file;
   try {
-    const { location, name, rival } = await find(file, s3SettingsFrom(flags));
+    const { location, name, choice, rivals } = await find(file, s3SettingsFrom(flags));
+    if (choice !== undefined) say(`Warning: reading ${name}. ${choice}`);
     if (!file.endsWith(name)) url = `${location.url}/${name}`;
     const source = { read: () => location.read(name), masterKeys: keys.value };
     const contents = await checkSnapshot(source);
     if (keys.value !== undefined && !contents.isEncrypted)
       say(`${url} is not encrypted, so the encryption key cannot verify its origin.`);
-    return { ...source, ...contents, location, url, rival };
+    return { ...source, ...contents, location, url, rivals };
   } catch (error) {
     return fail(
       isOutage(error) ? "unavailable" : "usage",

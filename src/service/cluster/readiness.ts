@@ -99,7 +99,7 @@ function stateOutcome(status: Status): Outcome {
   if (replacedBy !== null)
     return fails(
       "replaced",
-      `store ${replacedBy} has replaced this node's store. Stop this node, and use the later store`,
+      `store ${replacedBy} has replaced this node's store. Stop this node, and use the later store. If that was only a drill, run keyhold doctor`,
     );
   if (status.diverged) return fails("diverged", notRepairedYet);
   if (status.quarantined) return fails("quarantined", unrecoverableLogAdvice(status) ?? notBackYet);

@@ -1,10 +1,11 @@
 /**
  * Runs the replacement check on an old cluster and its successor, which share a backup location.
- * In a rehearsal, the old nodes keep checking while the successor appears, and must keep serving.
- * Otherwise they start checking anew, as after a restart, and must grant no lock from then on.
+ * In a drill, the old nodes keep running while the successor appears, and must keep serving until a
+ * takeover. Otherwise they start checking anew, as after a restart, and must grant no lock.
  */
 import { type Location, LocationUnavailable } from "../../../src/backup/location.ts";
-import { ReplacementCheck } from "../../../src/backup/replacement-check.ts";
+import { noVerdict, ReplacementCheck } from "../../../src/backup/replacement-check.ts";
+import { takeOver } from "../../../src/backup/takeover.ts";
 import { anyone } from "../../../src/machine/caller.ts";
 import { checkedStore } from "../../../src/server/replaced-store.ts";
 import type { KeyholdNode } from "../../../src/service/node.ts";
@@ -45,7 +46,12 @@ export class ReplacedStore {
     const isRehearsal = random.chance(0.5);
     const later = this.#newChecks(successor, { knowsLocation: false });
     await this.#check(successor, later);
-    if (isRehearsal) await this.#check(old, this.#running);
+    if (isRehearsal) {
+      this.#outage = "unreachable";
+      await this.#check(old, this.#running);
+      this.#outage = null;
+      await this.#check(old, this.#running);
+    }
 
     this.#outage = random.pick(["unreachable", "silent"] as const);
     for (const check of this.#newChecks(old, { knowsLocation: true })) void check.check();
@@ -55,6 +61,11 @@ export class ReplacedStore {
     await this.#check(old, this.#newChecks(old, { knowsLocation: true }));
     if (isRehearsal) await this.#expect(old, null, "after a rehearsal");
     else await this.#expect(old, laterId, "after a restore");
+    if (isRehearsal) {
+      await this.#settled(old, takeOver(this.#location(), laterId, { wallTimeMs: 0 }));
+      await this.#check(old, this.#running);
+      await this.#expect(old, laterId, "after a takeover");
+    }
     await this.#check(successor, later);
     await this.#expect(successor, null, "in the later store");
     this.#counts[isRehearsal ? "rehearsalsOutlived" : "oldNodesReplaced"]++;
@@ -63,15 +74,13 @@ export class ReplacedStore {
   #newChecks(cluster: Cluster, { knowsLocation }: { knowsLocation: boolean }): ReplacementCheck[] {
     const ignore = (): void => undefined;
     return membersOf(cluster).map(
-      ({ node, service }) =>
+      ({ service }) =>
         new ReplacementCheck({
-          ...checkedStore(service),
+          ...checkedStore(service, 10_000),
           location: this.#location(),
-          clock: node.clock,
           intervalMs: 0,
-          replacedBy: null,
-          knowsLocation,
-          onVerdict: async (replacedBy) => service.setReplacedBy(replacedBy),
+          verdict: { ...noVerdict, url: knowsLocation ? "simulated" : "" },
+          onVerdict: async ({ replacedBy }) => service.setReplacedBy(replacedBy),
           logger: { info: ignore, warn: ignore, error: ignore },
           signal: new AbortController().signal,
         }),

@@ -62,6 +62,9 @@ KEYHOLD_RESTORE_FROM: {{ quote . }}
 {{- with .Values.recoverStore }}
 KEYHOLD_RECOVER_STORE: {{ quote . }}
 {{- end }}
+{{- with .Values.takeOverFrom }}
+KEYHOLD_TAKE_OVER_FROM: {{ quote . }}
+{{- end }}
 {{- with .Values.abandonStore }}
 KEYHOLD_ABANDON_STORE: {{ quote . }}
 {{- end }}
