@@ -22,8 +22,7 @@ vi.mock("../../src/machine/limits.ts", async (original) => ({ ...(await original
 /** The state machine of the release, with the same small limits. */
 async function releasedMachine(commit: string) {
   const copy = temporaryDirectory();
-  for (const name of ["base", "codec", "raft", "machine"])
-    cpSync(join(builtRelease(commit).root, "src", name), join(copy, name), { recursive: true });
+  cpSync(join(builtRelease(commit).root, "src"), copy, { recursive: true });
   const file = join(copy, "machine/limits.ts");
   let source = readFileSync(file, "utf8");
   for (const [name, value] of Object.entries(limits))
