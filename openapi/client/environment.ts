@@ -24,7 +24,7 @@ export type Environment = {
   readonly fetch?: (request: Request) => Promise<Response>;
   /** Reports a likely mistake in the calling program. Default: `console.warn`. */
   readonly warn?: (message: string) => void;
-  /** Opens the connection to a node for one watch. Default: Socket.IO, or else server-sent events. */
+  /** Opens a connection to a node. Default: Socket.IO, or else server-sent events. */
   readonly openSocket?: (options: WatchSocketOptions) => WatchSocket;
   /** Reads an environment variable, for a client without `endpoints`. Default: `process.env`. */
   readonly variable?: (name: string) => string | undefined;
@@ -97,6 +97,31 @@ function hostnameOf(os: { readonly hostname: () => string }): string {
   } catch {
     return "unknown host";
   }
+}
+
+/** Whether the host is Node.js, or a runtime with its modules. */
+export function isNodeHost(): boolean {
+  return globalThis.process?.getBuiltinModule !== undefined;
+}
+
+/** Where version 1 of `@opentelemetry/api` keeps what a program has registered. */
+const openTelemetryKey = Symbol.for("opentelemetry.js.api.1");
+
+type Carrier = { traceparent?: string };
+type OpenTelemetry = {
+  readonly context?: { readonly active: () => unknown };
+  readonly propagation?: {
+    readonly inject: (context: unknown, carrier: Carrier, setter: object) => void;
+  };
+};
+
+/** The header that OpenTelemetry's instrumentation would add to an HTTP request now. */
+export function activeTraceparent(): string | undefined {
+  const api: OpenTelemetry | undefined = Reflect.get(globalThis, openTelemetryKey);
+  if (api?.context === undefined) return undefined;
+  const carrier: Carrier = {};
+  api.propagation?.inject(api.context.active(), carrier, { set: Reflect.set });
+  return carrier.traceparent;
 }
 
 const testedHoldsKey = Symbol.for("keyhold.testing.holds");

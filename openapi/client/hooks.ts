@@ -25,6 +25,8 @@ export type CallEnd = {
  */
 export type RetryEvent = {
   readonly operation: OperationName | "watch";
+  /** The lock, key or job that the call is about, if it is about one. */
+  readonly name?: string;
   readonly endpoint: string;
   readonly detail: string;
 };
@@ -48,9 +50,12 @@ export type RetryEvent = {
 export type ClientHooks = {
   /**
    * Called when a call to the cluster starts. The function that it returns is called once, when the
-   * call ends.
+   * call ends. `name` is the lock, key or job that the call is about, if it is about one.
    */
-  readonly call?: (call: { readonly operation: OperationName }) => (end: CallEnd) => void;
+  readonly call?: (call: {
+    readonly operation: OperationName;
+    readonly name?: string;
+  }) => (end: CallEnd) => void;
   /** Called after each attempt that gets no response or a retryable error. */
   readonly retry?: (event: RetryEvent) => void;
   /** @deprecated Use `retry`. */

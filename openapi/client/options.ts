@@ -1,6 +1,6 @@
 import type { JsonForm } from "./config/value.ts";
 import { type ClientTls, type Http, httpOf } from "./connection/host-fetch.ts";
-import { type Environment, hostEnvironment } from "./environment.ts";
+import { type Environment, hostEnvironment, isNodeHost } from "./environment.ts";
 import type { ClientHooks } from "./hooks.ts";
 
 /** Options of `createClient`. */
@@ -22,6 +22,12 @@ export type ClientOptions = {
    */
   readonly attemptTimeoutMs?: number;
   readonly retry?: Partial<RetryOptions>;
+  /**
+   * With `socket`, a long-lived client sends its frequent calls on the connection that its watches
+   * share, where that is possible. With `rest`, every call is an HTTP request. Default: `socket`,
+   * or `rest` in a browser and if `environment` has its own `fetch`, `openSocket` or `clock`.
+   */
+  readonly callsOver?: "socket" | "rest";
   /**
    * The authentication token: `khk_...` or a JWT. It never appears in an error message. Default:
    * none.
@@ -124,6 +130,7 @@ export type Settings = {
   readonly requestTimeoutMs: number;
   readonly attemptTimeoutMs: number;
   readonly retry: RetryOptions;
+  readonly callsOver: "socket" | "rest";
   readonly headers: Readonly<Record<string, string>>;
   /**
    * Returns the current `Authorization` header for a URL under an endpoint. Undefined if the client
@@ -198,6 +205,7 @@ export function toSettings(options: ClientOptions): Settings {
         max: Number.POSITIVE_INFINITY,
       }),
     },
+    callsOver: callsOverOf(options),
     headers: { ...options.headers },
     authorization: authorizationOf(options.token) ?? basicAuthorization(options),
     rotatesToken: typeof options.token === "function",
@@ -207,6 +215,15 @@ export function toSettings(options: ClientOptions): Settings {
     http: httpOf(options.environment?.fetch, tls),
     tls,
   };
+}
+
+function callsOverOf({ callsOver, environment }: ClientOptions): Settings["callsOver"] {
+  if (callsOver === "socket" || callsOver === "rest") return callsOver;
+  if (callsOver !== undefined)
+    throw new TypeError(`callsOver is ${JSON.stringify(callsOver)}: it must be "socket" or "rest"`);
+  // The timers of another clock might keep the process alive for an idle connection.
+  const isReplaced = environment?.fetch ?? environment?.openSocket ?? environment?.clock;
+  return isNodeHost() && !isReplaced ? "socket" : "rest";
 }
 
 function tlsOf({ ca, cert, key }: ClientOptions): ClientTls | undefined {

@@ -11,8 +11,9 @@ import type { ClientHooks } from "../client/index.ts";
  */
 export function traced(tracer: Tracer): ClientHooks {
   return {
-    call: ({ operation }) => {
+    call: ({ operation, name }) => {
       const span = tracer.startSpan(`keyhold ${operation}`, { kind: SpanKind.CLIENT });
+      if (name !== undefined) span.setAttribute("keyhold.name", name);
       return ({ code, detail, retries }) => {
         span.setAttribute("keyhold.setbacks", retries);
         if (code !== null)

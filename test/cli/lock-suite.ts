@@ -89,7 +89,7 @@ export function lockSuite(workspaceOf: () => Workspace): void {
         "--reason",
         "a release",
       );
-      expect(asked.stdout).toContain("notified at its next renewal");
+      expect(asked.stdout).toContain("notified by its next renewal");
       await until(
         "it is told",
         20_000,

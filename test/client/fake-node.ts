@@ -65,6 +65,12 @@ export async function startFakeNode(reply: FakeNode["answer"]): Promise<FakeNode
   const server = createServer((request, response) => {
     void serve(node, request, response);
   });
+  server.on("upgrade", (_, socket) =>
+    socket
+      .on("error", () => {})
+      .end("HTTP/1.1 400 Bad Request\r\n\r\n")
+      .resume(),
+  );
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   const { port } = server.address() as AddressInfo;
   const node: FakeNode = {

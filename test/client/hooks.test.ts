@@ -87,7 +87,9 @@ test("hooks receive each call, its outcome and its retries", async () => {
     ],
   ]);
   expect(setbacks).toEqual(retries);
-  expect(retries).toEqual([{ operation: "putConfig", endpoint: node.url, detail: "no_leader" }]);
+  expect(retries).toEqual([
+    { operation: "putConfig", name: "k", endpoint: node.url, detail: "no_leader" },
+  ]);
 });
 
 test("a hook's exception is rethrown asynchronously, and the call continues", async () => {
@@ -119,9 +121,9 @@ test("each call is an OpenTelemetry span, with its error", async () => {
   await client.config.put("k", 1);
   await client.config.get("k");
   expect(spans).toEqual([
-    ["keyhold putConfig", 2, true, "keyhold.setbacks", 0, "end"],
+    ["keyhold putConfig", 2, true, "keyhold.name", "k", "keyhold.setbacks", 0, "end"],
     [
-      ...["keyhold getConfig", 2, true, "keyhold.setbacks", 0],
+      ...["keyhold getConfig", 2, true, "keyhold.name", "k", "keyhold.setbacks", 0],
       { code: SpanStatusCode.ERROR, message: "key_not_found: key_not_found" },
       "end",
     ],

@@ -1,8 +1,11 @@
+import { once } from "node:events";
 import nodeHttp, { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { type AddressInfo, Socket } from "node:net";
+import tls from "node:tls";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
-import { Cancellation } from "../../openapi/client/connection/cancellation.ts";
+import { Cancellation, timedOut } from "../../openapi/client/connection/cancellation.ts";
 import { httpOf } from "../../openapi/client/connection/host-fetch.ts";
+import { createClient } from "../../openapi/client/index.ts";
 
 const text = "ä€😀".repeat(50_000);
 const answers: Readonly<
@@ -131,4 +134,57 @@ test("an idle connection is probed every 30 seconds, and serves the next request
   await send("/echo", { method: "POST" }, ownPool);
   expect(setKeepAlive).toHaveBeenLastCalledWith(true, 30_000);
   expect(onConnection).toHaveBeenCalledTimes(1);
+});
+
+test("a request that times out leaves its connection open for the late response", async () => {
+  const [pool, cancellation] = [httpOf(undefined, {}), new Cancellation()];
+  const arrival = once(server, "request");
+  const sent = send("/silent", { cancellation }, pool);
+  const [{ socket }, response] = await arrival;
+  cancellation.cancel(timedOut);
+  await expect(sent).rejects.toThrow("timeout");
+  await send("/echo");
+  response.end();
+  await send("/echo");
+  const [[next]] = await Promise.all([once(server, "request"), send("/echo", {}, pool)]);
+  expect(next.socket === socket).toBe(true);
+});
+
+test("a retry after silence takes none of the other idle connections", async () => {
+  const known = new Set();
+  let areForgotten = false;
+  let swallowed = 0;
+  const balancer = createServer(({ socket }, response) => {
+    if (areForgotten && known.has(socket)) swallowed++;
+    else response.end('{"items":[]}');
+    known.add(socket);
+  });
+  await once(balancer.listen(0, "127.0.0.1"), "listening");
+  const client = createClient({
+    endpoints: [`http://127.0.0.1:${balancer.address().port}`],
+    attemptTimeoutMs: 1_000,
+  });
+  onTestFinished(() => {
+    client.close();
+    balancer.close().closeAllConnections();
+  });
+  await Promise.all(Array.from({ length: 12 }, () => client.leases.list()));
+  areForgotten = true;
+  expect([(await client.leases.list()).ok, swallowed]).toEqual([true, 1]);
+});
+
+test("all connections of a client share one TLS context", async () => {
+  const created = vi.spyOn(tls, "createSecureContext");
+  onTestFinished(() => created.mockRestore());
+  const ca = tls.rootCertificates[0];
+  const client = createClient({
+    endpoints: [url.replace("http", "https")],
+    ca,
+    retry: { attemptsMax: 3 },
+  });
+  onTestFinished(() => client.close());
+  const live = client.config.live("");
+  expect((await client.leases.list()).ok).toBe(false);
+  await expect.poll(() => live.status.lastError).not.toBe(null);
+  expect(created.mock.calls.filter(([options]) => options?.ca === ca)).toHaveLength(1);
 });

@@ -330,11 +330,11 @@ describe("a watch", () => {
     expect([sockets.length, states]).toEqual([1, ["live", "away", "live"]]);
   });
 
-  test("waits longer for nodes that were too slow, so its retries end", async () => {
+  test("keeps a slow handshake while it tries the next node, so its retries end", async () => {
     const { follow, pass, sockets } = start({ a: { delayMs: 4_000 }, b: { delayMs: 4_000 } });
     void follow();
     await pass(15_000);
-    expect(sockets).toMatchObject([{ name: "a" }, { name: "b" }, { name: "a", isSynced: true }]);
+    expect(sockets).toMatchObject([{ name: "a", isSynced: true }, { name: "b" }]);
   });
 
   test("returns home without a gap, a duplicate or a moment away, and backs off until it can", async () => {

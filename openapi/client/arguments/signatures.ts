@@ -502,6 +502,7 @@ export const createClientSignature = stream({
     token: anything,
     requestTimeoutMs: digits,
     attemptTimeoutMs: digits,
+    callsOver: anything,
     retry: object({ attemptsMax: digits, delayMsMin: digits, delayMsMax: digits }),
     headers: kind(
       "a plain object",

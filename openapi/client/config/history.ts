@@ -58,6 +58,7 @@ export function createHistory(transport: Transport): ReadHistory {
     const params = { path: { key }, query: defined(query) };
     const reply = await transport.call({
       operation: "getConfigHistory",
+      name: key,
       send: (target) => transport.rest.GET("/v1/history/{key}", { ...target, params }),
       mutates: false,
       timeoutMs,
@@ -207,6 +208,7 @@ export function createRollbacks(transport: Transport): {
     diff: async (key, options) =>
       read(transport, options, {
         operation: "diffConfig",
+        name: key,
         send: (target) =>
           rest.GET("/v1/diff/{key}", {
             ...target,
@@ -217,6 +219,7 @@ export function createRollbacks(transport: Transport): {
       const body = { toRevision, ...defined({ comment, expect: encodeExpectation(expect) }) };
       return mutate(transport, options, {
         operation: "rollbackConfig",
+        name: key,
         send: (target) =>
           rest.POST("/v1/rollback/{key}", {
             ...target,
@@ -327,6 +330,7 @@ export function createPurge(transport: Transport): Purge {
     const body = versions === "all" ? { all: true } : { revisions: versions };
     const reply = await transport.call({
       operation: "purgeConfig",
+      name: key,
       send: (target) =>
         transport.rest.POST("/v1/purge/{key}", { ...target, params: { path: { key } }, body }),
       mutates: true,

@@ -156,6 +156,7 @@ export function createKeys(transport: Transport): Keys {
     });
     const reply = await transport.call({
       operation: "getConfig",
+      name: key,
       send: (target) =>
         rest.GET("/v1/config/{key}", { ...target, params: { path: { key }, query } }),
       // A read that waits for a revision would delay its batch.
@@ -182,6 +183,7 @@ export function createKeys(transport: Transport): Keys {
     const query = defined({ lease: options.leaseId, force: options.force, ...guardQuery(guard) });
     return mutate(transport, options, {
       operation: "putConfig",
+      name: key,
       send: (target) =>
         rest.PUT("/v1/config/{key}", {
           ...target,
@@ -219,6 +221,7 @@ function createDelete(transport: Transport): Delete {
     const expect = encodeExpectation(options.expect);
     return mutate(transport, options, {
       operation: "deleteConfig",
+      name: key,
       send: (target) =>
         transport.rest.DELETE("/v1/config/{key}", {
           ...target,
@@ -324,6 +327,7 @@ export function createGetText(transport: Transport): GetText {
     };
     const reply = await transport.call({
       operation: "getConfig",
+      name: key,
       send,
       mutates: false,
       timeoutMs,
@@ -347,6 +351,7 @@ export function createResolve(transport: Transport): Resolve {
     const params = { path: { key }, query: queryOf(options) };
     return read(transport, options, {
       operation: "resolveConfig",
+      name: key,
       send: (target) => transport.rest.GET("/v1/resolve/{key}", { ...target, params }),
     });
   };
@@ -455,6 +460,7 @@ export function createAdd(transport: Transport): Add {
     };
     return mutate(transport, options, {
       operation: "addConfig",
+      name: key,
       send: (target) => transport.rest.POST("/v1/add/{key}", { ...target, params, body }),
       batched: isBatchable(options)
         ? encodeOperation({ operation: "addConfig", key, ...body })

@@ -95,6 +95,7 @@ export function createRollouts(transport: Transport): RolloutClient {
       const text = settings.json.stringify(body);
       return mutate(transport, options, {
         operation: "startRollout",
+        name: key,
         send: (target) =>
           rest.POST("/v1/rollouts/{key}/start", {
             ...target,
@@ -107,6 +108,7 @@ export function createRollouts(transport: Transport): RolloutClient {
     promote: (key, options = {}) =>
       mutate(transport, options, {
         operation: "promoteRollout",
+        name: key,
         send: (target) =>
           rest.POST("/v1/rollouts/{key}/promote", {
             ...target,
@@ -117,6 +119,7 @@ export function createRollouts(transport: Transport): RolloutClient {
     abort: (key, options = {}) =>
       mutate(transport, options, {
         operation: "abortRollout",
+        name: key,
         send: (target) =>
           rest.POST("/v1/rollouts/{key}/abort", { ...target, ...ending(key, options) }),
       }),

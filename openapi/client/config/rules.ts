@@ -137,6 +137,7 @@ export function createCheck(transport: Transport): Check {
     const { bytes, contentType } = encodeValue(value, options.contentType, transport.settings.json);
     return read(transport, options, {
       operation: "checkConfig",
+      name: key,
       send: (target) =>
         transport.rest.POST("/v1/check/{key}", {
           ...target,

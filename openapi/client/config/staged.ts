@@ -101,6 +101,7 @@ export function createStaged(transport: Transport, config: Keys): StagedClient {
     approve: (key, { revision, ...options }) =>
       mutate(transport, options, {
         operation: "approveChange",
+        name: key,
         send: (target) =>
           transport.rest.POST("/v1/approve/{key}", {
             ...target,

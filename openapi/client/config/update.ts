@@ -109,6 +109,7 @@ export function createPatch(transport: Transport, get: PlainGet): Patch {
         };
         return mutate(transport, callOptions(), {
           operation: "patchConfig",
+          name: key,
           storeId: options.guard?.storeId,
           send: (target) => {
             const headers = { ...target.headers, "content-type": contentType };

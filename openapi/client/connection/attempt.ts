@@ -1,11 +1,15 @@
-/** Sends one attempt of a call to one endpoint, alone or in a batch, and classifies the outcome. */
-import type { operations, Problem } from "../../generated/types.ts";
+/** Sends one attempt of a call to one endpoint, on a link or over REST, and classifies the outcome. */
+
+import type { Problem } from "../../generated/types.ts";
 import { type BadResponse, invalidRequest, isGatewayFailure, storeChanged } from "../errors.ts";
 import type { Settings } from "../options.ts";
-import { Batcher, type Fetched } from "./batches.ts";
-import type { Call } from "./call-types.ts";
-import { Cancellation } from "./cancellation.ts";
+import { type BatchedCall, Batcher, type Fetched } from "./batches.ts";
+import type { AnyCall, Call } from "./call-types.ts";
+import { Cancellation, timedOut } from "./cancellation.ts";
+import type { Connection } from "./connection.ts";
 import { type IdempotencyKey, idempotencyHeaders, type SeenPosition } from "./idempotency.ts";
+import type { Link } from "./link.ts";
+import { RequestSlots } from "./request-slots.ts";
 import type { Rest } from "./rest.ts";
 import { type FailedAttempt, wireTimeoutMs } from "./retries.ts";
 
@@ -23,7 +27,13 @@ const notSent = {
   wasSent: false,
 } as const;
 
+/** Each takes a connection. Further waits ask again after a backoff, and share batches. */
+const restPollsMax = 256;
+
 export type AttemptParts = {
+  readonly connection: Connection;
+  /** By endpoint. */
+  readonly slots: Map<string, RequestSlots>;
   readonly settings: Settings;
   readonly rest: Rest;
   readonly seen: SeenPosition;
@@ -31,8 +41,10 @@ export type AttemptParts = {
 };
 
 /** Where an attempt goes, and its limits. `cancellation` and `deadlineMs` are those of the call. */
-type AttemptPlan = {
+export type AttemptPlan = {
   readonly baseUrl: string;
+  /** Undefined for REST. */
+  readonly link: Link | undefined;
   readonly storeId: string | undefined;
   readonly attemptTimeoutMs: number;
   readonly cancellation: Cancellation;
@@ -45,7 +57,7 @@ type AttemptPlan = {
  */
 export function attempt(
   parts: AttemptParts,
-  request: Call<keyof operations>,
+  request: AnyCall,
   plan: AttemptPlan,
 ): Promise<AttemptOutcome> {
   const { idempotencyKey } = request;
@@ -60,7 +72,7 @@ export function attempt(
 /** Fetches a store position, because none is known yet, and then makes the attempt. */
 async function attemptAfterProbe(
   parts: AttemptParts,
-  request: Call<keyof operations>,
+  request: AnyCall,
   idempotencyKey: IdempotencyKey,
   plan: AttemptPlan,
 ): Promise<AttemptOutcome> {
@@ -69,8 +81,11 @@ async function attemptAfterProbe(
   // failure.
   const send: Call<"getLiveness">["send"] = (target) =>
     rest.GET("/livez", { ...target, parseAs: "text" });
-  const { longPollMs = 0 } = request;
-  const probe = await attemptOnce(parts, { send, longPollMs }, { ...plan, storeId: undefined });
+  const probe = await attemptOnce(
+    parts,
+    { operation: "getLiveness", send, mutates: false },
+    { ...plan, link: undefined, storeId: undefined },
+  );
   const isDown =
     probe.kind === "noResponse" && [502, 503, 504, undefined].includes(probe.gateway?.status);
   if (isDown && seen.text === undefined) return { ...probe, wasSent: false };
@@ -101,110 +116,182 @@ export function createBatches(rest: Rest, { environment: { clock } }: Settings):
 
 /** Sends one request to one endpoint. Never rejects. */
 async function attemptOnce(
-  { settings, seen, batches }: AttemptParts,
-  request: Pick<
-    Call<keyof operations>,
-    "send" | "batched" | "lane" | "idempotencyKey" | "longPollMs"
-  >,
-  { baseUrl, storeId, attemptTimeoutMs, cancellation: call, nowMs, deadlineMs }: AttemptPlan,
+  parts: AttemptParts,
+  request: AnyCall,
+  plan: AttemptPlan,
 ): Promise<AttemptOutcome> {
-  const { batched: operation, lane, idempotencyKey, longPollMs = 0 } = request;
+  const { settings, seen } = parts;
+  const { baseUrl, storeId, attemptTimeoutMs, cancellation: call, nowMs, deadlineMs } = plan;
   if (seen.isOther(storeId)) return wrongStore;
   // In a busy process, a backoff can outlast the deadline.
   if (nowMs > deadlineMs) return notSent;
-  const { clock } = settings.environment;
-  const timeoutMs = Math.min(attemptTimeoutMs + longPollMs, deadlineMs - nowMs);
-  const nodeMs = Math.min(attemptTimeoutMs, deadlineMs - nowMs);
-  const cancellation = new Cancellation();
-  const cancel = () => cancellation.cancel(call.isCancelled ? call.reason : new Error("timeout"));
+
+  const timeoutMs = Math.min(attemptTimeoutMs + (request.longPollMs ?? 0), deadlineMs - nowMs);
+  const sending = new Sending(parts, request, plan);
+  const { cancellation } = sending;
+  const cancel = () => cancellation.cancel(call.isCancelled ? call.reason : timedOut);
   call.onCancel = cancel;
   if (call.isCancelled) cancel();
-  const cancelTimer = clock.setTimer(Math.max(0, timeoutMs), cancel);
-  let isSent = false;
-  const onSend = () => {
-    isSent = true;
-  };
-  // Arguments that cannot be encoded in a URL or header fail as they would in a batch.
-  const sendAlone = async (): Promise<Fetched> => {
-    const headers = {
-      ...idempotencyHeaders(idempotencyKey),
-      ...(storeId === undefined ? {} : { "Keyhold-Store": storeId }),
-      // The call may have waited for a batch, or been part of one that was rejected.
-      "Keyhold-Timeout-Ms": String(wireTimeoutMs(nodeMs - Math.floor(clock.monotonicMs() - nowMs))),
-    };
-    let isEncoded = false;
-    const onEncoded = () => {
-      isEncoded = true;
-      onSend();
-    };
-    try {
-      return await request.send({ baseUrl, headers, cancellation, onSend: onEncoded });
-    } catch (error) {
-      if (isEncoded) throw error;
-      return {
-        error: invalidRequest(`invalid arguments: ${String(error)}`),
-        response: { status: 400 },
-      };
-    }
-  };
+  const cancelTimer = settings.environment.clock.setTimer(Math.max(0, timeoutMs), cancel);
   try {
-    const { data, error, response } =
-      operation !== undefined && canBatch(idempotencyKey, nodeMs, settings)
-        ? await batches.join(baseUrl, {
-            operation,
-            lane,
-            idempotencyKey,
-            storeId,
-            deadlineMs: nowMs + nodeMs,
-            cancellation,
-            onSend,
-            sendAlone,
-          })
-        : await sendAlone();
-    if (data !== undefined) return seen.isOther(storeId) ? wrongStore : { kind: "succeeded", data };
-    const detail = `${baseUrl} returned HTTP ${response.status} without a Keyhold error body`;
-    if (isGatewayFailure(response.status, error)) {
-      const retryAfterMs = 1_000 * (Number(response.headers?.get("retry-after")) || 0);
-      return {
-        kind: "noResponse",
-        detail,
-        wasSent: true,
-        gateway: { status: response.status, retryAfterMs },
-      };
-    }
-    if (isProblem(error)) return { kind: "rejected", problem: error };
-    return {
-      kind: "badResponse",
-      error: { code: "bad_response", detail, status: response.status },
-    };
+    const fetched = await sending.send(plan.link);
+    if (fetched.notifier !== undefined) request.onNotifier?.(fetched.notifier);
+    if (fetched.data === undefined) return failureIn(fetched, baseUrl);
+    return seen.isOther(storeId) ? wrongStore : { kind: "succeeded", data: fetched.data };
   } catch (error) {
-    if (!isSent) return notSent;
-    if (cancellation.isCancelled) {
-      const detail = `${baseUrl} did not respond within ${Math.round(timeoutMs)} ms`;
-      return { kind: "noResponse", detail, wasSent: true, isTimeout: true };
+    if (!cancellation.isCancelled) {
+      const { message, wasSent } = readNetworkError(error);
+      const detail = `${baseUrl}: ${message}`;
+      return { kind: "noResponse", detail, wasSent: wasSent && sending.isSent };
     }
-    const { message, wasSent } = readNetworkError(error);
-    return { kind: "noResponse", detail: `${baseUrl}: ${message}`, wasSent };
+    if (!sending.isSent) return notSent;
+    const detail = `${baseUrl} did not respond within ${Math.round(timeoutMs)} ms`;
+    return { kind: "noResponse", detail, wasSent: true, isTimeout: true };
   } finally {
     cancelTimer();
     call.onCancel = undefined;
   }
 }
 
+/** The ways in which one attempt can reach its node. Each method rejects as `fetch` does. */
+class Sending {
+  readonly cancellation = new Cancellation();
+  /** From then on, the operation may take effect. */
+  isSent = false;
+  readonly #parts: AttemptParts;
+  readonly #request: AnyCall;
+  readonly #plan: AttemptPlan;
+  /** The time in which the node must respond, not counting a long poll. */
+  readonly #nodeMs: number;
+
+  constructor(parts: AttemptParts, request: AnyCall, plan: AttemptPlan) {
+    this.#parts = parts;
+    this.#request = request;
+    this.#plan = plan;
+    this.#nodeMs = Math.min(plan.attemptTimeoutMs, plan.deadlineMs - plan.nowMs);
+  }
+
+  send(link: Link | undefined): Promise<Fetched> {
+    const { connection } = this.#parts;
+    const { operation, longPollMs = 0 } = this.#request;
+    const shared = this.#asShared();
+    if (this.cancellation.isCancelled) return Promise.reject(this.cancellation.reason);
+    if (link === undefined || shared === undefined) return this.#overRest(shared);
+    if (link.state === "connecting")
+      return connection.connected(link, this.cancellation).then((ready) => this.send(ready));
+    if (link.state === "stalled") return Promise.reject(new Error(link.failure.detail));
+    if (link.calls?.isOpen !== true) return this.#overRest(shared);
+    if (link.calls.takes(operation))
+      return link.calls.send(shared, longPollMs).catch((error: unknown) => {
+        // The client may have closed the link right after it started a release.
+        if (this.isSent || link.hasFailed) throw error;
+        return this.send(undefined);
+      });
+    return this.#overRest(shared).then((fetched) => {
+      if (fetched.data !== undefined) connection.requestWrites(link);
+      return fetched;
+    });
+  }
+
+  /** An idempotency key that is not a valid header value fails without being sent. */
+  #asShared(): BatchedCall | undefined {
+    const { batched, lane, idempotencyKey } = this.#request;
+    if (batched === undefined || (idempotencyKey && !/^[!-~]+$/.test(idempotencyKey.id)))
+      return undefined;
+    return {
+      operation: batched,
+      lane,
+      idempotencyKey,
+      storeId: this.#plan.storeId,
+      deadlineMs: this.#plan.nowMs + this.#nodeMs,
+      cancellation: this.cancellation,
+      onSend: () => {
+        this.isSent = true;
+      },
+      sendAlone: () => this.#inSlot(),
+    };
+  }
+
+  #overRest(shared: BatchedCall | undefined): Promise<Fetched> {
+    const { connection, batches, settings } = this.#parts;
+    const { operation, longPollMs = 0 } = this.#request;
+    if (longPollMs > 0) {
+      const pollsMax = shared !== undefined && connection.isOpening ? 1 : restPollsMax;
+      if (connection.restPolls < pollsMax) return this.#longPoll(longPollMs);
+    }
+    return shared !== undefined && canBatch(operation, this.#nodeMs, settings)
+      ? batches.join(this.#plan.baseUrl, shared)
+      : this.#inSlot();
+  }
+
+  async #longPoll(holdMs: number): Promise<Fetched> {
+    this.#parts.connection.restPolls += 1;
+    try {
+      return await this.#alone(holdMs);
+    } finally {
+      this.#parts.connection.restPolls -= 1;
+    }
+  }
+
+  async #inSlot(): Promise<Fetched> {
+    if (this.#request.lane === "renewal") return this.#alone(0);
+    const { baseUrl } = this.#plan;
+    const slots = this.#parts.slots.get(baseUrl) ?? new RequestSlots();
+    this.#parts.slots.set(baseUrl, slots);
+    const waiting = slots.acquire(this.cancellation);
+    if (waiting !== undefined) await waiting;
+    try {
+      return await this.#alone(0);
+    } finally {
+      slots.release();
+    }
+  }
+
+  /** Arguments that cannot be encoded in a URL or header fail as they would in a batch. */
+  async #alone(holdMs: number): Promise<Fetched> {
+    const { baseUrl, storeId, nowMs } = this.#plan;
+    const { cancellation } = this;
+    const waitedMs = Math.floor(this.#parts.settings.environment.clock.monotonicMs() - nowMs);
+    const headers = {
+      ...idempotencyHeaders(this.#request.idempotencyKey),
+      ...(storeId === undefined ? {} : { "Keyhold-Store": storeId }),
+      "Keyhold-Timeout-Ms": String(wireTimeoutMs(this.#nodeMs - waitedMs)),
+    };
+    let isEncoded = false;
+    const onSend = () => {
+      isEncoded = true;
+      this.isSent = true;
+    };
+    try {
+      return await this.#request.send({ baseUrl, headers, cancellation, onSend }, holdMs);
+    } catch (error) {
+      if (isEncoded) throw error;
+      const problem = invalidRequest(`invalid arguments: ${String(error)}`);
+      return { error: problem, response: { status: 400 } };
+    }
+  }
+}
+
+function failureIn(
+  { error, response: { status, headers } }: Fetched,
+  baseUrl: string,
+): AttemptOutcome {
+  const detail = `${baseUrl} returned HTTP ${status} without a Keyhold error body`;
+  if (isGatewayFailure(status, error)) {
+    const retryAfterMs = 1_000 * (Number(headers?.get("retry-after")) || 0);
+    return { kind: "noResponse", detail, wasSent: true, gateway: { status, retryAfterMs } };
+  }
+  if (isProblem(error)) return { kind: "rejected", problem: error };
+  return { kind: "badResponse", error: { code: "bad_response", detail, status } };
+}
+
 /**
  * A batch has the timeout of its most urgent call, so an attempt with much less time than usual is
- * sent alone. So is one whose idempotency key is not a valid header value, which fails without
- * being sent.
+ * sent alone. So are the operations that only a socket can share.
  */
-function canBatch(
-  idempotencyKey: IdempotencyKey | undefined,
-  timeoutMs: number,
-  settings: Settings,
-): boolean {
+function canBatch(operation: AnyCall["operation"], timeoutMs: number, settings: Settings): boolean {
   const usualMs = Math.min(settings.attemptTimeoutMs, settings.requestTimeoutMs);
-  return (
-    timeoutMs >= usualMs / 2 && (idempotencyKey === undefined || /^[!-~]+$/.test(idempotencyKey.id))
-  );
+  return timeoutMs >= usualMs / 2 && operation !== "cancelWait" && operation !== "getJob";
 }
 
 function isProblem(error: unknown): error is Problem {

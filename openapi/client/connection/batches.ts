@@ -4,10 +4,14 @@ import { isGatewayFailure } from "../errors.ts";
 import { Cancellation } from "./cancellation.ts";
 import type { IdempotencyKey } from "./idempotency.ts";
 
+/** A link that sends notices about a lease or a job, for as long as it is open. */
+export type Notifier = { readonly isOpen: boolean };
+
 /** The response to one call: `data` on success, or `error` on failure. */
 export type Fetched = {
   readonly data?: unknown;
   readonly error?: unknown;
+  readonly notifier?: Notifier;
   readonly response: { readonly status: number; readonly headers?: Pick<Headers, "get"> };
 };
 
@@ -57,6 +61,8 @@ const renewalsMax = 64;
  * Renewals wait no longer than this for those in flight, which may be slow or never get a response.
  */
 const renewalDelayMsMax = 20;
+/** At that pace, this many requests are in flight only if a node has been silent for 5 seconds. */
+const renewalsInFlightMax = 256;
 /** UTF-8 takes at most three bytes per character, and the server accepts one MiB. */
 const charactersMax = 320 * 1024;
 /** A larger operation would delay the rest of its batch. */
@@ -77,7 +83,7 @@ export function encodeOperation(
 
 type AddedLater = "idempotencyKey" | "requestSince" | "value";
 type WithoutAdded<Operation> = Operation extends unknown ? Omit<Operation, AddedLater> : never;
-export type OperationFields = WithoutAdded<wire.BatchOperation>;
+export type OperationFields = WithoutAdded<wire.SocketCalls["calls"][number]["operation"]>;
 
 type PendingCall = {
   readonly call: BatchedCall;
@@ -153,7 +159,7 @@ export class Batcher {
     }
     if (lane.isFlushScheduled || waiting.length === 0) return;
     if (inFlight >= inFlightMax || waiting.length < callsInFlight) {
-      if (lane.name === "renewal")
+      if (lane.name === "renewal" && inFlight < renewalsInFlightMax)
         lane.cancelDelay ??= this.#clock.setTimer(renewalDelayMsMax, () =>
           this.#flushAll(baseUrl, lane),
         );
@@ -170,8 +176,11 @@ export class Batcher {
 
   #flushAll(baseUrl: string, lane: Lane): void {
     lane.cancelDelay = undefined;
-    for (let calls = takeBatch(lane); calls.length > 0; calls = takeBatch(lane))
+    while (lane.inFlight < renewalsInFlightMax) {
+      const calls = takeBatch(lane);
+      if (calls.length === 0) return;
       void this.#flush(baseUrl, lane, calls);
+    }
   }
 
   async #flush(baseUrl: string, lane: Lane, calls: readonly PendingCall[]): Promise<void> {
@@ -196,13 +205,13 @@ export class Batcher {
       call.cancellation.onCancel = () => {
         reject(call.cancellation.reason);
         left -= 1;
-        if (left === 0) cancellation.cancel(new Error("every call in this batch has ended"));
+        if (left === 0) cancellation.cancel(call.cancellation.reason);
       };
       deadlineMs = Math.min(deadlineMs, call.deadlineMs);
       call.onSend();
     }
     const timeoutMs = deadlineMs - this.#clock.monotonicMs();
-    const body = `{"inOrder":false,"operations":[${calls.map(operationText).join(",")}]}`;
+    const body = `{"inOrder":false,"operations":[${calls.map(({ call }) => operationText(call)).join(",")}]}`;
     try {
       const storeId = calls.map(({ call }) => call.storeId).find((named) => named !== undefined);
       const fetched = await this.#send({ baseUrl, body, storeId, timeoutMs, cancellation });
@@ -260,8 +269,7 @@ async function sendUnbatched({ call, resolve, reject }: PendingCall): Promise<vo
   }
 }
 
-function operationText({ call }: PendingCall): string {
-  const { operation, idempotencyKey } = call;
+export function operationText({ operation, idempotencyKey }: BatchedCall): string {
   if (idempotencyKey === undefined) return `${operation}}`;
   const since =
     typeof idempotencyKey.since === "string"
@@ -274,13 +282,23 @@ function operationText({ call }: PendingCall): string {
 function splitResponse({ data }: Fetched, count: number): readonly Fetched[] | undefined {
   const answers = (data as Partial<wire.BatchAnswers> | undefined)?.answers;
   if (!Array.isArray(answers) || answers.length !== count) return undefined;
-  return (answers as wire.BatchAnswers["answers"]).map(({ status, body }) =>
-    status < 300 ? { data: body, response: { status } } : { error: body, response: { status } },
-  );
+  return (answers as wire.BatchAnswers["answers"]).map(fetchedOf);
 }
 
-/** Whether the batch's other reads used up the response size limit. */
-function needsResend({ error }: Fetched): boolean {
+export function fetchedOf({
+  status,
+  body,
+}: {
+  readonly status: number;
+  readonly body: unknown;
+}): Fetched {
+  return status < 300
+    ? { data: body, response: { status } }
+    : { error: body, response: { status } };
+}
+
+/** Whether a read needs a request of its own, because its response was too large to share one. */
+export function needsResend({ error }: Fetched): boolean {
   return (
     typeof error === "object" &&
     error !== null &&

@@ -1,7 +1,8 @@
 /** Runs a call to its result: attempts, failover and backoff, within one deadline. */
+
 import type { operations, Problem } from "../../generated/types.ts";
 import { onAbort, pause } from "../base/signals.ts";
-import { momentOf } from "../environment.ts";
+import { type Moment, momentOf } from "../environment.ts";
 import {
   type Aborted,
   type BadResponse,
@@ -13,16 +14,25 @@ import {
 } from "../errors.ts";
 import { callTimeoutMs } from "../options.ts";
 import { err, ok } from "../result.ts";
-import { type AttemptOutcome, type AttemptParts, attempt } from "./attempt.ts";
-import type { Call, CallOutcome, ResponseOf } from "./call-types.ts";
+import { type AttemptOutcome, type AttemptParts, type AttemptPlan, attempt } from "./attempt.ts";
+import type { AnyCall, Call, CallOutcome, ResponseOf } from "./call-types.ts";
 import { Cancellation } from "./cancellation.ts";
 import type { Endpoints } from "./endpoints.ts";
-import { newRetryState, planRetry, type RetryState, type TimeoutBackoff } from "./retries.ts";
+import type { Link } from "./link.ts";
+import {
+  budgetStepMs,
+  type FailedAttempt,
+  finalError,
+  newRetryState,
+  planRetry,
+  type RetryBudget,
+  type RetryState,
+} from "./retries.ts";
 import type { TokenGrace } from "./token-grace.ts";
 
 export type CallParts = AttemptParts & {
   readonly endpoints: Endpoints;
-  readonly timeoutBackoff: TimeoutBackoff;
+  readonly budget: RetryBudget;
   readonly tokens: TokenGrace;
   /** See `Transport.closed` and `Transport.stopped`. */
   readonly closed: AbortSignal;
@@ -31,10 +41,26 @@ export type CallParts = AttemptParts & {
   readonly isHolding: () => boolean;
 };
 
-type AnyCall = Call<keyof operations>;
-
 /** Limits how long a closed client that cannot reach the cluster keeps its process alive. */
 const cleanupMsMax = 2_000;
+
+/** A call on a link asks a busy node this often before it opens a link to another one. */
+const attemptsOnBusyNode = 4;
+
+/** The state of one call across its attempts. */
+type Run = {
+  readonly parts: CallParts;
+  readonly call: AnyCall;
+  readonly callMs: number;
+  readonly deadlineMs: number;
+  readonly storeId: string | undefined;
+  readonly cancellation: Cancellation;
+  readonly retries: RetryState;
+  /** The attempts that a link carried and that failed, other than at a busy node. */
+  linkFailures: number;
+  wasOverloaded: boolean;
+  mayRefreshPosition: boolean;
+};
 
 /** Implements `Transport.call`. */
 export async function runCall<Operation extends keyof operations>(
@@ -42,88 +68,162 @@ export async function runCall<Operation extends keyof operations>(
   call: Call<Operation>,
 ): Promise<CallOutcome<Operation>> {
   type Failure = ProblemOf<Operation> | ClientError;
-  const { settings, endpoints, timeoutBackoff, seen, tokens } = parts;
-  const { clock, random } = settings.environment;
-  const { mutates, idempotencyKey, pauseMsMax } = call;
-  const callMs = callTimeoutMs(settings, call.timeoutMs);
+  const { clock } = parts.settings.environment;
   const firstSentAt = momentOf(clock);
-  const deadlineMs = firstSentAt.monotonicMs + callMs;
-  const retries = newRetryState();
-  let wasOverloaded = false;
-  let mayRefreshPosition = idempotencyKey?.since === undefined;
-
-  // Work under a lock must not reach a store in which that lock means nothing.
-  const isPinned = parts.isHolding() && call.endpoint === undefined;
-  const storeId = call.storeId ?? (isPinned ? seen.storeId : undefined);
-
-  const cancellation = new Cancellation();
+  const run = newRun(parts, call, firstSentAt);
+  const { cancellation, retries } = run;
   const unlink = cancelOnAbort(parts, call, cancellation);
   try {
     for (let sentAt = firstSentAt; !cancellation.isCancelled; sentAt = momentOf(clock)) {
-      // Send one attempt.
-      const baseUrl = call.endpoint ?? (mutates ? endpoints.forWrites() : endpoints.current());
-      const nowMs = sentAt.monotonicMs;
-      // A longer timeout must leave the call enough time to try a second endpoint.
-      const backoffFactor = Math.min(timeoutBackoff.factor, callMs / 2 / settings.attemptTimeoutMs);
-      const factor = Math.max(backoffFactor, wasOverloaded ? 2 : 1);
-      const attemptTimeoutMs = call.attemptTimeoutMs ?? factor * settings.attemptTimeoutMs;
-      const plan = { baseUrl, storeId, attemptTimeoutMs, cancellation, nowMs, deadlineMs };
-      const endHedge = startHedge(parts, call, baseUrl);
+      const plan = planAttempt(run, sentAt);
+      const endHedge = startHedge(run, plan);
       const outcome = await attempt(parts, call, plan);
-      const wasSlow = endHedge?.() === true;
-      if (call.endpoint === undefined && !cancellation.isCancelled)
-        recordHealth(parts, plan, outcome);
+      const wasHedged = endHedge?.() === true;
+      recordOutcome(run, plan, outcome);
 
-      // Return a success. Contract tests check responses against the spec, so the client does not.
-      if (outcome.kind === "succeeded") {
-        // Some reads need no token.
-        if (mutates) tokens.accepted();
+      // Contract tests check responses against the spec, so the client does not.
+      if (outcome.kind === "succeeded")
         return ok({ data: outcome.data as ResponseOf<Operation>, firstSentAt, sentAt });
+      if (outcome.kind === "badResponse")
+        return err(unlessUnknown(outcome.error, retries) as Failure);
+      if (outcome.kind === "rejected" && isFinal(outcome.problem)) {
+        if (refreshPosition(run, outcome.problem)) continue;
+        return err(unlessUnknown(outcome.problem, retries) as Failure);
       }
 
-      // If no earlier attempt can have executed, a forgotten request only had a stale position.
-      // This response has refreshed it.
-      const problem = outcome.kind === "rejected" ? outcome.problem : undefined;
-      const isStale = problem !== undefined && isForgotten(problem) && !retries.mayHaveHappened;
-      if (isStale && mayRefreshPosition && idempotencyKey !== undefined) {
-        mayRefreshPosition = false;
-        idempotencyKey.since = seen.text ?? null;
-        continue;
-      }
-
-      // Return an error that no retry can change.
-      if (outcome.kind === "badResponse") return err(finalError(outcome.error, retries) as Failure);
-      if (problem !== undefined && isFinal(problem))
-        return err(finalError(problem, retries) as Failure);
-
-      // Report the failed attempt. If it was slow, the hedge has done so and taken over.
-      const detail = outcome.kind === "rejected" ? outcome.problem.detail : outcome.detail;
-      if (wasSlow) return err(outcomeUnknown(detail));
-      if (!cancellation.isCancelled) call.failed?.(baseUrl, detail);
-
-      // Give up, or back off.
-      const next = planRetry(retries, outcome, {
-        options: settings.retry,
-        pauseMsMax,
-        mutates,
-        callMs,
-        nowMs: clock.monotonicMs(),
-        deadlineMs,
-        random,
-      });
-      if (cancellation.isCancelled) break;
-      if (next.kind === "giveUp") return err(next.error as Failure);
-      if (retries.mayHaveHappened && call.isUnsafeToRetry === true)
-        return err(outcomeUnknown(`the request is not safe to retry; last error: ${detail}`));
-      // After `overloaded`, a write gets twice the timeout. If the node's queue takes longer than
-      // one attempt, the node would reject every retry too.
-      wasOverloaded ||= mutates && problem?.code === "overloaded";
-      await pause(clock, next.pauseMs, cancellation.signal);
+      // A hedge has reported the attempt, and has taken over.
+      if (wasHedged) return err(outcomeUnknown(detailOf(outcome)));
+      if (!cancellation.isCancelled) call.failed?.(plan.baseUrl, detailOf(outcome));
+      const error = await backOff(run, outcome);
+      if (error !== undefined) return err(error as Failure);
     }
     return err(aborted(retries));
   } finally {
     unlink();
   }
+}
+
+function newRun(parts: CallParts, call: AnyCall, beganAt: Moment): Run {
+  const callMs = callTimeoutMs(parts.settings, call.timeoutMs);
+  // Work under a lock must not reach a store in which that lock means nothing.
+  const isPinned = parts.isHolding() && call.endpoint === undefined;
+  return {
+    parts,
+    call,
+    callMs,
+    deadlineMs: beganAt.monotonicMs + callMs,
+    storeId: call.storeId ?? (isPinned ? parts.seen.storeId : undefined),
+    cancellation: new Cancellation(),
+    retries: newRetryState(),
+    linkFailures: 0,
+    wasOverloaded: false,
+    mayRefreshPosition: call.idempotencyKey?.since === undefined,
+  };
+}
+
+function planAttempt(run: Run, { monotonicMs: nowMs }: Moment): AttemptPlan {
+  const { parts, call, callMs, storeId, cancellation, deadlineMs } = run;
+  const { settings, endpoints, connection } = parts;
+  // The links may be the cause: a proxy may break them, or tie them to a node that is cut off.
+  const mayUseLink = run.linkFailures < settings.endpoints.length;
+  const { endpoint: baseUrl, link } = connection.route(call, mayUseLink);
+  const usualMs = settings.attemptTimeoutMs;
+  // If every node is slow, failing over soon gains nothing. Half of the time is left for a retry.
+  const isSlow = link?.isSlow === true || endpoints.haveAllTimedOut();
+  const factor = run.retries.attempts > settings.endpoints.length ? 4 : 2;
+  const slowMs = isSlow ? Math.min(factor * usualMs, callMs / 2) : 0;
+  // If a node's queue takes longer than one attempt, the node would reject every retry too.
+  const queuedMs = run.wasOverloaded ? 2 * usualMs : 0;
+  const attemptTimeoutMs = call.attemptTimeoutMs ?? Math.max(usualMs, slowMs, queuedMs);
+  return { baseUrl, link, storeId, attemptTimeoutMs, cancellation, nowMs, deadlineMs };
+}
+
+/** Records what an attempt has shown about its node. */
+function recordOutcome(run: Run, plan: AttemptPlan, outcome: AttemptOutcome): void {
+  const { parts, call, retries, cancellation } = run;
+  const { endpoints, budget, tokens, settings } = parts;
+  const { baseUrl, link } = plan;
+  const problem = outcome.kind === "rejected" ? outcome.problem : undefined;
+  const isServed = outcome.kind === "succeeded" || (problem !== undefined && isFinal(problem));
+  const isTimeout = outcome.kind === "noResponse" && outcome.isTimeout === true;
+  // Some reads need no token.
+  if (outcome.kind === "succeeded" && call.mutates) tokens.accepted();
+  if (isServed) budget.earn();
+  run.wasOverloaded ||= call.mutates && problem?.code === "overloaded";
+  if (cancellation.isCancelled) return;
+  if (isTimeout) settings.http.closeIdle?.(baseUrl);
+  if (call.endpoint !== undefined) return;
+
+  const isBusy = problem?.code === "overloaded" || problem?.code === "rate_limited";
+  if (link !== undefined && !isBusy) recordOnLink(run, link, outcome, isServed);
+  if (isServed) endpoints.markHealthy(baseUrl);
+  else if (problem === undefined) endpoints.markFailed(baseUrl, "silent", isTimeout);
+  else if (
+    !isBusy ||
+    link === undefined ||
+    call.lane === "renewal" ||
+    retries.attempts + 1 >= attemptsOnBusyNode
+  )
+    endpoints.markFailed(baseUrl, "rejected");
+}
+
+function recordOnLink(run: Run, link: Link, outcome: AttemptOutcome, isServed: boolean): void {
+  if (!isServed) run.linkFailures += 1;
+  // A long poll is owed no response, so only a ping can show that its link is silent.
+  if (outcome.kind === "noResponse") link.ping();
+  else if (run.call.lane !== "stale") link.noteServing(isServed);
+}
+
+/**
+ * If no earlier attempt can have executed, a forgotten request only had a stale position, which its
+ * response has refreshed. Returns whether to send it again.
+ */
+function refreshPosition(run: Run, problem: Problem): boolean {
+  const { idempotencyKey } = run.call;
+  const isStale = isForgotten(problem) && !run.retries.mayHaveHappened;
+  if (!isStale || !run.mayRefreshPosition || idempotencyKey === undefined) return false;
+  run.mayRefreshPosition = false;
+  idempotencyKey.since = run.parts.seen.text ?? null;
+  return true;
+}
+
+/** Waits until the call may be retried or is cancelled. Returns an error if it must give up. */
+async function backOff(
+  run: Run,
+  failure: FailedAttempt,
+): Promise<Problem | ClientError | undefined> {
+  const { parts, call, callMs, deadlineMs, retries, cancellation } = run;
+  const { environment, retry: options } = parts.settings;
+  const { clock, random } = environment;
+  const { mutates, pauseMsMax } = call;
+  const nowMs = clock.monotonicMs();
+  const next = planRetry(retries, failure, {
+    options,
+    pauseMsMax,
+    mutates,
+    callMs,
+    nowMs,
+    deadlineMs,
+    random,
+  });
+  if (cancellation.isCancelled) return undefined;
+  if (next.kind === "giveUp") return next.error;
+  if (retries.mayHaveHappened && call.isUnsafeToRetry === true)
+    return outcomeUnknown(`the request is not safe to retry; last error: ${detailOf(failure)}`);
+  await pause(clock, next.pauseMs, cancellation.signal);
+
+  // The long poll of a waiter renews its lease.
+  const isRenewal = call.lane === "renewal" || (call.longPollMs ?? 0) > 0;
+  while (!cancellation.isCancelled && !parts.budget.take(isRenewal)) {
+    const pauseMs = budgetStepMs + random() * options.delayMsMax;
+    if (clock.monotonicMs() + 2 * pauseMs >= deadlineMs) return finalError(retries, failure);
+    await pause(clock, pauseMs, cancellation.signal);
+  }
+  return undefined;
+}
+
+function detailOf(failure: FailedAttempt): string {
+  return failure.kind === "rejected" ? failure.problem.detail : failure.detail;
 }
 
 /**
@@ -156,14 +256,14 @@ function cancelOnAbort(
  * and says whether it had fired.
  */
 function startHedge(
-  { settings, endpoints }: CallParts,
-  { hedge, failed }: AnyCall,
-  baseUrl: string,
+  { parts: { settings, endpoints }, call: { hedge, failed } }: Run,
+  { baseUrl }: AttemptPlan,
 ): (() => boolean) | undefined {
   if (hedge === undefined) return undefined;
   let wasSlow = false;
   const cancel = settings.environment.clock.setTimer(hedge.afterMs, () => {
     wasSlow = true;
+    settings.http.closeIdle?.(baseUrl);
     endpoints.markFailed(baseUrl, "silent");
     failed?.(baseUrl, `${baseUrl} did not respond within ${Math.round(hedge.afterMs)} ms`);
     hedge.onSlow();
@@ -172,20 +272,6 @@ function startHedge(
     cancel();
     return wasSlow;
   };
-}
-
-function recordHealth(
-  { endpoints, timeoutBackoff, settings }: CallParts,
-  { baseUrl: endpoint, nowMs: sentAtMs }: { readonly baseUrl: string; readonly nowMs: number },
-  outcome: AttemptOutcome,
-): void {
-  if (outcome.kind !== "noResponse") timeoutBackoff.responded();
-  else if (outcome.isTimeout)
-    timeoutBackoff.timedOut(sentAtMs, settings.environment.clock.monotonicMs());
-  const isHealthy =
-    outcome.kind === "succeeded" || (outcome.kind === "rejected" && isFinal(outcome.problem));
-  if (isHealthy) endpoints.markHealthy(endpoint);
-  else endpoints.markFailed(endpoint, outcome.kind === "rejected" ? "rejected" : "silent");
 }
 
 /** A forgotten request stays forgotten on every node. */
@@ -198,7 +284,7 @@ function isForgotten(problem: Problem): boolean {
 }
 
 /** Returns `error`, unless it would hide that an earlier attempt may have taken effect. */
-function finalError(error: Problem | BadResponse, retries: RetryState): Problem | BadResponse {
+function unlessUnknown(error: Problem | BadResponse, retries: RetryState): Problem | BadResponse {
   if (!retries.mayHaveHappened || !hidesEarlierAttempts(error.code)) return error;
   return outcomeUnknown(
     `an earlier attempt may have taken effect, and its retry failed: ${error.detail}`,

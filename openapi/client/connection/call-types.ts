@@ -3,7 +3,7 @@ import type { operations } from "../../generated/types.ts";
 import type { Moment } from "../environment.ts";
 import type { ClientError, ProblemOf } from "../errors.ts";
 import type { Result } from "../result.ts";
-import type { EncodedOperation, Fetched, LaneName } from "./batches.ts";
+import type { EncodedOperation, Fetched, LaneName, Notifier } from "./batches.ts";
 import type { Cancellation } from "./cancellation.ts";
 import type { IdempotencyKey } from "./idempotency.ts";
 
@@ -31,8 +31,11 @@ export type ResponseOf<Operation extends keyof operations> = {
 export type Call<Operation extends keyof operations> = {
   /** Determines the response and error types. `send` must request this operation. */
   readonly operation: Operation;
-  readonly send: (target: Target) => Promise<Fetched>;
-  /** The same request as a batch operation, or undefined if it cannot be batched. */
+  /** The lock, key or job that the call is about, for hooks. */
+  readonly name?: string | undefined;
+  /** `holdMs` is `longPollMs`, or 0 if the client has too many long polls over REST. */
+  readonly send: (target: Target, holdMs: number) => Promise<Fetched>;
+  /** The same request for a socket or a batch, or undefined if it needs a request of its own. */
   readonly batched?: EncodedOperation | undefined;
   readonly lane?: LaneName | undefined;
   /** Whether an attempt without a response may have changed something. */
@@ -51,6 +54,8 @@ export type Call<Operation extends keyof operations> = {
   readonly signal?: AbortSignal | undefined;
   /** Called after each attempt without a final response. */
   readonly failed?: (endpoint: string, detail: string) => void;
+  /** Called if a link will send notices about the call's lease or job. */
+  readonly onNotifier?: ((notifier: Notifier) => void) | undefined;
   /** Use only this endpoint. */
   readonly endpoint?: string | undefined;
   /**
@@ -75,6 +80,8 @@ export type Call<Operation extends keyof operations> = {
    */
   readonly hedge?: { readonly afterMs: number; readonly onSlow: () => void };
 };
+
+export type AnyCall = Call<keyof operations>;
 
 /** A response, with the send times of the first attempt and of the successful one. */
 export type Reply<Data> = {

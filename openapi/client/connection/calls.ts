@@ -15,7 +15,10 @@ export type CallResult<Operation extends keyof operations> = Promise<
 export async function mutate<Operation extends keyof operations>(
   transport: Transport,
   options: WriteOptions,
-  call: Pick<Call<Operation>, "operation" | "send" | "batched" | "storeId" | "endsAtShutdown">,
+  call: Pick<
+    Call<Operation>,
+    "operation" | "name" | "send" | "batched" | "storeId" | "endsAtShutdown"
+  >,
 ): CallResult<Operation> {
   const { timeoutMs, signal } = options;
   const reply = await transport.call({
@@ -32,7 +35,10 @@ export async function mutate<Operation extends keyof operations>(
 export async function read<Operation extends keyof operations>(
   transport: Transport,
   { timeoutMs, signal }: Pick<Call<Operation>, "timeoutMs" | "signal">,
-  call: Pick<Call<Operation>, "operation" | "send" | "batched" | "storeId" | "endpoint">,
+  call: Pick<
+    Call<Operation>,
+    "operation" | "name" | "send" | "batched" | "storeId" | "endpoint" | "onNotifier"
+  >,
 ): CallResult<Operation> {
   const reply = await transport.call({ mutates: false, timeoutMs, signal, ...call });
   return reply.ok ? ok(reply.value.data) : reply;

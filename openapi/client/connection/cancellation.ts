@@ -1,3 +1,6 @@
+/** The reason of an attempt that has timed out. Unlike an abort, it leaves the connection open. */
+export const timedOut: Error = new Error("timeout");
+
 /**
  * A one-time cancellation of a call or an attempt. Creating and collecting an AbortSignal costs
  * more than a whole batched call, so one is created only on demand.

@@ -14,8 +14,8 @@ export type EndpointFailure = "rejected" | "silent";
 export type Endpoints = {
   /** Where the client started. Its watches return there, which spreads a fleet evenly again. */
   readonly home: string;
-  /** Makes the home endpoint the current one. */
-  readonly returnHome: () => void;
+  /** Makes an endpoint the current one. */
+  readonly use: (endpoint: string) => void;
   readonly current: () => string;
   /**
    * Returns the leader if it is an endpoint and has not failed recently, which saves a forwarding
@@ -24,10 +24,14 @@ export type Endpoints = {
   readonly forWrites: () => string;
   /** Records the leader's URL from a response. */
   readonly setLeader: (url: string) => void;
+  /** How the endpoint has failed recently, unless it has served since. */
+  readonly failureOf: (endpoint: string) => EndpointFailure | undefined;
   /** Clears the endpoint's failure. */
   readonly markHealthy: (endpoint: string) => void;
   /** Records a failure and fails over, unless another call has already left `endpoint`. */
-  readonly markFailed: (endpoint: string, how: EndpointFailure) => void;
+  readonly markFailed: (endpoint: string, how: EndpointFailure, isTimeout?: boolean) => void;
+  /** Whether every endpoint is silent, and not just down. */
+  readonly haveAllTimedOut: () => boolean;
 };
 
 /** How long a failure is remembered. */
@@ -52,40 +56,45 @@ const leaderAvoidedMs = { rejected: 5_000, silent: rememberedMs } as const satis
 
 /**
  * The first endpoint and each failover target are chosen at random, so that clients spread over the
- * nodes.
+ * nodes. A failover prefers an endpoint that `isConnected`, because it needs no handshake.
  */
 export function createEndpoints(
   urls: readonly string[],
   { clock, random }: { readonly clock: Pick<Clock, "monotonicMs">; readonly random: () => number },
+  isConnected: (endpoint: string) => boolean = () => false,
 ): Endpoints {
-  const failures = new Map<string, { readonly atMs: number; readonly how: EndpointFailure }>();
+  const failures = new Map<
+    string,
+    { readonly atMs: number; readonly how: EndpointFailure; readonly isTimeout: boolean }
+  >();
   const oneOf = (choice: readonly string[]) =>
     choice[Math.floor(random() * choice.length) % choice.length] ?? "";
   const home = oneOf(urls);
   let current = home;
   let leader: string | undefined;
 
+  const recent = (url: string) => {
+    const failure = failures.get(url);
+    return failure && clock.monotonicMs() - failure.atMs <= rememberedMs ? failure : undefined;
+  };
   const next = (): string => {
-    const nowMs = clock.monotonicMs();
     const index = urls.indexOf(current);
     const rotation = [...urls.slice(index + 1), ...urls.slice(0, index + 1)];
     const dueMs = (url: string) => {
-      const failure = failures.get(url);
-      return failure === undefined || nowMs - failure.atMs > rememberedMs
-        ? undefined
-        : failure.atMs + delayMs[failure.how];
+      const failure = recent(url);
+      return failure && failure.atMs + delayMs[failure.how];
     };
     const healthy = rotation.filter((url) => dueMs(url) === undefined);
-    if (healthy.length > 0) return oneOf(healthy);
+    if (healthy.length > 0) return healthy.find(isConnected) ?? oneOf(healthy);
     return rotation.reduce((best, url) => ((dueMs(url) ?? 0) < (dueMs(best) ?? 0) ? url : best));
   };
 
   return {
     home,
-    returnHome() {
-      failures.delete(home);
-      current = home;
+    use(endpoint) {
+      current = endpoint;
     },
+    failureOf: (endpoint) => recent(endpoint)?.how,
     current: () => current,
     forWrites() {
       if (leader === undefined) return current;
@@ -98,9 +107,13 @@ export function createEndpoints(
     setLeader(url) {
       leader = urls.find((one) => url === one || url === `${one}/`);
     },
+    haveAllTimedOut: () =>
+      failures.size > 0 &&
+      urls.every((url) => recent(url)?.how === "silent") &&
+      urls.some((url) => recent(url)?.isTimeout),
     markHealthy: (endpoint) => void failures.delete(endpoint),
-    markFailed: (endpoint, how) => {
-      failures.set(endpoint, { atMs: clock.monotonicMs(), how });
+    markFailed: (endpoint, how, isTimeout = false) => {
+      failures.set(endpoint, { atMs: clock.monotonicMs(), how, isTimeout });
       if (current === endpoint) current = next();
     },
   };

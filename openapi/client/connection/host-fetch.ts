@@ -2,8 +2,10 @@
  * The host's HTTP client. In Node.js, requests use `node:http` and none of the classes of `fetch`,
  * which would about double the CPU time of a small call.
  */
-import type { Agent, IncomingMessage, RequestOptions } from "node:http";
-import type { Cancellation } from "./cancellation.ts";
+
+import type { Agent, ClientRequest, IncomingMessage, RequestOptions } from "node:http";
+import type { SecureContext } from "node:tls";
+import { type Cancellation, timedOut } from "./cancellation.ts";
 import { Lookups, type Query, serializeFailingNames } from "./lookup.ts";
 
 export type HttpRequest = {
@@ -28,7 +30,10 @@ export type HttpResponse = {
  * Resolves with the complete response, and rejects as `fetch` does. Throws at once, and sends
  * nothing, if the URL or a header is invalid.
  */
-export type Http = (request: HttpRequest) => Promise<HttpResponse>;
+export type Http = ((request: HttpRequest) => Promise<HttpResponse>) & {
+  /** Closes the idle connections to a node that was silent, because they may all be dead. */
+  readonly closeIdle?: (baseUrl: string) => void;
+};
 
 export type OwnFetch = (request: Request) => Promise<Response>;
 
@@ -71,49 +76,84 @@ function sendByFetch(own: OwnFetch | undefined, request: HttpRequest): Promise<H
 
 type HttpModule = typeof import("node:http");
 
-/** A parsed base URL, and the connection pool of its protocol. */
+/** A parsed base URL, and its connection pool. */
 type Origin = Pick<RequestOptions, "protocol" | "hostname" | "port" | "auth"> & {
   readonly module: HttpModule;
   readonly agent: Agent;
   readonly pathPrefix: string;
+  /** The requests that have timed out, and whose connections are still open. */
+  readonly abandoned: Set<ClientRequest>;
 };
 
 const originsMax = 1_000;
+/** How many requests to one node may outlast their timeouts, and for how long. */
+const abandonedMax = 16;
+const abandonedMsMax = 12_000;
+const noTls: ClientTls = {};
 /** By default, Node.js sends a TCP keepalive probe every second on each idle connection. */
 const keptAlive = { keepAlive: true, keepAliveMsecs: 30_000 };
 
 function httpWith(tls: ClientTls): Http {
-  /** Created on first use, because the TLS module is slow to load. */
-  const agents = new Map<HttpModule, Agent>();
   const origins = new Map<string, Origin>();
   const addOrigin = (baseUrl: string): Origin | undefined => {
     const module = moduleFor(baseUrl);
     if (module === undefined) return undefined;
     // Idle connections do not keep the process alive.
-    const agent =
-      agents.get(module) ?? new module.Agent({ ...keptAlive, lookup, ...tls, ...direct });
-    agents.set(module, agent);
+    const agent = new module.Agent({ ...keptAlive, ...agentOptions(baseUrl, tls), ...direct });
 
     const url = new URL(baseUrl);
     const { protocol, hostname, port, auth } = process
       .getBuiltinModule("node:url")
       .urlToHttpOptions(url);
     const pathPrefix = url.pathname.replace(/\/$/, "");
-    const origin = { protocol, hostname, port, auth, module, agent, pathPrefix };
+    const origin = {
+      protocol,
+      hostname,
+      port,
+      auth,
+      module,
+      agent,
+      pathPrefix,
+      abandoned: new Set<ClientRequest>(),
+    };
     if (origins.size >= originsMax) origins.clear();
     origins.set(baseUrl, origin);
     return origin;
   };
-  return (request) => {
+  const send: Http = (request) => {
     const { baseUrl } = request;
     const origin = origins.get(baseUrl) ?? addOrigin(baseUrl);
     if (origin === undefined) return sendByFetch(undefined, request);
     return sendByNode(origin, proxyAgentFor(baseUrl, tls) ?? origin.agent, request);
   };
+  const closeIdle = (baseUrl: string): void => {
+    const origin = origins.get(baseUrl);
+    const agent = origin && (proxyAgentFor(baseUrl, tls) ?? origin.agent);
+    for (const socket of Object.values(agent?.freeSockets ?? {}).flat()) socket?.destroy();
+  };
+  return Object.assign(send, { closeIdle });
+}
+
+const secureContexts = new WeakMap<ClientTls, SecureContext>();
+
+/** Without a context, Node.js would parse the certificates again for each connection. */
+function agentOptions(url: string, tls: ClientTls): object {
+  if (!url.startsWith("https:")) return { lookup };
+  const secureContext =
+    secureContexts.get(tls) ?? process.getBuiltinModule("node:tls").createSecureContext(tls);
+  secureContexts.set(tls, secureContext);
+  return { lookup, ...tls, secureContext };
+}
+
+/** Whether the host's timers have `unref`. In a browser, they are numbers. */
+export function hasUnrefTimers(): boolean {
+  const timer = setTimeout(() => {});
+  clearTimeout(timer);
+  return typeof timer.unref === "function";
 }
 
 /** All clients with the default TLS options share one connection pool. */
-const hostHttp = httpWith({});
+const hostHttp = httpWith(noTls);
 
 /**
  * Queries the operating system on this process's thread pool, with the hints that `net.connect`
@@ -142,9 +182,12 @@ export function hostLookups(query: Query): Lookups {
 const { lookup } = hostLookups(serializeFailingNames(queryInProcess));
 
 /** Returns the agent for one long-lived connection to `url`, or undefined in a browser. */
-export function socketAgentFor(url: string, tls: ClientTls): Agent | undefined {
+export function socketAgentFor(url: string, tls: ClientTls = noTls): Agent | undefined {
   const module = moduleFor(url);
-  return proxyAgentFor(url, tls) ?? (module && new module.Agent({ lookup, ...direct }));
+  return (
+    proxyAgentFor(url, tls) ??
+    (module && new module.Agent({ ...agentOptions(url, tls), ...direct }))
+  );
 }
 
 /**
@@ -158,7 +201,6 @@ export function moduleFor(url: string): HttpModule | undefined {
 
 /** Agent options that rule out a proxy. */
 const direct: object = { proxyEnv: {} };
-const noTls: ClientTls = {};
 /** By TLS options, then by the global agent whose settings they copy. */
 const proxyAgents = new WeakMap<ClientTls, WeakMap<Agent, Agent>>();
 
@@ -182,7 +224,7 @@ export function proxyAgentFor(url: string, tls: ClientTls = noTls): Agent | unde
   const module = proxyEnv && moduleFor(url);
   if (module === undefined || isLoopback(new URL(url))) return undefined;
   const agents = proxyAgents.get(tls) ?? new WeakMap<Agent, Agent>();
-  const options = { ...keptAlive, lookup, ...tls, proxyEnv };
+  const options = { ...keptAlive, ...agentOptions(url, tls), proxyEnv };
   const agent = agents.get(module.globalAgent) ?? new module.Agent(options);
   proxyAgents.set(tls, agents.set(module.globalAgent, agent));
   return agent;
@@ -200,7 +242,8 @@ function sendByNode(origin: Origin, agent: Agent, request: HttpRequest): Promise
   return new Promise((resolve, reject) => {
     cancellation.onCancel = () => {
       reject(cancellation.reason);
-      sent.destroy();
+      if (cancellation.reason === timedOut) abandon(origin, sent);
+      else sent.destroy();
     };
     sent.on("response", (response) => {
       const parts: Buffer[] = [];
@@ -220,6 +263,25 @@ function sendByNode(origin: Origin, agent: Agent, request: HttpRequest): Promise
       reject(new Error("the server upgraded the connection instead of responding"));
     });
     sent.end(body);
+  });
+}
+
+/**
+ * Lets a request that has timed out finish, so that a slow node's response returns the connection
+ * to the pool. It does not keep the process alive.
+ */
+function abandon({ abandoned }: Origin, sent: ClientRequest): void {
+  // A request that is not on its way yet must not start after its caller has given up.
+  if (!sent.writableFinished || abandoned.size >= abandonedMax || !hasUnrefTimers()) {
+    sent.destroy();
+    return;
+  }
+  const timer = setTimeout(() => sent.destroy(), abandonedMsMax).unref();
+  sent.socket?.unref();
+  abandoned.add(sent);
+  sent.once("close", () => {
+    clearTimeout(timer);
+    abandoned.delete(sent);
   });
 }
 

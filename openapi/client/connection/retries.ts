@@ -1,5 +1,7 @@
-/** The retry policy: whether to retry a failed attempt, after what delay, and with what timeout. */
+/** The retry policy: whether to retry a failed attempt, and after what delay. */
+
 import type { Problem } from "../../generated/types.ts";
+import type { Clock, Environment } from "../environment.ts";
 import { outcomeUnknown, type Unreachable } from "../errors.ts";
 import { type RetryOptions, timeMsMax } from "../options.ts";
 
@@ -81,19 +83,26 @@ export function planRetry(
     : { kind: "retry", pauseMs };
 }
 
+/** The range of a backoff. A delay is at least `shareMin` of its upper limit. */
+type Delays = Pick<RetryOptions, "delayMsMin" | "delayMsMax"> & { readonly shareMin?: number };
+
+/** For something that the client can do without. */
+export const rareRetries: Delays = { delayMsMin: 1_000, delayMsMax: 120_000, shareMin: 1 / 2 };
+
 /**
  * Returns the delay before retry number `retry` (from 0): exponential backoff with full jitter,
  * from `floorMs` to `delayMsMax`.
  */
 export function backoffMs(given: {
-  readonly options: RetryOptions;
+  readonly options: Delays;
   readonly random: () => number;
   readonly retry: number;
   readonly floorMs: number;
 }): number {
-  const { delayMsMin, delayMsMax } = given.options;
+  const { delayMsMin, delayMsMax, shareMin = 0 } = given.options;
   const ceilingMs = Math.min(delayMsMax, delayMsMin * 2 ** Math.min(given.retry, 20));
-  return Math.max(given.random() * ceilingMs, Math.min(given.floorMs, delayMsMax));
+  const share = shareMin + (1 - shareMin) * given.random();
+  return Math.max(share * ceilingMs, Math.min(given.floorMs, delayMsMax));
 }
 
 /**
@@ -118,7 +127,8 @@ function isIndeterminate(failure: FailedAttempt): boolean {
     : failure.problem.code === "outcome_unknown";
 }
 
-function finalError(
+/** The error of a call that gives up after `failure`. */
+export function finalError(
   { attempts, mayHaveHappened }: RetryState,
   failure: FailedAttempt,
 ): Problem | Unreachable {
@@ -130,33 +140,63 @@ function finalError(
   return { code: "unreachable", detail: failure.detail, attempts };
 }
 
+/** The same backoff for something that no call waits for. It needs no timer. */
+export class Backoff {
+  failures = 0;
+  readonly #environment: Pick<Environment, "clock" | "random">;
+  readonly #options: Delays;
+  #dueAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor(environment: Pick<Environment, "clock" | "random">, options: Delays) {
+    this.#environment = environment;
+    this.#options = options;
+  }
+
+  get isDue(): boolean {
+    return this.#environment.clock.monotonicMs() >= this.#dueAtMs;
+  }
+
+  failed(): void {
+    const { clock, random } = this.#environment;
+    const retry = this.failures++;
+    this.#dueAtMs =
+      clock.monotonicMs() + backoffMs({ options: this.#options, random, retry, floorMs: 0 });
+  }
+
+  reset(): void {
+    this.failures = 0;
+    this.#dueAtMs = Number.NEGATIVE_INFINITY;
+  }
+}
+
+const budgetMax = 100;
+/** The time in which a client earns one retry. */
+export const budgetStepMs = 50;
+
 /**
- * Lengthens the timeouts of a client's attempts once every endpoint has had time to fail. The nodes
- * may then be busy with a whole fleet, and each attempt that gives up wastes its connection's
- * handshake and starts another.
+ * Limits the retries of all calls of one client, so that a failing cluster does not get a multiple
+ * of its usual load. Each final response earns retries, so a backlog drains as fast as it is served.
  */
-export class TimeoutBackoff {
-  readonly #timeoutsMin: number;
-  /** The consecutive timeouts since the last response. */
-  #timeouts = 0;
+export class RetryBudget {
+  readonly #clock: Clock;
+  #left = budgetMax;
   #countedAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(endpoints: number) {
-    this.#timeoutsMin = Math.max(3, endpoints);
+  constructor(clock: Clock) {
+    this.#clock = clock;
   }
 
-  get factor(): number {
-    return 2 ** Math.min(2, Math.max(0, this.#timeouts - this.#timeoutsMin + 1));
-  }
-
-  /** Attempts that overlap count once. */
-  timedOut(sentAtMs: number, nowMs: number): void {
-    if (sentAtMs < this.#countedAtMs) return;
+  /** Takes one retry. A renewal gets it even if none is left. */
+  take(isRenewal: boolean): boolean {
+    const nowMs = this.#clock.monotonicMs();
+    this.#left = Math.min(budgetMax, this.#left + (nowMs - this.#countedAtMs) / budgetStepMs);
     this.#countedAtMs = nowMs;
-    this.#timeouts += 1;
+    if (this.#left < 1) return isRenewal;
+    this.#left -= 1;
+    return true;
   }
 
-  responded(): void {
-    this.#timeouts = 0;
+  earn(): void {
+    this.#left = Math.min(budgetMax, this.#left + 2);
   }
 }

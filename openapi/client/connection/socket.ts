@@ -1,9 +1,9 @@
 import type { Socket } from "socket.io-client";
 import type * as wire from "../../generated/types.ts";
 import type { JsonForm } from "../config/value.ts";
-import { type ClientTls, socketAgentFor } from "./host-fetch.ts";
+import { type ClientTls, hasUnrefTimers, socketAgentFor } from "./host-fetch.ts";
 
-/** The events that a node sends. */
+/** The events that a node sends to a watch. */
 export type NodeEvents = {
   readonly hello: wire.Hello;
   readonly "watch:snapshot": wire.WatchSnapshot;
@@ -15,7 +15,7 @@ export type NodeEvents = {
   readonly "watch:error": wire.WatchError;
 };
 
-/** The events that the client sends. */
+/** The events that a watch sends. */
 export type ClientEvents = {
   readonly "watch:open": wire.WatchOpen;
   readonly "watch:ack": wire.WatchAck;
@@ -28,34 +28,59 @@ export type ClientEvents = {
  */
 export type ConnectFailure = "down" | "busy";
 
-type CloseHandler = (detail: string, code?: "unauthenticated", cause?: ConnectFailure) => void;
+export type CloseHandler<Code = "unauthenticated" | "invalid_request"> = (
+  detail: string,
+  code?: Code,
+  cause?: ConnectFailure,
+) => void;
+
+/** The further events of a socket that watches and calls share. */
+type SharedNodeEvents = NodeEvents & {
+  readonly answers: wire.SocketAnswers;
+  readonly "calls:writable": object;
+  readonly "lock:lost": { readonly leaseId: string };
+  readonly "lock:asked": { readonly leaseId: string };
+  readonly "job:changed": { readonly name: string };
+};
+
+type SharedClientEvents = ClientEvents & {
+  readonly "watch:close": wire.WatchClose;
+  /** `SocketCalls`, as JSON text. */
+  readonly calls: string;
+  readonly ping: object;
+};
+
+export type NodeSocket = WatchSocket<SharedClientEvents, SharedNodeEvents>;
 
 /**
  * One connection to a node. It never reconnects. Handlers are set synchronously after it is opened,
- * before anything can arrive.
+ * before anything can arrive. If the node's `hello` offers `calls`, the client also uses the other
+ * events that `x-socket-io` in the OpenAPI spec defines.
  */
-export type WatchSocket = {
+export type WatchSocket<Sent = ClientEvents, Received = NodeEvents> = {
   /**
    * Sends an event, or buffers it until the socket connects. `onAck` receives the acknowledgement,
    * if one comes.
    */
-  readonly emit: <Name extends keyof ClientEvents>(
+  readonly emit: <Name extends keyof Sent>(
     name: Name,
-    payload: ClientEvents[Name],
+    payload: Sent[Name],
     onAck?: (ack: wire.WatchOpenAck) => void,
   ) => void;
   /** Calls `handler` for each event of this name, in the order in which the node sent them. */
-  readonly on: <Name extends keyof NodeEvents>(
+  readonly on: <Name extends keyof Received>(
     name: Name,
-    handler: (payload: NodeEvents[Name]) => void,
+    handler: (payload: Received[Name]) => void,
   ) => void;
   /**
    * Calls `handler` once, with the reason, when the connection fails or is lost. `code` is set if
    * the node rejected the token.
    */
-  readonly onClose: (handler: CloseHandler) => void;
+  readonly onClose: (handler: CloseHandler<"unauthenticated">) => void;
   /** Whether the WebSocket handshake has succeeded, even if the node has sent nothing yet. */
   readonly isUpgraded?: () => boolean;
+  /** The bytes that have arrived so far, including those of an incomplete message. */
+  readonly bytesReceived?: () => number;
   /** Closes the connection. No handler is called afterwards, including `onClose`. */
   readonly close: () => void;
 };
@@ -80,8 +105,7 @@ let loadError: string | undefined;
 
 /**
  * Starts a WebSocket connection. The first event, or `onClose`, shows whether it succeeded.
- * Socket.IO is loaded with the first watch, which halves the startup time of programs that only
- * read and write.
+ * Socket.IO is loaded with the first socket, which halves the startup time of short programs.
  */
 export function openWatchSocket(options: WatchSocketOptions): WatchSocket {
   /** Calls made before the library was loaded, in order. */
@@ -89,7 +113,7 @@ export function openWatchSocket(options: WatchSocketOptions): WatchSocket {
   let socket: Socket | undefined;
   let connection: Connection | undefined;
   let isClosed = false;
-  let failed: CloseHandler = () => {};
+  let failed: CloseHandler<never> = () => {};
   const withSocket = (action: (socket: Socket) => void) => {
     if (socket === undefined) pending.push(action);
     else action(socket);
@@ -129,6 +153,7 @@ export function openWatchSocket(options: WatchSocketOptions): WatchSocket {
       });
     },
     isUpgraded: () => connection?.readyState === 1,
+    bytesReceived: () => connection?._socket?.bytesRead ?? 0,
     close: () => {
       isClosed = true;
       socket?.removeAllListeners();
@@ -155,11 +180,12 @@ function failureIn(cause: string): ConnectFailure | undefined {
     : undefined;
 }
 
-/** A WebSocket. `terminate` exists in Node.js only. */
+/** A WebSocket. `terminate` and `_socket` exist in Node.js only. */
 type Connection = {
   readonly readyState: number;
   readonly close: () => void;
   readonly terminate?: () => void;
+  readonly _socket?: { readonly bytesRead: number; readonly unref?: () => void } | null;
 };
 
 /**
@@ -173,7 +199,7 @@ function connectionOf({ io: manager }: Socket): Connection | undefined {
 }
 
 function connect(io: typeof import("socket.io-client").io, options: WatchSocketOptions): Socket {
-  const { endpoint, headers, tls = {}, json = JSON } = options;
+  const { endpoint, headers, tls, json = JSON } = options;
   const { origin, pathname } = new URL(endpoint);
   const socket = io(`${origin}/watch`, {
     path: `${pathname.replace(/\/+$/, "")}/v1/socket.io`,
@@ -185,13 +211,29 @@ function connect(io: typeof import("socket.io-client").io, options: WatchSocketO
     // which the client detects a silent node instead.
     query: { ping: "rare" },
     extraHeaders: { ...headers },
-    ...tls,
+    // The connection decides when a handshake has taken too long, and what keeps the process alive.
+    timeout: false as never,
     auth: { token: /^Bearer (.*)/.exec(headers["authorization"] ?? "")?.[1] },
     // The library's types allow only a string or a boolean, but it passes the agent on to `ws`.
     agent: (socketAgentFor(endpoint, tls) ?? false) as boolean,
   });
+  unref(socket);
   if (json !== JSON) setJsonParser(json, socket);
   return socket;
+}
+
+/**
+ * Lets the process exit while the socket is open. The library's `autoUnref` throws on a WebSocket
+ * that is not from the package `ws`, so it is set only once that is known.
+ */
+function unref(socket: Socket): void {
+  const { engine } = socket.io;
+  engine.once("open", () => {
+    const stream = connectionOf(socket)?._socket;
+    stream?.unref?.();
+    const { opts } = engine as unknown as { readonly opts: { autoUnref?: boolean } };
+    opts.autoUnref = stream?.unref !== undefined && hasUnrefTimers();
+  });
 }
 
 /**

@@ -1,4 +1,5 @@
 /** The state that all parts of one client share, and the entry point of their calls. */
+
 import type { operations } from "../../generated/types.ts";
 import { LinkedList } from "../base/linked-list.ts";
 import { callSafely } from "../base/listeners.ts";
@@ -7,13 +8,14 @@ import type { KeyholdErrorCode } from "../errors.ts";
 import { type OperationName, reportRetry } from "../hooks.ts";
 import type { Settings, WriteOptions } from "../options.ts";
 import { createBatches } from "./attempt.ts";
-import { runCall } from "./call-loop.ts";
+import { type CallParts, runCall } from "./call-loop.ts";
 import type { Call, CallOutcome } from "./call-types.ts";
+import { Connection } from "./connection.ts";
 import { createEndpoints, type Endpoints } from "./endpoints.ts";
 import { type IdempotencyKey, SeenPosition } from "./idempotency.ts";
 import { RenewedLeases } from "./renewed-leases.ts";
 import { createRest, type Rest } from "./rest.ts";
-import { backoffMs, TimeoutBackoff } from "./retries.ts";
+import { backoffMs, RetryBudget } from "./retries.ts";
 import { TokenGrace } from "./token-grace.ts";
 
 export type Transport = {
@@ -37,6 +39,7 @@ export type Transport = {
    */
   readonly unfinished: LinkedList<Promise<unknown>>;
   readonly endpoints: Endpoints;
+  readonly connection: Connection;
   /**
    * Sends a call, with retries and failover, until it has a final response or its deadline passes.
    * Arguments that cannot be encoded fail at once with `invalid_request`. Rejects with a TypeError
@@ -59,9 +62,13 @@ export function createTransport(
   closed: AbortSignal,
   { interrupted = closed, stopped = closed } = {},
 ): Transport {
-  const { random } = settings.environment;
-  const endpoints = createEndpoints(settings.endpoints, settings.environment);
-  const renewedLeases = new RenewedLeases((position) => seen.note(position));
+  const { clock, random } = settings.environment;
+  const endpoints = createEndpoints(
+    settings.endpoints,
+    settings.environment,
+    (endpoint) => connection.links.ready(endpoint) !== undefined,
+  );
+  const renewedLeases = new RenewedLeases(clock, (position) => seen.note(position));
   onAbort(stopped, () => {
     for (const { end } of renewedLeases.toArray()) end("stopped");
   });
@@ -77,14 +84,32 @@ export function createTransport(
   const rest = createRest(settings, { seen, endpoints });
   const batches = createBatches(rest, settings);
   const isHolding = () => !renewedLeases.isEmpty;
-  const timeoutBackoff = new TimeoutBackoff(settings.endpoints.length);
-  const parts = {
+  const allowWrites = (endpoint: string, connectionId: string): void =>
+    void runCall(parts, {
+      operation: "runBatch",
+      send: (target) =>
+        rest.POST("/v1/batch", { ...target, body: { operations: [], connectionId } }),
+      mutates: false,
+      endpoint,
+      timeoutMs: settings.attemptTimeoutMs,
+    });
+  const connection: Connection = new Connection({
+    settings,
+    endpoints,
+    seen,
+    leases: renewedLeases,
+    stopped,
+    allowWrites,
+  });
+  const parts: CallParts = {
     settings,
     rest,
     seen,
     batches,
     endpoints,
-    timeoutBackoff,
+    connection,
+    slots: new Map(),
+    budget: new RetryBudget(clock),
     tokens,
     closed,
     stopped,
@@ -107,6 +132,7 @@ export function createTransport(
     renewedLeases,
     unfinished,
     endpoints,
+    connection,
     call: withHooks((call) => runCall(parts, call), settings),
     newIdempotencyKey,
     backoffMs: pauseBefore,
@@ -131,9 +157,10 @@ function withHooks(call: Transport["call"], settings: Settings): Transport["call
   if (hooks.call === undefined && hooks.retry === undefined && hooks.setback === undefined)
     return call;
   return async <Operation extends OperationName>(request: Call<Operation>) => {
-    const { operation } = request;
+    const { operation, name } = request;
+    const about = { operation, ...(name !== undefined && { name }) };
     const beganMs = clock.monotonicMs();
-    const onEnd = callSafely(clock, () => hooks.call?.({ operation }));
+    const onEnd = callSafely(clock, () => hooks.call?.(about));
     let retries = 0;
     const end = (code: KeyholdErrorCode | null, detail: string | null) =>
       callSafely(clock, () =>
@@ -147,7 +174,7 @@ function withHooks(call: Transport["call"], settings: Settings): Transport["call
       );
     const failed = (endpoint: string, detail: string) => {
       retries += 1;
-      reportRetry(settings, { operation, endpoint, detail });
+      reportRetry(settings, { ...about, endpoint, detail });
     };
     try {
       const result = await call({ ...request, failed });

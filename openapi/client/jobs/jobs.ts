@@ -128,11 +128,13 @@ export function createJobClient(parts: JobParts): JobClient {
     get: async (name, options = {}) =>
       read(transport, options, {
         operation: "getJob",
+        name,
         send: (target) => rest.GET("/v1/jobs/{name}", { ...target, params: { path: { name } } }),
       }),
     retry: async (name, { tick, ...options } = {}) =>
       mutate(transport, options, {
         operation: "retryJob",
+        name,
         send: (target) =>
           rest.POST("/v1/jobs/{name}/retry", {
             ...target,
@@ -143,6 +145,7 @@ export function createJobClient(parts: JobParts): JobClient {
     remove: async (name, options = {}) =>
       mutate(transport, options, {
         operation: "deleteJob",
+        name,
         send: (target) => rest.DELETE("/v1/jobs/{name}", { ...target, params: { path: { name } } }),
       }),
   };

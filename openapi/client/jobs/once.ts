@@ -98,6 +98,7 @@ export function createOnce(
   const isInJob = async (name: string, tick: number): Promise<boolean> => {
     const found = await transport.call({
       operation: "getJob",
+      name,
       send: (target) =>
         transport.rest.GET("/v1/jobs/{name}", { ...target, params: { path: { name } } }),
       mutates: false,

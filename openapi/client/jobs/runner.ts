@@ -1,6 +1,8 @@
 /** Takes one tick of a job: starts it in the cluster, calls the job, and records how it ended. */
+
 import type * as wire from "../../generated/types.ts";
 import { linkedController, onAbort, pause } from "../base/signals.ts";
+import { encodeOperation, type Notifier } from "../connection/batches.ts";
 import { mutate, read } from "../connection/calls.ts";
 import type { Transport } from "../connection/transport.ts";
 import type { KeyholdErrorCode } from "../errors.ts";
@@ -94,14 +96,20 @@ export class JobRunner<Value> {
   }
 
   /** The job's record, or undefined if it has none. */
-  async read(signal: AbortSignal): Promise<Result<wire.Job | undefined, RequestError>> {
+  async read(
+    signal: AbortSignal,
+    onNotifier?: (notifier: Notifier) => void,
+  ): Promise<Result<wire.Job | undefined, RequestError>> {
     const params = { path: { name: this.#name } };
     const found = await read(
       this.#transport,
       { signal },
       {
         operation: "getJob",
+        name: this.#name,
         send: (target) => this.#transport.rest.GET("/v1/jobs/{name}", { ...target, params }),
+        batched: encodeOperation({ operation: "getJob", name: this.#name }),
+        onNotifier,
       },
     );
     return !found.ok && found.error.code === "job_not_found" ? ok(undefined) : found;
@@ -118,6 +126,7 @@ export class JobRunner<Value> {
       { signal },
       {
         operation: "putJob",
+        name: this.#name,
         send: (target) => this.#transport.rest.PUT("/v1/jobs/{name}", { ...target, ...request }),
       },
     );
@@ -153,6 +162,7 @@ export class JobRunner<Value> {
     };
     const reply = await transport.call({
       operation: "startJob",
+      name: this.#name,
       send: (target) =>
         transport.rest.POST("/v1/jobs/{name}/start", {
           ...target,
@@ -246,6 +256,7 @@ export class JobRunner<Value> {
     // finished in time is recorded even if an outage outlasts the lease.
     const finished = await transport.call({
       operation: "finishJob",
+      name: this.#name,
       send: (target) =>
         transport.rest.POST("/v1/jobs/{name}/finish", {
           ...target,

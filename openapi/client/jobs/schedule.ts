@@ -2,6 +2,7 @@
  * Decides which tick of a job is due. The cluster decides which caller gets it, so a wrong guess
  * here costs a request and never repeats a run.
  */
+
 import type * as wire from "../../generated/types.ts";
 import { callSafely } from "../base/listeners.ts";
 import { linkedController, pause } from "../base/signals.ts";
@@ -10,6 +11,7 @@ import { momentOf } from "../environment.ts";
 import { checkedOption, timeMsMax } from "../options.ts";
 import { err, ok, type Result } from "../result.ts";
 import { cronTicks } from "./cron.ts";
+import { JobFollower } from "./follower.ts";
 import type {
   JobError,
   JobFunction,
@@ -28,7 +30,7 @@ import {
 
 /** How late a tick may start without `catchUp`, and how early a one-shot call may come. */
 const punctualMs = 60_000;
-/** How often an idle schedule checks for a retry request, and reads the wall clock. */
+/** How often an idle schedule checks for a retry request, if it gets no notices. */
 const idlePauseMs = 10_000;
 /**
  * A tick that is blocked for less than this is not reported, because a caller of `locks.once` holds
@@ -41,7 +43,7 @@ const briefHoldMs = 3_000;
  */
 const abandonedMs = 30_000;
 
-/** Short waits are polled closely, and long ones every five seconds. */
+/** Without notices, short waits are polled closely, and long ones every five seconds. */
 function pollPauseMs(waitedMs: number): number {
   return Math.min(5_000, Math.max(100, waitedMs / 4));
 }
@@ -55,8 +57,22 @@ export function schedule<Value>(
   const timetable = cronTimetable(options.cron, options.timeZone);
   const runner = new JobRunner(parts, { name, options, timetable, job });
   const { controller, unlink } = linkedController([parts.transport.closed, options.signal]);
-  const scheduler = new Scheduler({ parts, runner, timetable, options, halt: controller.signal });
-  const ended = tracked(parts.transport, scheduler.run().finally(unlink));
+  const follower = new JobFollower(parts.transport, name);
+  const scheduler = new Scheduler({
+    parts,
+    runner,
+    follower,
+    timetable,
+    options,
+    halt: controller.signal,
+  });
+  const ended = tracked(
+    parts.transport,
+    scheduler.run().finally(() => {
+      follower.close();
+      unlink();
+    }),
+  );
   return {
     stop: () => {
       controller.abort();
@@ -68,20 +84,26 @@ export function schedule<Value>(
 type SchedulerParts<Value> = {
   readonly parts: JobParts;
   readonly runner: JobRunner<Value>;
+  readonly follower: JobFollower;
   readonly timetable: Timetable;
   readonly options: JobScheduleOptions<Value>;
   readonly halt: AbortSignal;
 };
 
 /**
- * Runs one job on its schedule. It polls the job's record, because watching the lock would take a
- * connection for each job.
+ * What a scheduler waits for. `idle`: the next tick. `following`: the end of another replica's run.
+ * `waiting`: another attempt at something that has failed.
  */
+type WaitState = "idle" | "following" | "waiting";
+
+/** Runs one job on its schedule. It reads the job's record at each tick and after each change. */
 class Scheduler<Value> {
   readonly #given: SchedulerParts<Value>;
   /** The first tick that has not been seen to start. */
   #next: number;
   #isDeclared = false;
+  /** When the next step is due even without a change, on the wall clock. */
+  #reviewAtMs = Number.POSITIVE_INFINITY;
   /** For each kind of lasting condition, the one that was last reported. */
   readonly #reported = new Map<string, string>();
 
@@ -91,7 +113,7 @@ class Scheduler<Value> {
   }
 
   async run(): Promise<void> {
-    const { parts, halt } = this.#given;
+    const { parts, follower, halt } = this.#given;
     const { clock } = parts.transport.settings.environment;
     let busySinceMs: number | undefined;
     while (!halt.aborted) {
@@ -100,19 +122,31 @@ class Scheduler<Value> {
         this.#reportOnce("read", this.#given.runner.error("internal", undefined, what, cause));
         return "waiting" as const;
       });
-      busySinceMs = state === "waiting" ? (busySinceMs ?? clock.monotonicMs()) : undefined;
+      const isBusy = state === "waiting" || state === "following";
+      busySinceMs = isBusy ? (busySinceMs ?? clock.monotonicMs()) : undefined;
       if (state === "progressed") continue;
-      const pauseMs =
+      const pollMs =
         busySinceMs === undefined ? idlePauseMs : pollPauseMs(clock.monotonicMs() - busySinceMs);
-      const untilNextMs = this.#next - this.#nowMs();
-      const isOverdue = untilNextMs <= 0 && state === "waiting";
-      await pause(clock, isOverdue ? pauseMs : Math.max(0, Math.min(pauseMs, untilNextMs)), halt);
+      const retryAtMs =
+        clock.monotonicMs() + (state === "waiting" ? pollMs : Number.POSITIVE_INFINITY);
+      const leftMs = () => {
+        const nowMs = this.#nowMs();
+        // The clock may have been set back to before an earlier tick.
+        this.#reviewAt(this.#given.timetable.after(nowMs));
+        return Math.min(this.#reviewAtMs - nowMs, retryAtMs - clock.monotonicMs());
+      };
+      await follower.wait(pollMs, leftMs, halt);
     }
   }
 
-  async #step(): Promise<"progressed" | "waiting" | "idle"> {
-    const { runner, timetable, options, halt } = this.#given;
-    const found = await runner.read(halt);
+  #reviewAt(timeMs: number): void {
+    this.#reviewAtMs = Math.min(this.#reviewAtMs, timeMs);
+  }
+
+  async #step(): Promise<"progressed" | WaitState> {
+    const { runner, follower, timetable, options, halt } = this.#given;
+    this.#reviewAtMs = timetable.after(this.#nowMs());
+    const found = await runner.read(halt, follower.beforeRead());
     if (halt.aborted) return "idle";
     if (!found.ok && found.error.code !== "permission_denied") {
       this.#reportOnce("read", runner.requestError(this.#due(), found.error));
@@ -139,7 +173,7 @@ class Scheduler<Value> {
       if (tickOutcome.kind === "blocked" || tickOutcome.kind === "unavailable") return "waiting";
       if (halt.aborted) return "idle";
     }
-    if (due === undefined) return running === undefined ? "idle" : "waiting";
+    if (due === undefined) return running === undefined ? "idle" : "following";
 
     const lateMs = this.#nowMs() - due;
     if (!record?.runs.some(({ tick }) => tick === due)) {
@@ -152,7 +186,10 @@ class Scheduler<Value> {
           running !== undefined && running.tick < due && record?.legacyKey === null
             ? { kind: "blocked", error: runner.blocked(due, running) }
             : await this.#take(due, record);
-        this.#reportOutcome(tickOutcome, due, this.#nowMs() - this.#next);
+        const waitedMs = this.#nowMs() - this.#next;
+        this.#reportOutcome(tickOutcome, due, waitedMs);
+        if (tickOutcome.kind === "blocked" && running !== undefined && waitedMs >= briefHoldMs)
+          return "following";
         if (tickOutcome.kind === "blocked" || tickOutcome.kind === "unavailable") return "waiting";
       }
     }
@@ -200,6 +237,8 @@ class Scheduler<Value> {
     const recorded = record?.schedule ?? undefined;
     const isOwn = recorded !== undefined && isSameSchedule(recorded, timetable);
     const isAbandoned = !isOwn && (recorded?.nextTick ?? nowMs) < nowMs - abandonedMs;
+    if (recorded !== undefined && !isOwn && !isAbandoned)
+      this.#reviewAt(recorded.nextTick + abandonedMs + 1);
     if (this.#isDeclared && !isAbandoned) return true;
 
     const { cron, timeZone } = timetable;

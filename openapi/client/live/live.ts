@@ -489,6 +489,7 @@ class LiveConfigRunner<Schema extends StandardSchema> {
     const transport = this.#transport;
     return transport.call({
       operation: "getConfig",
+      name: key,
       send: (target) =>
         transport.rest.GET("/v1/config/{key}", { ...target, params: { path: { key } } }),
       mutates: false,

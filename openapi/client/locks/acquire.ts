@@ -1,5 +1,6 @@
 import type * as wire from "../../generated/types.ts";
 import { pause } from "../base/signals.ts";
+import type { Notifier } from "../connection/batches.ts";
 import type { Transport } from "../connection/transport.ts";
 import { type Clock, elapsedMs, type Moment, momentOf } from "../environment.ts";
 import type { Aborted, ClientError, LockLost, ProblemOf } from "../errors.ts";
@@ -104,127 +105,185 @@ export async function acquireHold(
 type OptionalField = Exclude<keyof wire.LockRequestWithTtl, "ttlMs" | "waitMs">;
 
 async function requestUntilGranted(
-  { transport, contended, withdrawals }: Shared,
+  shared: Shared,
   contender: Contender | undefined,
   name: string,
   options: AcquireOptions,
 ): Promise<Result<Hold, AcquireError>> {
-  const { clock } = transport.settings.environment;
-  const { waitMs = 0, owner, limit, reentryKey, lockDelayMs, renewForMs } = options;
-  if (isAborted(options.signal, transport.closed))
-    return err({ code: "aborted", detail: "aborted" });
-  checkedOption("waitMs", waitMs, { min: 0, max: timeMsMax });
-  const optional = { owner, limit, reentryKey, lockDelayMs } satisfies Record<
-    OptionalField,
-    unknown
-  >;
-  const newRequest = (leftMs: number) => ({
-    name,
-    idempotencyKey: transport.newIdempotencyKey(),
-    body: { ttlMs: options.ttlMs, waitMs: leftMs, ...defined(optional) },
-  });
-  const beganAt = momentOf(clock);
-  const deadlineMs = beganAt.monotonicMs + waitMs + transport.settings.requestTimeoutMs;
-  // A long poll lasts at most half a TTL, but at least a second. If a node hangs and does not
-  // report a grant, the client then discovers that grant before its lease expires.
-  const longPollMs = Math.min(waitMs, Math.max(1_000, Math.min(25_000, options.ttlMs / 2)));
-  // A free lock is granted at once, and that request can be batched. A long poll needs a request of
-  // its own.
-  const isBehind = waitMs > 0 && contender?.isBehindAnother === true;
-  let usesLongPolls = contended.has(name) && !isBehind;
-  /**
-   * If set, the next request is delayed by at most this time, so that it can share a batch with a
-   * release by this client.
-   */
-  let deferMs = isBehind ? 0 : undefined;
-  let request: AcquireRequest = newRequest(waitMs);
-  let retries = 0;
-  let earlyResponses = 0;
-  /**
-   * The earliest time at which the lock can have been granted: when the first request was sent, or
-   * the last one that found the waiter still queued.
-   */
-  let notGrantedAt: Moment | undefined;
+  if (isAborted(options.signal, shared.transport.closed)) return err(abortedEarly());
+  const waiter = new Waiter(shared, contender, name, options);
   for (;;) {
-    let pollMs = 0;
-    const send = (withRelease: boolean) => {
-      const timeoutMs = Math.min(timeMsMax, Math.max(0, deadlineMs - clock.monotonicMs()));
-      if (usesLongPolls && !withRelease) pollMs = Math.round(longPollMs);
-      return requestAcquire(transport, {
-        holdMs: pollMs,
-        timeoutMs,
-        signal: options.signal,
-        ...request,
-      });
-    };
-    const reply = await (deferMs === undefined || contender === undefined
-      ? send(false)
-      : contender.sendWithRelease(send, clock, deferMs, [options.signal, transport.closed]));
-    deferMs = undefined;
-    if (reply.ok) {
-      const { data } = reply.value;
-      if ("fence" in data) {
-        if (data.ticket === null) contended.delete(name);
-        contender?.markGranted(data.ticket ?? data.fence);
-        notGrantedAt ??= reply.value.firstSentAt;
-        return confirmHold(transport, data, {
-          notGrantedAt,
-          deadlineMs,
-          renewForMs,
-          signal: options.signal,
-          onEnd: contender?.leave,
-        });
-      }
-      contender?.markQueued(data.ticket);
-      const isFirst = notGrantedAt === undefined;
-      notGrantedAt = reply.value.sentAt;
-      // Nothing renews the lease until the next request.
-      if (isFirst && pollMs === 0 && contender?.isBehindAnother === true)
-        deferMs = Math.max(0, Math.min(options.ttlMs / 4, waitMs) - elapsedMs(clock, notGrantedAt));
-      contended.add(name);
-      usesLongPolls = true;
-      // A node may end a long poll early. Each request renews the lease, so the backoff must stay
-      // well below the TTL.
-      const isEarly = elapsedMs(clock, notGrantedAt) < Math.min(pollMs / 2, options.ttlMs / 4);
-      const pauseMsMax = Math.min(
-        options.ttlMs / 4,
-        Math.max(0, waitMs - elapsedMs(clock, beganAt)),
-      );
-      if (isEarly)
-        await pause(
-          clock,
-          Math.min(transport.backoffMs(earlyResponses++), pauseMsMax),
-          options.signal,
-          transport.closed,
-        );
+    const reply = await waiter.ask();
+    if (!reply.ok) {
+      const error = await waiter.recover(reply.error);
+      if (error !== undefined) return err(error);
       continue;
     }
-    contender?.markQueued(Number.POSITIVE_INFINITY);
-    const { code } = reply.error;
-    const leftMs = () => Math.floor(waitMs - elapsedMs(clock, beganAt));
-    const isTokenLate = code === "unauthenticated" && leftMs() > 0 && transport.awaitsToken();
-    if (code === "lease_gone" || isTokenLate) {
-      const pauseMs = Math.min(transport.backoffMs(retries++), Math.max(0, leftMs()));
-      await pause(clock, pauseMs, options.signal, transport.closed);
-      // A rejected request leaves the queue position as it is.
-      const isQueued = isTokenLate && notGrantedAt !== undefined;
-      if (isQueued && leftMs() > 0) continue;
-      if (!isQueued) {
-        if (leftMs() < 1) return reply;
-        if (isAborted(options.signal, transport.closed))
-          return err({ code: "aborted", detail: "aborted" });
-        // The old idempotency key stays bound to its outcome.
-        request = newRequest(leftMs());
-        notGrantedAt = undefined;
-        continue;
-      }
-    }
-    if (code === "aborted") return abortedBy(clock, deadlineMs, withdrawals.withdraw(request));
-    // Unless the cluster has ended the wait, it may still grant the lock, or have done so.
+    const { data, firstSentAt, sentAt } = reply.value;
+    if ("fence" in data) return waiter.granted(data, firstSentAt);
+    const pauseMs = waiter.queued(data.ticket, sentAt);
+    if (pauseMs !== undefined) await waiter.pause(pauseMs);
+  }
+}
+
+function abortedEarly(): Aborted {
+  return { code: "aborted", detail: "aborted" };
+}
+
+/** One acquire, from its first request until it has the lock or has left the queue. */
+class Waiter {
+  readonly #shared: Shared;
+  readonly #contender: Contender | undefined;
+  readonly #options: AcquireOptions;
+  readonly #clock: Clock;
+  readonly #waitMs: number;
+  readonly #beganAt: Moment;
+  readonly #deadlineMs: number;
+  #request: AcquireRequest;
+  /** A free lock needs no long poll, which over REST would take a request of its own. */
+  #usesLongPolls: boolean;
+  /** The long poll of the latest request. */
+  #pollMs = 0;
+  /** If set, the next request waits at most this long to join a release by this client. */
+  #deferMs: number | undefined;
+  /** When the latest request that found the waiter queued was sent. Its grant cannot be earlier. */
+  #queuedAt: Moment | undefined;
+  #notifier: Notifier | undefined;
+  #pauses = 0;
+
+  constructor(
+    shared: Shared,
+    contender: Contender | undefined,
+    name: string,
+    options: AcquireOptions,
+  ) {
+    const { environment, requestTimeoutMs } = shared.transport.settings;
+    const { waitMs = 0 } = options;
+    checkedOption("waitMs", waitMs, { min: 0, max: timeMsMax });
+    this.#shared = shared;
+    this.#contender = contender;
+    this.#options = options;
+    this.#clock = environment.clock;
+    this.#waitMs = waitMs;
+    this.#beganAt = momentOf(this.#clock);
+    this.#deadlineMs = this.#beganAt.monotonicMs + waitMs + requestTimeoutMs;
+    this.#request = this.#newRequest(name, waitMs);
+
+    const isBehind = waitMs > 0 && contender?.isBehindAnother === true;
+    this.#usesLongPolls = shared.contended.has(name) && !isBehind;
+    this.#deferMs = isBehind ? 0 : undefined;
+  }
+
+  /** Requests the lock, or asks again what has become of the request. */
+  ask(): ReturnType<typeof requestAcquire> {
+    const deferMs = this.#deferMs;
+    this.#deferMs = undefined;
+    if (deferMs === undefined || this.#contender === undefined) return this.#send(false);
+    const signals = [this.#options.signal, this.#shared.transport.closed];
+    const send = (withRelease: boolean) => this.#send(withRelease);
+    return this.#contender.sendWithRelease(send, this.#clock, deferMs, signals);
+  }
+
+  granted(grant: wire.LockGranted, firstSentAt: Moment): Promise<Result<Hold, AcquireError>> {
+    const { transport, contended } = this.#shared;
+    if (grant.ticket === null) contended.delete(this.#request.name);
+    this.#contender?.markGranted(grant.ticket ?? grant.fence);
+    return confirmHold(transport, grant, {
+      notGrantedAt: this.#queuedAt ?? firstSentAt,
+      deadlineMs: this.#deadlineMs,
+      renewForMs: this.#options.renewForMs,
+      signal: this.#options.signal,
+      onEnd: this.#contender?.leave,
+      notifier: this.#notifier,
+    });
+  }
+
+  /** Takes the queue position. Returns the longest pause before the next request, if it needs one. */
+  queued(ticket: number, sentAt: Moment): number | undefined {
+    // Only the next request renews the lease, so it must follow well within the TTL.
+    const gapMsMax = this.#options.ttlMs / 4;
+    const tookMs = elapsedMs(this.#clock, sentAt);
+    const isFirst = this.#queuedAt === undefined && this.#pollMs === 0;
+    this.#contender?.markQueued(ticket);
+    if (isFirst && this.#contender?.isBehindAnother === true)
+      this.#deferMs = Math.max(0, Math.min(gapMsMax, this.#waitMs) - tookMs);
+    this.#queuedAt = sentAt;
+    this.#shared.contended.add(this.#request.name);
+    this.#usesLongPolls = true;
+    const hasEndedEarly = tookMs < Math.min(this.#pollMs / 2, gapMsMax);
+    return hasEndedEarly ? gapMsMax : undefined;
+  }
+
+  /** Backs off, but not beyond the end of the wait. */
+  pause(msMax = Number.POSITIVE_INFINITY): Promise<void> {
+    const { backoffMs, closed } = this.#shared.transport;
+    const pauseMs = Math.min(backoffMs(this.#pauses++), msMax, Math.max(0, this.#leftMs()));
+    return pause(this.#clock, pauseMs, this.#options.signal, closed);
+  }
+
+  /** Prepares another request if the wait can continue. Otherwise it returns the call's error. */
+  async recover(error: AcquireError): Promise<AcquireError | undefined> {
+    const { transport } = this.#shared;
+    this.#contender?.markQueued(Number.POSITIVE_INFINITY);
+    const isTokenLate =
+      error.code === "unauthenticated" && this.#leftMs() >= 1 && transport.awaitsToken();
+    if (error.code !== "lease_gone" && !isTokenLate) return this.#leave(error);
+    await this.pause();
+
+    // A rejected token leaves the queue position as it is.
+    const leftMs = Math.floor(this.#leftMs());
+    if (isTokenLate && this.#queuedAt !== undefined)
+      return leftMs > 0 ? undefined : this.#leave(error);
+
+    // Join the queue again. The old idempotency key stays bound to its outcome.
+    if (leftMs < 1) return error;
+    if (isAborted(this.#options.signal, transport.closed)) return abortedEarly();
+    this.#request = this.#newRequest(this.#request.name, leftMs);
+    this.#queuedAt = undefined;
+    return undefined;
+  }
+
+  /** Unless the cluster has ended the wait, it may still grant the lock, or have done so. */
+  async #leave(error: AcquireError): Promise<AcquireError> {
+    const { withdrawals } = this.#shared;
+    const { code } = error;
+    if (code === "aborted")
+      return abortedBy(this.#clock, this.#deadlineMs, withdrawals.withdraw(this.#request));
     const mayWait =
-      notGrantedAt !== undefined && code !== "wait_timeout" && code !== "wait_cancelled";
-    if (mayWait || code === "outcome_unknown") void withdrawals.withdraw(request);
-    return reply;
+      this.#queuedAt !== undefined && code !== "wait_timeout" && code !== "wait_cancelled";
+    if (mayWait || code === "outcome_unknown") void withdrawals.withdraw(this.#request);
+    return error;
+  }
+
+  #send(withRelease: boolean): ReturnType<typeof requestAcquire> {
+    const { ttlMs, signal } = this.#options;
+    // A long poll lasts at most half a TTL, but at least a second. If a node hangs and does not
+    // report a grant, the client then discovers that grant before its lease expires.
+    const longPollMs = Math.min(this.#waitMs, Math.max(1_000, Math.min(25_000, ttlMs / 2)));
+    this.#pollMs = this.#usesLongPolls && !withRelease ? Math.round(longPollMs) : 0;
+    return requestAcquire(this.#shared.transport, {
+      holdMs: this.#pollMs,
+      timeoutMs: Math.min(timeMsMax, Math.max(0, this.#deadlineMs - this.#clock.monotonicMs())),
+      signal,
+      onNotifier: (notifier) => {
+        this.#notifier = notifier;
+      },
+      ...this.#request,
+    });
+  }
+
+  #newRequest(name: string, waitMs: number): AcquireRequest {
+    const { ttlMs, owner, limit, reentryKey, lockDelayMs } = this.#options;
+    const optional = { owner, limit, reentryKey, lockDelayMs } satisfies Record<
+      OptionalField,
+      unknown
+    >;
+    const idempotencyKey = this.#shared.transport.newIdempotencyKey();
+    return { name, idempotencyKey, body: { ttlMs, waitMs, ...defined(optional) } };
+  }
+
+  #leftMs(): number {
+    return this.#waitMs - elapsedMs(this.#clock, this.#beganAt);
   }
 }
 
@@ -241,18 +300,23 @@ export async function confirmHold(
     readonly renewForMs: number | undefined;
     readonly signal: AbortSignal | undefined;
     readonly onEnd?: (() => void) | undefined;
+    readonly notifier?: Notifier | undefined;
   },
 ): Promise<Result<Hold, AcquireError>> {
   const { name, fence, storeId, leaseId, ttlMs } = granted;
   const { notGrantedAt, deadlineMs, renewForMs, signal, onEnd } = limits;
   const init = { name, fence, storeId, leaseId, ttlMs, renewForMs, onEnd };
   const { clock } = transport.settings.environment;
-  const giveUp = () => abortedBy(clock, deadlineMs, releaseGrant(transport, granted));
+  const giveUp = async () =>
+    err(await abortedBy(clock, deadlineMs, releaseGrant(transport, granted)));
   if (isAborted(signal, transport.closed)) return giveUp();
   const ageMs = elapsedMs(clock, notGrantedAt);
   if (ageMs < renewalIntervalMs(ttlMs))
     return ok(
-      new Hold(transport, { renewer: new Renewer(transport, granted, notGrantedAt), ...init }),
+      new Hold(transport, {
+        renewer: new Renewer(transport, granted, notGrantedAt, limits.notifier),
+        ...init,
+      }),
     );
   const attemptTimeoutMs = slowRenewalMs(ttlMs, transport.settings.attemptTimeoutMs);
   const receivedAtMs = clock.monotonicMs();
@@ -281,16 +345,12 @@ export async function confirmHold(
  * Resolves with the result of `cleanup`, or at the deadline, because an abort must not prolong the
  * call. The cleanup then continues in the background.
  */
-function abortedBy(
-  clock: Clock,
-  deadlineMs: number,
-  cleanup: Promise<Aborted>,
-): Promise<Result<never, Aborted>> {
+function abortedBy(clock: Clock, deadlineMs: number, cleanup: Promise<Aborted>): Promise<Aborted> {
   return new Promise((resolve, reject) => {
     const cancel = clock.setTimer(Math.max(0, deadlineMs - clock.monotonicMs()), () =>
-      resolve(err({ code: "aborted", detail: "aborted; the request is still being withdrawn" })),
+      resolve({ code: "aborted", detail: "aborted; the request is still being withdrawn" }),
     );
-    cleanup.then((error) => resolve(err(error)), reject).finally(cancel);
+    cleanup.then(resolve, reject).finally(cancel);
   });
 }
 

@@ -56,13 +56,13 @@ export function createBarrierClient(transport: Transport): BarrierClient {
       const idempotencyKey = transport.newIdempotencyKey(options);
       for (let [early, ticket] = [0, given]; ; ) {
         const holdMs = Math.min(longPollMsMax, leftMs());
-        const params = { path: { key }, query: { holdMs } };
         const reply = await transport.call({
           operation: "arriveAtBarrier",
-          send: (target) =>
+          name: key,
+          send: (target, pollMs) =>
             transport.rest.POST("/v1/barriers/{key}", {
               ...target,
-              params,
+              params: { path: { key }, query: { holdMs: pollMs } },
               body: { parties, ...defined({ ticket }) },
             }),
           ...(ticket === undefined ? { mutates: true, idempotencyKey } : { mutates: false }),

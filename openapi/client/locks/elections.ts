@@ -165,6 +165,7 @@ export function createElectionClient(transport: Transport, locks: LockClient): E
     proclaim: ({ name, leaseId, fence, storeId }, value, options = {}) =>
       mutate(transport, options, {
         operation: "proclaim",
+        name,
         send: (target) =>
           transport.rest.POST("/v1/elections/{name}/proclaim", {
             ...target,

@@ -218,8 +218,9 @@ export class Hold {
   }
 
   /**
-   * Calls `listener` when another client calls `locks.askForRelease`, within a third of the TTL.
-   * The hold continues until you release it. Returns a function that unsubscribes.
+   * Calls `listener` when another client calls `locks.askForRelease`: at once on the shared
+   * connection, and otherwise within a third of the TTL. The hold continues until you release it.
+   * Returns a function that unsubscribes.
    *
    * @example
    * ```ts
@@ -327,6 +328,7 @@ export class Hold {
     const { rest } = this.#transport;
     const reply = await this.#transport.call({
       operation: "releaseLock",
+      name: this.name,
       send: (target) =>
         rest.POST("/v1/locks/{name}/release", {
           ...target,

@@ -1,6 +1,6 @@
 /** The acquire, verify and release requests that several parts of the lock client send. */
 import type * as wire from "../../generated/types.ts";
-import { encodeOperation } from "../connection/batches.ts";
+import { encodeOperation, type Notifier } from "../connection/batches.ts";
 import type { Reply } from "../connection/call-types.ts";
 import { read } from "../connection/calls.ts";
 import type { IdempotencyKey } from "../connection/idempotency.ts";
@@ -20,8 +20,7 @@ export type AcquireRequest = {
 };
 
 /**
- * Resolves with a grant, an error, or the queue position after a long poll of `holdMs`. With
- * `holdMs` 0, it can be batched.
+ * Resolves with a grant, an error, or the queue position after a long poll of up to `holdMs`.
  */
 export function requestAcquire(
   transport: Transport,
@@ -30,25 +29,27 @@ export function requestAcquire(
     readonly timeoutMs: number;
     readonly signal: AbortSignal | undefined;
     readonly isCleanup?: true;
+    readonly onNotifier?: (notifier: Notifier) => void;
   },
 ): Promise<
   Result<Reply<wire.LockGranted | wire.LockQueued>, ProblemOf<"acquireLock"> | ClientError>
 > {
-  const { name, body, holdMs } = request;
+  const { name, body } = request;
   return transport.call({
     operation: "acquireLock",
-    send: (target) =>
+    name,
+    send: (target, holdMs) =>
       transport.rest.POST("/v1/locks/{name}/acquire", {
         ...target,
         params: { path: { name }, query: { holdMs } },
         body,
       }),
-    batched:
-      holdMs === 0 ? encodeOperation({ operation: "acquireLock", name, ...body }) : undefined,
+    batched: encodeOperation({ operation: "acquireLock", name, ...body }),
     mutates: true,
     idempotencyKey: request.idempotencyKey,
     timeoutMs: request.timeoutMs,
-    longPollMs: holdMs,
+    longPollMs: request.holdMs,
+    onNotifier: request.onNotifier,
     signal: request.signal,
     isCleanup: request.isCleanup === true,
     endsAtShutdown: request.isCleanup !== true,
@@ -67,6 +68,7 @@ export async function verifyFence(
 ): Promise<Result<wire.LockVerified, ProblemOf<"verifyLock"> | ClientError>> {
   return read(transport, options, {
     operation: "verifyLock",
+    name,
     send: (target) =>
       transport.rest.POST("/v1/locks/{name}/verify", {
         ...target,
@@ -86,6 +88,7 @@ export function requestRelease(
 ): Promise<Result<Reply<wire.LockReleased>, ProblemOf<"releaseLock"> | ClientError>> {
   return transport.call({
     operation: "releaseLock",
+    name,
     send: (target) =>
       transport.rest.POST("/v1/locks/{name}/release", {
         ...target,

@@ -180,8 +180,9 @@ export type LockClient = {
   ) => Promise<Result<wire.HoldersAsked, ProblemOf<"askForRelease"> | ClientError>>;
   /**
    * Forcibly releases another client's hold, and records `reason` in the audit log. That client
-   * learns who broke the lock and why at its next renewal. Until then it may believe that it has
-   * the lock; only fencing tokens protect against that. Fails with `not_holder` if the lock is free.
+   * learns who broke the lock and why: at once on its shared connection, and otherwise at its next
+   * renewal. Until then it may believe that it has the lock; only fencing tokens protect against
+   * that. Fails with `not_holder` if the lock is free.
    *
    * If the next waiter uses the same client as the holder, it may learn of its grant up to a second
    * late.
@@ -283,6 +284,7 @@ function createLockAdmin(
     inspect: async (name, options = {}) =>
       read(transport, options, {
         operation: "getLock",
+        name,
         send: (target) =>
           rest.GET("/v1/locks/{name}", {
             ...target,
@@ -297,6 +299,7 @@ function createLockAdmin(
     cancelWait: async (name, ticket, options = {}) =>
       mutate(transport, options, {
         operation: "cancelWait",
+        name,
         send: (target) =>
           rest.DELETE("/v1/locks/{name}/queue/{ticket}", {
             ...target,
@@ -307,6 +310,7 @@ function createLockAdmin(
       const body = defined({ by, reason });
       return mutate(transport, options, {
         operation: "askForRelease",
+        name,
         send: (target) =>
           rest.POST("/v1/locks/{name}/ask", { ...target, params: { path: { name } }, body }),
       });
@@ -314,6 +318,7 @@ function createLockAdmin(
     break: async (name, { reason, ...options } = {}) =>
       mutate(transport, options, {
         operation: "breakLock",
+        name,
         send: (target) =>
           rest.DELETE("/v1/locks/{name}/holder", {
             ...target,

@@ -1,5 +1,7 @@
 import type * as wire from "../../generated/types.ts";
 import { onAbort } from "../base/signals.ts";
+import type { Notifier } from "../connection/batches.ts";
+import type { RenewedLease } from "../connection/renewed-leases.ts";
 import type { Transport } from "../connection/transport.ts";
 import { elapsedMs, type Moment, momentOf } from "../environment.ts";
 import { type ClientError, outcomeUnknown, type ProblemOf, storeChanged } from "../errors.ts";
@@ -29,17 +31,22 @@ export function slowRenewalMs(ttlMs: number, attemptTimeoutMs: number): number {
 }
 
 /**
- * A lease with a shorter renewal interval is renewed only when it is due, and only over REST. A
- * renewal over a watch would be too slow, because the node first collects those of other clients.
+ * A lease with a shorter renewal interval is renewed only when it is due. A renewal over a watch
+ * would be too slow, because the node first collects those of other clients.
  */
 const sharedIntervalMsMin = 2_000;
 /**
- * Renewals over REST are brought forward to a multiple of this on the wall clock, so that those of
+ * Renewals are brought forward to a multiple of this on the wall clock, so that those of
  * a fleet arrive together and share their commits.
  */
 const alignmentMs = 250;
 
-type Lease = { readonly leaseId: string; readonly storeId: string; readonly ttlMs: number };
+type Lease = {
+  readonly name: string;
+  readonly leaseId: string;
+  readonly storeId: string;
+  readonly ttlMs: number;
+};
 type RenewalError = ProblemOf<"keepAliveLease"> | ClientError;
 
 /** `isFinal` means that the lease can no longer be renewed. */
@@ -51,7 +58,7 @@ type RenewalListener = (result: Result<wire.LeaseRenewed, RenewalError>, isFinal
  * A client cannot tell a silent node from a slow cluster. So a renewal that gets no response stays
  * in flight while another is sent to the next node, and every response counts.
  *
- * A watch of the client may renew the lease earlier (watch-confirmations.ts). That only postpones
+ * A watch of the client may renew the lease earlier (watches/confirmations.ts). That only postpones
  * the next renewal here, so no guarantee depends on it.
  */
 export class Renewer {
@@ -70,17 +77,23 @@ export class Renewer {
   /** Whether a watch has a renewal in flight that has not been waited for. */
   #isRenewingOverWatch = false;
   #cancelTimer = () => {};
+  /** A notice has come since the last renewal was sent. */
+  #isDueNow = false;
+  #noticedAtMs = Number.NEGATIVE_INFINITY;
+  readonly #registered: RenewedLease;
   readonly #unlink: () => void;
   #isStopped = false;
 
   /**
    * The lease's TTL started at `aliveAt` or later. If that time is unknown, call `confirm` next.
    */
-  constructor(transport: Transport, lease: Lease, aliveAt?: Moment) {
+  constructor(transport: Transport, lease: Lease, aliveAt?: Moment, notifier?: Notifier) {
     this.#transport = transport;
     this.#lease = lease;
     this.#aliveAt = aliveAt;
-    this.#unlink = transport.renewedLeases.add({
+    this.#registered = {
+      notifier,
+      renewNow: () => this.#renewNow(),
       leaseId: lease.leaseId,
       storeId: lease.storeId,
       dueInMs: () => this.#dueInMs(),
@@ -92,7 +105,9 @@ export class Renewer {
         this.#fail(
           cause === "storeChanged" ? storeChanged() : { code: "aborted", detail: "aborted" },
         ),
-    });
+    };
+    this.#unlink = transport.renewedLeases.add(this.#registered);
+    transport.connection.noteWork();
     if (aliveAt !== undefined) this.#scheduleNext();
   }
 
@@ -165,17 +180,24 @@ export class Renewer {
     }
     const { ttlMs } = renewal;
     if (ttlMs === null) {
-      // Only the response over REST says who broke the lock.
-      if (isIdle) this.#schedule(0);
+      // Only the response to a call says who broke the lock.
+      this.#renewNow();
       return;
     }
     this.#noteAlive(sentAt);
-    // While a renewal is still due, those in flight may be worth more, since they were sent later.
-    if (isIdle || this.ageMs() < renewalIntervalMs(ttlMs)) {
+    // A renewal in flight is worth more if one is still due, or if a notice has caused it since.
+    const isNewest = this.#noticedAtMs <= sentAt.monotonicMs;
+    if (isIdle || (isNewest && this.ageMs() < renewalIntervalMs(ttlMs))) {
       for (const call of this.#inFlight.splice(0)) call.abort();
       this.#scheduleNext();
     }
     this.listener(ok({ ...renewal, ttlMs }), false);
+  }
+
+  #renewNow(): void {
+    this.#isDueNow = true;
+    this.#noticedAtMs = this.#transport.settings.environment.clock.monotonicMs();
+    if (this.#inFlight.length === 0) this.#schedule(0);
   }
 
   #noteAlive(sentAt: Moment): void {
@@ -188,12 +210,13 @@ export class Renewer {
     const dueInMs = intervalMs - this.ageMs();
     const { wallTimeMs } = momentOf(this.#transport.settings.environment.clock);
     const earlyMs = intervalMs < sharedIntervalMsMin ? 0 : (wallTimeMs + dueInMs) % alignmentMs;
-    this.#schedule(dueInMs - Math.max(0, earlyMs), () => this.#onDue());
+    if (this.#isDueNow) this.#schedule(0);
+    else this.#schedule(dueInMs - Math.max(0, earlyMs), () => this.#onDue());
   }
 
   /**
    * Waits for a watch's renewal while half of the TTL still remains for this one. Otherwise an
-   * election would make a whole fleet open new connections.
+   * election would make a whole fleet renew twice.
    */
   #onDue(): void {
     const spareMs = this.leftMs() - this.#lease.ttlMs / 2 - alignmentMs;
@@ -219,20 +242,26 @@ export class Renewer {
 
   async #renew(timeoutMs?: number): Promise<void> {
     const { settings } = this.#transport;
-    const { leaseId, storeId, ttlMs } = this.#lease;
+    const { name, leaseId, storeId, ttlMs } = this.#lease;
     if (this.#isOver() || settings.environment.clock.monotonicMs() >= this.untilMs) return;
 
     const call = new AbortController();
     this.#inFlight.push(call);
+    this.#isDueNow = false;
     // A response is of use for as long as the TTL that it would grant.
     const usefulMs = ttlMs - safetyMarginMs(ttlMs);
     let isSuperseded = false;
+    let notifier: Notifier | undefined;
     const onSlow = () => {
       isSuperseded = true;
       void this.#renew();
     };
     const reply = await this.#transport.call({
+      name,
       storeId,
+      onNotifier: (link) => {
+        notifier = link;
+      },
       signal: call.signal,
       timeoutMs: timeoutMs ?? usefulMs,
       attemptTimeoutMs: usefulMs,
@@ -248,8 +277,11 @@ export class Renewer {
       for (const older of this.#inFlight.splice(0, index)) older.abort();
       // The TTL in a handed-over token is only the sender's claim.
       if (this.#aliveAt === undefined)
-        this.#lease = { leaseId, storeId, ttlMs: reply.value.data.ttlMs };
+        this.#lease = { name, leaseId, storeId, ttlMs: reply.value.data.ttlMs };
       this.#noteAlive(reply.value.sentAt);
+      // After a retry, the link that was meant to send notices may not have taken the renewal.
+      if (notifier !== undefined || reply.value.sentAt !== reply.value.firstSentAt)
+        this.#registered.notifier = notifier;
       // Otherwise the renewal that superseded this one schedules the next.
       if (!isSuperseded) this.#scheduleNext();
       this.listener(ok(reply.value.data), false);

@@ -1,5 +1,6 @@
 import type * as wire from "../../generated/types.ts";
 import { pause } from "../base/signals.ts";
+import { encodeOperation } from "../connection/batches.ts";
 import type { IdempotencyKey } from "../connection/idempotency.ts";
 import { type Transport, tracked } from "../connection/transport.ts";
 import { type Aborted, isRetryable } from "../errors.ts";
@@ -118,11 +119,13 @@ async function cancelOrRelease(
     const { ticket } = found;
     const cancelled = await transport.call({
       operation: "cancelWait",
+      name,
       send: (target) =>
         rest.DELETE("/v1/locks/{name}/queue/{ticket}", {
           ...target,
           params: { path: { name, ticket } },
         }),
+      batched: encodeOperation({ operation: "cancelWait", name, ticket }),
       mutates: true,
       idempotencyKey: transport.newIdempotencyKey(),
       timeoutMs: leftMs(),

@@ -1,5 +1,7 @@
 import type * as wire from "../../generated/types.ts";
+import type { Link } from "../connection/link.ts";
 import type { RenewedLease, RenewedLeases } from "../connection/renewed-leases.ts";
+import type { Transport } from "../connection/transport.ts";
 import { type Clock, type Moment, momentOf } from "../environment.ts";
 
 /** A request is sent this long before the watch would stop being current. */
@@ -17,25 +19,41 @@ const leasesMax = 1_000;
 
 type Parts = {
   readonly clock: Clock;
+  readonly link: Link;
   readonly leases: RenewedLeases;
-  readonly storeId: string;
   /** From the node's `hello`. */
   readonly confirmMs: number;
-  readonly send: (leaseIds: readonly string[]) => void;
 };
 
+/** When a watch's next request is due, and when the one in flight was sent. */
+type Plan = { dueAtMs: number; askedAtMs: number | undefined };
+
+const byLink = new WeakMap<Link, Confirmations>();
+
+/** Returns undefined for an event stream, and for a node older than 0.4.0. */
+export function confirmationsOf(
+  link: Link,
+  { settings, renewedLeases: leases }: Transport,
+): Confirmations | undefined {
+  const { clock } = settings.environment;
+  const confirmMs = link.hello?.limits.confirmMs;
+  if (confirmMs === undefined || link.isStream) return undefined;
+  if (!byLink.has(link)) byLink.set(link, new Confirmations({ clock, link, leases, confirmMs }));
+  return byLink.get(link);
+}
+
 /**
- * Asks a node, one request at a time, whether a watch is current. The time that a response grants
- * counts from when its request was sent, so no delay can extend it. The requests also renew the
- * client's leases that would otherwise be due before the next one.
+ * Asks a node whether the watches of one link are current, all at the same moment. The time that a
+ * response grants counts from when its request was sent, so no delay can extend it. One request of
+ * each round also renews the client's leases that would otherwise be due before the next round.
  */
 export class Confirmations {
   readonly #parts: Parts;
-  #isAsking = false;
-  #isClosed = false;
-  #currentUntilMs: number | undefined;
+  readonly #plans = new Map<string, Plan>();
   /** A slow renewal outlasts its request. */
-  #renewing: { readonly sentAt: Moment; readonly leases: readonly RenewedLease[] } | undefined;
+  #renewing:
+    | { readonly watchId: string; readonly sentAt: Moment; readonly leases: RenewedLease[] }
+    | undefined;
   #askedAtMs = Number.NEGATIVE_INFINITY;
   #cancelTimer = () => {};
 
@@ -43,50 +61,95 @@ export class Confirmations {
     this.#parts = parts;
   }
 
-  /** Plans the next request. `currentUntilMs` is undefined while the watch is catching up. */
-  schedule(currentUntilMs: number | undefined, roundInMs?: number): void {
-    this.#currentUntilMs = currentUntilMs;
-    if (this.#isAsking || this.#isClosed) return;
-    const { clock, confirmMs } = this.#parts;
-    const nowMs = clock.monotonicMs();
-    let delayMs =
-      currentUntilMs === undefined
-        ? catchUpMs
-        : Math.min(confirmMs, currentUntilMs - currentMarginMs - nowMs);
-    // A lease that was already due at the last request is retried over REST, with a backoff.
-    for (const [, dueInMs] of this.#renewableLeases())
-      if (nowMs + dueInMs > this.#askedAtMs) delayMs = Math.min(delayMs, dueInMs - renewalMarginMs);
-    const firstRoundMs = (roundInMs ?? Number.POSITIVE_INFINITY) - roundLeadMs;
-    if (delayMs > firstRoundMs) delayMs -= (delayMs - firstRoundMs) % 1_000;
-    this.#cancelTimer();
-    this.#cancelTimer = clock.setTimer(
-      Math.max(0, delayMs, this.#askedAtMs + gapMsMin - nowMs),
-      this.#ask,
-    );
+  isAsking(watchId: string): boolean {
+    return this.#plans.get(watchId)?.askedAtMs !== undefined;
   }
 
-  /** Takes a response, and returns until when it makes the watch current. */
+  /** Plans a watch's next request. `currentUntilMs` is undefined while it is catching up. */
+  plan(watchId: string, currentUntilMs: number | undefined, roundInMs?: number): void {
+    const { clock, confirmMs } = this.#parts;
+    const nowMs = clock.monotonicMs();
+    const dueAtMs =
+      currentUntilMs === undefined
+        ? nowMs + catchUpMs
+        : Math.min(nowMs + confirmMs, currentUntilMs - currentMarginMs);
+    this.#plans.set(watchId, { dueAtMs, askedAtMs: this.#plans.get(watchId)?.askedAtMs });
+    this.#schedule(roundInMs);
+  }
+
+  /** Takes a response, and returns until when it makes its watch current. */
   responded(response: wire.WatchConfirmed): number | undefined {
-    const { currentForMs } = response;
-    if (!this.#isAsking) return undefined;
-    this.#isAsking = false;
+    const { clock, link } = this.#parts;
+    const { watchId, currentForMs } = response;
+    const plan = this.#plans.get(watchId);
+    if (plan?.askedAtMs === undefined) return undefined;
+    const currentUntilMs = currentForMs === undefined ? undefined : plan.askedAtMs + currentForMs;
+    if (currentForMs !== undefined) link.limitRoundTrip(clock.monotonicMs() - plan.askedAtMs);
+    plan.askedAtMs = undefined;
     if (response.renewals !== undefined) this.#takeRenewals(response);
-    return currentForMs === undefined ? undefined : this.#askedAtMs + currentForMs;
+    if (this.#plans.has(watchId)) this.plan(watchId, currentUntilMs, response.roundInMs);
+    return currentUntilMs;
   }
 
   /** Takes the result of a slow renewal. The next one may be due soon. */
   renewed(message: wire.WatchRenewed): void {
     this.#takeRenewals(message);
-    this.schedule(this.#currentUntilMs);
+    this.#schedule();
+  }
+
+  remove(watchId: string): void {
+    const { leases } = this.#parts;
+    this.#plans.delete(watchId);
+    this.#takeRenewals({ watchId });
+    if (this.#plans.size > 0) return;
+    this.#cancelTimer();
+    if (leases.renewingLink === this) leases.renewingLink = undefined;
+  }
+
+  #schedule(roundInMs = Number.POSITIVE_INFINITY): void {
+    const { clock } = this.#parts;
+    const nowMs = clock.monotonicMs();
+    let delayMs = Number.POSITIVE_INFINITY;
+    for (const { dueAtMs, askedAtMs } of this.#plans.values())
+      if (askedAtMs === undefined) delayMs = Math.min(delayMs, dueAtMs - nowMs);
+    this.#cancelTimer();
+    if (delayMs === Number.POSITIVE_INFINITY) return;
+
+    // A lease that was already due at the last round is retried by its renewer, with a backoff.
+    for (const [, dueInMs] of this.#renewableLeases())
+      if (nowMs + dueInMs > this.#askedAtMs) delayMs = Math.min(delayMs, dueInMs - renewalMarginMs);
+    const firstRoundMs = roundInMs - roundLeadMs;
+    if (delayMs > firstRoundMs) delayMs -= (delayMs - firstRoundMs) % 1_000;
+    delayMs = Math.max(0, delayMs, this.#askedAtMs + gapMsMin - nowMs);
+    this.#cancelTimer = clock.setTimer(delayMs, () => this.#askAll());
+  }
+
+  #askAll(): void {
+    const { clock, link, confirmMs } = this.#parts;
+    const sentAt = momentOf(clock);
+    const due = this.#renewableLeases()
+      .filter(([, dueInMs]) => dueInMs < confirmMs + 2 * renewalMarginMs)
+      .sort(([, a], [, b]) => a - b)
+      .slice(0, leasesMax)
+      .map(([lease]) => lease);
+    this.#askedAtMs = sentAt.monotonicMs;
+    link.expect();
+    for (const [watchId, plan] of this.#plans) {
+      if (plan.askedAtMs !== undefined) continue;
+      plan.askedAtMs = sentAt.monotonicMs;
+      const leases = due.splice(0);
+      const leaseIds = leases.map(({ leaseId }) => leaseId);
+      if (leases.length > 0) this.#renewing = { watchId, sentAt, leases };
+      for (const lease of leases) lease.sent();
+      link.socket.emit("watch:confirm", { watchId, ...(leaseIds.length > 0 && { leaseIds }) });
+    }
   }
 
   /** A lease without a result was not renewed. */
-  #takeRenewals({
-    renewals = [],
-    position,
-  }: Pick<wire.WatchConfirmed, "renewals" | "position">): void {
+  #takeRenewals(message: Pick<wire.WatchConfirmed, "watchId" | "renewals" | "position">): void {
+    const { watchId, renewals = [], position } = message;
     const renewing = this.#renewing;
-    if (renewing === undefined) return;
+    if (renewing?.watchId !== watchId) return;
     this.#renewing = undefined;
     if (position !== undefined) this.#parts.leases.notePosition(position);
     for (const [i, lease] of renewing.leases.entries()) {
@@ -95,37 +158,14 @@ export class Confirmations {
     }
   }
 
-  close(): void {
-    const { leases } = this.#parts;
-    this.#cancelTimer();
-    this.#isClosed = true;
-    this.#takeRenewals({});
-    if (leases.renewingWatch === this) leases.renewingWatch = undefined;
-  }
-
-  readonly #ask = (): void => {
-    const { clock, confirmMs, send } = this.#parts;
-    const leases = this.#renewableLeases()
-      .filter(([, dueInMs]) => dueInMs < confirmMs + 2 * renewalMarginMs)
-      .sort(([, a], [, b]) => a - b)
-      .slice(0, leasesMax)
-      .map(([lease]) => lease);
-    const sentAt = momentOf(clock);
-    this.#isAsking = true;
-    this.#askedAtMs = sentAt.monotonicMs;
-    if (leases.length > 0) this.#renewing = { sentAt, leases };
-    for (const lease of leases) lease.sent();
-    send(leases.map(({ leaseId }) => leaseId));
-  };
-
-  /** The leases that this watch may renew now, each with the time until it is due. */
+  /** The leases that this link may renew now, each with the time until it is due. */
   #renewableLeases(): (readonly [RenewedLease, number])[] {
-    const { leases, storeId } = this.#parts;
-    leases.renewingWatch ??= this;
-    if (leases.renewingWatch !== this || this.#renewing !== undefined) return [];
+    const { leases, link } = this.#parts;
+    leases.renewingLink ??= this;
+    if (leases.renewingLink !== this || this.#renewing !== undefined) return [];
     return leases.toArray().flatMap((lease) => {
       // In another store, the same ID may be another client's lease.
-      const dueInMs = lease.storeId === storeId ? lease.dueInMs() : undefined;
+      const dueInMs = lease.storeId === link.hello?.storeId ? lease.dueInMs() : undefined;
       return dueInMs === undefined ? [] : [[lease, dueInMs] as const];
     });
   }

@@ -6,7 +6,7 @@ import {
   type OwnFetch,
   socketAgentFor,
 } from "../connection/host-fetch.ts";
-import type { WatchSocket, WatchSocketOptions } from "../connection/socket.ts";
+import type { CloseHandler, WatchSocket, WatchSocketOptions } from "../connection/socket.ts";
 import type { Environment } from "../environment.ts";
 
 /** Two missed keepalives, which is also how long Socket.IO waits. */
@@ -35,8 +35,9 @@ export function openEventStream(
   const { clock } = environment;
   const closing = new AbortController();
   const handlers = new Map<string, (payload: never) => void>();
-  let onClose: Parameters<WatchSocket["onClose"]>[0] = () => {};
+  let onClose: CloseHandler = () => {};
   let acksOwed = 0;
+  let bytesReceived = 0;
   let resume = () => {};
   let cancelTimer = () => {};
   /** The least difference between arrival and `sentAtMs`, which is the delay of an empty link. */
@@ -49,7 +50,7 @@ export function openEventStream(
     cancelTimer();
     resume();
   };
-  const fail = (detail: string, code?: "unauthenticated") => {
+  const fail = (detail: string, code?: Parameters<CloseHandler>[1]) => {
     if (closing.signal.aborted) return;
     close();
     onClose(detail, code);
@@ -85,7 +86,8 @@ export function openEventStream(
       },
       { fetch: environment.fetch, tls },
     );
-    const lines = linesOf(body, () => {
+    const lines = linesOf(body, (bytes) => {
+      bytesReceived += bytes;
       cancelTimer();
       if (!closing.signal.aborted)
         cancelTimer = clock.setTimer(silenceMs, () => fail(`no data for ${silenceMs} ms`));
@@ -109,10 +111,9 @@ export function openEventStream(
   const reject = (status: number, text: string) => {
     const { code, detail = "" } = problemIn(text);
     if (code === "unauthenticated") fail(detail, code);
-    else if (code === "invalid_request" || (status === 413 && code !== undefined)) {
-      const error = { watchId: request.watchId, code: "invalid_request", detail };
-      handlers.get("watch:error")?.(error as never);
-    } else fail(`HTTP ${status} ${detail}`.trim());
+    else if (code === "invalid_request" || (status === 413 && code !== undefined))
+      fail(detail, "invalid_request");
+    else fail(`HTTP ${status} ${detail}`.trim());
   };
   read().catch(({ message, code, cause }: Error & { readonly code?: string }) =>
     fail((cause as Error | undefined)?.message || message || String(code)),
@@ -126,8 +127,9 @@ export function openEventStream(
     },
     on: (name, handler) => void handlers.set(name, handler),
     onClose: (handler) => {
-      onClose = handler;
+      onClose = handler as CloseHandler;
     },
+    bytesReceived: () => bytesReceived,
     close,
   };
 }
@@ -139,7 +141,7 @@ type Streamed = { readonly status: number; readonly body: AsyncIterable<Uint8Arr
 async function postForStream(
   url: string,
   init: { readonly headers: Record<string, string>; body: string; signal: AbortSignal },
-  { fetch: own, tls = {} }: { fetch?: OwnFetch | undefined; tls?: ClientTls | undefined },
+  { fetch: own, tls }: { fetch?: OwnFetch | undefined; tls?: ClientTls | undefined },
 ): Promise<Streamed> {
   const { body, ...options } = { ...init, method: "POST" };
   const module = moduleFor(url);
@@ -149,7 +151,7 @@ async function postForStream(
   }
   return new Promise((resolve, reject) => {
     module
-      .request(url, { ...options, ...tls, agent: socketAgentFor(url, tls) }, (response) =>
+      .request(url, { ...options, agent: socketAgentFor(url, tls) }, (response) =>
         resolve({ status: response.statusCode ?? 0, body: response }),
       )
       .on("error", reject)
@@ -173,17 +175,17 @@ function problemIn(text: string): Partial<wire.Problem> {
   }
 }
 
-/** Calls `onWait` before each wait for the network. */
-async function* linesOf(body: AsyncIterable<Uint8Array>, onWait: () => void) {
+/** Calls `onWait` before each wait for the network, with the bytes since the last call. */
+async function* linesOf(body: AsyncIterable<Uint8Array>, onWait: (bytes: number) => void) {
   const decoder = new TextDecoder();
   let unfinished = "";
-  onWait();
+  onWait(0);
   for await (const part of body) {
     const lines = decoder.decode(part, { stream: true }).split("\n");
     lines[0] = unfinished + lines[0];
     unfinished = lines.pop() ?? "";
     yield* lines;
-    onWait();
+    onWait(part.length);
   }
   // Only an error's body is complete without a line break.
   if (!unfinished.startsWith("data: ")) yield unfinished;

@@ -1,11 +1,12 @@
 import type * as wire from "../../generated/types.ts";
 import { Listeners } from "../base/listeners.ts";
-import { linkedController, pause } from "../base/signals.ts";
+import { linkedController, onAbort, pause } from "../base/signals.ts";
+import type { Link } from "../connection/link.ts";
 import type { Transport } from "../connection/transport.ts";
 import { reportRetry } from "../hooks.ts";
-import { Connector } from "./connector.ts";
+import { connect } from "./connector.ts";
 import { type CursorItem, WatchCursor, type WatchStart } from "./cursor.ts";
-import type { SessionMessage, SessionOptions, WatchRequest, WatchSession } from "./session.ts";
+import type { Delivery, Ending, SessionOptions, WatchSession } from "./session.ts";
 
 /** Options of `client.watch`. */
 export type WatchOptions = {
@@ -138,18 +139,25 @@ export function openWatch(
   };
 }
 
-/** How a session ended, and whether the watch can continue. */
-type SessionEnd =
-  | {
-      readonly next: "retry";
-      readonly madeProgress: boolean;
-      readonly detail: string;
-      readonly isSilent?: true;
-    }
+/** What the watch does after a session has ended. */
+type NextStep =
+  | { readonly next: "retry"; readonly detail: string }
   | { readonly next: "restart" }
   | { readonly next: "fail"; readonly error: WatchFailure };
 
-const closedByCaller: SessionEnd = { next: "retry", madeProgress: false, detail: "closed" };
+/** How an attempt ended, where, and with which token. */
+type AttemptEnd = Pick<Link, "endpoint" | "authorization"> & {
+  readonly ending: Exclude<Ending, { readonly kind: "replaced" }>;
+};
+
+/** These errors are no reason to move the client's calls and other watches to another node. */
+const ownFaults: ReadonlySet<WatchFailure["code"]> = new Set([
+  "compacted",
+  "slow_consumer",
+  "unauthenticated",
+]);
+
+const closedByCaller = { kind: "disconnected", detail: "closed" } as const;
 
 /**
  * If compaction overtakes this many consecutive snapshots, the store changes faster than it can be
@@ -173,8 +181,10 @@ class WatchRunner {
   #futureSinceMs: number | undefined;
   /** Consecutive snapshots that compaction overtook. */
   #snapshotsOvertaken = 0;
-  /** Where the current session was opened, and with which token. */
-  #opened: Pick<SessionOptions, "endpoint" | "headers"> = { endpoint: "", headers: {} };
+  /** The session that has caught up, and so can be moved without a gap. */
+  #synced: WatchSession | undefined;
+  /** The attempts since a node last accepted the watch. */
+  #failures = 0;
   /** Consecutive sessions whose token was rejected before they made progress. */
   #tokensRejected = 0;
 
@@ -198,118 +208,126 @@ class WatchRunner {
   }
 
   async *items(): AsyncGenerator<WatchItem, undefined, undefined> {
-    const { settings, closed, endpoints, backoffMs } = this.#transport;
+    const transport = this.#transport;
+    const { settings, closed, endpoints, connection, backoffMs } = transport;
     const { controller, unlink } = linkedController([closed, this.#options.signal, this.#closing]);
     const { signal } = controller;
-    const connector = new Connector({
-      transport: this.#transport,
-      signal,
-      request: () => this.#request(),
-      onLapse: () => this.#setState("away"),
-    });
+    const request = () => this.#request();
+    const options = { transport, signal, request, onLapse: () => this.#setState("away") };
+    const watcher = {
+      isAtHome: () => this.#isAtHome(),
+      // The caller's `openSocket` may throw, which must not end the open session.
+      returnHome: () => void this.#returnHome(options).catch(() => {}),
+    };
+    // The consumer of a closed watch may never call again, so the signal does the cleanup.
+    onAbort(signal, connection.addWatcher(watcher));
     try {
-      for (let failures = 0; !signal.aborted; ) {
-        const end = yield* this.#attempt(connector, endpoints.current(), signal);
-        const { endpoint } = this.#opened;
+      while (!signal.aborted) {
+        this.#failures += 1;
+        const end = yield* this.#attempt(options);
         if (signal.aborted) return;
-        if (end.next === "fail") {
-          yield { kind: "failed", error: end.error };
+
+        const { endpoint, ending } = end;
+        const step = this.#nextStep(end);
+        if (step.next === "retry") {
+          this.lastError = step.detail;
+          reportRetry(settings, { operation: "watch", endpoint, detail: step.detail });
+          this.#onRetry(step.detail);
+        }
+        if (this.#state === "live") this.#setState("away");
+        if (step.next === "fail") {
+          controller.abort();
+          yield { kind: "failed", error: step.error };
           return;
         }
-        if (end.next === "restart") {
+        if (step.next === "restart") {
           this.#cursor.restart();
           this.storeId = undefined;
         }
-        if (end.next === "retry") {
-          this.lastError = end.detail;
-          reportRetry(settings, { operation: "watch", endpoint, detail: end.detail });
-          this.#onRetry(end.detail);
-        }
-        failures = end.next === "retry" && end.madeProgress ? 0 : failures + 1;
-        endpoints.markFailed(
-          endpoint,
-          end.next === "retry" && end.isSilent ? "silent" : "rejected",
-        );
-        await pause(settings.environment.clock, backoffMs(failures), signal);
+
+        if (ending.kind === "disconnected") endpoints.markFailed(endpoint, "silent");
+        else if (!ownFaults.has(ending.error.code)) endpoints.markFailed(endpoint, "rejected");
+        await pause(settings.environment.clock, backoffMs(this.#failures), signal);
       }
     } finally {
+      if (this.#state === "live" && !signal.aborted) this.#setState("away");
+      controller.abort();
       unlink();
     }
   }
 
-  /** Follows the watch on `endpoint`, and on the home endpoint if it returns there. */
-  async *#attempt(
-    connector: Connector,
-    endpoint: string,
+  /** Follows the watch on one node, and then on the home node if it moves there. */
+  async *#attempt(options: SessionOptions): AsyncGenerator<WatchItem, AttemptEnd, undefined> {
+    const connected = await connect(options);
+    if (!connected.ok) {
+      const { code, detail } = connected.error;
+      const error = code && { watchId: "", code, detail };
+      const ending = error ? ({ kind: "rejected", error } as const) : { ...closedByCaller, detail };
+      return { ...connected.error, ending };
+    }
+
+    for (let session = connected.value; ; ) {
+      const { endpoint, authorization, hello } = session.link;
+      this.storeId ??= hello?.storeId;
+      const ending = yield* this.#follow(session, options.signal);
+      if (ending.kind !== "replaced") return { endpoint, authorization, ending };
+      ending.successor.takeOverFrom(session);
+      session = ending.successor;
+    }
+  }
+
+  /** Yields the items of one session. The cursor drops what an earlier session has delivered. */
+  async *#follow(
+    session: WatchSession,
     signal: AbortSignal,
-  ): AsyncGenerator<WatchItem, SessionEnd, undefined> {
-    const { endpoints } = this.#transport;
+  ): AsyncGenerator<WatchItem, Ending, undefined> {
     this.#cursor.reopen();
-    const connected = await connector.connect(endpoint);
-    let { session, socketError } = connected;
-    let successor: WatchSession | undefined;
-    let cancelReturn: (() => void) | undefined;
-    let madeProgress = false;
-    this.#opened = session.options;
     try {
       for (;;) {
         const message = await session.next();
-        if (signal.aborted) return closedByCaller;
-        if (message.kind === "disconnected") {
-          if (message.cause === "timeout") connector.timedOut(session.options.endpoint);
-          const detail = bothErrors(socketError, message.detail);
-          return { next: "retry", madeProgress, detail, isSilent: true };
-        }
-        socketError = undefined;
-        if (message.kind === "rejected") {
-          connector.responded();
-          return this.#afterError(message.error, madeProgress);
-        }
-        if (message.kind === "hello") {
-          const end = this.#onHello(session, message.hello);
-          if (end !== undefined) return end;
-          continue;
-        }
-        if (message.kind === "replaced") {
-          if (successor === undefined) continue;
-          // The cursor drops what both sessions have sent.
-          this.#cursor.reopen();
-          cancelReturn?.();
-          session.close();
-          successor.takeOverFrom(session);
-          [session, successor, cancelReturn] = [successor, undefined, undefined];
-          this.#opened = session.options;
-          endpoints.returnHome();
-          continue;
-        }
-        madeProgress = true;
+        const { kind } = message;
+        if (kind === "replaced" || kind === "rejected" || kind === "disconnected") return message;
+        this.#failures = 0;
         this.#tokensRejected = 0;
-        endpoints.markHealthy(session.options.endpoint);
         this.#futureSinceMs = undefined;
+        if (kind === "opened") this.#transport.endpoints.markHealthy(session.link.endpoint);
+
         // Checked before each item, because the consumer may close the watch while it handles one.
-        for (const item of this.#take(message)) {
-          if (signal.aborted) return closedByCaller;
-          yield item;
-        }
+        for (const item of this.#take(message)) if (!signal.aborted) yield item;
         if (signal.aborted) return closedByCaller;
+
         // The consumer has requested the next item, so it has processed these.
-        if (message.kind === "synced" || message.kind === "progress") {
+        if (kind === "synced" || kind === "progress") {
+          this.#synced = session;
           this.#setState(session.isCurrent ? "live" : "away");
-          connector.responded();
-          cancelReturn ??= connector.returnHome(session, (next) => {
-            successor = next;
-            session.replace();
-          });
-        }
-        if (message.kind === "snapshot" && message.part.ack) session.acknowledge();
-        if (message.kind === "events" && message.message.ack) session.acknowledge();
+        } else if (kind !== "opened" && message.message.ack) session.acknowledge();
       }
     } finally {
-      cancelReturn?.();
-      successor?.close();
+      this.#synced = undefined;
       session.close();
-      if (this.#state === "live" && !signal.aborted) this.#setState("away");
     }
+  }
+
+  #isAtHome(): boolean {
+    const link = this.#synced?.link;
+    return link?.endpoint === this.#transport.endpoints.home && !link.isStream;
+  }
+
+  /** Opens the watch at home too, and moves there once that node has accepted it. */
+  async #returnHome(options: SessionOptions): Promise<void> {
+    const { endpoints } = this.#transport;
+    const session = this.#synced;
+    if (session === undefined || session.isClosed) return;
+    if (!this.#isAtHome()) {
+      const connected = await connect(options, endpoints.home);
+      if (!connected.ok) return;
+      const successor = connected.value;
+      const { kind } = await successor.next();
+      if (kind !== "opened" || session.isClosed) return successor.close();
+      session.end({ kind: "replaced", successor });
+    } else if (session.link.state !== "open" || !session.isCurrent) return;
+    endpoints.markHealthy(endpoints.home);
+    endpoints.use(endpoints.home);
   }
 
   #setState(state: "live" | "away"): void {
@@ -319,20 +337,7 @@ class WatchRunner {
     this.#statuses.emit(state);
   }
 
-  #onHello(session: WatchSession, hello: wire.Hello): SessionEnd | undefined {
-    if (this.storeId !== undefined && this.storeId !== hello.storeId) {
-      const detail = `the watch started on store ${this.storeId}, but the node has store ${hello.storeId}`;
-      return this.#afterError(
-        { watchId: "", code: "store_changed", detail, storeId: hello.storeId },
-        false,
-      );
-    }
-    this.storeId = hello.storeId;
-    session.open(this.#request());
-    return undefined;
-  }
-
-  #request(): WatchRequest {
+  #request(): ReturnType<SessionOptions["request"]> {
     return {
       targets: this.#targets,
       from: this.#cursor.resumePoint,
@@ -341,18 +346,13 @@ class WatchRunner {
     };
   }
 
-  #take(
-    message: Exclude<
-      SessionMessage,
-      { readonly kind: "hello" | "replaced" | "rejected" | "disconnected" }
-    >,
-  ): readonly CursorItem[] {
+  #take(message: Delivery): readonly CursorItem[] {
     switch (message.kind) {
       case "opened":
         this.#cursor.takeOpened(message.startRevision);
         return [];
       case "snapshot":
-        this.#cursor.takeSnapshot(message.part);
+        this.#cursor.takeSnapshot(message.message);
         return [];
       case "synced":
         this.#snapshotsOvertaken = 0;
@@ -366,8 +366,9 @@ class WatchRunner {
     }
   }
 
-  #afterError(watchError: wire.WatchError, madeProgress: boolean): SessionEnd {
-    const { watchId: _, ...error } = watchError;
+  #nextStep({ ending, endpoint, authorization: used }: AttemptEnd): NextStep {
+    if (ending.kind === "disconnected") return { next: "retry", detail: ending.detail };
+    const { watchId: _, ...error } = ending.error;
     switch (error.code) {
       case "slow_consumer":
       case "shutting_down":
@@ -375,11 +376,12 @@ class WatchRunner {
       case "rate_limited":
       case "internal":
         // Another node, or the same one later, may succeed.
-        return { next: "retry", madeProgress, detail: error.detail };
+        return { next: "retry", detail: error.detail };
       case "compacted":
         // No part of the snapshot was yielded, so it can restart without a gap.
         if (this.#cursor.awaitsSnapshot && ++this.#snapshotsOvertaken < snapshotAttemptsMax) {
-          return { next: "retry", madeProgress: false, detail: error.detail };
+          this.#failures = this.#snapshotsOvertaken;
+          return { next: "retry", detail: error.detail };
         }
         return this.#options.resync === true ? { next: "restart" } : { next: "fail", error };
       case "store_changed":
@@ -389,18 +391,16 @@ class WatchRunner {
         const nowMs = environment.clock.monotonicMs();
         this.#futureSinceMs ??= nowMs;
         if (nowMs - this.#futureSinceMs < requestTimeoutMs)
-          return { next: "retry", madeProgress, detail: error.detail };
+          return { next: "retry", detail: error.detail };
         return { next: "fail", error };
       }
       case "unauthenticated": {
-        const { endpoint, headers } = this.#opened;
         const authorization = this.#transport.settings.authorization?.(endpoint);
-        const isReplaced =
-          authorization !== undefined && authorization !== headers["authorization"];
+        const isReplaced = authorization !== undefined && authorization !== used;
         // A function that signs a new token on every call must not cause endless retries.
-        this.#tokensRejected = madeProgress ? 0 : this.#tokensRejected + 1;
+        this.#tokensRejected = this.#failures === 0 ? 0 : this.#tokensRejected + 1;
         return isReplaced && this.#tokensRejected < 2
-          ? { next: "retry", madeProgress, detail: error.detail }
+          ? { next: "retry", detail: error.detail }
           : { next: "fail", error };
       }
       case "invalid_request":
@@ -413,14 +413,6 @@ class WatchRunner {
         return { next: "fail", error };
     }
   }
-}
-
-/** `socketError` is set if the session was an event stream that did not connect either. */
-function bothErrors(socketError: string | undefined, detail: string): string {
-  if (socketError === undefined) return detail;
-  return socketError.includes(detail)
-    ? socketError
-    : `${socketError}; server-sent events: ${detail}`;
 }
 
 function toTargets(options: WatchOptions): readonly wire.WatchTarget[] {

@@ -187,7 +187,7 @@ function defineAsk(command: Command): void {
           const requested = await client.locks.askForRelease(name, { by, ...defined({ reason }) });
           if (!requested.ok) return failWith(name, requested.error);
           const fences = requested.value.fences.join(", ");
-          const human = `requested the release of ${name} (fence ${fences}); the holder is notified at its next renewal`;
+          const human = `requested the release of ${name} (fence ${fences}); the holder is notified by its next renewal`;
           await print({ data: requested.value, raw: fences, human });
           return "ok";
         },

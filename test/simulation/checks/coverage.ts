@@ -159,6 +159,7 @@ export const coverageGoals = [
   "sdk.hungUp",
   "sdk.socketsBroken",
   "sdk.socketRenewals",
+  "sdk.socketCalls",
   "isolate",
   "silence",
   "slowClients",

@@ -282,7 +282,14 @@ export class SdkClients {
     const endpoints = this.#cluster().nodes.map(({ id }) => addressOf(id).apiUrl);
     machine.run(() => {
       if (each.harness !== null) return;
-      const process = new SdkProcess(machine, { network: this.network, random, name, endpoints });
+      const callsOver = number % 3 === 2 ? "rest" : "socket";
+      const process = new SdkProcess(machine, {
+        network: this.network,
+        random,
+        name,
+        endpoints,
+        callsOver,
+      });
       const harness = new SdkHarness({
         number: firstNumber + number,
         process,

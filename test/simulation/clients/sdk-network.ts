@@ -44,6 +44,7 @@ export class SdkNetwork {
     sockets: 0,
     socketsBroken: 0,
     socketRenewals: 0,
+    socketCalls: 0,
   };
   readonly scheduler: Scheduler;
   readonly random: RandomStream;

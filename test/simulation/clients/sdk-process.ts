@@ -37,6 +37,7 @@ export class SdkProcess {
       readonly random: RandomStream;
       readonly name: string;
       readonly endpoints: readonly string[];
+      readonly callsOver?: "socket" | "rest";
     },
   ) {
     this.machine = machine;
@@ -59,7 +60,11 @@ export class SdkProcess {
       fetch: (request) => world.network.fetch(this, request),
       openSocket: (options) => new SdkSocket(world.network, this, options).near,
     };
-    this.client = createClient({ endpoints: world.endpoints, environment: this.environment });
+    this.client = createClient({
+      callsOver: world.callsOver ?? "socket",
+      endpoints: world.endpoints,
+      environment: this.environment,
+    });
   }
 
   get alive(): boolean {

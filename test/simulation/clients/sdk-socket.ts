@@ -77,12 +77,24 @@ export class SdkSocket {
     this.#notifyClosed("transport close", this.#network.delayMs());
   }
 
-  #emit(name: string, payload: object, answered: ((answer: never) => void) | undefined): void {
+  #emit(
+    name: string,
+    payload: object | string,
+    answered: ((answer: never) => void) | undefined,
+  ): void {
     const network = this.#network;
     const node = this.#node;
-    if ("leaseIds" in payload) network.counts.socketRenewals++;
+    if (name === "calls") network.counts.socketCalls++;
+    else if ("leaseIds" in payload) network.counts.socketRenewals++;
     network.onSocketMessage({ stage: "sending", name, node });
-    if (answered === undefined) this.#up("socketMessage", () => this.#far?.emit(name, payload));
+    // Each further call of a message costs as much as a plain message.
+    const further = name === "calls" ? JSON.parse(payload).calls.length - 1 : 0;
+    if (answered === undefined)
+      this.#up(
+        name === "calls" ? "socketCall" : "socketMessage",
+        () => this.#far?.emit(name, payload),
+        further,
+      );
     else
       this.#up("socketCall", () =>
         this.#far?.emit(name, payload, (answer) => {
@@ -191,15 +203,17 @@ export class SdkSocket {
     });
   }
 
-  #up(work: Work, act: () => void): void {
+  #up(work: Work, act: () => void, further = 0): void {
     if (this.#far === null) {
-      this.#unsent.push(() => this.#up(work, act));
+      this.#unsent.push(() => this.#up(work, act, further));
       return;
     }
     const delayMs = this.#passes();
     if (delayMs === null) return;
     this.#lanes.up.send(delayMs, () => {
-      if (!this.#broken && !this.#farClosed) this.#atNode(work, act);
+      if (this.#broken || this.#farClosed) return;
+      for (let i = 0; i < further; i++) this.#atNode("socketMessage", () => {});
+      this.#atNode(work, act);
     });
   }
 

@@ -44,7 +44,7 @@ const ticksPerWrite = 3;
  * The time that a watch may spend on a node that does not serve it: the SDK's attempt timeout and
  * its longest backoff.
  */
-const perBadNodeMs = 4000;
+export const perBadNodeMs = 4000;
 const promptReadMs = 600;
 
 export class Witness {

@@ -19,13 +19,13 @@ export const halfBrokenMutants: readonly Mutant[] = [
     edits: [
       {
         file: "openapi/client/watches/session.ts",
-        find: "this.options.onLapse(); this.#leaveIfSilent();",
+        find: "this.#options.onLapse(); this.#leaveIfGone();",
         replace: "",
       },
       {
         file: "openapi/client/watches/session.ts",
-        find: "this.#expectConfirmation();",
-        replace: "",
+        find: 'state === "late" && mayStay',
+        replace: 'state === "late"',
       },
     ],
   },
@@ -36,7 +36,7 @@ export const halfBrokenMutants: readonly Mutant[] = [
     edits: [
       {
         file: "openapi/client/watches/session.ts",
-        find: "this.options.onLapse(); this.#leaveIfSilent();",
+        find: "this.#options.onLapse(); this.#leaveIfGone();",
         replace: "",
       },
     ],
@@ -48,7 +48,7 @@ export const halfBrokenMutants: readonly Mutant[] = [
     edits: [
       {
         file: "openapi/client/watches/watch.ts",
-        find: "successor.takeOverFrom(session);",
+        find: "ending.successor.takeOverFrom(session);",
         replace: "",
       },
     ],
@@ -60,7 +60,7 @@ export const halfBrokenMutants: readonly Mutant[] = [
     edits: [
       {
         file: "openapi/client/watches/confirmations.ts",
-        find: "this.#askedAtMs + currentForMs;",
+        find: "plan.askedAtMs + currentForMs;",
         replace: "this.#parts.clock.monotonicMs() + currentForMs;",
       },
     ],

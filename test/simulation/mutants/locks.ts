@@ -253,8 +253,8 @@ export const lockMutants: readonly Mutant[] = [
     edits: [
       {
         file: "openapi/client/locks/acquire.ts",
-        find: "notGrantedAt ??= reply.value.firstSentAt;",
-        replace: "notGrantedAt ??= reply.value.sentAt;",
+        find: "waiter.granted(data, firstSentAt)",
+        replace: "waiter.granted(data, sentAt)",
       },
     ],
   },
@@ -302,8 +302,8 @@ export const lockMutants: readonly Mutant[] = [
     edits: [
       {
         file: "openapi/client/connection/attempt.ts",
-        find: '...idempotencyHeaders(idempotencyKey), ...(storeId === undefined ? {} : { "Keyhold-Store": storeId }),',
-        replace: "...idempotencyHeaders(idempotencyKey),",
+        find: '...idempotencyHeaders(this.#request.idempotencyKey), ...(storeId === undefined ? {} : { "Keyhold-Store": storeId }),',
+        replace: "...idempotencyHeaders(this.#request.idempotencyKey),",
       },
     ],
   },
