@@ -8,7 +8,7 @@ import { endAll, keyhold, startDev } from "../cli/command.ts";
 import { keyholdMain, projectRoot } from "../kit/test-node.ts";
 import { until } from "../kit/until.ts";
 import { send } from "./fixture.ts";
-import { builtRelease, releases } from "./releases.ts";
+import { builtRelease, hasNewestClusterVersion, releases } from "./releases.ts";
 import { breaks, cliSurface, helpSurface, sdkSurface, specOf, specSurface } from "./surface.ts";
 
 /** Differences that no program can notice. */
@@ -142,6 +142,10 @@ describe.each(releases)("a program written for %s", (commit) => {
       expect(stdout.includes("full, with history")).toBe(kinds.length === 2 && flags.length === 0);
       expect(await keyhold(restore("new"))).toMatchObject({ status: 0 });
       if (kinds.length === 1) return;
+      if (hasNewestClusterVersion(commit)) {
+        expect(await keyhold(restore("old"), { main })).toMatchObject({ status: 0 });
+        return;
+      }
       const refused = await keyhold(restore("old"), { main });
       expect(refused.stderr).toMatch(flags.length === 0 ? /upgrade Keyhold/ : /changed while/);
       expect(refused.status).not.toBe(0);

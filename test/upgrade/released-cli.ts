@@ -2,7 +2,6 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, vi } from "vitest";
-import { clusterVersionSupported } from "../../src/machine/versions.ts";
 import { endAll, Running } from "../cli/command.ts";
 import { secret, startReceiver, summaries } from "../cli/notify/receiver.ts";
 import { freeBasePort, freePorts } from "../kit/ports.ts";
@@ -12,21 +11,14 @@ import { until } from "../kit/until.ts";
 import { startRedisServer } from "../redis/redis-server.ts";
 import { startOpenIdProvider } from "../security/jwt/openid-provider.ts";
 import { startNewestCluster } from "./newest-cluster.ts";
-import { builtRelease } from "./releases.ts";
+import { builtRelease, hasNewestClusterVersion } from "./releases.ts";
 import { helpCommands } from "./surface.ts";
 
 const msMax = 60_000;
 
-/** The newest cluster version of a release's checkout, or 0 if it predates that file. */
-function clusterVersionOf(root: string): number {
-  const file = join(root, "src/machine/versions.ts");
-  const source = existsSync(file) ? readFileSync(file, "utf8") : "";
-  return Number(/clusterVersionSupported = (\d+)/.exec(source)?.[1] ?? 0);
-}
-
 /** A release's CLI beside the newest cluster. It skips the commands that the release lacks. */
 async function siteOf(commit: string) {
-  const { root, main } = builtRelease(commit);
+  const { main } = builtRelease(commit);
   // Node.js parses extra certificates at every start, and there are hundreds of starts.
   vi.stubEnv("NODE_EXTRA_CA_CERTS", "");
   onTestFinished(() => void vi.unstubAllEnvs());
@@ -75,7 +67,7 @@ async function siteOf(commit: string) {
   return {
     ...newest,
     commit,
-    supportsClusterVersion: clusterVersionOf(root) === clusterVersionSupported,
+    supportsClusterVersion: hasNewestClusterVersion(commit),
     main,
     self,
     provider,

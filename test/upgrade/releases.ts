@@ -1,6 +1,7 @@
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, renameSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import { clusterVersionSupported } from "../../src/machine/versions.ts";
 import { projectRoot } from "../kit/test-node.ts";
 
 /** The `keyhold` command of each release, within its checkout. */
@@ -41,4 +42,11 @@ export function builtRelease(commit: string): { readonly root: string; readonly 
     renameSync(cwd, root);
   }
   return { root, main: join(root, command) };
+}
+
+/** Whether a release supports this checkout's cluster version, and so must open its data. */
+export function hasNewestClusterVersion(commit: string): boolean {
+  const file = join(builtRelease(commit).root, "src/machine/versions.ts");
+  const declaration = `clusterVersionSupported = ${clusterVersionSupported};`;
+  return existsSync(file) && readFileSync(file, "utf8").includes(declaration);
 }
