@@ -249,7 +249,8 @@ export class Connection {
     const quietMs = this.#jobs.isEmpty ? pingAfterMs.quiet : pingAfterMs.followingJobs;
     this.#neededAtMs.set(link, neededAtMs);
     if (nowMs - neededAtMs >= surplusMs) link.close();
-    else if (nowMs - link.heardAtMs >= (link.isSlow ? link.timeoutMs : quietMs)) link.ping();
+    else if (link.isUntried || nowMs - link.heardAtMs >= (link.isSlow ? link.timeoutMs : quietMs))
+      link.ping();
   }
 
   #followLeases(): void {

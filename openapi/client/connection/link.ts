@@ -93,6 +93,7 @@ export class Link {
   /** Of the handshake or the latest ping. Other responses include the time of a commit. */
   #roundTripMs = 0;
   #isPinging = false;
+  #wasPinged = false;
   #rejectingSinceMs: number | undefined;
   #bytesReceived = 0;
   /** The silence so far, and up to when it is counted. */
@@ -125,6 +126,11 @@ export class Link {
   /** Whether a response might have to wait behind a snapshot or a backlog of changes. */
   get isCarryingBulk(): boolean {
     return this.#clock.monotonicMs() - this.#bulkAtMs < this.timeoutMs;
+  }
+
+  /** A node queues the first message of a socket with its newcomers, where no renewal may wait. */
+  get isUntried(): boolean {
+    return this.#watchesOpened === 0 && !this.#wasPinged;
   }
 
   get hasWatches(): boolean {
@@ -189,6 +195,7 @@ export class Link {
     if (this.calls?.isOpen !== true || this.#isPinging) return;
     const sentAtMs = this.#clock.monotonicMs();
     this.#isPinging = true;
+    this.#wasPinged = true;
     this.expect();
     this.socket.emit("ping", {}, () => {
       this.#isPinging = false;
