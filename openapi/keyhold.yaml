@@ -8020,7 +8020,7 @@ components:
         operation: { $ref: "#/components/schemas/SocketOperation" }
     SocketOperation:
       description: |
-        `putConfig`, `deleteConfig`, `addConfig`, `grantLease` and `revokeLease` get `invalid_request` until the node has sent
+        `putConfig`, `deleteConfig`, `addConfig`, `grantLease`, `revokeLease` and `cancelWait` get `invalid_request` until the node has sent
         `calls:writable`. See `connectionId` in `runBatch`.
       oneOf:
         - $ref: "#/components/schemas/BatchOperation"

@@ -63,7 +63,7 @@ export function createCallServer(context: Context): CallServer {
 
 /**
  * A gateway may pass WebSockets for watches, and block the routes that write. So these operations
- * need proof that the client can reach the batch route, which has them too.
+ * need proof that the client can reach the batch route, which can do as much.
  */
 const needsBatchRoute: Readonly<Record<Call["operation"]["operation"], boolean>> = {
   putConfig: true,
@@ -71,12 +71,13 @@ const needsBatchRoute: Readonly<Record<Call["operation"]["operation"], boolean>>
   addConfig: true,
   grantLease: true,
   revokeLease: true,
+  // It ends the wait's own lease, which may have keys.
+  cancelWait: true,
   getConfig: false,
   getJob: false,
   acquireLock: false,
   releaseLock: false,
   verifyLock: false,
-  cancelWait: false,
   keepAliveLease: false,
 };
 

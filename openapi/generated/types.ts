@@ -5503,7 +5503,7 @@ export interface components {
             readonly operation: components["schemas"]["SocketOperation"];
         };
         /**
-         * @description `putConfig`, `deleteConfig`, `addConfig`, `grantLease` and `revokeLease` get `invalid_request` until the node has sent
+         * @description `putConfig`, `deleteConfig`, `addConfig`, `grantLease`, `revokeLease` and `cancelWait` get `invalid_request` until the node has sent
          *     `calls:writable`. See `connectionId` in `runBatch`.
          */
         readonly SocketOperation: components["schemas"]["BatchOperation"] | components["schemas"]["CancelWaitOperation"] | components["schemas"]["GetJobOperation"];

@@ -161,6 +161,8 @@ describe("a long poll", () => {
     const { status, body } = await cancelled;
     expect(status).toBe(202);
     const cancel = { operation: "cancelWait", name: "polled", ticket: body["ticket"] };
+    expect((await client.call(cancel)).status).toBe(400);
+    await client.allowWrites(shared.api);
     expect(outcomes(await client.all(callsOf(cancel, release(held))))).toEqual([200, 200]);
     expect(await granted).toMatchObject({ status: 200, notifies: true });
   });

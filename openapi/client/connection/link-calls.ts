@@ -49,6 +49,7 @@ const configWrites: ReadonlySet<OperationName> = new Set([
   "addConfig",
   "grantLease",
   "revokeLease",
+  "cancelWait",
 ]);
 
 /** A character takes at most three bytes, and a node accepts messages of 64 KiB. */
@@ -165,24 +166,29 @@ export class LinkCalls {
   }
 
   #flush(): void {
-    const { socket, expect } = this.#parts;
+    const { socket } = this.#parts;
     while (this.#cancelled.length > 0) {
       const cancel = this.#cancelled.splice(0, cancelsPerMessageMax);
       socket.emit("calls", JSON.stringify({ calls: [], cancel }));
     }
 
-    const texts = this.#urgent
-      .splice(0)
-      .filter(({ call }) => !call.cancellation.isCancelled)
-      .map((pending) => this.#take(pending));
+    // A node parses a small message ahead of its bulk work.
+    const urgent = this.#urgent.splice(0).filter(({ call }) => !call.cancellation.isCancelled);
+    this.#emit(urgent.map((pending) => this.#take(pending)));
+
+    const texts: string[] = [];
     const round = { sentAtMs: this.#parts.settings.environment.clock.monotonicMs(), unanswered: 0 };
     const [, second = round] = this.#rounds;
     if (round.sentAtMs - second.sentAtMs < slowRoundMs)
       this.#fillWindow(this.#queued, texts, round);
     if (round.unanswered > 0) this.#rounds.add(round);
     this.#fillWindow(this.#stale, texts);
-    if (texts.length === 0) return;
+    this.#emit(texts);
+  }
 
+  #emit(texts: readonly string[]): void {
+    if (texts.length === 0) return;
+    const { socket, expect } = this.#parts;
     const head = `{${this.#tokenField()}"calls":[`;
     let message = "";
     for (const text of texts) {
