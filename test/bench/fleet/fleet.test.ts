@@ -55,6 +55,7 @@ test("a light socket sends a node what the SDK's own socket sends", async () => 
       socketRenewals: true,
     };
     const application = startSdkApplication(plan, new Tally());
+    let recorded: ReturnType<typeof sent>;
     try {
       await until(() => application.isLive() && application.fence() !== undefined);
       expect(application.mark()).toBe(1);
@@ -62,12 +63,17 @@ test("a light socket sends a node what the SDK's own socket sends", async () => 
       await until(() => application.mark() === 2);
       await until(() => sent().messages.some((text) => text.includes('"leaseIds"')));
     } finally {
+      // Which of its last packets the library flushes before a socket is closed is up to it.
+      recorded = sent();
       application.close();
     }
-    const { request, messages } = sent();
+    const { request, messages } = recorded;
     write.mockRestore();
     // How often a message repeats, and whether the first one names the lease, depends on timing.
-    const kinds = messages.map((text) => text.replace(/,"leaseIds":\[.+?\]/, ""));
+    // So do pings, and the numbers in a call.
+    const kinds = messages
+      .filter((text) => !text.includes('["ping"'))
+      .map((text) => text.replace(/,"leaseIds":\[.+?\]/, "").replace(/(?<=\["calls".*)\d+/g, "N"));
     return { request, messages: [...new Set(kinds)].sort() };
   };
 

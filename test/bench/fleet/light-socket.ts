@@ -39,7 +39,7 @@ const opcodes = { text: 1, close: 8 } as const;
 class LightSocket {
   /** Where the SDK finds the connection, in order to close it. */
   readonly #ws = { readyState: 0, terminate: () => this.#connection.destroy() };
-  readonly io = { engine: { transport: { ws: this.#ws } } };
+  readonly io = { engine: { transport: { ws: this.#ws }, once: () => undefined } };
   readonly #connection: net.Socket;
   readonly #namespace: string;
   readonly #auth: object;

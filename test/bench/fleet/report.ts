@@ -15,7 +15,7 @@ export function describePhase(name: string, costs: PhaseCosts, applications: num
     `generator  CPU ${costs.generatorCpuSeconds.toFixed(2)} s, longest stall ${costs.generatorStallMs.toFixed(0)} ms`,
     `memory     ${each("residentMib")} MiB, peak ${each("peakMib")}`,
     `nodes      watches ${each("watches")}, log entries ${costs.logEntries}, syncs ${each("syncs")}, TCP segments ${costs.tcpSegments}`,
-    `clients    REST renewals ${counts.restRenewals ?? 0}, new connections ${counts.connections ?? 0}, server-sent event streams ${counts.eventStreams ?? 0}`,
+    `clients    renewals by a call ${counts.renewalCalls ?? 0}, new connections ${counts.connections ?? 0}, server-sent event streams ${counts.eventStreams ?? 0}`,
     `states     away ${counts.away ?? 0}, stale ${counts.stale ?? 0}, jeopardy ${counts.jeopardy ?? 0}, lost ${costs.lost}`,
     ...retries.slice(0, causesShown).map(([cause, count]) => `retries    ${count} of ${cause}`),
   ];

@@ -6,22 +6,22 @@ import { type Application, type ApplicationPlan, configPrefix, markName } from "
 export function startSdkApplication(plan: ApplicationPlan, tally: Tally): Application {
   // With a `ca`, a client has its own connection pool, also for plain HTTP.
   const { endpoints, ca, token, ttlMs } = plan;
-  const connect = () =>
+  const connect = (options = {}) =>
     createClient({
+      ...options,
       endpoints,
       ca,
       token,
       hooks: {
         call: ({ operation }) => {
-          if (operation === "keepAliveLease") tally.count("restRenewals");
+          if (operation === "keepAliveLease") tally.count("renewalCalls");
           return () => undefined;
         },
         retry: ({ operation, detail }) => tally.countRetry(operation, detail),
       },
     });
   const client = connect();
-  // A client without a watch can renew only over REST.
-  const lockClient = plan.socketRenewals ? client : connect();
+  const lockClient = plan.socketRenewals ? client : connect({ callsOver: "rest" });
 
   const live = client.config.live(configPrefix);
   let hold: Hold | undefined;

@@ -7,7 +7,7 @@ export const currentMs = 5_000;
 export type Counter =
   | "connections"
   | "eventStreams"
-  | "restRenewals"
+  | "renewalCalls"
   /** Times that a live config stopped being `live`. */
   | "away"
   | "jeopardy"
