@@ -249,7 +249,11 @@ test("a second live copy of a data directory is rejected, the first keeps servin
 
 test("a wiped and recreated cluster is a new store: saved watches restart, and fences are distinguishable", async () => {
   await using cluster = await TestCluster.start();
-  const client = createClient({ endpoints: cluster.urls });
+  const client = createClient({ endpoints: cluster.urls, callsOver: "rest" });
+  const connected = createClient({ endpoints: cluster.urls });
+  using _ = { [Symbol.dispose]: connected.close };
+  connected.config.live("none/");
+  const other = await connected.locks.acquire("other", { ttlMs: 600_000 });
   const options = { prefix: "app/", resync: true };
   const live = client.watch(options);
   const seen = collect(live);
@@ -305,6 +309,9 @@ test("a wiped and recreated cluster is a new store: saved watches restart, and f
     error: { code: "store_changed" },
   });
   expect(held.value.state).toBe("lost");
+
+  // On the shared connection, a holder finds that out as soon as it has connected again.
+  await until("the other hold ends", endMsMax, () => other.value.state === "lost" || undefined);
 
   // Fencing tokens restart, and only the store ID distinguishes them.
   const next = await client.locks.acquire("one", { ttlMs: 600_000 });
