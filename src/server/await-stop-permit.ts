@@ -9,6 +9,7 @@ import { membersIn, survey } from "../bootstrap/survey.ts";
 import type { Config } from "../config/config.ts";
 import { type Discovery, urlHost } from "../config/discovery.ts";
 import type { AutopilotOptions } from "../service/cluster/autopilot.ts";
+import { describeRefusal } from "../service/cluster/stop-permits.ts";
 import type { DiscoveryRequest, Roster } from "../transport/genesis.ts";
 
 type Settings = Pick<
@@ -136,8 +137,15 @@ class Peers {
       ({ id }) => memberName(id) !== this.#settings.discovery.self.id,
     );
     const states = await Promise.all(others.map((member) => this.#ports.stateOf(member)));
-    const stopping = others[states.indexOf("stopping")];
-    return stopping && { kind: "wait", obstacle: `${stopping.id} is stopping` };
+    for (const [i, { id, peerUrl, apiUrl }] of others.entries()) {
+      if (states[i] !== "stopping" && states[i] !== "refusing") continue;
+      // A roster does not say who votes, but since 0.4.0, a voter names its leader.
+      const [own] = (await this.#query([peerUrl], {})).rosters;
+      if (own?.isShuttingDown !== undefined && own.knownLeaderUrl === undefined) continue;
+      const obstacle = states[i] === "refusing" ? describeRefusal(id, apiUrl) : `${id} is stopping`;
+      return { kind: "wait", obstacle };
+    }
+    return undefined;
   }
 
   /**

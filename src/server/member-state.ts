@@ -18,9 +18,10 @@ type Ports = {
 export async function memberState(member: FirstMember, ports: Ports): Promise<MemberState> {
   const response = await ports.query(member);
   if (response?.kind !== "established") return "unreachable";
+  const isStopping = response.roster?.isStopping;
+  if (isStopping !== undefined) return isStopping ? "stopping" : "running";
   // A release before 0.5.0 does not report it, but closes its API port when it begins to stop.
-  const isStopping = response.roster?.isStopping ?? (await ports.refusesConnections(member.apiUrl));
-  return isStopping ? "stopping" : "running";
+  return (await ports.refusesConnections(member.apiUrl)) ? "refusing" : "running";
 }
 
 /** `memberState` over the network. It ends before a discovery request that waits for it times out. */

@@ -2,6 +2,7 @@ import { setImmediate } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { err, ok } from "../../src/base/result.ts";
 import { announceShutdown, awaitStopPermit } from "../../src/server/await-stop-permit.ts";
+import { memberState } from "../../src/server/member-state.ts";
 import { Autopilot } from "../../src/service/cluster/autopilot.ts";
 
 /** `a` has led since time 0. A permit lasts 10.5 s. */
@@ -15,7 +16,10 @@ function leader(
     learners,
     learnersNext: [],
     addresses: Object.fromEntries(
-      [...voters, ...outgoing, ...learners].map((id) => [id, { peerUrl: `http://${id}` }]),
+      [...voters, ...outgoing, ...learners].map((id) => [
+        id,
+        { peerUrl: `http://${id}`, apiUrl: `http://${id}:7001` },
+      ]),
     ),
   };
   const status = {
@@ -297,7 +301,11 @@ test("a learner is promoted only if it responds that it is running, and is still
 });
 
 const own = "https://127.0.0.1:7101";
-const members = ["a", "b", "c.i0123abcd"].map((id) => ({ id, peerUrl: id[0] }));
+const members = ["a", "b", "c.i0123abcd"].map((id) => ({
+  id,
+  peerUrl: id[0],
+  apiUrl: `http://${id[0]}:7001`,
+}));
 
 /**
  * Node `c` asks its peers `a` and `b` in virtual time. `respond` gives a peer's roster, or undefined
@@ -308,6 +316,7 @@ async function waiting(
   {
     name = "c",
     run = awaitStopPermit,
+    stateOf = async (_id: string, _nowMs: number): Promise<string> => "running",
     dnsError = (_nowMs: number): string | undefined => undefined,
   } = {},
 ) {
@@ -325,7 +334,7 @@ async function waiting(
         : err({ detail: `${url} is down` });
     },
     monotonicMs: () => nowMs,
-    stateOf: async () => "running",
+    stateOf: ({ id }) => stateOf(id, nowMs),
     pause: async (delayMs) => {
       nowMs += delayMs;
     },
@@ -435,3 +444,31 @@ test("a shutdown is not sent to a cluster of another name", async () => {
     asked: [],
   });
 });
+
+/** The state of a node of 0.4.0 whose API URL refuses connections. */
+const refused = () =>
+  memberState(members[1] as never, {
+    query: async () => ({ kind: "established", roster: {} }) as never,
+    refusesConnections: async () => true,
+  });
+
+test("a leader names the URL for which a voter counts as stopping", async () => {
+  const { states, stop } = leader("abc");
+  states["b"] = await refused();
+  expect(await stop("c")).toContain("http://b:7001 refuses");
+});
+
+test.each([
+  ["voter", 5000, { isShuttingDown: false, knownLeaderUrl: "a" }],
+  ["learner", 0, { isShuttingDown: false }],
+  ["member of 0.3.0", 5000, {}],
+])(
+  "under an earlier leader, a %s that refuses connections delays a permit by %i ms",
+  async (_, nowMs, b) => {
+    const result = await waiting((url) => (url === "a" ? { leaderUrl: "a" } : b), {
+      stateOf: async (id, atMs) => (id === "b" && atMs < 5000 ? refused() : "running"),
+    });
+    const obstacles = nowMs === 0 ? [] : [expect.stringContaining("http://b:7001 refuses")];
+    expect(result).toMatchObject({ kind: "permitted", nowMs, obstacles });
+  },
+);

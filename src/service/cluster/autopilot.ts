@@ -19,7 +19,7 @@ import type { Driver } from "../../replica/driver.ts";
 import type { ChangeResult } from "../../replica/membership-changes.ts";
 import type { Clock } from "../../replica/ports.ts";
 import type { NamedAddress } from "./instances.ts";
-import { type MemberState, StopPermits } from "./stop-permits.ts";
+import { describeRefusal, type MemberState, StopPermits } from "./stop-permits.ts";
 
 export type AutopilotOptions = {
   /**
@@ -158,7 +158,7 @@ export class Autopilot {
     queriedAtMs: number,
   ): Promise<void> {
     this.#isChanging = true;
-    const isRunning = await this.#isRunning(learner);
+    const isRunning = (await this.#stateOf(learner)) === "running";
     this.#isChanging = false;
     // The storage of a stopping leader may be closed by now.
     if (!isRunning || this.#node.isStopping()) return;
@@ -235,20 +235,25 @@ export class Autopilot {
   /** Permits the node with this name to stop, or returns why the cluster cannot spare it now. */
   async #requestStop(name: string, queriedAtMs: number): Promise<string | undefined> {
     const others = this.#caughtUpVoters().filter((id) => memberName(id) !== name);
-    const areRunning = await Promise.all(others.map((id) => this.#isRunning(id)));
+    const states = await Promise.all(others.map((id) => this.#stateOf(id)));
 
     const permits = this.#stopPermits();
     if (permits === undefined) return "the leader has just stepped down";
-    const healthy = this.#caughtUpVoters().filter((id) => areRunning[others.indexOf(id)]);
+    const healthy = this.#caughtUpVoters().filter((id) => states[others.indexOf(id)] === "running");
     const { membership } = this.#driver.raft.status;
-    return permits.request(name, { ...membership, healthy, queriedAtMs }, this.#node.monotonicMs());
+    const health = { ...membership, healthy, queriedAtMs };
+    const obstacle = permits.request(name, health, this.#node.monotonicMs());
+    const refusals = others
+      .filter((_, i) => states[i] === "refusing")
+      .map((id) => describeRefusal(id, own(membership.addresses, id)?.apiUrl));
+    return obstacle && [obstacle, ...refusals].join("; ");
   }
 
-  async #isRunning(id: NodeId): Promise<boolean> {
+  async #stateOf(id: NodeId): Promise<MemberState> {
     const { options, status } = this.#driver.raft;
-    if (id === options.id) return !this.#node.isStopping();
+    if (id === options.id) return this.#node.isStopping() ? "stopping" : "running";
     const address = own(status.membership.addresses, id);
-    return address !== undefined && (await this.#options.stateOf({ id, ...address })) === "running";
+    return address === undefined ? "unreachable" : await this.#options.stateOf({ id, ...address });
   }
 
   /** Includes this node, which leads. */
