@@ -2,7 +2,7 @@
  * Decides what each store in a backup location is. Running nodes, founding nodes, restores and
  * `doctor` all use `ownershipOf`, so they agree. It does no I/O.
  */
-import { type Lineage, parseLineage } from "./lineage.ts";
+import { type Lineage, parseLineage, relativesOf } from "./lineage.ts";
 
 export type ListedBackup = {
   readonly name: string;
@@ -25,9 +25,9 @@ export type Role =
   | "owner"
   /** A takeover has replaced it. */
   | "replaced"
-  /** It appeared beside a store that kept serving. */
+  /** It appeared while the owner kept serving. */
   | "copy"
-  /** It appeared unobserved, and did not take over. It is a drill, or clients now use it. */
+  /** The owner has not seen it, and it did not take over. It is a drill, or clients now use it. */
   | "undecided";
 
 export type ListedStore = {
@@ -54,7 +54,7 @@ export type Ownership = {
 
 type Facts = Omit<ListedStore, "role">;
 
-/** `chosen` is the value of `KEYHOLD_TAKE_OVER_FROM`, which settles the candidates. */
+/** `chosen` is the value of `KEYHOLD_TAKE_OVER_FROM`, which narrows the candidates. */
 export function ownershipOf({ backups, names }: Catalog, chosen = ""): Ownership {
   const lineage = parseLineage(names);
   const { takeovers, outlives } = lineage;
@@ -67,27 +67,37 @@ export function ownershipOf({ backups, names }: Catalog, chosen = ""): Ownership
     backups.length > 0 || facts.slice(i + 1).some((later) => outlives(storeId, later.storeId));
   const owner = (last ?? facts.find(hasServed))?.storeId;
 
-  // A copy's word does not count: a staging clone also sees production's real successor appear.
-  const witnesses = owner === undefined ? [] : [owner];
   const roleOf = (id: string): Role => {
     if (id === owner) return "owner";
     if (takeovers.some(({ storeId, replaces }) => id === storeId || id === replaces))
       return "replaced";
-    return witnesses.some((witness) => outlives(witness, id)) ? "copy" : "undecided";
+    // Only the owner's word counts: a drill also sees production's real successor appear.
+    return owner !== undefined && outlives(owner, id) ? "copy" : "undecided";
   };
-  const stores = new Map<string, ListedStore>();
-  for (const store of facts) {
-    const role = roleOf(store.storeId);
-    stores.set(store.storeId, { ...store, role });
-    if (role === "undecided" && store.backups.length > 0) witnesses.push(store.storeId);
-  }
+  const all = facts.map((store): ListedStore => ({ ...store, role: roleOf(store.storeId) }));
+  const stores = new Map(all.map((store) => [store.storeId, store]));
 
-  const open = witnesses.flatMap((id) => stores.get(id) ?? []);
+  const open = [...all.filter(({ role }) => role === "owner"), ...all.filter(isContender)];
   const named = stores.get(chosen);
   const candidates = canBeTakenOver(named)
-    ? [named]
+    ? [named, ...possibleSuccessors({ lineage, stores }, named)]
     : open.filter((store) => !open.some((next) => hasFollowed(next, store, { lineage, stores })));
   return { owner, takeover: last?.number ?? 0, stores, candidates, lineage };
+}
+
+function isContender({ role, backups }: ListedStore): boolean {
+  return role === "undecided" && backups.length > 0;
+}
+
+/** The later stores that `store` has not seen. Clients may have moved to one without a takeover. */
+export function possibleSuccessors(
+  { lineage, stores }: Pick<Ownership, "lineage" | "stores">,
+  store: ListedStore,
+): readonly ListedStore[] {
+  const relatives = relativesOf(lineage, store.storeId);
+  return [...stores.values()]
+    .filter((next) => isContender(next) && next.firstRevision > store.firstRevision)
+    .filter(({ storeId }) => relatives.has(storeId) && !lineage.outlives(store.storeId, storeId));
 }
 
 function factsOf(all: readonly ListedBackup[], { origins, takeovers }: Lineage): readonly Facts[] {
@@ -118,6 +128,7 @@ function hasFollowed(
   const backup = next.backups.find(({ isVerified }) => isVerified);
   if (next.role === "owner" || backup === undefined || next.firstRevision <= store.firstRevision)
     return false;
+  if (lineage.outlives(store.storeId, next.storeId)) return false;
   const source = stores.get(next.from ?? "");
   if (source !== undefined && !canBeTakenOver(source)) return false;
   if (store.backups.some(({ createdAtMs }) => createdAtMs > backup.createdAtMs)) return false;

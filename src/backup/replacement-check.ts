@@ -35,6 +35,9 @@ export type ReplacementOptions = {
   readonly termBeforeStart: number | undefined;
   /** Resolves with false if no quorum confirms this node's state in time. */
   readonly hasQuorum: () => Promise<boolean>;
+  readonly quorumTimeoutMs: number;
+  /** The monotonic and the wall clock. Either may stand still while a machine is suspended. */
+  readonly clocksMs: () => readonly number[];
   /** The last verdict before this start. */
   readonly verdict: Verdict;
   /** Receives each change. It must not reject. */
@@ -63,6 +66,7 @@ export class ReplacementCheck {
    */
   #servingTerm: number | undefined;
   #quorumLosses = 0;
+  #checkedAtMs: readonly number[];
   #status: Pick<BackupStatus, "owner" | "rivalStores"> = {};
   #isFailing = false;
 
@@ -70,6 +74,7 @@ export class ReplacementCheck {
     const { verdict, termBeforeStart } = options;
     this.#options = options;
     this.#verdict = verdict;
+    this.#checkedAtMs = options.clocksMs();
     this.#servingTerm = verdict.hasServed ? termBeforeStart : undefined;
     void this.#update({ hasServed: false });
     if (verdict.replacedBy !== null) this.#logReplaced(verdict.replacedBy);
@@ -100,9 +105,21 @@ export class ReplacementCheck {
     const { hasQuorum, term, signal } = this.#options;
     const isConfirmed = await hasQuorum();
     if (signal.aborted) return;
-    if (!isConfirmed) this.#quorumLosses++;
+    const wasSuspended = this.#noteGap();
+    // A suspended leader does not step down, so the term proves nothing.
+    if (wasSuspended) this.#servingTerm = undefined;
+    if (wasSuspended || !isConfirmed) this.#quorumLosses++;
     else if (this.#verdict.hasServed) this.#servingTerm = term();
     await this.#update({ hasServed: isConfirmed && this.#servingTerm === term() });
+  }
+
+  /** Whether far more time has passed since the last quorum check than a running node needs. */
+  #noteGap(): boolean {
+    const { clocksMs, intervalMs, quorumTimeoutMs } = this.#options;
+    const before = this.#checkedAtMs;
+    this.#checkedAtMs = clocksMs();
+    const gapMsMax = 2 * (intervalMs + quorumTimeoutMs);
+    return this.#checkedAtMs.some((nowMs, i) => nowMs - (before[i] ?? nowMs) > gapMsMax);
   }
 
   /** Await one call before the next. Never rejects. */
@@ -131,10 +148,8 @@ export class ReplacementCheck {
     const own = store();
     const takeover = Math.max(ownership.takeover, this.#verdict.takeover);
     this.#report(ownership, own.storeId);
-    if (stores.get(own.storeId)?.role === "replaced") {
-      this.#servingTerm = undefined;
+    if (stores.get(own.storeId)?.role === "replaced")
       return this.#update({ url, replacedBy: owner, takeover, hasServed: false });
-    }
 
     const isRecorded = lineage.origins.some(
       ({ storeId, from }) => storeId === own.storeId && (from === own.from || !own.from),
@@ -209,6 +224,7 @@ export class ReplacementCheck {
     const after = { ...before, ...change };
     if (signal.aborted || JSON.stringify(after) === JSON.stringify(before)) return;
     this.#verdict = after;
+    if (after.replacedBy !== null) this.#servingTerm = undefined;
     if (after.replacedBy !== before.replacedBy) {
       if (after.replacedBy !== null) this.#logReplaced(after.replacedBy);
       else

@@ -7,7 +7,13 @@ import {
   takeoverName,
 } from "./lineage.ts";
 import type { Location } from "./location.ts";
-import { canBeTakenOver, type Ownership, ownershipOf } from "./ownership.ts";
+import {
+  canBeTakenOver,
+  type Ownership,
+  ownershipOf,
+  possibleSuccessors,
+  takeOverCommand,
+} from "./ownership.ts";
 
 /** The takeover names an unsuitable store, or another takeover has overtaken it. */
 export class TakeoverRejected extends Error {
@@ -76,8 +82,15 @@ export async function takeOverAsFounder(
   const ownership = ownershipOf(await readCatalog(location));
   const obstacle = obstacleToTakeover(ownership, location.url, from);
   if (obstacle !== undefined) throw new TakeoverRejected(obstacle);
-  const isUsedUp = ownership.stores.get(from)?.role === "replaced";
-  if (isUsedUp && ownership.owner !== origin.storeId) return false;
+  const { owner = origin.storeId, stores } = ownership;
+  if (owner !== origin.storeId && !canBeTakenOver(stores.get(from))) {
+    if (stores.get(owner)?.backups.some(({ isVerified }) => isVerified)) return false;
+    // This is a second attempt at that restore, or a drill beside a store that has just started.
+    throw new TakeoverRejected(
+      `store ${owner} has already taken ${location.url} over, but has no backup yet. ` +
+        `To replace that store, set KEYHOLD_TAKE_OVER_FROM=${owner}. For a drill, remove the setting`,
+    );
+  }
 
   await createMark(location, originName(origin));
   await takeOver(location, origin.storeId, { from, wallTimeMs });
@@ -86,15 +99,26 @@ export async function takeOverAsFounder(
 
 /** Why `KEYHOLD_TAKE_OVER_FROM` must not have the value `from`. */
 export function obstacleToTakeover(
-  { owner, stores }: Ownership,
+  { owner, stores, takeover, lineage }: Ownership,
   url: string,
   from: string,
 ): string | undefined {
   if (from === "" || owner === undefined) return undefined;
-  const role = stores.get(from)?.role;
-  if (role === undefined)
+  const named = stores.get(from);
+  if (named === undefined) {
+    const mayBeDeleted = takeover > 0 || lineage.origins.some((origin) => origin.from === from);
+    if (mayBeDeleted) return undefined;
     return `${unknownStore(url, from, stores)}. Correct KEYHOLD_TAKE_OVER_FROM, or remove it`;
-  if (role !== "copy") return undefined;
+  }
+  if (named.role === "replaced") return undefined;
+  if (named.role !== "copy") {
+    const next = possibleSuccessors({ lineage, stores }, named).at(-1);
+    if (next === undefined) return undefined;
+    return (
+      `KEYHOLD_TAKE_OVER_FROM names store ${from}, but store ${next.storeId} may have replaced it. ` +
+      `Make the store that clients last used the owner: ${takeOverCommand(url, "ID")}`
+    );
+  }
   return (
     `KEYHOLD_TAKE_OVER_FROM names store ${from}, which is a copy: store ${owner} owns ${url}. ` +
     "Remove the setting, or first make the copy the owner with keyhold snapshot take-over"

@@ -5,7 +5,13 @@
  */
 import { readCatalog } from "../backup/catalog.ts";
 import type { Location } from "../backup/location.ts";
-import { backupsLeftOut, type Catalog, describeChoice, ownershipOf } from "../backup/ownership.ts";
+import {
+  backupsLeftOut,
+  type Catalog,
+  describeChoice,
+  ownershipOf,
+  takeOverCommand,
+} from "../backup/ownership.ts";
 import { obstacleToTakeover } from "../backup/takeover.ts";
 import { messageOf } from "../base/assert.ts";
 import { err, ok, type Result } from "../base/result.ts";
@@ -90,6 +96,24 @@ export class EarlierBackups {
     const ownership = ownershipOf(this.#listed.value, takeOverFrom);
     const misnamed = obstacleToTakeover(ownership, location.url, takeOverFrom);
     if (misnamed !== undefined) return { reason: "other_store", detail: misnamed };
+
+    // Without a takeover, the setting may be left over from the start of a store that became a copy.
+    const roleOf = ({ storeId }: Origin) => ownership.stores.get(storeId)?.role;
+    const newest = this.backups.find((backup) => roleOf(backup) !== "replaced");
+    const onlyAbandons =
+      origin === undefined && abandonStore !== "" && abandonStore !== takeOverFrom;
+    if (onlyAbandons && newest !== undefined && roleOf(newest) === "copy") {
+      const { storeId, revision } = newest;
+      if (storeId === abandonStore) return undefined;
+      return {
+        reason: "empty_beside_backups",
+        backup: { location: location.url, storeId, revision },
+        detail:
+          `${location.url} holds backups of store ${storeId}, up to revision ${revision}, but the data directories are empty. ` +
+          `That store is a copy. To restore it, run ${takeOverCommand(location.url, storeId)}, and set KEYHOLD_RESTORE_FROM=${location.url}. ` +
+          `To start empty instead, set KEYHOLD_ABANDON_STORE=${storeId}`,
+      };
+    }
 
     const latest = backupsLeftOut(ownership, origin)[0] ?? (origin ? undefined : this.backups[0]);
     if (latest === undefined || latest.storeId === abandonStore) return undefined;

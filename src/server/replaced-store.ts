@@ -45,7 +45,7 @@ export function createReplacementCheck(
   const path = join(config.dataDir, "LINEAGE");
   const file = readChecksummed(path);
   const stored = file.kind === "present" ? (file.body as Stored) : undefined;
-  const verdict = { ...noVerdict, ...(stored?.storeId === storeId ? stored : {}) };
+  const verdict = stored?.storeId === storeId ? verdictIn(stored) : noVerdict;
   const { replacedBy } = verdict;
   service.setReplacedBy(replacedBy);
   if (location === undefined) {
@@ -62,6 +62,7 @@ export function createReplacementCheck(
     ...checkedStore(service, electionTimeoutsMax * config.electionTicks * config.tickMs),
     location,
     intervalMs: Math.min(config.backupIntervalMs, checkIntervalMs),
+    clocksMs: () => [performance.now(), Date.now()],
     verdict,
     onVerdict(next) {
       service.setReplacedBy(next.replacedBy);
@@ -80,11 +81,19 @@ export function createReplacementCheck(
   });
 }
 
+/** Without `hasServed`, a rolling upgrade from 0.4.0 counts like any other rolling restart. */
+export function verdictIn(stored: Stored): Verdict {
+  return { ...noVerdict, hasServed: stored.replacedBy === null, ...stored };
+}
+
 /** What the check needs to know about a node's store. Call it as the node starts. */
 export function checkedStore(
   service: KeyholdNode,
   electionMsMax: number,
-): Pick<ReplacementOptions, "store" | "term" | "termBeforeStart" | "hasQuorum"> {
+): Pick<
+  ReplacementOptions,
+  "store" | "term" | "termBeforeStart" | "hasQuorum" | "quorumTimeoutMs"
+> {
   let origin: { readonly from: string | undefined } | undefined;
   const { role, term } = service.status();
   return {
@@ -98,6 +107,7 @@ export function checkedStore(
       return { storeId, from: origin?.from, revision, peerUrl };
     },
     term: () => service.status().term,
+    quorumTimeoutMs: electionMsMax,
     async hasQuorum() {
       const confirmed = await service.read(
         { kind: "leaseList", after: null, limit: 1 },

@@ -196,7 +196,7 @@ async function takeOverIfAsked(
   else
     logger.warn(
       { from },
-      "KEYHOLD_TAKE_OVER_FROM has no effect, because that store is already replaced",
+      "KEYHOLD_TAKE_OVER_FROM has no effect, because that store is already replaced, or has no file in the location",
     );
 }
 

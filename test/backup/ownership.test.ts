@@ -37,13 +37,18 @@ class World {
     };
   }
 
-  /** The stores that clients may be using: not replaced, and not seen as a copy by such a store. */
+  /** The stores that clients may be using: not replaced, and not seen as a copy by the owner. */
   get open() {
     const open = [this.owner];
     for (const store of this.stores)
-      if (store !== this.owner && !store.isReplaced && !open.some(({ knows }) => knows.has(store)))
+      if (store !== this.owner && !store.isReplaced && !this.owner.knows.has(store))
         open.push(store);
     return open;
+  }
+
+  /** Whether clients may have moved on from this store to a later one. */
+  isInDoubt(store) {
+    return this.open.some((other) => other.revision > store.revision && !store.knows.has(other));
   }
 
   modelTakeover(store) {
@@ -83,6 +88,9 @@ class World {
     Object.assign(store, { hasQuorum: true, hasServed: false });
     store.check = new ReplacementCheck({
       location: this.location({ isCutOff: () => store.isCutOff }),
+      intervalMs: 10_000,
+      quorumTimeoutMs: 10_000,
+      clocksMs: () => [store.pausedMs ?? 0],
       store: () => store,
       termBeforeStart: store.term++,
       term: () => store.term,
@@ -122,8 +130,8 @@ class World {
     this.files.add(store.backup).add(`${store.backup}.verified`);
   }
 
-  async obstacleTo(origin, takeOverFrom) {
-    const earlier = new EarlierBackups(this.location(), { abandonStore: "", takeOverFrom });
+  async obstacleTo(origin, takeOverFrom, abandonStore = "") {
+    const earlier = new EarlierBackups(this.location(), { abandonStore, takeOverFrom });
     earlier.obstacleTo(origin);
     await nextIteration();
     return earlier.obstacleTo(origin);
@@ -157,8 +165,13 @@ class World {
     }
     for (const store of open) {
       const chosen = await findBackup(this.location(), store.storeId);
-      expect(chosen).toMatchObject({ name: store.backup, rivals: undefined });
-      expect(await this.obstacleTo(store, store.storeId)).toBeUndefined();
+      const isInDoubt = this.isInDoubt(store);
+      expect([chosen.name, chosen.rivals !== undefined]).toEqual([store.backup, isInDoubt]);
+      expect((await this.obstacleTo(store, store.storeId)) !== undefined).toBe(isInDoubt);
+    }
+    for (const store of listed) {
+      const startsEmpty = (await this.obstacleTo(undefined, "", store.storeId)) === undefined;
+      expect(startsEmpty).toBe(store === listed.at(-1));
     }
   }
 }
@@ -167,8 +180,46 @@ const events = {
   drill: (world, store) => world.found(store),
   async restore(world, store, writesMax) {
     const restoring = () => world.found(store, { replaces: store, writesMax });
-    if (store.isReplaced || world.open.includes(store)) await restoring();
-    else await expect(restoring()).rejects.toThrow("which is a copy");
+    if (store.isReplaced) await restoring();
+    else if (!world.open.includes(store))
+      await expect(restoring()).rejects.toThrow("which is a copy");
+    else if (world.isInDoubt(store)) {
+      world.seen.add("setting in doubt");
+      await expect(restoring()).rejects.toThrow("may have replaced it");
+    } else await restoring();
+  },
+  /** A store takes over and is lost before its first backup. The operator repeats the command. */
+  async rerun(world) {
+    const { owner, stores } = world;
+    if (world.isInDoubt(owner)) return;
+    const from = owner.storeId;
+    const lost = { storeId: `lost${stores.length}`, from, revision: stores.length * 2e9 };
+    await takeOverAsFounder(world.location(), lost, { from, wallTimeMs: 0 });
+    await expect(world.found(owner, { replaces: owner })).rejects.toThrow(
+      `KEYHOLD_TAKE_OVER_FROM=${lost.storeId}`,
+    );
+    expect((await findBackup(world.location(), lost.storeId)).name).toBe(owner.backup);
+    expect(await world.obstacleTo(owner, lost.storeId)).toBeUndefined();
+    await world.found(owner, { replaces: lost });
+    world.seen.add("rerun");
+  },
+  /** What the setting would do if every file that names its replaced store were deleted. */
+  async cleanUp(world, { storeId, isReplaced }) {
+    if (!isReplaced) return;
+    const cleaned = new World(world.seen);
+    cleaned.files = new Set([...world.files].filter((name) => !name.split("-").includes(storeId)));
+    expect(await cleaned.obstacleTo(world.owner, storeId)).toEqual(
+      await cleaned.obstacleTo(world.owner, ""),
+    );
+    const drill = { storeId: "drill", from: world.owner.storeId, revision: 1e12 };
+    expect(
+      await takeOverAsFounder(cleaned.location(), drill, { from: storeId, wallTimeMs: 0 }),
+    ).toBe(false);
+    world.seen.add("cleaned up");
+  },
+  async suspend(_, store) {
+    Object.assign(store, { pausedMs: (store.pausedMs ?? 0) + 60_000, hasServed: false });
+    await store.check?.checkQuorum();
   },
   async takeOver(world, store, writesMax) {
     await world.interrupted(writesMax, (at) => takeOver(at, store.storeId, { wallTimeMs: 0 }));
@@ -200,10 +251,13 @@ test("nodes, restores and doctor follow the model of ownership", async () => {
     { numRuns: 200 },
   );
   expect([...seen].sort()).toEqual([
+    "cleaned up",
     "interrupted takeover",
     "open choice",
     "outlived a copy",
+    "rerun",
     "restore with a takeover",
+    "setting in doubt",
     "setting left over",
     "stopped in doubt",
     "stopped while serving",
@@ -226,4 +280,53 @@ test("a script without a takeover restores a cluster in place again and again, a
     expect(await world.obstacleTo(next, "")).toBeUndefined();
     expect(await world.obstacleTo(lost, "")).toMatchObject({ reason: "other_store" });
   }
+});
+
+/** The first store, and others that were restored from it unobserved. None records an address. */
+async function restoredUnder040(count) {
+  const world = new World(new Set());
+  for (let i = 0; i <= count; i++) await world.found(world.stores[0]);
+  world.files = new Set([...world.files].filter((name) => !name.includes("-at-")));
+  return [world, ...world.stores];
+}
+
+test("a setting that names the store before production neither stops production nor restores old data", async () => {
+  const [world, old, production] = await restoredUnder040(1);
+  expect((await findBackup(world.location(), old.storeId)).rivals).toEqual([production.backup]);
+  await expect(world.found(old, { replaces: old })).rejects.toThrow("may have replaced it");
+  await world.run(production);
+  await events.takeOver(world, production);
+  await world.found(production, { replaces: old });
+});
+
+test("a trial restore that sees the real one appear does not make it a copy", async () => {
+  const [world, , trial, real] = await restoredUnder040(2);
+  world.files.add(`keyhold-store-${trial.storeId}-outlives-${real.storeId}`);
+  expect(await findBackup(world.location(), "")).toMatchObject({
+    name: trial.backup,
+    rivals: [real.backup],
+  });
+  await world.found(real, { replaces: real });
+});
+
+test("a copy does not start empty beside its own backups, or obstruct the owner's empty start", async () => {
+  const [world, old, copy] = await restoredUnder040(1);
+  await world.run(old);
+  expect(await world.obstacleTo(undefined, "", old.storeId)).toMatchObject({
+    detail: expect.stringContaining(`KEYHOLD_ABANDON_STORE=${copy.storeId}`),
+  });
+  expect(await world.obstacleTo(undefined, old.storeId, old.storeId)).toBeUndefined();
+});
+
+test("a restore that is repeated before the first backup says how to take over", async () => {
+  const [world] = await restoredUnder040(0);
+  await events.rerun(world);
+  await world.expectChoices();
+});
+
+test("the setting can stay set after the files of its store are deleted", async () => {
+  const [world, old] = await restoredUnder040(0);
+  await events.restore(world, old);
+  await events.cleanUp(world, old);
+  expect(world.seen).toContain("cleaned up");
 });

@@ -5,6 +5,7 @@ import { directoryLocation } from "../../src/backup/directory-location.ts";
 import { LocationUnavailable } from "../../src/backup/location.ts";
 import { noVerdict, ReplacementCheck } from "../../src/backup/replacement-check.ts";
 import { takeOver } from "../../src/backup/takeover.ts";
+import { verdictIn } from "../../src/server/replaced-store.ts";
 import { memoryDirectory } from "../kit/temporary-directory.ts";
 
 const stores = {
@@ -37,6 +38,8 @@ async function started(directory, storeId, state = {}) {
       write: (...file) => (node.isReadOnly ? cutOff() : real.write(...file)),
     },
     intervalMs: 1000,
+    quorumTimeoutMs: 1000,
+    clocksMs: () => node.clocksMs ?? [0, 0],
     term: () => node.term,
     termBeforeStart: 1,
     store: () => ({ storeId, from: undefined, ...(node.store ?? stores[storeId]) }),
@@ -244,5 +247,52 @@ test.each([
     expect(node.errors).toEqual([expect.stringContaining(`take-over ${directory} --store old`)]);
     await settle(directory);
     expect((await node.check()).replacedBy).toBe(null);
+  },
+);
+
+test.each([
+  [[60_000, 0], 2, "restored"],
+  [[0, 60_000], 3, "restored"],
+  [[2000, 2000], 3, null],
+])(
+  "a node that resumes at %j ms in term %i is replaced by %s, until a node that ran has looked",
+  async (clocksMs, term, replacedBy) => {
+    const directory = memoryDirectory();
+    const [paused, running] = [await started(directory, "old"), await started(directory, "old")];
+    await started(directory, "restored");
+    Object.assign(paused, { clocksMs, term });
+    for (const _ of [1, 2]) expect((await paused.check()).replacedBy).toBe(replacedBy);
+    for (const node of [running, paused]) expect((await node.check()).replacedBy).toBe(null);
+  },
+);
+
+test("a node stays replaced when a suspended majority resumes in the same term", async () => {
+  const directory = memoryDirectory();
+  const node = await started(directory, "old");
+  node.hasQuorum = false;
+  await started(directory, "restored");
+  await node.check();
+  node.hasQuorum = true;
+  for (const _ of [1, 2]) expect((await node.check()).replacedBy).toBe("restored");
+});
+
+test.each([
+  [null, 1, null],
+  [null, 2, "restored"],
+  ["restored", 1, "restored"],
+])(
+  "a node that 0.4.0 found replaced by %s is upgraded during an outage, finds term %i, and is replaced by %s",
+  async (before, term, after) => {
+    const directory = await locationOf("old");
+    const verdict = verdictIn({ storeId: "old", url: directory, replacedBy: before });
+    const node = await started(directory, "old", {
+      verdict,
+      replacedBy: before,
+      term,
+      isCutOff: true,
+    });
+    await started(directory, "restored");
+    node.isCutOff = false;
+    expect((await node.check()).replacedBy).toBe(after);
   },
 );

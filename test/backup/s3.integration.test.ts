@@ -196,6 +196,40 @@ describe.skipIf(lacks("minio"))("with MinIO", () => {
     });
   });
 
+  test("a restore takes the location over, and the command gives it back", async () => {
+    const url = "s3://backups/takeover";
+    const env = minio.environment;
+    const environment = { ...env, KEYHOLD_BACKUP_TO: url, KEYHOLD_BACKUP_INTERVAL_MS: "1000" };
+    const get = async ({ urls }, path) => (await call(urls[0], { path }))?.body;
+    const expectWrite = ({ urls }, body) =>
+      expect
+        .poll(() => call(urls[0], { method: "PUT", path: "/v1/config/k", json: 1 }), {
+          timeout: 60_000,
+        })
+        .toMatchObject({ body });
+    const accepted = { modRevision: expect.any(Number) };
+
+    await using old = await TestCluster.start({ nodes: 1, environment });
+    await until(
+      "a backup is verified",
+      60_000,
+      () => old.nodes[0].output.includes("backup verified") || undefined,
+    );
+    const { storeId } = await get(old, "/v1/cluster");
+    await using next = await TestCluster.start({
+      nodes: 1,
+      environment: { ...environment, KEYHOLD_RESTORE_FROM: url, KEYHOLD_TAKE_OVER_FROM: storeId },
+    });
+    await expectWrite(old, { replacedBy: (await get(next, "/v1/cluster")).storeId });
+    await expectWrite(next, accepted);
+
+    expect(
+      await keyhold(["snapshot", "take-over", url, "--store", storeId], { env }),
+    ).toMatchObject({ status: 0 });
+    await expectWrite(next, { replacedBy: storeId });
+    await expectWrite(old, accepted);
+  });
+
   test("encrypted backups continue after a failover, and restore tokens, history and the audit log", async () => {
     const directory = temporaryDirectory();
     const keyFile = join(directory, "key");

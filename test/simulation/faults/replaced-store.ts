@@ -79,6 +79,8 @@ export class ReplacedStore {
           ...checkedStore(service, 10_000),
           location: this.#location(),
           intervalMs: 0,
+          // The checks do not repeat here, so the time between two of them is no pause.
+          clocksMs: () => [],
           verdict: { ...noVerdict, url: knowsLocation ? "simulated" : "" },
           onVerdict: async ({ replacedBy }) => service.setReplacedBy(replacedBy),
           logger: { info: ignore, warn: ignore, error: ignore },
