@@ -39,7 +39,7 @@ const modulesOfNode = {
 const withoutCron = {
   name: "without cron",
   setup({ onLoad }) {
-    onLoad({ filter: /\/client\/jobs-cron\.js$/ }, () => ({
+    onLoad({ filter: /\/client\/jobs\/cron\.js$/ }, () => ({
       contents: 'export function cronTicks() { throw new Error("omitted by deploy/bundle.mjs"); }',
     }));
   },

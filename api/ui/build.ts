@@ -12,7 +12,7 @@ const withoutUnusedSdk: Plugin = {
   name: "without-unused-sdk",
   setup: ({ onLoad }) =>
     onLoad(
-      { filter: /openapi\/client\/(live|once|jobs-schedule|elections|groups|barriers)\.ts$/ },
+      { filter: /openapi\/client\/\w+\/(live|once|schedule|elections|groups|barriers)\.ts$/ },
       () => ({
         contents: `export const openLive = () => { throw new Error("omitted by api/ui/build.ts"); };
         export const createOnce = () => openLive;
@@ -23,11 +23,30 @@ const withoutUnusedSdk: Plugin = {
     ),
 };
 
+/** The console holds no locks, and a browser makes no calls on its socket. */
+const withoutHolds: Plugin = {
+  name: "without-holds",
+  setup: ({ onLoad }) =>
+    onLoad(
+      {
+        filter:
+          /openapi\/client\/\w+\/(acquire|acquire-all|contention|hold|resume|withdrawals|link-calls)\.ts$/,
+      },
+      () => ({
+        contents: `export const acquireHold = () => { throw new Error("omitted by api/ui/build.ts"); };
+        export { acquireHold as acquireAll, acquireHold as resumeHold, acquireHold as lossFrom };
+        export class Hold {}
+        export { Hold as ContendedLocks, Hold as Withdrawals };
+        export class LinkCalls { isOpen = true; close() { this.isOpen = false; } }`,
+      }),
+    ),
+};
+
 /** The compiler has checked the console's calls, so it omits the SDK's checks of their arguments. */
 const withoutArgumentChecks: Plugin = {
   name: "without-argument-checks",
   setup: ({ onLoad }) =>
-    onLoad({ filter: /openapi\/client\/(arguments|signatures)\.ts$/ }, () => ({
+    onLoad({ filter: /openapi\/client\/arguments\/(arguments|signatures)\.ts$/ }, () => ({
       contents: `export const withChecks = (api) => api;
         export const checked = (method, signature, warn, call) => call;
         export const clientSignatures = {}, createClientSignature = {};`,
@@ -48,6 +67,6 @@ await build({
   jsxImportSource: "preact",
   legalComments: "linked",
   logLevel: "warning",
-  plugins: [withoutUnusedSdk, withoutArgumentChecks],
+  plugins: [withoutUnusedSdk, withoutHolds, withoutArgumentChecks],
 });
 for (const name of ["ui.html", "icon.svg"]) copyFileSync(source(name), join(to, name));
