@@ -179,7 +179,10 @@ export async function findBackup(location: Location, chosen: string): Promise<Fo
   const { candidates } = ownership;
   const choice = describeChoice(ownership, location.url);
   const [name, ...rivals] = new Set(
-    candidates.flatMap(({ storeId }) => backupFor(ownership, storeId)?.name ?? []),
+    candidates
+      .flatMap(({ storeId }) => backupFor(ownership, storeId) ?? [])
+      .sort(newestFirst)
+      .map((backup) => backup.name),
   );
   if (name === undefined) {
     const whose = candidates[0] === undefined ? "" : ` of store ${candidates[0].storeId}`;

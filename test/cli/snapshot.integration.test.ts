@@ -78,7 +78,7 @@ describe("a cluster is saved, lost and restored", transcript, () => {
     const verified = await snapshot("verify", backups);
     expect(verified).toMatchObject({
       status: 0,
-      stderr: expect.stringContaining("a restore must name a file"),
+      stderr: expect.stringContaining("To choose, name a backup's file"),
     });
     expect(verified.stdout.match(/keyhold-\d\S+snapshot/g)).toEqual(names);
     writeFileSync(join(backups, at(names, 1)), "damaged");
