@@ -42,7 +42,7 @@ export type CallParts = AttemptParts & {
 };
 
 /** Limits how long a closed client that cannot reach the cluster keeps its process alive. */
-const cleanupMsMax = 2_000;
+export const cleanupMsMax = 2_000;
 
 /** A call on a link asks a busy node this often before it opens a link to another one. */
 const attemptsOnBusyNode = 4;

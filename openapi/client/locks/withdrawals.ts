@@ -1,6 +1,7 @@
 import type * as wire from "../../generated/types.ts";
-import { pause } from "../base/signals.ts";
+import { onAbort, pause } from "../base/signals.ts";
 import { encodeOperation } from "../connection/batches.ts";
+import { cleanupMsMax } from "../connection/call-loop.ts";
 import type { IdempotencyKey } from "../connection/idempotency.ts";
 import { type Transport, tracked } from "../connection/transport.ts";
 import { type Aborted, isRetryable } from "../errors.ts";
@@ -65,7 +66,16 @@ export class Withdrawals {
   /** Moves `abandoned` to the end of those pending, or removes it once its outcome is final. */
   async #attempt(abandoned: Abandoned): Promise<string> {
     const transport = this.#transport;
-    const { outcome, failure } = await tracked(transport, cancelOrRelease(transport, abandoned));
+    const { clock } = transport.settings.environment;
+    let deadlineMs =
+      clock.monotonicMs() + Math.min(transport.settings.requestTimeoutMs, attemptMsMax);
+    // The limit for a closed client applies to all steps together.
+    const unlink = onAbort(transport.stopped, () => {
+      deadlineMs = Math.min(deadlineMs, clock.monotonicMs() + cleanupMsMax);
+    });
+    const leftMs = () => Math.max(1, deadlineMs - clock.monotonicMs());
+    const steps = cancelOrRelease(transport, abandoned, leftMs).finally(unlink);
+    const { outcome, failure } = await tracked(transport, steps);
     this.#pending.delete(abandoned);
     if (failure !== undefined && this.#pending.size < pendingMax && this.#isTransient(failure))
       this.#pending.add(abandoned);
@@ -85,12 +95,10 @@ export class Withdrawals {
 async function cancelOrRelease(
   transport: Transport,
   { request, releaseKey }: Abandoned,
+  leftMs: () => number,
 ): Promise<Attempt> {
-  const { rest, settings } = transport;
+  const { rest } = transport;
   const { name } = request;
-  const { clock } = settings.environment;
-  const deadlineMs = clock.monotonicMs() + Math.min(settings.requestTimeoutMs, attemptMsMax);
-  const leftMs = () => Math.max(1, deadlineMs - clock.monotonicMs());
   const release = async (granted: wire.LockGranted): Promise<Attempt> => {
     const released = await requestRelease(transport, granted, releaseKey, leftMs());
     return released.ok
