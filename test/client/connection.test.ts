@@ -171,6 +171,14 @@ describe("a holder", () => {
     expect([hold.state, open(), sockets[0].isOpen]).toEqual(["held", ["a"], false]);
   });
 
+  test("finds out within one timeout that both of its links are broken", async () => {
+    const { client, sockets, pass, opened } = await startApplication({ a: {}, b: {} });
+    for (const socket of sockets) socket.isForgotten = true;
+    const live = client.config.live("");
+    await pass(4_500);
+    expect([live.status.state, opened().length]).toEqual(["live", 3]);
+  });
+
   test("renews on its standby while a watch receives a backlog", async () => {
     const { client, sockets, finish, calls } = await startApplication();
     sockets[0].send("watch:events", { watchId: "w", batches: [], ack: true });

@@ -49,6 +49,8 @@ export type LinkParts = Omit<LinkCallsParts, "socket" | "offer" | "expect"> & {
   /** True for server-sent events, which carry one watch. */
   readonly isStream: boolean;
   readonly onChange: (link: Link, from: LinkState) => void;
+  /** The node is silent, and the client may soon need another link. */
+  readonly onSilence: () => void;
   /** A lock of this lease was lost or requested. */
   readonly onLeaseNotice: (leaseId: string) => void;
 };
@@ -201,6 +203,7 @@ export class Link {
       this.#isPinging = false;
       this.#roundTripMs = this.#clock.monotonicMs() - sentAtMs;
       this.heard();
+      this.#measureAgainIfSlow();
     });
   }
 
@@ -251,6 +254,12 @@ export class Link {
         this.#on(name, ({ leaseId }) => this.#parts.onLeaseNotice(leaseId));
     }
     this.#enter("open");
+    this.#measureAgainIfSlow();
+  }
+
+  /** A pause that has ended must not leave a long timeout. A large message may be sent again. */
+  #measureAgainIfSlow(): void {
+    if (this.isSlow && !this.isCarryingBulk) this.ping();
   }
 
   #isOwed(): boolean {
@@ -285,7 +294,7 @@ export class Link {
     this.#silence = { ms: silentMs, untilMs: nowMs };
     const leftMs = silentMs < timeoutMs ? Math.ceil(timeoutMs - silentMs) : timeoutMs;
     this.#checkIn(Math.min(leftMs, timeoutMs / stepsPerTimeout));
-    if (silentMs >= timeoutMs / 3) this.ping();
+    if (silentMs >= timeoutMs / 3 && before.ms < timeoutMs / 3) this.#parts.onSilence();
     if (silentMs < timeoutMs) return;
 
     const awaited = this.hello === undefined ? "hello message" : "response";

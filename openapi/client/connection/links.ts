@@ -95,10 +95,22 @@ export class Links {
     const authorization = settings.authorization?.(endpoint);
     const headers = { ...settings.headers, ...(authorization && { authorization }) };
     const socket = openSocket({ endpoint, headers, tls: settings.tls, json: settings.json });
-    const onChange = this.#onChange;
-    const link = new Link({ ...this.#parts, endpoint, authorization, socket, isStream, onChange });
+    const callbacks = { onChange: this.#onChange, onSilence: () => this.pingAll() };
+    const link = new Link({
+      ...this.#parts,
+      endpoint,
+      authorization,
+      socket,
+      isStream,
+      ...callbacks,
+    });
     this.all.add(link);
     return link;
+  }
+
+  /** One fault may have broken several links. This finds them together, and not one by one. */
+  pingAll(): void {
+    for (const link of this.all) link.ping();
   }
 
   /** Calls `listener` whenever a link changes its state. Returns a function that unsubscribes. */

@@ -212,6 +212,7 @@ class WatchRunner {
     const { settings, closed, endpoints, connection, backoffMs } = transport;
     const { controller, unlink } = linkedController([closed, this.#options.signal, this.#closing]);
     const { signal } = controller;
+    const { clock } = settings.environment;
     const request = () => this.#request();
     const options = { transport, signal, request, onLapse: () => this.#setState("away") };
     const watcher = {
@@ -224,6 +225,7 @@ class WatchRunner {
     try {
       while (!signal.aborted) {
         this.#failures += 1;
+        const beganAtMs = clock.monotonicMs();
         const end = yield* this.#attempt(options);
         if (signal.aborted) return;
 
@@ -241,13 +243,18 @@ class WatchRunner {
           return;
         }
         if (step.next === "restart") {
+          // The node serves, so the failures before it are no reason to wait.
+          if (!this.#cursor.awaitsSnapshot) this.#failures = 0;
           this.#cursor.restart();
           this.storeId = undefined;
         }
 
         if (ending.kind === "disconnected") endpoints.markFailed(endpoint, "silent");
         else if (!ownFaults.has(ending.error.code)) endpoints.markFailed(endpoint, "rejected");
-        await pause(settings.environment.clock, backoffMs(this.#failures), signal);
+        connection.links.pingAll();
+        // The backoff spaces the attempts, so one that has timed out needs none.
+        const spentMs = this.#failures === 0 ? 0 : clock.monotonicMs() - beganAtMs;
+        await pause(clock, Math.max(0, backoffMs(this.#failures) - spentMs), signal);
       }
     } finally {
       if (this.#state === "live" && !signal.aborted) this.#setState("away");
