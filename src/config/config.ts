@@ -699,7 +699,8 @@ function readFileValues(
   if (parsed.value.length > 1)
     return reject(`has ${parsed.value.length} documents, but must have one`);
   const [content = {}] = parsed.value;
-  if (!isFields(content)) return reject("must be a map of setting names to values");
+  if (!isFields(content))
+    return reject("must be a map of setting names to values, in YAML, TOML or JSON");
   const settings = Object.entries(content);
   const known = allSpellings.map((one) => one.name);
   for (const [name] of settings) {

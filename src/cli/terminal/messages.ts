@@ -44,7 +44,7 @@ export type Failure = { readonly code: string; readonly detail?: string; readonl
 const hints: Readonly<Record<string, string>> = {
   unreachable:
     "start a local cluster with `keyhold dev`, or select yours with --endpoints, KEYHOLD_ENDPOINTS or --context",
-  no_leader: "a quorum of voters must be running; see `keyhold status`",
+  no_leader: "a quorum of voters must be running; see `keyhold doctor`",
   revision_mismatch: "read it again, then retry with its current revision",
   outcome_unknown: "the write may have been applied, so check before you retry",
   precondition_required:
