@@ -226,8 +226,8 @@ export class SdkClients {
    */
   probe(): () => boolean {
     let left = 0;
-    for (const { harness } of this.#machines) {
-      if (harness === null) continue;
+    for (const { harness, closing } of this.#machines) {
+      if (harness === null || closing) continue;
       left++;
       this.counts.probes++;
       const mark = harness.nextMark();
