@@ -67,6 +67,7 @@ const deadAfterTimeouts = 5;
  * that is busy or was paused does not blame the node.
  */
 const stepsPerTimeout = 8;
+const largeCharacters = 64 * 1024;
 
 export class Link {
   readonly endpoint: string;
@@ -96,6 +97,8 @@ export class Link {
   #roundTripMs = 0;
   #isPinging = false;
   #wasPinged = false;
+  /** A browser sees nothing of a large message until its end. Its watch needs as long again. */
+  #wasLateWithData = false;
   #rejectingSinceMs: number | undefined;
   #bytesReceived = 0;
   /** The silence so far, and up to when it is counted. */
@@ -127,7 +130,7 @@ export class Link {
 
   /** Whether a response might have to wait behind a snapshot or a backlog of changes. */
   get isCarryingBulk(): boolean {
-    return this.#clock.monotonicMs() - this.#bulkAtMs < this.timeoutMs;
+    return this.#clock.monotonicMs() - this.#bulkAtMs < timeoutMsMin;
   }
 
   /** A node queues the first message of a socket with its newcomers, where no renewal may wait. */
@@ -237,6 +240,8 @@ export class Link {
 
   readonly #on: NodeSocket["on"] = (name, handler) =>
     this.socket.on(name, (body) => {
+      if (this.state === "late")
+        this.#wasLateWithData = this.#parts.settings.json.stringify(body).length > largeCharacters;
       this.heard();
       handler(body);
     });
@@ -257,9 +262,10 @@ export class Link {
     this.#measureAgainIfSlow();
   }
 
-  /** A pause that has ended must not leave a long timeout. A large message may be sent again. */
+  /** A pause that has ended must not leave a long timeout. */
   #measureAgainIfSlow(): void {
-    if (this.isSlow && !this.isCarryingBulk) this.ping();
+    if (this.isSlow && !this.#wasLateWithData) this.ping();
+    this.#wasLateWithData = false;
   }
 
   #isOwed(): boolean {

@@ -1,0 +1,51 @@
+import { expect, test } from "vitest";
+import { Link } from "../../openapi/client/connection/link.ts";
+import { toSettings } from "../../openapi/client/options.ts";
+import { ManualClock } from "./manual-clock.ts";
+
+/** An open link whose node owes the response to a ping. */
+function start() {
+  const clock = new ManualClock();
+  const [handlers, pings, network] = [{}, [], { bytes: 0 }];
+  const socket = {
+    emit: (_name, _body, ack) => pings.push(ack),
+    on: (name, handler) => Object.assign(handlers, { [name]: handler }),
+    bytesReceived: () => network.bytes,
+    onClose() {},
+    close() {},
+  };
+  const settings = toSettings({ endpoints: ["http://a"], environment: { clock } });
+  const link = new Link({ settings, socket, onChange() {}, onSilence() {} });
+  handlers.hello({ limits: {}, calls: {} });
+  link.ping();
+  return { clock, link, handlers, pings, network };
+}
+
+test("a silent link is late after 3 s, and closed after 15 s", () => {
+  const { clock, link } = start();
+  const states = [2_999, 1, 11_999, 1].map((ms) => {
+    clock.advance(ms);
+    return link.state;
+  });
+  expect(states).toEqual(["open", "late", "late", "closed"]);
+});
+
+test("a link on which bytes keep arriving is not silent", () => {
+  const { clock, link, network } = start();
+  for (let second = 0; second < 20; second++) {
+    network.bytes += 1_000;
+    clock.advance(1_000);
+    expect(link.state).toBe("open");
+  }
+});
+
+test.each([
+  ["a pause", 10, 3_000],
+  ["a large message", 100_000, 16_000],
+])("after %s of 8 s, which ends with %i characters, the timeout is %i ms", (_, length, ms) => {
+  const { clock, link, handlers, pings } = start();
+  clock.advance(8_000);
+  handlers["watch:events"]({ ack: true, batches: ["x".repeat(length)] });
+  while (pings.length > 0) pings.shift()();
+  expect([link.state, link.timeoutMs]).toEqual(["open", ms]);
+});
