@@ -179,6 +179,18 @@ describe("a holder", () => {
     expect([live.status.state, opened().length]).toEqual(["live", 3]);
   });
 
+  test("that waits for a leader spends no backoff on the nodes that are down", async () => {
+    const nodes = { a: {}, b: { isDown: true }, c: { isDown: true }, d: { isDown: true } };
+    const retry = { delayMsMin: 10_000, delayMsMax: 10_000 };
+    const { client, pass } = await startApplication(nodes, { retry });
+    nodes.a.rejects = "no_leader";
+    const live = client.config.live("");
+    await pass(200);
+    nodes.a.rejects = undefined;
+    await pass(1_500);
+    expect(live.status.state).toBe("live");
+  });
+
   test("renews on its standby while a watch receives a backlog", async () => {
     const { client, sockets, finish, calls } = await startApplication();
     sockets[0].send("watch:events", { watchId: "w", batches: [], ack: true });

@@ -209,7 +209,7 @@ class WatchRunner {
 
   async *items(): AsyncGenerator<WatchItem, undefined, undefined> {
     const transport = this.#transport;
-    const { settings, closed, endpoints, connection, backoffMs } = transport;
+    const { settings, closed, endpoints, connection } = transport;
     const { controller, unlink } = linkedController([closed, this.#options.signal, this.#closing]);
     const { signal } = controller;
     const { clock } = settings.environment;
@@ -252,15 +252,27 @@ class WatchRunner {
         if (ending.kind === "disconnected") endpoints.markFailed(endpoint, "silent");
         else if (!ownFaults.has(ending.error.code)) endpoints.markFailed(endpoint, "rejected");
         connection.links.pingAll();
-        // The backoff spaces the attempts, so one that has timed out needs none.
-        const spentMs = this.#failures === 0 ? 0 : clock.monotonicMs() - beganAtMs;
-        await pause(clock, Math.max(0, backoffMs(this.#failures) - spentMs), signal);
+        await pause(clock, this.#pauseMs(end, clock.monotonicMs() - beganAtMs), signal);
       }
     } finally {
       if (this.#state === "live" && !signal.aborted) this.#setState("away");
       controller.abort();
       unlink();
     }
+  }
+
+  /**
+   * The backoff spaces the attempts that reach a node. So it includes the time that a failed one
+   * took, and a node that is down does not delay the way to another that has a link.
+   */
+  #pauseMs({ endpoint, ending }: AttemptEnd, tookMs: number): number {
+    const { settings, connection, backoffMs } = this.#transport;
+    if (this.#failures === 0) return backoffMs(0);
+    const hasOther = settings.endpoints.some(
+      (url) => url !== endpoint && connection.links.ready(url),
+    );
+    const isDown = ending.kind === "disconnected" && !connection.links.ready(endpoint);
+    return isDown && hasOther ? 0 : Math.max(0, backoffMs(this.#failures) - tookMs);
   }
 
   /** Follows the watch on one node, and then on the home node if it moves there. */
