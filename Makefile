@@ -60,6 +60,7 @@ test-integration: build ## Test real processes with real neighbours (`make packa
 	@$(vitest) --project integration
 
 test-deploy: build ## Test packed installs, the Helm chart on a real control plane, and the data of earlier releases
+	@node --import tsx test/upgrade/build-releases.ts
 	@$(vitest) --project deploy
 
 # One part at a time, because several measure time or use every core. A failed part does not stop the others.

@@ -30,7 +30,8 @@ export function builtRelease(commit: string): { readonly root: string; readonly 
   const cache = process.env["RELEASES_DIR"] ?? join(projectRoot(), "dist/releases");
   const root = join(cache, commit);
   if (!existsSync(root)) {
-    const cwd = `${root}.new`;
+    // Several test files may build the same release at once.
+    const cwd = `${root}.${process.pid}`;
     rmSync(cwd, { recursive: true, force: true });
     mkdirSync(cwd, { recursive: true });
     execFileSync("git", ["archive", "--output", join(cwd, "source.tar"), commit], {
@@ -39,7 +40,8 @@ export function builtRelease(commit: string): { readonly root: string; readonly 
     execFileSync("tar", ["-xf", "source.tar"], { cwd });
     execFileSync("make", ["build"], { cwd });
     execFileSync("npm", ["run", "build", "-w", "openapi"], { cwd });
-    renameSync(cwd, root);
+    if (existsSync(root)) rmSync(cwd, { recursive: true });
+    else renameSync(cwd, root);
   }
   return { root, main: join(root, command) };
 }
