@@ -32,7 +32,12 @@ import {
   withResponse,
 } from "./formation.ts";
 import type { BootstrapConfig, BootstrapOptions, BootstrapPorts } from "./ports.ts";
-import { bestSurvivor, type SurvivingLog, survivingLogOf } from "./restoring-founder.ts";
+import {
+  bestSurvivor,
+  restoringMark,
+  type SurvivingLog,
+  survivingLogOf,
+} from "./restoring-founder.ts";
 import { membersIn, type Survey, survey } from "./survey.ts";
 
 type DiscoveryConfig = Pick<BootstrapConfig, "clusterName" | "dataDir" | "recoverStore"> & {
@@ -135,7 +140,7 @@ async function foundUnlessRunning(
       const action = decide(agreed);
       if (action.kind === "open") return foundedCluster(clusterName, members, action.set);
       if (action.kind === "lock") {
-        const obstacle = options.obstacleToFounding?.(action.set);
+        const obstacle = options.obstacleToFounding?.(action.set) ?? awaitedFounders(agreed);
         if (obstacle !== undefined) {
           await options.wait(obstacle);
           continue;
@@ -155,6 +160,20 @@ async function foundUnlessRunning(
   } finally {
     await closePort();
   }
+}
+
+/**
+ * A node that offers a backup locks after those that offer none. Until one of them has locked, a
+ * restart with the same setting changes its instance id, and a set with the old id can never open.
+ */
+function awaitedFounders({ plan, responses }: Formation): Wait | undefined {
+  if (!plan.instanceId.endsWith(restoringMark) || survivingLogOf(plan.instanceId)) return undefined;
+  const ids = [...responses]
+    .filter(([, one]) => one.kind === "new" && !one.instanceId.endsWith(restoringMark))
+    .map(([id]) => id);
+  if (ids.length === 0) return undefined;
+  const detail = `waiting for ${ids.join(", ")} to agree, or to restart with this node's settings`;
+  return { reason: "forming", detail };
 }
 
 /** The founders that this node proposes, sorted by ID, or why it proposes none. */

@@ -65,3 +65,36 @@ test("nodes with empty directories and the same settings found a cluster from th
   expect(first.lastOutput).not.toContain("restoring a backup");
   expect((await send(first, "GET", "/v1/config/count")).body.value).toBe(2);
 });
+
+test("waiting nodes that get the setting one after the other found the restored cluster", async () => {
+  const backups = join(temporaryDirectory(), "backups");
+  await using cluster = await TestCluster.start({
+    environment: { KEYHOLD_BACKUP_TO: backups, KEYHOLD_BACKUP_INTERVAL_MS: "1000" },
+  });
+  const { nodes } = cluster;
+  const [first, second, last] = nodes;
+  const { modRevision } = (await send(first, "PUT", "/v1/config/count", 1)).body;
+  await until(
+    async () => (await send(first, "GET", "/v1/backups")).body.backups[0]?.revision >= modRevision,
+  );
+  await Promise.all(nodes.map((node) => node.kill()));
+  for (const { dataDir } of nodes) rmSync(dataDir, { recursive: true });
+
+  const start = (node, settings) =>
+    node.start(undefined, {
+      KEYHOLD_INITIAL_CLUSTER: "",
+      KEYHOLD_PEERS: cluster.peerUrls.join(),
+      KEYHOLD_ADVERTISE_API_URL: node.apiUrl,
+      KEYHOLD_ADVERTISE_PEER_URL: cluster.peerUrls[nodes.indexOf(node)],
+      ...settings,
+    });
+  // A setting of an earlier recovery keeps the last node from agreeing until it is restarted.
+  start(last, { KEYHOLD_RECOVER_STORE: "1111111111111111" });
+  for (const node of [first, second]) start(node, { KEYHOLD_RESTORE_FROM: backups });
+  await until(() => last.lastOutput.includes("no node has a log of store"));
+  await last.kill();
+  start(last, { KEYHOLD_RESTORE_FROM: backups });
+
+  await last.untilReady();
+  expect((await send(last, "GET", "/v1/config/count")).body.value).toBe(1);
+});
