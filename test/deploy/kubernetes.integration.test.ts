@@ -473,7 +473,7 @@ describe.skipIf(lacks(...controlPlanePrograms))("on Kubernetes", transcript, () 
         await crash(pods);
         await release.untilLogged(/keyhold-0 .*KEYHOLD_RESTORE_FROM/);
         await release.follow("restore");
-        await release.untilLogged(/keyhold-0 .*took the backup location over/);
+        await release.untilLogged(/keyhold-\d .*took the backup location over/);
         await expectRecovered(release.acknowledged(revision));
       });
 
