@@ -9,6 +9,7 @@ import {
   backupsLeftOut,
   type Catalog,
   describeChoice,
+  type Ownership,
   ownershipOf,
   takeOverCommand,
 } from "../backup/ownership.ts";
@@ -62,11 +63,17 @@ export class EarlierBackups {
     const { restoreFrom, recoverStore, abandonStore } = this.#settings;
     if (bestSurvivor(set) !== undefined || restoreFrom !== "") return undefined;
     if (recoverStore !== "") {
+      // The setting may be left from an earlier recovery, and a restore needs the owner's id.
+      const hasBackups = this.obstacleTo(undefined)?.reason === "empty_beside_backups";
+      const takeOver =
+        hasBackups && this.#listed.ok
+          ? `, with ${takeOverSetting(ownershipOf(this.#listed.value))}`
+          : "";
       return {
         reason: "no_surviving_log",
         detail:
           `KEYHOLD_RECOVER_STORE is set, but no node has a log of store ${recoverStore}. Start a node that has one. ` +
-          "If none is left, remove the setting, and set KEYHOLD_RESTORE_FROM to restore a backup",
+          `If none is left, remove the setting, and set KEYHOLD_RESTORE_FROM to restore a backup${takeOver}`,
       };
     }
     return abandonStore === "" && restoringFounder(set) !== undefined
@@ -117,9 +124,7 @@ export class EarlierBackups {
 
     const latest = backupsLeftOut(ownership, origin)[0] ?? (origin ? undefined : this.backups[0]);
     if (latest === undefined || latest.storeId === abandonStore) return undefined;
-    // A script may copy the id from this message, so it has one only if there is no choice.
-    const isSettled = ownership.candidates.every(({ role }) => role === "owner");
-    const takeOver = `KEYHOLD_TAKE_OVER_FROM=${isSettled ? ownership.owner : "ID"}`;
+    const takeOver = takeOverSetting(ownership);
     const stores = describeChoice(ownership, location.url);
     const choice = stores === undefined ? "" : `. ${stores}`;
     const found = `${location.url} holds backups of store ${latest.storeId}, up to revision ${latest.revision}`;
@@ -149,4 +154,10 @@ export class EarlierBackups {
     this.#listed = await readCatalog(location).then(ok, (error: unknown) => err(messageOf(error)));
     [this.#isListing, this.#listedAtMs] = [false, performance.now()];
   }
+}
+
+/** A script may copy the id from a message, so it has one only if there is no choice. */
+function takeOverSetting({ candidates, owner }: Ownership): string {
+  const isSettled = candidates.every(({ role }) => role === "owner");
+  return `KEYHOLD_TAKE_OVER_FROM=${isSettled ? owner : "ID"}`;
 }

@@ -471,9 +471,9 @@ describe.skipIf(lacks(...controlPlanePrograms))("on Kubernetes", transcript, () 
       step("restores an encrypted backup after all volumes are lost", async () => {
         const { revision } = await untilBackedUp(release.writes[0].revision);
         await crash(pods);
-        await release.untilLogged(/keyhold-0 .*KEYHOLD_RESTORE_FROM/);
+        await release.untilLogged(/keyhold-0 .*KEYHOLD_RESTORE_FROM.*KEYHOLD_TAKE_OVER_FROM=/);
         await release.follow("restore");
-        await release.untilLogged(/keyhold-\d .*took the backup location over/);
+        await release.untilLogged(/keyhold-0 .*took the backup location over/);
         await expectRecovered(release.acknowledged(revision));
       });
 

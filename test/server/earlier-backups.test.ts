@@ -88,3 +88,11 @@ test.each([
   const earlier = await listed(async () => [...files, outlived], { takeOverFrom });
   expect(earlier.obstacleTo({ storeId: first, revision: 70 }).detail).toContain(why);
 });
+
+test("nodes with the setting of an earlier recovery name the store that a restore replaces", async () => {
+  const own = files.filter(({ name }) => name.includes(second));
+  const earlier = await listed(async () => own, { recoverStore: first });
+  expect(earlier.obstacleToFounding({ a: "1" }).detail).toContain(
+    `KEYHOLD_TAKE_OVER_FROM=${second}`,
+  );
+});
