@@ -113,6 +113,14 @@ describe("slowness", () => {
     expect([result.error.code, opened(), open()]).toEqual(["unreachable", ["a"], ["a"]]);
   });
 
+  test("of commits on all nodes opens no link beyond those to a majority", async () => {
+    const { client, nodes, finish, opened, calls } = await startApplication();
+    for (const node of Object.values(nodes)) node.commitMs = 1e9;
+    await finish(client.config.get("k", { timeoutMs: 20_000 }));
+    expect(opened()).toEqual(["a", "b"]);
+    expect(calls.filter(({ operation }) => operation === "/v1/config/k")).toEqual([]);
+  });
+
   test("that lasts costs a node at most two handshakes in 15 s", async () => {
     const { client, pause, pass, sockets, live } = await startApplication({ a: {} });
     pause(60_000);
@@ -171,11 +179,11 @@ describe("a holder", () => {
     expect([hold.state, open(), sockets[0].isOpen]).toEqual(["held", ["a"], false]);
   });
 
-  test("finds out within one timeout that both of its links are broken", async () => {
-    const { client, sockets, pass, opened } = await startApplication({ a: {}, b: {} });
+  test("whose watch has failed finds out within one timeout that both links are broken", async () => {
+    const { sockets, pass, opened, live } = await startApplication({ a: {}, b: {} });
+    sockets[0].send("watch:error", { watchId: "w", code: "recovering", detail: "" });
     for (const socket of sockets) socket.isForgotten = true;
-    const live = client.config.live("");
-    await pass(4_500);
+    await pass(3_500);
     expect([live.status.state, opened().length]).toEqual(["live", 3]);
   });
 

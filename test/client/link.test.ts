@@ -15,7 +15,7 @@ function start() {
     close() {},
   };
   const settings = toSettings({ endpoints: ["http://a"], environment: { clock } });
-  const link = new Link({ settings, socket, onChange() {}, onSilence() {} });
+  const link = new Link({ settings, socket, onChange() {} });
   handlers.hello({ limits: {}, calls: {} });
   link.ping();
   return { clock, link, handlers, pings, network };

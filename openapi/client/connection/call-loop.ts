@@ -168,10 +168,16 @@ function recordOutcome(run: Run, plan: AttemptPlan, outcome: AttemptOutcome): vo
 }
 
 function recordOnLink(run: Run, link: Link, outcome: AttemptOutcome, isServed: boolean): void {
-  if (!isServed) run.linkFailures += 1;
+  const isSlow =
+    outcome.kind === "noResponse"
+      ? link.state !== "closed"
+      : outcome.kind === "rejected" && outcome.problem.code === "outcome_unknown";
+  // Several nodes that are slow would be no faster over REST, or on new links.
+  const isBlamed = !isServed && !(isSlow && run.parts.settings.endpoints.length > 1);
+  if (isBlamed) run.linkFailures += 1;
   // A long poll is owed no response, so only a ping can show that its link is silent.
   if (outcome.kind === "noResponse") link.ping();
-  else if (run.call.lane !== "stale") link.noteServing(isServed);
+  else if (run.call.lane !== "stale" && (isServed || isBlamed)) link.noteServing(isServed);
 }
 
 /**

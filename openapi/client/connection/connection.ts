@@ -155,7 +155,7 @@ export class Connection {
     const endpoint = this.#parts.endpoints.current();
     this.noteWork();
     if (call.lane === "renewal") return this.#linkForRenewal(endpoint);
-    const ready = links.ready(endpoint);
+    const ready = links.ready(endpoint) ?? this.#linkOfMajority();
     if (ready !== undefined) return ready;
 
     // Over REST, each further wait would take a connection of its own.
@@ -165,12 +165,26 @@ export class Connection {
     return isPromising ? dialed : undefined;
   }
 
+  /**
+   * If links to most endpoints respond, one of them reaches the quorum, if there is any. A further
+   * handshake would then only add load. A link that has not failed is preferred.
+   */
+  #linkOfMajority(): Link | undefined {
+    const { settings, endpoints } = this.#parts;
+    const ready = settings.endpoints.flatMap((endpoint) => this.links.ready(endpoint) ?? []);
+    if (2 * ready.length <= settings.endpoints.length) return undefined;
+    const healthy = ready.find(({ endpoint }) => endpoints.failureOf(endpoint) === undefined);
+    if (healthy !== undefined) endpoints.use(healthy.endpoint);
+    return healthy ?? ready[Math.floor(settings.environment.random() * ready.length)];
+  }
+
   /** A renewal waits neither for a socket's handshake nor behind the messages of a watch. */
   #linkForRenewal(endpoint: string): Link | undefined {
-    const { endpoints } = this.#parts;
-    // If a hedge is back at its endpoint, a new connection is all that is left to try.
-    if (endpoints.failureOf(endpoint) === "silent") return undefined;
+    const { endpoints, settings } = this.#parts;
     const ready = this.links.ready(endpoint);
+    // A hedge that is back at its endpoint tries a new connection, if that may fare any better.
+    const mayBeStuck = settings.endpoints.length === 1 || ready?.isAnswering !== true;
+    if (endpoints.failureOf(endpoint) === "silent" && mayBeStuck) return undefined;
     if (ready?.isCarryingBulk !== true) return ready;
     return [...this.links.all].find(
       (link) => isReady(link) && !link.isCarryingBulk && !endpoints.failureOf(link.endpoint),
@@ -212,7 +226,7 @@ export class Connection {
     }
     this.#scheduleReview();
 
-    const primary = this.links.ready(endpoints.current());
+    const primary = this.links.ready(endpoints.current()) ?? this.#linkOfMajority();
     const standby = primary && nowMs - this.#heldAtMs < idleMs && this.#standbyFor(primary);
     const needsNotices = !(leases.isEmpty && this.#jobs.isEmpty);
     if (primary === undefined && needsNotices) this.#dial(endpoints.current());

@@ -49,8 +49,6 @@ export type LinkParts = Omit<LinkCallsParts, "socket" | "offer" | "expect"> & {
   /** True for server-sent events, which carry one watch. */
   readonly isStream: boolean;
   readonly onChange: (link: Link, from: LinkState) => void;
-  /** The node is silent, and the client may soon need another link. */
-  readonly onSilence: () => void;
   /** A lock of this lease was lost or requested. */
   readonly onLeaseNotice: (leaseId: string) => void;
 };
@@ -97,6 +95,7 @@ export class Link {
   #roundTripMs = 0;
   #isPinging = false;
   #wasPinged = false;
+  #pingAnsweredAtMs = Number.NEGATIVE_INFINITY;
   /** A browser sees nothing of a large message until its end. Its watch needs as long again. */
   #wasLateWithData = false;
   #rejectingSinceMs: number | undefined;
@@ -122,6 +121,11 @@ export class Link {
   get timeoutMs(): number {
     if (this.hello === undefined) return this.#parts.settings.attemptTimeoutMs;
     return Math.min(timeoutMsMax, Math.max(timeoutMsMin, 2 * this.#roundTripMs));
+  }
+
+  /** Whether the node has answered a ping lately. It is then slow, and not out of reach. */
+  get isAnswering(): boolean {
+    return this.#clock.monotonicMs() - this.#pingAnsweredAtMs < this.timeoutMs;
   }
 
   get isSlow(): boolean {
@@ -204,6 +208,7 @@ export class Link {
     this.expect();
     this.socket.emit("ping", {}, () => {
       this.#isPinging = false;
+      this.#pingAnsweredAtMs = this.#clock.monotonicMs();
       this.#roundTripMs = this.#clock.monotonicMs() - sentAtMs;
       this.heard();
       this.#measureAgainIfSlow();
@@ -300,7 +305,7 @@ export class Link {
     this.#silence = { ms: silentMs, untilMs: nowMs };
     const leftMs = silentMs < timeoutMs ? Math.ceil(timeoutMs - silentMs) : timeoutMs;
     this.#checkIn(Math.min(leftMs, timeoutMs / stepsPerTimeout));
-    if (silentMs >= timeoutMs / 3 && before.ms < timeoutMs / 3) this.#parts.onSilence();
+    if (silentMs >= timeoutMs / 3) this.ping();
     if (silentMs < timeoutMs) return;
 
     const awaited = this.hello === undefined ? "hello message" : "response";

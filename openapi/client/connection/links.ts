@@ -95,14 +95,14 @@ export class Links {
     const authorization = settings.authorization?.(endpoint);
     const headers = { ...settings.headers, ...(authorization && { authorization }) };
     const socket = openSocket({ endpoint, headers, tls: settings.tls, json: settings.json });
-    const callbacks = { onChange: this.#onChange, onSilence: () => this.pingAll() };
+    const onChange = this.#onChange;
     const link = new Link({
       ...this.#parts,
       endpoint,
       authorization,
       socket,
       isStream,
-      ...callbacks,
+      onChange,
     });
     this.all.add(link);
     return link;
