@@ -171,17 +171,22 @@ export async function findCandidates(
     });
     if (files.some((file) => file.name === name)) return { location, name };
   }
-  return findBackup(openLocation(url, s3), chosen);
+  return findBackup(openLocation(url, s3), chosen, newestFirst);
 }
 
-export async function findBackup(location: Location, chosen: string): Promise<FoundSnapshot> {
+/** Without `order`, the owner or the chosen store is the first candidate. */
+export async function findBackup(
+  location: Location,
+  chosen: string,
+  order: typeof newestFirst = () => 0,
+): Promise<FoundSnapshot> {
   const ownership = ownershipOf(await readCatalog(location), chosen);
   const { candidates } = ownership;
   const choice = describeChoice(ownership, location.url);
   const [name, ...rivals] = new Set(
     candidates
       .flatMap(({ storeId }) => backupFor(ownership, storeId) ?? [])
-      .sort(newestFirst)
+      .sort(order)
       .map((backup) => backup.name),
   );
   if (name === undefined) {
