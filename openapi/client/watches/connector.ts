@@ -66,6 +66,7 @@ function isBlocked(
   const { forWatches, failure, wasUpgraded } = links.historyOf(endpoint);
   if (settings.environment.openSocket !== undefined || failure.cause === "down") return false;
   if (failure.cause === "timeout" ? wasUpgraded : socket?.state === "connecting") return false;
+  if (failure.cause === "timeout" && !forWatches.isDue) return false;
   // Where a socket has worked, a busy node is the likelier cause of one failure.
   const isDoubtful = failure.cause === "busy" || links.takesCalls !== undefined;
   return forWatches.failures >= (isDoubtful ? 2 : 1);
