@@ -94,7 +94,9 @@ function* scenarioOf(
     case "identity":
       return yield* withIdentity(random);
     case "memberCommand":
-      return sendAsMember(workload, random);
+      // Any one node may be down or a spare.
+      for (let node = 0; node < workload.port.nodeCount; node++) sendAsMember(workload, node);
+      return;
     case "coordination":
       if (random.chance(0.2)) return yield* withPolicy(random);
       return yield* random.chance(0.55)
@@ -106,8 +108,7 @@ function* scenarioOf(
 }
 
 /** Makes a node propose a command that names it as the sender, which no short run would cause. */
-function sendAsMember({ port }: Workload, random: RandomStream): void {
-  const node = random.integer(0, port.nodeCount - 1);
+function sendAsMember({ port }: Workload, node: number): void {
   const member = port.machineAt(node)?.id;
   if (member === undefined) return;
   const options = { node, requestId: null, timeoutMs: 1000, skipsApi: true } as const;
