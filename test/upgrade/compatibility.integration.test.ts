@@ -147,7 +147,9 @@ describe.each(releases)("a program written for %s", (commit) => {
         return;
       }
       const refused = await keyhold(restore("old"), { main });
-      expect(refused.stderr).toMatch(flags.length === 0 ? /upgrade Keyhold/ : /changed while/);
+      // 0.2.0 and 0.3.0 get a header that makes them take a file of keys for a full snapshot.
+      const isMisread = flags.length > 0 && ["fbefeb12", "3398e793"].includes(commit);
+      expect(refused.stderr).toMatch(isMisread ? /changed while/ : /upgrade Keyhold/);
       expect(refused.status).not.toBe(0);
     });
 });
