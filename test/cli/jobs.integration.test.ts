@@ -172,6 +172,7 @@ describe("a job on a terminal", { timeout: 60_000 }, () => {
     );
     const terminal = new Terminal(context, "./pipeline", runOptions());
     await terminal.shows("Waiting for the processes");
+    await logged("start");
     terminal.type("\u0003");
     await logged("INT");
     process.kill(Number(read("cli")), "SIGTERM");
@@ -180,6 +181,22 @@ describe("a job on a terminal", { timeout: 60_000 }, () => {
     write("finish");
     await terminal.shows("piped");
     expect([read("events"), await holders("tty")]).toEqual(["start\nINT\nTERM\ndone\n", 0]);
+  });
+
+  test("gets Ctrl-C once although the CLI handles a later signal first", async (context) => {
+    script("direct", "echo $PPID >cli; trap '' HUP; exec ./worker");
+    script("caller", "trap : INT; ./keyhold lock run tty-order -- ./direct; echo returned");
+    const terminal = new Terminal(context, "./caller", runOptions());
+    await logged("start");
+    const cli = Number(read("cli"));
+    process.kill(cli, "SIGSTOP");
+    terminal.type("\u0003");
+    await logged("INT");
+    for (const name of ["SIGHUP", "SIGTERM", "SIGCONT"]) process.kill(cli, name);
+    await logged("TERM");
+    write("finish");
+    await terminal.shows("returned");
+    expect(read("events")).toBe("start\nINT\nTERM\ndone\n");
   });
 
   test("includes its other process groups", async (context) => {

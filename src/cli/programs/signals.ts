@@ -44,6 +44,12 @@ export class SignalRelay {
   readonly stopped: AbortSignal = this.#stop.signal;
   readonly #listeners = new Map<NodeJS.Signals, () => void>();
   #witness: Witness | undefined;
+  /**
+   * The exit codes of witnesses that no signal has matched yet. A busy process can handle its
+   * signals in any order, so a witness may have died of a signal that is handled later.
+   */
+  readonly #witnessed = new Set<number | undefined>();
+  #lastWitnessEnded: Promise<unknown> = Promise.resolve();
 
   constructor() {
     for (const name of relayed) this.#listeners.set(name, () => void this.#relay(name));
@@ -68,7 +74,12 @@ export class SignalRelay {
     const witness = this.#witness;
     if (witness === undefined) return job?.signal(name);
     this.#witness = startWitness();
-    job?.signal(name, (await witness()) === 128 + constants.signals[name]);
+    const ended = witness();
+    this.#lastWitnessEnded = this.#lastWitnessEnded.then(async () => {
+      this.#witnessed.add(await ended);
+    });
+    await this.#lastWitnessEnded;
+    job?.signal(name, this.#witnessed.delete(128 + constants.signals[name]));
   }
 }
 
