@@ -90,3 +90,15 @@ test("exactly the keys with a prefix lie between it and its end", () => {
     { numRuns: 1_000 },
   );
 });
+
+test("rows that come and go in order behind a deleted one cost one seek together", () => {
+  const base = new CountingTables();
+  base.put(table, "1000", "row");
+  const staged = new StagedTables(base);
+  for (let number = 1_000; number < 2_000; number++) {
+    staged.insert(table, String(number + 1), "row");
+    staged.delete(table, String(number));
+  }
+  expect(base.touched).toBe(1);
+  expect([...staged.range(table, {})]).toEqual([["2000", "row"]]);
+});

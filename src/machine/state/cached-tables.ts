@@ -3,7 +3,14 @@
 // members in each tick. The cache is limited by size, in two generations.
 import { detached } from "../text.ts";
 import { memoryBytesOf } from "../types.ts";
-import type { KeyRange, TableName, TableReader, Tables } from "./tables.ts";
+import {
+  compareKeys,
+  type KeyRange,
+  seekKey,
+  type TableName,
+  type TableReader,
+  type Tables,
+} from "./tables.ts";
 
 /** The approximate bytes of records in each of the two generations. */
 const generationBytesMax = 16 * 1024 * 1024;
@@ -29,12 +36,19 @@ type CachedName = (typeof cachedNames)[number];
 /** `null` says that there is no such row. */
 type Generation = { readonly [Name in CachedName]: Map<string, Tables[Name] | null> };
 
+/** The disk has no row between these keys. Without `next`, it has none from `from` on. */
+type Seek = { readonly from: string; readonly next: string | undefined };
+/** Deadlines are added in one place for each TTL that is in use. */
+const seeksPerTableMax = 4;
+
 /** A caching reader. Every change of `base` must be reported to `written`. */
 export class CachedTables implements TableReader {
   readonly #base: TableReader;
   #young = emptyGeneration();
   #youngBytes = 0;
   #old = emptyGeneration();
+  /** Newest first. */
+  readonly #seeks = new Map<TableName, readonly Seek[]>();
 
   constructor(base: TableReader) {
     this.#base = base;
@@ -57,11 +71,26 @@ export class CachedTables implements TableReader {
     return this.#base.range(table, range);
   }
 
+  /**
+   * The first key at or after `from`. The rows of short locks come and go between the same two rows
+   * on disk, so one seek serves them all.
+   */
+  firstKey(table: TableName, from: string): string | undefined {
+    const seeks = this.#seeks.get(table) ?? [];
+    for (const seek of seeks)
+      if (compareKeys(seek.from, from) <= 0 && compareKeys(from, seek.next ?? from) <= 0)
+        return seek.next;
+    const next = seekKey(this.#base, table, { from });
+    this.#seeks.set(table, [{ from, next }, ...seeks.slice(0, seeksPerTableMax - 1)]);
+    return next;
+  }
+
   /** Reports rows that are now on disk. An undefined `record` is a deletion. */
   written(
     table: TableName,
     rows: Iterable<{ readonly key: string; readonly record: unknown }>,
   ): void {
+    this.#seeks.delete(table);
     // Few chunks are ever read, and they would displace the current keys.
     if (table === "versions")
       for (const { key } of rows)
@@ -72,6 +101,7 @@ export class CachedTables implements TableReader {
 
   /** Call it when another state has replaced the current one. */
   forget(): void {
+    this.#seeks.clear();
     this.#young = emptyGeneration();
     this.#youngBytes = 0;
     this.#old = emptyGeneration();

@@ -7,7 +7,7 @@
  *
  * - Every deleted row lies in a gap, so each row that a read finds outside them is one to return.
  * - Every gap ends at an existing row or at the end of the table, so a read of n rows meets at most
- *   n + 1 gaps. Keeping that true costs a deletion one or two seeks.
+ *   n + 1 gaps. Keeping that true costs a deletion at most one seek.
  */
 import { extended } from "../../base/objects.ts";
 import { keyAfter } from "./keys.ts";
@@ -22,7 +22,7 @@ export class Gaps {
   readonly #gaps = new OrderedMap<Gap>();
   readonly #seek: (from: string) => string | undefined;
 
-  /** `seek` returns the first existing key at or after `from`. It may call `partsOf`. */
+  /** `seek` returns the first key at or after `from`, even if its row is deleted. */
   constructor(seek: (from: string) => string | undefined) {
     this.#seek = seek;
   }
@@ -80,14 +80,17 @@ export class Gaps {
 
   /** The gap between `key` and the next row. One that is already known there begins later. */
   #gapUpToNextRow(key: string): Gap {
-    const rest = gapOf(keyAfter(key), this.#seek(keyAfter(key)));
-    const [known] = this.#gaps.range(extended(rest, { limit: 1 }));
-    return known?.[1] ?? rest;
+    const from = keyAfter(key);
+    const next = this.#seek(from);
+    const start = this.#gaps.firstKey(from);
+    const isKnown = start !== undefined && (next === undefined || compareKeys(start, next) <= 0);
+    return (isKnown ? this.#gaps.get(start) : undefined) ?? gapOf(from, next);
   }
 
   #lastBelow(below: string): Gap | undefined {
     if (this.#gaps.size === 0) return undefined;
-    return this.#gaps.range({ below, reverse: true, limit: 1 })[0]?.[1];
+    const from = this.#gaps.lastKey(below);
+    return from === undefined ? undefined : this.#gaps.get(from);
   }
 }
 

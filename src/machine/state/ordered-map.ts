@@ -59,6 +59,21 @@ export class OrderedMap<Value> {
     return range.reverse === true ? this.#rowsDown(range) : this.#rowsUp(range);
   }
 
+  /** The first key at or after `from`. */
+  firstKey(from: string): string | undefined {
+    this.#order();
+    const { chunk, index } = this.#lowerBound(from);
+    return this.#chunks[chunk]?.[index];
+  }
+
+  /** The last key before `below`. */
+  lastKey(below: string): string | undefined {
+    this.#order();
+    const { chunk, index } = this.#lowerBound(below);
+    if (index > 0) return this.#chunks[chunk]?.[index - 1];
+    return chunk > 0 ? this.#chunks[chunk - 1]?.at(-1) : undefined;
+  }
+
   #rowsUp({
     from,
     below,

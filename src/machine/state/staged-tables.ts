@@ -16,7 +16,6 @@ import { RequestIds } from "./request-ids.ts";
 import {
   compareKeys,
   type KeyRange,
-  seekKey,
   type TableName,
   type TableReader,
   type Tables,
@@ -192,9 +191,18 @@ export class StagedTables implements TableWriter {
   }
 
   #noGaps(): Readonly<Record<TableName, Gaps>> {
-    const gapsOf = (table: TableName) => new Gaps((from) => seekKey(this, table, { from }));
+    const gapsOf = (table: TableName) => new Gaps((from) => this.#firstKey(table, from));
     const entries = tableNames.map((table) => [table, gapsOf(table)]);
     return Object.fromEntries(entries) as Record<TableName, Gaps>;
+  }
+
+  /** The first key of any layer, whether or not its row is deleted. */
+  #firstKey(table: TableName, from: string): string | undefined {
+    const staged = earlier(
+      this.#accumulating[table].firstKey(from),
+      this.#inFlight?.[table].firstKey(from),
+    );
+    return earlier(staged, this.#base.firstKey(table, from));
   }
 
   #beginLayer(): void {
@@ -260,6 +268,10 @@ export class StagedTables implements TableWriter {
       }
     }
   }
+}
+
+function earlier(a: string | undefined, b: string | undefined): string | undefined {
+  return a === undefined || (b !== undefined && compareKeys(b, a) < 0) ? b : a;
 }
 
 /** Ends a range at `key`, so that the row after it, which may be large, is not read. */
