@@ -1,5 +1,5 @@
 import fc from "fast-check";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { err, ok } from "../../src/base/result.ts";
 import type { Change, ChangeBatch, WatchTarget } from "../../src/machine/change.ts";
 import { toRevision } from "../../src/machine/types.ts";
@@ -274,5 +274,35 @@ describe("the revision since which targets are unchanged", () => {
     log.push(unpublished);
     hub.stateReplaced();
     expect(hub.unchangedSince(targets)).toBe(2);
+  });
+});
+
+describe("watches with the same targets that resume", () => {
+  const targets: WatchTarget[] = [{ kind: "config", prefix: "a" }];
+  const resume = (hub, from) => opened(hub.open({ targets, from, onReady() {} }));
+
+  test("scan the changes of other keys only once", () => {
+    const { hub, publish } = setUp();
+    publish(...Array(400).fill("b"));
+    const read = vi.spyOn(hub, "read");
+    for (let from = 1; from <= 100; from++) expect(revisions(resume(hub, from))).toEqual([]);
+    expect(read).toHaveBeenCalledTimes(400 / limits.batchesMax);
+  });
+
+  test("miss no change, wherever each starts", () => {
+    const step = fc.record({ matches: fc.boolean(), others: fc.nat(700), back: fc.nat(1_500) });
+    const property = fc.property(fc.array(step, { minLength: 10 }), (steps) => {
+      const { hub, publish, log } = setUp();
+      const matching = [];
+      for (const { matches, others, back } of steps) {
+        if (matches) matching.push(log.length + 1);
+        publish(matches ? "a" : "b", ...Array(others).fill("b"));
+        const from = Math.max(1, log.length - back);
+        const [watch, seen] = [resume(hub, from), []];
+        while (watch.revision < log.length) seen.push(...revisions(watch));
+        expect(seen).toEqual(matching.filter((revision) => revision >= from));
+      }
+    });
+    fc.assert(property, { numRuns: 20 });
   });
 });

@@ -23,6 +23,8 @@ export type Selection = {
   readonly wantsPrevious: ((change: Change) => boolean) | null;
   /** Valid until the next change is published. */
   lastRead: SharedRead | null;
+  /** Revisions without a match. A fleet that resumes its watches scans them only once. */
+  unmatched: { readonly after: Revision; readonly upTo: Revision; readonly epoch: number } | null;
 };
 
 export class Selections {
@@ -35,7 +37,12 @@ export class Selections {
     if (known !== undefined) return known;
     const withPrevious = targets.filter(({ previous }) => previous === true);
     const wantsPrevious = withPrevious.length === 0 ? null : selectorOf(withPrevious);
-    const selection: Selection = { wants: selectorOf(targets), wantsPrevious, lastRead: null };
+    const selection: Selection = {
+      wants: selectorOf(targets),
+      wantsPrevious,
+      lastRead: null,
+      unmatched: null,
+    };
     this.#byTargets.set(targets, selection);
     return selection;
   }

@@ -348,7 +348,7 @@ class HubWatch implements Watch {
     }
     this.#cursor = after;
     this.#live = false;
-    const found = this.#collect(limits);
+    const found = this.#skipAndCollect(limits);
     if (!found.ok) return found;
     if (this.#cursor < this.#hub.published) this.wake();
     else {
@@ -361,6 +361,26 @@ class HubWatch implements Watch {
   #becomeLive(): void {
     this.#live = true;
     this.#hub.noteLive();
+  }
+
+  /** Skips the revisions in which an equal watch has found no match, and records further ones. */
+  #skipAndCollect(limits: ReadLimits): Result<readonly ChangeBatch[], QueryError> {
+    const { unmatched } = this.#selection;
+    const epoch = this.#hub.historyEpoch;
+    let after = this.#cursor;
+    const skip = (): void => {
+      if (unmatched?.epoch !== epoch) return;
+      if (this.#cursor < unmatched.after || after > unmatched.upTo) return;
+      after = toRevision(Math.min(after, unmatched.after));
+      this.#cursor = toRevision(Math.max(this.#cursor, unmatched.upTo));
+    };
+    skip();
+    const found = this.#collect(limits);
+    if (!found.ok || found.value.length > 0 || after === this.#cursor) return found;
+    skip();
+    if (unmatched?.epoch !== epoch || this.#cursor >= unmatched.upTo)
+      this.#selection.unmatched = { after, upTo: this.#cursor, epoch };
+    return found;
   }
 
   /** Reads from the cursor, up to the limits. */
