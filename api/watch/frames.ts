@@ -113,7 +113,7 @@ function frameOf(message: SharedMessage): readonly Buffer[] {
   const { tail } = message;
   // `4` is an Engine.IO message.
   const text = Buffer.from(`4${packetStart(message)}`);
-  const header = textFrameHeader(text.length + tail.length);
+  const header = frameWithHeader(text.length + tail.length, 0);
   return text.length + tail.length <= joinedBytesMax
     ? [Buffer.concat([header, text, tail])]
     : [Buffer.concat([header, text]), tail];
@@ -123,24 +123,29 @@ function frameOf(message: SharedMessage): readonly Buffer[] {
 export function eventFrame(event: string, json: string): Buffer {
   const text = `42${watchNamespace},["${event}",${json}]`;
   // The heartbeats of one tick are equal.
-  if (text !== lastFrame.text) {
-    const payload = Buffer.from(text);
-    lastFrame = { text, frame: Buffer.concat([textFrameHeader(payload.length), payload]) };
-  }
+  if (text !== lastFrame.text) lastFrame = { text, frame: textFrame(text) };
   return lastFrame.frame;
 }
 
-let lastFrame = { text: "", frame: Buffer.alloc(0) };
+let lastFrame: { text: string; frame: Buffer } = { text: "", frame: Buffer.alloc(0) };
 
-/** The header of an unmasked text frame in one piece (RFC 6455 section 5.2). */
-function textFrameHeader(payloadBytes: number): Buffer {
-  const finalText = 0x81;
-  if (payloadBytes <= 125) return Buffer.from([finalText, payloadBytes]);
-  if (payloadBytes <= 0xffff)
-    return Buffer.from([finalText, 126, payloadBytes >> 8, payloadBytes & 0xff]);
-  const header = Buffer.alloc(10);
-  header.writeUInt8(finalText, 0);
-  header.writeUInt8(127, 1);
-  header.writeBigUInt64BE(BigInt(payloadBytes), 2);
-  return header;
+export function textFrame(text: string): Buffer {
+  const bytes = Buffer.byteLength(text);
+  const frame = frameWithHeader(bytes, bytes);
+  frame.write(text, frame.length - bytes);
+  return frame;
+}
+
+/**
+ * The header of an unmasked text frame in one piece (RFC 6455 section 5.2), followed by `roomBytes`
+ * that the caller must fill.
+ */
+function frameWithHeader(payloadBytes: number, roomBytes: number): Buffer {
+  const lengthBytes = payloadBytes <= 125 ? 0 : payloadBytes <= 0xffff ? 2 : 8;
+  const frame = Buffer.allocUnsafe(2 + lengthBytes + roomBytes);
+  frame[0] = 0x81;
+  frame[1] = lengthBytes === 8 ? 127 : Math.min(payloadBytes, 126);
+  if (lengthBytes === 2) frame.writeUInt16BE(payloadBytes, 2);
+  if (lengthBytes === 8) frame.writeBigUInt64BE(BigInt(payloadBytes), 2);
+  return frame;
 }

@@ -15,6 +15,8 @@ const renewalsMax = 2;
 
 export type InboundMessage = {
   readonly isRenewal: boolean;
+  /** Its work is limited elsewhere, so it need not queue behind other clients. */
+  readonly isBounded?: boolean;
   /** Never throws or rejects. A renewal is in flight until this settles. */
   readonly handle: () => void | Promise<void>;
 };
@@ -44,6 +46,11 @@ export class InboundQueue {
 
   push(message: InboundMessage): void {
     const { backlog, scheduler, messagesMax, bytesMax, setReading } = this.#options;
+    // Its bytes have already waited for their turn, so it does not queue a second time.
+    if (this.#messages.length === 0 && message.isBounded === true && scheduler.hasTime()) {
+      void message.handle();
+      return;
+    }
     this.#messages.push(message);
     backlog.hasQueuedMessages = true;
     scheduler.schedule("request", this.#handleSome);

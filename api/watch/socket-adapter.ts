@@ -1,11 +1,11 @@
 import { nextTick } from "node:process";
 import type { Writable } from "node:stream";
-import type { Server, Socket } from "socket.io";
+import type { Socket } from "socket.io";
 import { at } from "../../src/base/assert.ts";
 import type { Caller } from "../../src/service/service.ts";
-import { eventFrame, type SharedMessage } from "./frames.ts";
+import { eventFrame, type SharedMessage, textFrame, watchNamespace } from "./frames.ts";
 import type { InboundBacklog, InboundBackpressure } from "./inbound.ts";
-import type { ClientConnection } from "./watch-clients.ts";
+import type { ClientConnection, Reply } from "./watch-clients.ts";
 
 export type SocketData = { caller: Caller };
 
@@ -25,8 +25,9 @@ export function adaptSocket(
   socket: Socket,
   { backpressure, backlog, isBuffering }: GuardedConnection,
   settled: () => void,
-): ClientConnection {
+): ClientConnection & { readonly replyTo: (id: string) => Reply } {
   const connection = socket.request.socket;
+  const isEncrypted = "encrypted" in connection;
   const idle = (): boolean => connection.writableLength === 0 && !isBuffering();
   const settle = (): void => {
     if (idle()) settled();
@@ -47,14 +48,27 @@ export function adaptSocket(
     // follows only large writes.
     connection.write("", onTaken);
   };
+  const write = (frame: Buffer): void => {
+    if (!isWritable(socket)) return;
+    // TLS always reports a write later, so waiting for it would take a second, empty one.
+    const awaits = isEncrypted && !isAwaitingKernel;
+    isAwaitingKernel ||= awaits;
+    connection.write(frame, awaits ? onTaken : undefined);
+  };
   return {
+    replyTo: (id) => (json) => {
+      const packet = `3${watchNamespace},${id}[${json}]`;
+      if (isBuffering()) socket.conn.write(packet);
+      else write(textFrame(`4${packet}`));
+      awaitKernel();
+    },
     // Set by `authenticateSocket`, before the connection is accepted.
     caller: (socket.data as SocketData).caller,
     channel: {
       // A write to the connection must not overtake the packets in Engine.IO's buffer.
       emit: (event, json) => {
-        if (isBuffering()) socket.emit(event, new Preencoded(json));
-        else if (isWritable(socket)) connection.write(eventFrame(event, json));
+        if (isBuffering()) socket.conn.write(`2${watchNamespace},["${event}",${json}]`);
+        else write(eventFrame(event, json));
         awaitKernel();
       },
       emitShared: (messages) => {
@@ -111,50 +125,4 @@ function writeFrames(socket: Socket, messages: readonly SharedMessage[]): void {
   connection.cork();
   for (const { frame } of messages) for (const part of frame) connection.write(part);
   connection.uncork();
-}
-
-/**
- * JSON text that replaces a packet's argument verbatim, so that no integer is rounded and no key is
- * reordered.
- */
-export class Preencoded {
-  readonly json: string;
-  constructor(json: string) {
-    this.json = json;
-  }
-}
-
-type Packet = {
-  readonly type: number;
-  readonly nsp?: string;
-  readonly id?: number;
-  readonly data?: unknown;
-};
-
-/** EVENT and ACK in the Socket.IO protocol, revision 5. */
-const eventPacketType = 2;
-const ackPacketType = 3;
-
-/**
- * Lets `io` send a `Preencoded` as an event argument or a reply. Call it before the first
- * connection.
- */
-export function allowPreencoded(io: Server): void {
-  const encoder = io.encoder;
-  const encode = encoder.encode.bind(encoder);
-  encoder.encode = (packet) => encodePreencoded(packet) ?? encode(packet);
-}
-
-/**
- * Returns `2/namespace,id["event",json]` or `3/namespace,id[json]`, or undefined if the packet
- * holds nothing preencoded.
- */
-function encodePreencoded(packet: Packet): string[] | undefined {
-  if (!Array.isArray(packet.data)) return undefined;
-  const [event, payload] = packet.data;
-  const namespace = packet.nsp === undefined || packet.nsp === "/" ? "" : `${packet.nsp},`;
-  if (packet.type === ackPacketType && event instanceof Preencoded)
-    return [`${packet.type}${namespace}${packet.id ?? ""}[${event.json}]`];
-  if (packet.type !== eventPacketType || !(payload instanceof Preencoded)) return undefined;
-  return [`${packet.type}${namespace}${packet.id ?? ""}[${JSON.stringify(event)},${payload.json}]`];
 }

@@ -296,7 +296,7 @@ function receive(
   { event, message, reply }: Received,
 ): void {
   if (event === "calls" && calls !== undefined) {
-    session.receive({ isRenewal: false, handle: calls.receive(message) });
+    session.receive({ isRenewal: false, isBounded: true, handle: calls.receive(message) });
     return;
   }
   if (reply === undefined && !handlers.has(event)) return;
@@ -314,6 +314,7 @@ function receive(
   }
   session.receive({
     isRenewal: event === "lease:keepalive",
+    isBounded: event === "watch:confirm",
     handle: async () => {
       try {
         await handle({ session, locks }, message, sendReply);

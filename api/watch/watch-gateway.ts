@@ -15,14 +15,12 @@ import { watchNamespace } from "./frames.ts";
 import { InboundBacklog, InboundBackpressure } from "./inbound.ts";
 import {
   adaptSocket,
-  allowPreencoded,
   corkForTick,
   type GuardedConnection,
-  Preencoded,
   type SocketData,
   trackBuffering,
 } from "./socket-adapter.ts";
-import { type WatchClient, watchClientsOf } from "./watch-clients.ts";
+import { type Reply, type WatchClient, watchClientsOf } from "./watch-clients.ts";
 
 export type WatchGateway = {
   socketCount(): number;
@@ -45,6 +43,8 @@ export function createWatchGateway(context: WatchContext): WatchGateway {
   const { pingIntervalMs, slowConsumerContendedMs } = context.limits.watch;
   const clients = watchClientsOf(context);
   const guard = connectionGuard(context);
+  const delayEviction = (evict: () => void) =>
+    context.ports.timers.after(slowConsumerContendedMs, evict);
   // Engine.IO has one ping interval for all connections of a server.
   const usual = createIo(context, pingIntervalMs);
   const rarelyPinged = createIo(context, rarePingFactor * pingIntervalMs);
@@ -57,15 +57,17 @@ export function createWatchGateway(context: WatchContext): WatchGateway {
       const connection = socket.request.socket;
       context.rateLimiter.meter((socket.data as SocketData).caller, connection, connection);
       const guards = guarded.get(socket.conn) ?? unknownConnection();
-      socket.once("calls", () => {
-        guards.backpressure.delayEviction = (evict) =>
-          context.ports.timers.after(slowConsumerContendedMs, evict);
+      const adapted = adaptSocket(socket, guards, () => client.settled());
+      const client: WatchClient = clients.connect(adapted, () => sourceOf(socket.request, context));
+      bindEvents(socket, adapted.replyTo, (event, message, reply) => {
+        if (event === "calls") guards.backpressure.delayEviction = delayEviction;
+        client.receive(event, message, reply);
       });
-      const client: WatchClient = clients.connect(
-        adaptSocket(socket, guards, () => client.settled()),
-        () => sourceOf(socket.request, context),
-      );
-      bindMessages(socket, client);
+      socket.on("disconnect", () => {
+        client.gone();
+        // Without a session, nothing would enforce timeouts on the connection.
+        socket.conn.close();
+      });
       client.greet();
     });
   }
@@ -178,7 +180,6 @@ function createIo(context: WatchContext, pingIntervalMs: number): Server {
     httpCompression: false,
     cleanupEmptyChildNamespaces: true,
   });
-  allowPreencoded(io);
   // Socket.IO needs a server to attach to, and would then handle plain requests under its path. So
   // it gets one that never listens.
   io.attach(createServer());
@@ -247,18 +248,45 @@ function unfinishedBytes(conn: Socket["conn"]): number {
   return _bufferedBytes + _messageLength;
 }
 
-function bindMessages(socket: Socket, client: WatchClient): void {
-  socket.onAny((event: string, ...values: unknown[]) => {
+const eventStart = new RegExp(`^2${watchNamespace},(\\d{0,15})(?=\\[")`);
+
+/**
+ * Takes plain events from Engine.IO before Socket.IO decodes them, so that each is handled in the
+ * task that has read it. Socket.IO gets all other packets, and rejects the malformed ones.
+ */
+function bindEvents(
+  socket: Socket,
+  replyTo: (id: string) => Reply,
+  receive: WatchClient["receive"],
+): void {
+  const { conn } = socket;
+  const decoders = conn.listeners("data");
+  conn.removeAllListeners("data");
+  conn.on("data", (data: unknown) => {
+    const event = socket.connected && typeof data === "string" ? parseEvent(data) : undefined;
+    if (event === undefined) for (const decode of decoders) decode(data);
+    else receive(event.name, event.message, event.id === "" ? undefined : replyTo(event.id));
+  });
+  socket.onAny((name: string, ...values: unknown[]) => {
     const last = values.at(-1);
-    client.receive(
-      event,
+    receive(
+      name,
       values[0],
-      typeof last === "function" ? (json) => last(new Preencoded(json)) : undefined,
+      typeof last === "function" ? (json) => last(JSON.parse(json)) : undefined,
     );
   });
-  socket.on("disconnect", () => {
-    client.gone();
-    // Without a session, nothing would enforce timeouts on the connection.
-    socket.conn.close();
-  });
+}
+
+/** `id` is empty unless the client expects a reply. */
+function parseEvent(
+  packet: string,
+): { readonly id: string; readonly name: string; readonly message: unknown } | undefined {
+  const start = eventStart.exec(packet);
+  if (start === null) return undefined;
+  try {
+    const [name, message] = JSON.parse(packet.slice(start[0].length));
+    return { id: start[1] ?? "", name, message };
+  } catch {
+    return undefined;
+  }
 }

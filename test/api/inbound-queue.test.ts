@@ -23,9 +23,10 @@ function setUp() {
       bytesMax: 1e6,
       setReading,
     });
-    const send = (name: string, { isRenewal = false, costMs = 0 } = {}) =>
+    const send = (name: string, { isRenewal = false, isBounded = false, costMs = 0 } = {}) =>
       queue.push({
         isRenewal,
+        isBounded,
         handle() {
           handled.push(name);
           manual.world.nowMs += costMs;
@@ -56,6 +57,20 @@ test("a client waits for at most eight messages of another one", async () => {
   connect().send("b");
   await iterate();
   expect(handled.join("")).toBe("aaaaaaaabaa");
+});
+
+test("a call is handled at once, unless its client has a queue or the time slice has ended", async () => {
+  const { connect, handled, iterate } = setUp();
+  const [queued, other] = [connect(), connect()];
+  queued.send("a");
+  queued.send("b", { isBounded: true });
+  other.send("c", { isBounded: true, costMs: 10 });
+  other.send("d", { isBounded: true });
+  expect(handled).toEqual(["c"]);
+  await iterate();
+  await iterate();
+  expect(handled.filter((name) => name !== "d")).toEqual(["c", "a", "b"]);
+  expect(handled).toContain("d");
 });
 
 test("a socket is paused while too many messages are queued, until all are handled", async () => {

@@ -304,7 +304,9 @@ function lengthWithinRequest(connection: Connection<unknown>, bytes: Buffer): nu
   const searched = tail.length === 0 ? bytes : Buffer.concat([tail, bytes]);
   const index = searched.indexOf(endOfHead);
   if (index !== -1) return index + endOfHead.length - tail.length;
-  connection.tail = Buffer.from(searched.subarray(1 - endOfHead.length));
+  const last = bytes[bytes.length - 1];
+  if (last === endOfHead[0] || last === endOfHead[1])
+    connection.tail = Buffer.from(searched.subarray(1 - endOfHead.length));
   return bytes.length;
 }
 
