@@ -121,6 +121,30 @@ describe("slowness", () => {
     expect(calls.filter(({ operation }) => operation === "/v1/config/k")).toEqual([]);
   });
 
+  test("of commits costs a link at most one ping in 2 s, and sends no renewal over REST", async () => {
+    const { client, nodes, finish, pass, sockets, calls } = startSocketNodes();
+    const hold = await must(finish(client.locks.acquire("x", { ttlMs: 15_000 })));
+    await pass(3_000);
+    calls.length = 0;
+    for (const node of Object.values(nodes)) node.commitMs = 5_500;
+    await pass(30_000);
+    expect([hold.state, ways(calls)]).toEqual(["held", ["a", "b"]]);
+    expect(Math.max(...sockets.map(({ pings }) => pings))).toBeLessThanOrEqual(15);
+  });
+
+  test("that has ended leaves no long timeout", async () => {
+    const { client, pause, finish, pass, sockets } = startSocketNodes({ a: {} });
+    await must(finish(client.locks.acquire("x", { ttlMs: 15_000 })));
+    await pass(4_000);
+    pause(8_000);
+    await pass(16_000);
+    sockets[0].isForgotten = true;
+    expect(sockets[0].isOpen).toBe(true);
+    void client.config.get("k");
+    await pass(16_000);
+    expect(sockets[0].isOpen).toBe(false);
+  });
+
   test("that lasts costs a node at most two handshakes in 15 s", async () => {
     const { client, pause, pass, sockets, live } = await startApplication({ a: {} });
     pause(60_000);

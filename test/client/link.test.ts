@@ -39,13 +39,21 @@ test("a link on which bytes keep arriving is not silent", () => {
   }
 });
 
-test.each([
-  ["a pause", 10, 3_000],
-  ["a large message", 100_000, 16_000],
-])("after %s of 8 s, which ends with %i characters, the timeout is %i ms", (_, length, ms) => {
+test("after a large message that took 8 s, the timeout is long enough for another", () => {
   const { clock, link, handlers, pings } = start();
   clock.advance(8_000);
-  handlers["watch:events"]({ ack: true, batches: ["x".repeat(length)] });
-  while (pings.length > 0) pings.shift()();
-  expect([link.state, link.timeoutMs]).toEqual(["open", ms]);
+  handlers["watch:events"]({ ack: true, batches: ["x".repeat(100_000)] });
+  pings.shift()();
+  expect([link.state, link.timeoutMs, pings]).toEqual(["open", 16_000, []]);
+});
+
+test("a node that has responded late gets twice the time for 6 s, and no further pings", () => {
+  const { clock, link, pings } = start();
+  clock.advance(1_200);
+  pings.shift()();
+  link.suspect();
+  expect([link.timeoutMs, pings.length]).toEqual([6_000, 0]);
+  clock.advance(6_000);
+  link.suspect();
+  expect([link.timeoutMs, pings.length]).toEqual([3_000, 1]);
 });

@@ -46,7 +46,7 @@ export function startSocketNodes(
     const node = nodes[name];
     const handlers = new Map();
     const send = (event, message) => handlers.get(event)?.(message);
-    const socket = { name, send, isOpen: true, isForgotten: false };
+    const socket = { name, send, isOpen: true, isForgotten: false, pings: 0 };
     const later = (act, delayMs) =>
       when(node, () => socket.isOpen && !socket.isForgotten && act(), delayMs);
     const hello = {
@@ -56,7 +56,10 @@ export function startSocketNodes(
     };
     const current = { revision: 1, currentForMs: 4_900 };
     const receive = {
-      ping: (_, ack) => later(ack),
+      ping: (_, ack) => {
+        socket.pings += 1;
+        later(ack);
+      },
       "watch:open": ({ watchId }, ack) =>
         later(() => {
           if (node.rejects)

@@ -129,7 +129,7 @@ function planAttempt(run: Run, { monotonicMs: nowMs }: Moment): AttemptPlan {
   const { endpoint: baseUrl, link } = connection.route(call, mayUseLink);
   const usualMs = settings.attemptTimeoutMs;
   // If every node is slow, failing over soon gains nothing. Half of the time is left for a retry.
-  const isSlow = link?.isSlow === true || endpoints.haveAllTimedOut();
+  const isSlow = link?.isSlow || link?.isFar || endpoints.haveAllTimedOut();
   const factor = run.retries.attempts > settings.endpoints.length ? 4 : 2;
   const slowMs = isSlow ? Math.min(factor * usualMs, callMs / 2) : 0;
   // If a node's queue takes longer than one attempt, the node would reject every retry too.
@@ -176,7 +176,7 @@ function recordOnLink(run: Run, link: Link, outcome: AttemptOutcome, isServed: b
   const isBlamed = !isServed && !(isSlow && run.parts.settings.endpoints.length > 1);
   if (isBlamed) run.linkFailures += 1;
   // A long poll is owed no response, so only a ping can show that its link is silent.
-  if (outcome.kind === "noResponse") link.ping();
+  if (outcome.kind === "noResponse") link.suspect();
   else if (run.call.lane !== "stale" && (isServed || isBlamed)) link.noteServing(isServed);
 }
 

@@ -181,10 +181,11 @@ export class Connection {
   /** A renewal waits neither for a socket's handshake nor behind the messages of a watch. */
   #linkForRenewal(endpoint: string): Link | undefined {
     const { endpoints, settings } = this.#parts;
-    const ready = this.links.ready(endpoint);
+    const ready = this.links.ready(endpoint) ?? this.#linkOfMajority();
     // A hedge that is back at its endpoint tries a new connection, if that may fare any better.
-    const mayBeStuck = settings.endpoints.length === 1 || ready?.isAnswering !== true;
-    if (endpoints.failureOf(endpoint) === "silent" && mayBeStuck) return undefined;
+    const mayBeStuck = settings.endpoints.length === 1 || ready?.isSlow !== true;
+    if (endpoints.failureOf(ready?.endpoint ?? endpoint) === "silent" && mayBeStuck)
+      return undefined;
     if (ready?.isCarryingBulk !== true) return ready;
     return [...this.links.all].find(
       (link) => isReady(link) && !link.isCarryingBulk && !endpoints.failureOf(link.endpoint),
@@ -244,7 +245,8 @@ export class Connection {
     const ready = others.filter(isReady);
     if (others.length > 0) return ready.find(({ hasWatches }) => hasWatches) ?? ready[0];
 
-    const isTroubled = primary.isSlow || endpoints.failureOf(primary.endpoint) !== undefined;
+    const isTroubled =
+      primary.isSlow || primary.isFar || endpoints.failureOf(primary.endpoint) !== undefined;
     if (leases.isEmpty || isTroubled || random() >= standbyChance) return undefined;
     const due = settings.endpoints.filter(
       (url) => url !== primary.endpoint && this.links.historyOf(url).forCalls.isDue,
@@ -263,8 +265,9 @@ export class Connection {
     const quietMs = this.#jobs.isEmpty ? pingAfterMs.quiet : pingAfterMs.followingJobs;
     this.#neededAtMs.set(link, neededAtMs);
     if (nowMs - neededAtMs >= surplusMs) link.close();
-    else if (link.isUntried || nowMs - link.heardAtMs >= (link.isSlow ? link.timeoutMs : quietMs))
-      link.ping();
+    else if (link.isUntried || nowMs - link.heardAtMs >= quietMs) link.ping();
+    // A pause that has ended must not leave a long timeout.
+    else if (link.isFar) link.suspect();
   }
 
   #followLeases(): void {
@@ -272,7 +275,7 @@ export class Connection {
     const calls = this.#linkForRenewal(endpoints.current())?.calls;
     if (calls === undefined || settings.callsOver !== "socket") return;
     const healthy = [...this.links.all].filter(
-      (link) => isReady(link) && !endpoints.failureOf(link.endpoint),
+      (link) => isReady(link) && (link.isSlow || !endpoints.failureOf(link.endpoint)),
     );
     leases.followOn(calls, (notifier) => healthy.some((link) => link.calls === notifier));
   }

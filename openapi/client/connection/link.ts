@@ -65,7 +65,9 @@ const deadAfterTimeouts = 5;
  * that is busy or was paused does not blame the node.
  */
 const stepsPerTimeout = 8;
-const largeCharacters = 64 * 1024;
+/** A node that has responded only after `slowResponseMs` counts as slow for `slowForMs`. */
+const slowResponseMs = timeoutMsMin / 3;
+const slowForMs = 2 * timeoutMsMin;
 
 export class Link {
   readonly endpoint: string;
@@ -95,9 +97,7 @@ export class Link {
   #roundTripMs = 0;
   #isPinging = false;
   #wasPinged = false;
-  #pingAnsweredAtMs = Number.NEGATIVE_INFINITY;
-  /** A browser sees nothing of a large message until its end. Its watch needs as long again. */
-  #wasLateWithData = false;
+  #slowUntilMs = Number.NEGATIVE_INFINITY;
   #rejectingSinceMs: number | undefined;
   #bytesReceived = 0;
   /** The silence so far, and up to when it is counted. */
@@ -120,15 +120,17 @@ export class Link {
   /** How long the node may be silent while it owes a response: two round trips, within limits. */
   get timeoutMs(): number {
     if (this.hello === undefined) return this.#parts.settings.attemptTimeoutMs;
-    return Math.min(timeoutMsMax, Math.max(timeoutMsMin, 2 * this.#roundTripMs));
+    const leastMs = this.isSlow ? 2 * timeoutMsMin : timeoutMsMin;
+    return Math.min(timeoutMsMax, Math.max(leastMs, 2 * this.#roundTripMs));
   }
 
-  /** Whether the node has answered a ping lately. It is then slow, and not out of reach. */
-  get isAnswering(): boolean {
-    return this.#clock.monotonicMs() - this.#pingAnsweredAtMs < this.timeoutMs;
-  }
-
+  /** Whether the node has lately responded after a silence. It is then slow, and not out of reach. */
   get isSlow(): boolean {
+    return this.#clock.monotonicMs() < this.#slowUntilMs;
+  }
+
+  /** Whether the timeout is longer than usual. Only a quick exchange shortens it again. */
+  get isFar(): boolean {
     return 2 * this.#roundTripMs > timeoutMsMin;
   }
 
@@ -175,6 +177,8 @@ export class Link {
   /** The node has sent something. */
   heard(): void {
     this.heardAtMs = this.#clock.monotonicMs();
+    if (this.calls !== undefined && (this.#silence?.ms ?? 0) >= slowResponseMs)
+      this.#slowUntilMs = this.heardAtMs + slowForMs;
     this.#silence = undefined;
     if (this.state === "late") this.#enter("open");
   }
@@ -199,6 +203,11 @@ export class Link {
     this.#roundTripMs = Math.min(this.#roundTripMs, tookMs);
   }
 
+  /** Tests the link because something else has failed, unless slowness explains that. */
+  suspect(): void {
+    if (!this.isSlow) this.ping();
+  }
+
   /** Measures the round trip. It also distinguishes a slow commit from a silent node. */
   ping(): void {
     if (this.calls?.isOpen !== true || this.#isPinging) return;
@@ -208,10 +217,8 @@ export class Link {
     this.expect();
     this.socket.emit("ping", {}, () => {
       this.#isPinging = false;
-      this.#pingAnsweredAtMs = this.#clock.monotonicMs();
       this.#roundTripMs = this.#clock.monotonicMs() - sentAtMs;
       this.heard();
-      this.#measureAgainIfSlow();
     });
   }
 
@@ -245,8 +252,6 @@ export class Link {
 
   readonly #on: NodeSocket["on"] = (name, handler) =>
     this.socket.on(name, (body) => {
-      if (this.state === "late")
-        this.#wasLateWithData = this.#parts.settings.json.stringify(body).length > largeCharacters;
       this.heard();
       handler(body);
     });
@@ -264,13 +269,6 @@ export class Link {
         this.#on(name, ({ leaseId }) => this.#parts.onLeaseNotice(leaseId));
     }
     this.#enter("open");
-    this.#measureAgainIfSlow();
-  }
-
-  /** A pause that has ended must not leave a long timeout. */
-  #measureAgainIfSlow(): void {
-    if (this.isSlow && !this.#wasLateWithData) this.ping();
-    this.#wasLateWithData = false;
   }
 
   #isOwed(): boolean {

@@ -110,7 +110,7 @@ export class Links {
 
   /** One fault may have broken several links. This finds them together, and not one by one. */
   pingAll(): void {
-    for (const link of this.all) link.ping();
+    for (const link of this.all) link.suspect();
   }
 
   /** Calls `listener` whenever a link changes its state. Returns a function that unsubscribes. */

@@ -2,6 +2,7 @@ import type { Socket } from "socket.io-client";
 import type * as wire from "../../generated/types.ts";
 import type { JsonForm } from "../config/value.ts";
 import { type ClientTls, hasUnrefTimers, socketAgentFor } from "./host-fetch.ts";
+import { type PacketSocket, Packets } from "./packets.ts";
 
 /** The events that a node sends to a watch. */
 export type NodeEvents = {
@@ -108,60 +109,52 @@ let loadError: string | undefined;
  * Socket.IO is loaded with the first socket, which halves the startup time of short programs.
  */
 export function openWatchSocket(options: WatchSocketOptions): WatchSocket {
-  /** Calls made before the library was loaded, in order. */
-  let pending: ((socket: Socket) => void)[] = [];
+  const packets = new Packets(options.json ?? JSON);
   let socket: Socket | undefined;
   let connection: Connection | undefined;
   let isClosed = false;
-  let failed: CloseHandler<never> = () => {};
-  const withSocket = (action: (socket: Socket) => void) => {
-    if (socket === undefined) pending.push(action);
-    else action(socket);
-  };
+  let failed: CloseHandler<"unauthenticated"> = () => {};
   import("socket.io-client")
     .then(({ io }) => {
       if (isClosed) return;
       socket = connect(io, options);
       connection = connectionOf(socket);
-      for (const action of pending) action(socket);
-      pending = [];
+      if (connection !== undefined) packets.attach(connection);
+      reportFailure(socket, (...failure) => failed(...failure));
     })
     .catch((error: unknown) => {
       loadError ??= `cannot load socket.io-client: ${String(error)}`;
       if (!isClosed) failed(loadError);
     });
   return {
-    emit: (name, payload, onAck) =>
-      withSocket((it) =>
-        onAck === undefined
-          ? it.emit<string>(name, payload)
-          : it.emit<string>(name, payload, onAck),
-      ),
-    on: (name, handler) => withSocket((it) => it.on<string>(name, handler)),
+    emit: (name, payload, onAck) => packets.emit(name, payload, onAck),
+    on: (name, handler) => packets.on(name, handler),
     onClose: (handler) => {
       failed = handler;
-      withSocket((it) => {
-        it.on("connect_error", (error: Error & { readonly data?: Partial<wire.Problem> }) => {
-          const { code, detail = "" } = error.data ?? {};
-          if (code === "unauthenticated") return handler(detail, code);
-          const cause = causeOf(error);
-          // A node that sends a problem has accepted the WebSocket.
-          const failure = code === undefined ? failureIn(cause) : "busy";
-          handler(`cannot connect: ${error.message}${cause}`, undefined, failure);
-        });
-        it.on("disconnect", (reason: string) => handler(reason));
-      });
     },
     isUpgraded: () => connection?.readyState === 1,
     bytesReceived: () => connection?._socket?.bytesRead ?? 0,
     close: () => {
       isClosed = true;
+      packets.close();
       socket?.removeAllListeners();
       socket?.disconnect();
       if (connection?.terminate === undefined) connection?.close();
       else connection.terminate();
     },
   };
+}
+
+function reportFailure(socket: Socket, failed: CloseHandler<"unauthenticated">): void {
+  socket.on("connect_error", (error: Error & { readonly data?: Partial<wire.Problem> }) => {
+    const { code, detail = "" } = error.data ?? {};
+    if (code === "unauthenticated") return failed(detail, code);
+    const cause = causeOf(error);
+    // A node that sends a problem has accepted the WebSocket.
+    const failure = code === undefined ? failureIn(cause) : "busy";
+    failed(`cannot connect: ${error.message}${cause}`, undefined, failure);
+  });
+  socket.on("disconnect", (reason: string) => failed(reason));
 }
 
 /** The library's own message is "websocket error". On Node.js, `description` has the cause. */
@@ -181,8 +174,7 @@ function failureIn(cause: string): ConnectFailure | undefined {
 }
 
 /** A WebSocket. `terminate` and `_socket` exist in Node.js only. */
-type Connection = {
-  readonly readyState: number;
+type Connection = PacketSocket & {
   readonly close: () => void;
   readonly terminate?: () => void;
   readonly _socket?: { readonly bytesRead: number; readonly unref?: () => void } | null;
@@ -199,7 +191,7 @@ function connectionOf({ io: manager }: Socket): Connection | undefined {
 }
 
 function connect(io: typeof import("socket.io-client").io, options: WatchSocketOptions): Socket {
-  const { endpoint, headers, tls, json = JSON } = options;
+  const { endpoint, headers, tls } = options;
   const { origin, pathname } = new URL(endpoint);
   const socket = io(`${origin}/watch`, {
     path: `${pathname.replace(/\/+$/, "")}/v1/socket.io`,
@@ -218,7 +210,6 @@ function connect(io: typeof import("socket.io-client").io, options: WatchSocketO
     agent: (socketAgentFor(endpoint, tls) ?? false) as boolean,
   });
   unref(socket);
-  if (json !== JSON) setJsonParser(json, socket);
   return socket;
 }
 
@@ -234,21 +225,4 @@ function unref(socket: Socket): void {
     const { opts } = engine as unknown as { readonly opts: { autoUnref?: boolean } };
     opts.autoUnref = stream?.unref !== undefined && hasUnrefTimers();
   });
-}
-
-/**
- * The library accepts only a reviver, which sees numbers after they are rounded. So its call of
- * `JSON.parse` is replaced.
- */
-function setJsonParser(json: JsonForm, { io: manager }: Socket): void {
-  const { decoder } = manager as unknown as {
-    readonly decoder: { tryParse: (text: string) => unknown };
-  };
-  decoder.tryParse = (text) => {
-    try {
-      return json.parse(text);
-    } catch {
-      return false;
-    }
-  };
 }

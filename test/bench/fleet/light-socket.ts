@@ -37,8 +37,13 @@ const mask = randomBytes(4).map((byte) => byte | 1);
 const opcodes = { text: 1, close: 8 } as const;
 
 class LightSocket {
-  /** Where the SDK finds the connection, in order to close it. */
-  readonly #ws = { readyState: 0, terminate: () => this.#connection.destroy() };
+  /** The SDK exchanges events here. Releases before 0.5.0 use `on` and `emit`. */
+  readonly #ws = {
+    readyState: 0,
+    send: (text: string) => this.#send(text),
+    onmessage: ({ data }: { readonly data: string }) => this.#hear(data),
+    terminate: () => this.#connection.destroy(),
+  };
   readonly io = { engine: { transport: { ws: this.#ws }, once: () => undefined } };
   readonly #connection: net.Socket;
   readonly #namespace: string;
@@ -153,7 +158,8 @@ class LightSocket {
     this.#missingBytes = Math.max(0, end - data.length);
     if (this.#missingBytes > 0) return undefined;
 
-    if (data[0] === (0x80 | opcodes.text)) this.#hear(textOf(data.subarray(start, end)));
+    if (data[0] === (0x80 | opcodes.text))
+      this.#ws.onmessage({ data: textOf(data.subarray(start, end)) });
     else if (data[0] === (0x80 | opcodes.close)) this.#end("transport close");
     else throw new Error(`the node sent an unexpected frame, whose first byte is ${data[0]}`);
     return end === data.length ? nothing : data.subarray(end);
