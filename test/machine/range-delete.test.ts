@@ -1,4 +1,4 @@
-import { beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, test, vi } from "vitest";
 import { toFormat9 } from "../../src/codec/format-9.ts";
 import { thisNode } from "../../src/machine/caller.ts";
 import { isCompactionPending, slideWindow } from "../../src/machine/config/compaction.ts";
@@ -253,4 +253,19 @@ test("deletions that are left to a review are dropped without further writes, wh
   expect(keptUnder("z/")).toBeGreaterThan(500);
   while (isCompactionPending(readMeta(machine.tables))) machine.tick();
   expect([keptUnder("a/"), keptUnder("z/")]).toEqual([1_000, 0]);
+});
+
+test("a range delete that leaves the window in its own entry writes five rows for each key", () => {
+  fill("queue/", 1_000, "x".repeat(100));
+  const { tables } = machine;
+  const meta = readMeta(tables);
+  tables.put("meta", "state", { ...meta, quotaBytes: meta.usedBytes });
+  const writes = (["put", "delete"] as const).map((method) => vi.spyOn(tables, method));
+
+  machine.do(make.removeRange("queue/"));
+  const written = writes.flatMap(({ mock }) => mock.calls.map(([table]) => table));
+  expect(readMeta(tables).compactRevision).toBe(machine.revision);
+  // `queue/` and the keys directly in it each have a share and a rank.
+  expect(written.filter((table) => table === "shares")).toHaveLength(4);
+  expect(written.length).toBeLessThan(5_100);
 });

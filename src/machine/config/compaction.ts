@@ -51,6 +51,7 @@ import {
   requestKeptReview,
   reviewKept,
 } from "./kept-versions.ts";
+import { countShares, type KeptGrowth } from "./shares.ts";
 
 /**
  * The bytes of values that were dropped or moved. `steps` and `copies` count toward the limits of
@@ -250,6 +251,7 @@ function dropRows(
   const { tables, meta } = draft;
   const isLong = hasLongHistory(draft);
   const workEnd = compactionWorkEnd(draft, forgettingWorkMax);
+  const grown: KeptGrowth[] = [];
   let copied = 0;
   for (const change of changes) {
     if (
@@ -276,11 +278,12 @@ function dropRows(
       if (reason !== undefined)
         record = { ...record, ending: { reason, wallTimeMs, author: null } };
     }
-    if (record !== undefined && keepVersion(draft, { key, record, endRevision }, workEnd))
+    if (record !== undefined && keepVersion(draft, { key, record, endRevision }, workEnd, grown))
       copied += 1;
     tables.replace("history", row, { record: undefined, growth: -bytes });
     countCompactionWork(draft, 1);
   }
+  countShares(draft, grown);
   return copied;
 }
 

@@ -41,7 +41,7 @@ import { rowBytes } from "../state/usage.ts";
 import { type ConfigRecord, type Revision, valueBytesOf } from "../types.ts";
 import { firstRowAfter } from "./history.ts";
 import { advanceHorizon, advanceWideHorizon } from "./horizons.ts";
-import { countShares, largestFolder, nextToEvict } from "./shares.ts";
+import { countShares, type KeptGrowth, largestFolder, nextToEvict } from "./shares.ts";
 
 export type Ended = {
   readonly key: string;
@@ -81,12 +81,14 @@ export function mayKeep(draft: Draft, key: string): boolean {
 /**
  * Copies a version to a kept row if its key keeps it, and returns whether it does. The caller drops
  * the original. From `workEnd` on it also copies a deletion that its key does not keep, because
- * forgetting one takes many seeks. It requests a review, which drops the copy.
+ * forgetting one takes many seeks. It requests a review, which drops the copy. `grown` is as in
+ * `countKept`.
  */
 export function keepVersion(
   draft: Draft,
   ended: Ended,
   workEnd = Number.POSITIVE_INFINITY,
+  grown?: KeptGrowth[],
 ): boolean {
   const { tables, meta } = draft;
   const { key, record, endRevision } = ended;
@@ -102,7 +104,7 @@ export function keepVersion(
   meta.kept ??= { row: null, found: 0 };
   if (!hasLongHistory(draft)) return true;
   const indexGrowth = record.ending === undefined ? 0 : indexDeletion(draft, row, true);
-  countKept(draft, row, growth + indexGrowth);
+  countKept(draft, row, growth + indexGrowth, grown);
   if (!isWanted) {
     // The current cycle may have passed the row. Restarting it each time could starve it.
     meta.isReviewRequested = true;
@@ -127,13 +129,18 @@ function indexEntryOf(row: string): string {
   return deletionKey(parseHistoryName(row), parseHistoryEnd(row));
 }
 
-/** Call it whenever a kept row changes its size. */
-export function countKept(draft: Draft, row: string, growth: number): void {
+/**
+ * Call it whenever a kept row changes its size. A caller that adds many rows collects them in
+ * `grown`, and passes that to `countShares` at the end.
+ */
+export function countKept(draft: Draft, row: string, growth: number, grown?: KeptGrowth[]): void {
   const { meta } = draft;
   if (hasLongHistory(draft) && isCounted(row, meta.keptCountedFrom))
     meta.keptBytes = (meta.keptBytes ?? 0) + growth;
-  if (hasPrefixHistory(draft) && isCounted(row, meta.sharesCountedFrom))
-    countShares(draft, parseHistoryName(row), growth);
+  if (!hasPrefixHistory(draft) || !isCounted(row, meta.sharesCountedFrom)) return;
+  const own: KeptGrowth = [parseHistoryName(row), growth];
+  if (grown === undefined) countShares(draft, [own]);
+  else grown.push(own);
 }
 
 function isCounted(row: string, countedFrom: string | undefined): boolean {
@@ -152,7 +159,7 @@ function countOlder(draft: Draft, row: string, record: HistoryRecord): void {
   }
   if (!isCounted(row, meta.sharesCountedFrom)) {
     meta.sharesCountedFrom = row;
-    countShares(draft, parseHistoryName(row), bytes());
+    countShares(draft, [[parseHistoryName(row), bytes()]]);
   }
 }
 

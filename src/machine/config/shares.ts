@@ -22,11 +22,22 @@ import type { HistoryRecord, ShareRecord } from "../state/records.ts";
 import type { TableReader } from "../state/tables.ts";
 import { valueBytesOf } from "../types.ts";
 
-/** Adds `growth` bytes to each folder of `key`. */
-export function countShares({ tables }: Draft, key: string, growth: number): void {
-  for (let [parent, depth] = ["", 0]; depth < shareDepthMax; depth++) {
-    const name = subfolderOf(key, parent);
-    const row = shareKeys.share(parent, name);
+/** A key, and the bytes by which its kept rows have grown. */
+export type KeptGrowth = readonly [key: string, growth: number];
+
+/** Adds each growth to every folder of its key. A folder is written once, for all of its keys. */
+export function countShares({ tables }: Draft, grown: readonly KeptGrowth[]): void {
+  const sums = new Map<string, { parent: string; name: string; growth: number }>();
+  for (const [key, growth] of grown)
+    for (let [parent, depth] = ["", 0]; depth < shareDepthMax; depth++) {
+      const name = subfolderOf(key, parent);
+      const row = shareKeys.share(parent, name);
+      sums.set(row, { parent, name, growth: growth + (sums.get(row)?.growth ?? 0) });
+      if (name === "") break;
+      parent += name;
+    }
+
+  for (const [row, { parent, name, growth }] of sums) {
     const share = tables.get("shares", row) ?? { bytes: 0 };
     const bytes = share.bytes + growth;
     if (bytes === 0) tables.delete("shares", row);
@@ -37,8 +48,6 @@ export function countShares({ tables }: Draft, key: string, growth: number): voi
       if (before > 0) tables.delete("shares", shareKeys.rank(parent, before, name));
       if (after > 0) tables.put("shares", shareKeys.rank(parent, after, name), { bytes: after });
     }
-    if (name === "") return;
-    parent += name;
   }
 }
 
