@@ -1,4 +1,5 @@
 /** A live config applies each change to what it has. That must be cheap, and equal a rebuild. */
+import { setImmediate as nextIteration } from "node:timers/promises";
 import { inspect } from "node:util";
 import fc from "fast-check";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
@@ -105,19 +106,37 @@ describe("the work of a burst", () => {
     expect(Math.round(work / 60 / 2_000)).toBe(1);
   });
 
-  test("writes a large cache twice, and closing does not wait for the second time", async () => {
+  test("writes a large cache twice, and a crash at any time loses no change that was shown", async () => {
     const clock = new ManualClock();
-    const texts: string[] = [];
-    const cache = { read: async () => null, write: async (text) => void texts.push(text) };
+    const saved: number[] = [];
+    const write = async (text) => void saved.push(JSON.parse(text).revision);
+    const cache = { read: async () => null, write };
     const { node, live } = await follow(keysOf(2_000), ["a/"], { cache }, { clock });
-    for (const writes of burstIn("a/")) await node.commit(live, [writes]);
-    expect(texts).toHaveLength(1);
-    clock.advance(1_000);
-    await expect.poll(() => texts.map((text) => JSON.parse(text).revision)).toEqual([2, 62]);
+    const shown: number[] = [];
+    live.onChange(({ revision }) => shown.push(revision));
+    for (const writes of burstIn("a/")) {
+      node.send([writes]);
+      await nextIteration();
+      expect(live.revision).toBe(saved.at(-1));
+    }
+    clock.advance(250);
+    await nextIteration();
+    expect(saved).toEqual([2, 62]);
+    expect(shown).toEqual(Array.from({ length: 60 }, (_, index) => index + 3));
 
-    await node.commit(live, [[["a/last", true]]]);
+    node.send([[["a/last", true]]]);
+    await nextIteration();
     await live[Symbol.asyncDispose]();
-    expect(JSON.parse(texts[2]).values.at(-1)).toEqual({ name: "a/last", value: true });
+    expect([live.revision, saved.at(-1)]).toEqual([62, 62]);
+  });
+
+  test("does not wait for a large cache whose write hangs", async () => {
+    const clock = new ManualClock();
+    const cache = { read: async () => null, write: () => new Promise(() => {}) };
+    const { node, live } = await follow(keysOf(2_000), ["a/"], { cache }, { clock });
+    clock.advance(250);
+    for (const writes of burstIn("a/")) await node.commit(live, [writes]);
+    expect(live.revision).toBe(62);
   });
 });
 

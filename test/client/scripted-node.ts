@@ -40,12 +40,17 @@ export class ScriptedNode {
     live: { readonly revision: number | null },
     revisions: readonly Writes[],
   ): Promise<void> {
+    this.send(revisions);
+    await this.#reached(live);
+  }
+
+  /** Like `commit`, without waiting. */
+  send(revisions: readonly Writes[]): void {
     const batches = revisions.map((writes) => {
       const events = this.#apply(writes);
       return { revision: this.revision, wallTimeMs: 0, events };
     });
     this.#send("watch:events", { watchId: this.#watchId, batches });
-    await this.#reached(live);
   }
 
   /** Like `commit`, but `live` misses the revision and gets a new snapshot. */

@@ -48,12 +48,12 @@ type CacheFile = {
 /** After this timeout, the live config starts without its cache. */
 const readMsMax = 1_000;
 /**
- * Each write serializes every key. So a large cache pauses after a write, for a time that grows
- * with its size, and a burst of changes shares a few writes.
+ * Each write serializes every key. So a large cache pauses between its writes, for a time that
+ * grows with its size, and a burst of changes shares a few writes.
  */
 const pauseCharactersMin = 50_000;
 const pauseMsPerCharacter = 0.001;
-const pauseMsMax = 1_000;
+const pauseMsMax = 250;
 
 /** Reads and writes a `LiveCache`, and tracks its last error. */
 export class CacheStore {
@@ -63,6 +63,8 @@ export class CacheStore {
   readonly #options: CacheOptions;
   #next: Position | undefined;
   #writing: Promise<void> | undefined;
+  /** The steps that wait for the end of the pause. Undefined if there is no pause. */
+  #waiting: (() => void)[] | undefined;
 
   constructor(cache: LiveCache, options: CacheOptions) {
     this.#cache = cache;
@@ -94,6 +96,16 @@ export class CacheStore {
     return cached;
   }
 
+  /**
+   * Runs a step that may publish values: at once, or in order when the pause ends. If the program
+   * saw a change during the pause and crashed, it would restart with older values. A step never
+   * waits for a write, so a cache that hangs does not stop the live config.
+   */
+  afterPause(step: () => void): void {
+    if (this.#waiting === undefined) step();
+    else this.#waiting.push(step);
+  }
+
   /** Schedules a write. Writes run one at a time, and only the newest pending one is kept. */
   save(position: Position): void {
     this.#next = position;
@@ -106,25 +118,32 @@ export class CacheStore {
   }
 
   async #writeAll(): Promise<void> {
-    const { clock, signal, current, notify } = this.#options;
+    const { current, notify } = this.#options;
     // Let the caller publish the values first.
     await Promise.resolve();
     while (this.#next !== undefined) {
       const position = this.#next;
       this.#next = undefined;
-      let text = "";
       try {
-        text = textOf({ ...position, stored: current() }, this.#options);
+        const text = textOf({ ...position, stored: current() }, this.#options);
+        if (text.length >= pauseCharactersMin) void this.#pause(text.length);
         await this.#cache.write(text);
         this.failure = null;
       } catch (error) {
         this.failure = `the cache cannot be written: ${String(error)}`;
       }
       notify();
-      if (text.length >= pauseCharactersMin)
-        await pause(clock, Math.min(pauseMsMax, text.length * pauseMsPerCharacter), signal);
     }
     this.#writing = undefined;
+  }
+
+  async #pause(characters: number): Promise<void> {
+    const { clock, signal } = this.#options;
+    const waiting: (() => void)[] = [];
+    this.#waiting = waiting;
+    await pause(clock, Math.min(pauseMsMax, characters * pauseMsPerCharacter), signal);
+    this.#waiting = undefined;
+    for (const step of waiting) if (!signal.aborted) step();
   }
 }
 

@@ -316,11 +316,13 @@ class LiveConfigRunner<Schema extends StandardSchema> {
   #hasWarnedOfSlash = false;
   /** The modRevision of each key in the cluster, also if its value is rejected. */
   #writtenAt = new Map<string, number>();
-  /**
-   * The newest published revision. The live config never goes back to an older one of the same
-   * store.
-   */
+  /** The newest published revision. */
   #position: Position | undefined;
+  /**
+   * The newest revision that is published or waits for the cache's pause. The live config never
+   * goes back to an older one of the same store.
+   */
+  #received: Position | undefined;
   #retries = 0;
   /** Why the references of a key cannot be resolved. */
   #broken: ReadonlyMap<string, string> = new Map();
@@ -439,7 +441,8 @@ class LiveConfigRunner<Schema extends StandardSchema> {
     const cached = await store.read();
     if (cached !== undefined) {
       const { storeId, revision, stored } = cached;
-      this.#publish("cache", { storeId, revision }, { changes: stored, isWhole: true });
+      this.#received = { storeId, revision };
+      this.#publish("cache", this.#received, { changes: stored, isWhole: true });
     }
     this.#updateStatus({ cacheFailure: store.failure });
   }
@@ -471,16 +474,24 @@ class LiveConfigRunner<Schema extends StandardSchema> {
     for await (const item of items) {
       const storeId = watch?.storeId() ?? "";
       if (item.kind === "failed") this.#updateStatus({ watchFailure: item.error });
-      if (item.kind === "progress") this.#position = { storeId, revision: item.revision };
-      if (item.kind !== "snapshot" && item.kind !== "events" && item.kind !== "resolved") continue;
-      if (item.kind !== "events" && this.#isAhead(storeId, item.revision)) {
+      if (item.kind === "failed" || item.kind === "synced") continue;
+      const isState = item.kind === "snapshot" || item.kind === "resolved";
+      if (isState && this.#isAhead(storeId, item.revision)) {
         // This node is behind the revision that is already published.
         endpoints.markFailed(endpoints.current(), "rejected");
         break;
       }
-      const update = item.kind === "resolved" ? this.#updateOfView(item) : this.#updateOf(item);
-      this.#publish("cluster", { storeId, revision: item.revision }, update);
-      hasPublished = true;
+      const position = { storeId, revision: item.revision };
+      const step = () => {
+        if (item.kind === "progress") this.#position = position;
+        else if (item.kind === "resolved")
+          this.#publish("cluster", position, this.#updateOfView(item));
+        else this.#publish("cluster", position, this.#updateOf(item));
+      };
+      this.#received = position;
+      if (this.#cache === undefined) step();
+      else this.#cache.afterPause(step);
+      hasPublished ||= item.kind !== "progress";
     }
     return hasPublished;
   }
@@ -539,7 +550,7 @@ class LiveConfigRunner<Schema extends StandardSchema> {
   }
 
   #isAhead(storeId: string, revision: number): boolean {
-    return this.#position?.storeId === storeId && this.#position.revision > revision;
+    return this.#received?.storeId === storeId && this.#received.revision > revision;
   }
 
   /** Publishes the newest valid values, and caches them if they came from the cluster. */
