@@ -126,7 +126,8 @@ describe("slowness", () => {
     const hold = await must(finish(client.locks.acquire("x", { ttlMs: 15_000 })));
     await pass(3_000);
     calls.length = 0;
-    for (const node of Object.values(nodes)) node.commitMs = 5_500;
+    for (const node of Object.values(nodes)) node.commitMs = 4_000;
+    void client.config.get("k");
     await pass(30_000);
     expect([hold.state, ways(calls)]).toEqual(["held", ["a", "b"]]);
     expect(Math.max(...sockets.map(({ pings }) => pings))).toBeLessThanOrEqual(15);
@@ -193,6 +194,15 @@ describe("a holder", () => {
     pause(1e9, ["a", "b"]);
     await pass(30_000);
     expect([hold.state, live.status.state]).toEqual(["held", "live"]);
+  });
+
+  test("keeps its lock when the nodes of both links answer only pings", async () => {
+    const { client, nodes, finish, pass } = startSocketNodes();
+    const hold = await must(finish(client.locks.acquire("x", { ttlMs: 15_000 })));
+    await pass(3_000);
+    for (const node of [nodes.a, nodes.b]) node.commitMs = 1e9;
+    await pass(60_000);
+    expect(hold.state).toBe("held");
   });
 
   test("keeps its lock when a load balancer forgets its only link", async () => {

@@ -154,6 +154,7 @@ function recordOutcome(run: Run, plan: AttemptPlan, outcome: AttemptOutcome): vo
   if (isTimeout) settings.http.closeIdle?.(baseUrl);
   if (call.endpoint !== undefined) return;
 
+  if (link !== undefined && call.lane === "renewal") link.hasMissedRenewal = !isServed;
   const isBusy = problem?.code === "overloaded" || problem?.code === "rate_limited";
   if (link !== undefined && !isBusy) recordOnLink(run, link, outcome, isServed);
   if (isServed) endpoints.markHealthy(baseUrl);
@@ -263,12 +264,13 @@ function cancelOnAbort(
  */
 function startHedge(
   { parts: { settings, endpoints }, call: { hedge, failed } }: Run,
-  { baseUrl }: AttemptPlan,
+  { baseUrl, link }: AttemptPlan,
 ): (() => boolean) | undefined {
   if (hedge === undefined) return undefined;
   let wasSlow = false;
   const cancel = settings.environment.clock.setTimer(hedge.afterMs, () => {
     wasSlow = true;
+    if (link !== undefined) link.hasMissedRenewal = true;
     settings.http.closeIdle?.(baseUrl);
     endpoints.markFailed(baseUrl, "silent");
     failed?.(baseUrl, `${baseUrl} did not respond within ${Math.round(hedge.afterMs)} ms`);

@@ -181,12 +181,17 @@ export class Connection {
   /** A renewal waits neither for a socket's handshake nor behind the messages of a watch. */
   #linkForRenewal(endpoint: string): Link | undefined {
     const { endpoints, settings } = this.#parts;
-    const ready = this.links.ready(endpoint) ?? this.#linkOfMajority();
+    const ready = this.links.ready(endpoint);
+    // A slow cluster gets no handshake before each open link has had one try.
+    if (ready === undefined)
+      return [...this.links.all].find(
+        (link) => isReady(link) && link.isSlow && !link.hasMissedRenewal && !link.isCarryingBulk,
+      );
     // A hedge that is back at its endpoint tries a new connection, if that may fare any better.
-    const mayBeStuck = settings.endpoints.length === 1 || ready?.isSlow !== true;
-    if (endpoints.failureOf(ready?.endpoint ?? endpoint) === "silent" && mayBeStuck)
+    const mayBeStuck = settings.endpoints.length === 1 || !ready.isSlow;
+    if (endpoints.failureOf(endpoint) === "silent" && mayBeStuck)
       return undefined;
-    if (ready?.isCarryingBulk !== true) return ready;
+    if (!ready.isCarryingBulk) return ready;
     return [...this.links.all].find(
       (link) => isReady(link) && !link.isCarryingBulk && !endpoints.failureOf(link.endpoint),
     );

@@ -84,6 +84,8 @@ export class Link {
   hasFailed = false;
   /** It gets no new work, because its credential has expired or its node keeps rejecting work. */
   isRetired = false;
+  /** A renewal on it was slow or has failed, and none has succeeded since. */
+  hasMissedRenewal = false;
   readonly createdAtMs: number;
   /** When the node last sent anything. */
   heardAtMs: number;
