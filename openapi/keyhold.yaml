@@ -5454,6 +5454,11 @@ components:
         endedAt: { type: [string, "null"], format: date-time, description: "Null during the run, and if its runner recorded no end." }
         outcome: { type: string, enum: [running, succeeded, failed, timedOut, interrupted] }
         error: { type: [string, "null"] }
+        handedOver:
+          type: boolean
+          description: |
+            Present if the runner recorded the outcome `interrupted`, from cluster version 9. True if it still held the lock, and false if
+            it had lost it.
         timeLimitMs: { type: [integer, "null"], format: int64, minimum: 1 }
     Job:
       type: object
@@ -5463,7 +5468,7 @@ components:
         schedule:
           oneOf: [{ $ref: "#/components/schemas/JobSchedule" }, { type: "null" }]
         tick: { $ref: "#/components/schemas/HighestTick" }
-        runs: { type: array, maxItems: 10, items: { $ref: "#/components/schemas/JobRunRecord" }, description: The last runs. The one that started last comes first. }
+        runs: { type: array, maxItems: 10, items: { $ref: "#/components/schemas/JobRunRecord" }, description: "The last runs. The one that started last comes first. From cluster version 9, a success precedes all other attempts of its tick." }
         missed: { type: integer, format: int64, minimum: 0, description: At least this many ticks were passed over without a run. }
         retry:
           description: A requested retry that has not started yet.

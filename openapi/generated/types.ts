@@ -2988,6 +2988,11 @@ export interface components {
             /** @enum {string} */
             readonly outcome: "running" | "succeeded" | "failed" | "timedOut" | "interrupted";
             readonly error: string | null;
+            /**
+             * @description Present if the runner recorded the outcome `interrupted`, from cluster version 9. True if it still held the lock, and false if
+             *     it had lost it.
+             */
+            readonly handedOver?: boolean;
             /** Format: int64 */
             readonly timeLimitMs: number | null;
         };
@@ -2995,7 +3000,7 @@ export interface components {
             readonly name: components["schemas"]["Key"];
             readonly schedule: components["schemas"]["JobSchedule"] | null;
             readonly tick: components["schemas"]["HighestTick"];
-            /** @description The last runs. The one that started last comes first. */
+            /** @description The last runs. The one that started last comes first. From cluster version 9, a success precedes all other attempts of its tick. */
             readonly runs: readonly components["schemas"]["JobRunRecord"][];
             /**
              * Format: int64

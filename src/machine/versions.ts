@@ -93,3 +93,6 @@ export const jobsSinceVersion = 8;
  * versions are marked.
  */
 export const overridesSinceVersion = 8;
+
+/** A late success settles its tick, and an interrupted run records whether it was handed over. */
+export const runEndingsSinceVersion = 9;

@@ -176,7 +176,59 @@ describe("a start", () => {
   });
 });
 
+describe("a success that is recorded after the next attempt has started", () => {
+  const again = { attemptsMax: 3 };
+  function lateSuccess(jobs = new Jobs()) {
+    const first = jobs.begin(1);
+    jobs.crash();
+    const second = jobs.begin(1, again);
+    jobs.finish(first);
+    return { jobs, second };
+  }
+
+  test.each(["expires", "interrupted", "failed"])("settles its tick: that one %s", (end) => {
+    const { jobs, second } = lateSuccess();
+    if (end === "expires") jobs.crash();
+    else jobs.finish(second, end);
+    expect(jobs.health()).toBe("ok");
+    expect(jobs.start(1, again).error?.run).toMatchObject({ attempt: 1, outcome: "succeeded" });
+    expect(jobs.retry().error.kind).toBe("runConflict");
+    expect(jobs.once(1, { attempt: 3 }).error).toBe("revisionMismatch");
+    jobs.expectCounted();
+  });
+
+  test("stays in the record for as long as that attempt", () => {
+    const { jobs } = lateSuccess();
+    jobs.crash();
+    for (let tick = 2; tick <= 11; tick++) {
+      jobs.complete(tick);
+      expect(jobs.retry(1).ok).toBe(false);
+    }
+  });
+
+  test("counts from cluster version 9 on, even against a retry from before", () => {
+    const { jobs } = lateSuccess(new Jobs(undefined, 8));
+    jobs.crash();
+    expect(jobs.retry().ok).toBe(true);
+    jobs.apply({ kind: "clusterVersion", version: 9 });
+    expect(jobs.start(1, again).error?.kind).toBe("tickTaken");
+    expect(jobs.job().retry).toBe(null);
+  });
+});
+
 describe("a finish", () => {
+  test.each([
+    [8, [undefined, undefined]],
+    [9, [false, true]],
+  ])("at cluster version %i marks a lost lock and a handover as %j", (version, expected) => {
+    const jobs = new Jobs(undefined, version);
+    jobs.complete(1, "interrupted");
+    const lost = jobs.begin(2);
+    jobs.crash();
+    jobs.finish(lost, "interrupted");
+    expect(jobs.job().runs.map((run) => run.handedOver)).toEqual(expected);
+  });
+
   test("is recorded after the lease has expired, and leaves the next holder alone", () => {
     const jobs = new Jobs();
     const first = jobs.begin(1);

@@ -12,6 +12,7 @@ import {
   viewRun,
   withChanged,
   withRun,
+  withSuccessesFirst,
 } from "../jobs/jobs.ts";
 import { adopt, legacyValueOf, readLegacyKey } from "../jobs/legacy-key.ts";
 import {
@@ -38,7 +39,7 @@ import { checkQuota } from "../quota.ts";
 import { schemaRoot } from "../rule-keys.ts";
 import { begin, commit, type Draft } from "../state/draft.ts";
 import { holdGrowth, rowBytes, runGrowthMax, textBytes } from "../state/usage.ts";
-import { jobsSinceVersion } from "../versions.ts";
+import { jobsSinceVersion, runEndingsSinceVersion } from "../versions.ts";
 import { putVersion } from "./config-commands.ts";
 import type { Definitions } from "./definition.ts";
 import * as field from "./fields.ts";
@@ -256,8 +257,13 @@ function jobFinish(draft: Draft, command: BodyOf<"jobFinish">): OutcomeOf<"jobFi
   if (started.end !== null)
     return err({ kind: "runConflict", ...aboutJob(draft, { name, job, run: started }) });
 
-  const run = { ...started, end: { outcome, atMs: draft.wallTimeMs, error } };
-  saveRun(draft, { name, job: withChanged(job, run), run });
+  const { clusterVersion } = draft.meta;
+  const handover =
+    outcome === "interrupted" && clusterVersion >= runEndingsSinceVersion
+      ? { handedOver: outcomeOf(draft, name, started) === "running" }
+      : {};
+  const run = { ...started, end: { outcome, atMs: draft.wallTimeMs, error, ...handover } };
+  saveRun(draft, { name, job: withSuccessesFirst(withChanged(job, run), clusterVersion), run });
   const hold = readLock(draft.tables, name).holders.find((holder) => holder.fence === fence);
   const lease = hold && liveLease(draft.tables, hold.leaseId, draft.meta.clusterTimeMs);
   if (hold !== undefined && lease !== undefined) {
@@ -320,12 +326,13 @@ type Named = { readonly name: string; readonly job: JobRecord };
 
 /** The job with the run in its legacy key. It is the stored record itself if that had the run. */
 function loadJob(
-  { tables }: Draft,
+  { tables, meta }: Draft,
   name: string,
 ): { readonly job: JobRecord; readonly legacyKey: string | null } {
   const legacy = readLegacyKey(tables, name);
   const job = adopt(tables.get("jobs", name) ?? emptyJob, legacy);
-  return { job, legacyKey: legacy?.key ?? null };
+  // An earlier cluster version may have left a success behind a later attempt.
+  return { job: withSuccessesFirst(job, meta.clusterVersion), legacyKey: legacy?.key ?? null };
 }
 
 function save(draft: Draft, name: string, job: JobRecord): void {

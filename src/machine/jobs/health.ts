@@ -46,7 +46,8 @@ function healthOf({ schedule, blocked, runs, legacyKey }: Facts, nowMs: number):
     };
 
   // A run that outlasted the due time leaves its scheduler time to catch up.
-  if (running === undefined && isPast(Math.max(dueMs, runs[0]?.endedAtMs ?? 0)))
+  const endsMs = runs.map(({ endedAtMs }) => endedAtMs ?? 0);
+  if (running === undefined && isPast(Math.max(dueMs, ...endsMs)))
     return {
       health: "overdue",
       healthDetail: `A run was due at ${toIsoTime(dueMs)} and has not started. Check that a scheduler is running and that nothing else holds the job's lock, or remove the job if it is retired.`,

@@ -7,6 +7,7 @@ import { liveLease } from "../leases/due.ts";
 import { jobRunsMax } from "../limits.ts";
 import { readLock } from "../locks/locks.ts";
 import type { TableReader } from "../state/tables.ts";
+import { runEndingsSinceVersion } from "../versions.ts";
 import type { JobRecord, RunRecord, RunView } from "./types.ts";
 
 /** The tables, and the time that decides which leases have expired. */
@@ -23,12 +24,12 @@ export const emptyJob: JobRecord = {
   retry: null,
 };
 
-/** The latest attempt of a tick. */
+/** The run that decides the state of a tick: its success, or else its latest attempt. */
 export function runOf({ runs }: JobRecord, tick: number): RunRecord | undefined {
   return runs.find((run) => run.tick === tick);
 }
 
-/** The latest attempt of the highest tick. */
+/** The run that decides the state of the highest tick. */
 export function highestOf<Run extends { readonly tick: number }>(
   runs: readonly Run[],
 ): Run | undefined {
@@ -56,6 +57,25 @@ export function withChanged(job: JobRecord, run: RunRecord): JobRecord {
   return { ...job, runs, retry: isPending ? job.retry : null };
 }
 
+/**
+ * Moves each success ahead of the later attempts of its tick. Suppose that attempt 1 expires, 2
+ * starts, 1 records its success, and 2 expires: the tick is done, and must not start a third time.
+ * Clients also take a tick's first run for its state, and runs are dropped from the end, so a
+ * success outlasts the attempts that it overrules.
+ */
+export function withSuccessesFirst(job: JobRecord, clusterVersion: number): JobRecord {
+  if (clusterVersion < runEndingsSinceVersion) return job;
+  let settled = job;
+  for (const run of job.runs) {
+    if (run.end?.outcome !== "succeeded") continue;
+    const first = settled.runs.findIndex(({ tick }) => tick === run.tick);
+    if (settled.runs[first]?.end?.outcome === "succeeded") continue;
+    const runs = settled.runs.filter((one) => one !== run).toSpliced(first, 0, run);
+    settled = { ...settled, runs, retry: settled.retry?.tick === run.tick ? null : settled.retry };
+  }
+  return settled;
+}
+
 export function outcomeOf(state: JobState, name: string, run: RunRecord): RunView["outcome"] {
   if (run.end !== null) return run.end.outcome;
   const { tables, meta } = state;
@@ -76,5 +96,6 @@ export function viewRun(state: JobState, name: string, run: RunRecord): RunView 
     outcome: outcomeOf(state, name, run),
     endedAtMs: end?.atMs ?? null,
     error: end?.error ?? null,
+    ...(end?.handedOver !== undefined && { handedOver: end.handedOver }),
   };
 }

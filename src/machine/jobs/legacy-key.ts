@@ -11,7 +11,7 @@ import type { Draft } from "../state/draft.ts";
 import type { TableReader } from "../state/tables.ts";
 import { type ConfigRecord, toFence } from "../types.ts";
 import { parseIsoTime, toIsoTime } from "./iso-time.ts";
-import { highestOf, outcomeOf, withChanged, withRun } from "./jobs.ts";
+import { highestOf, outcomeOf, withChanged, withRun, withSuccessesFirst } from "./jobs.ts";
 import type { JobRecord, RunRecord } from "./types.ts";
 
 const suffix = "/last-run";
@@ -58,7 +58,8 @@ export function adopt(job: JobRecord, legacy: LegacyKey | undefined): JobRecord 
 export function checkLegacyClaim(draft: Draft, put: BodyOf<"configPut">): CommandError | undefined {
   const { key, guard, value } = put;
   if (guard === undefined || key !== guard.name + suffix) return undefined;
-  const highest = highestOf(draft.tables.get("jobs", guard.name)?.runs ?? []);
+  const job = draft.tables.get("jobs", guard.name);
+  const highest = job && highestOf(withSuccessesFirst(job, draft.meta.clusterVersion).runs);
   const claim = parseRun(value, draft.wallTimeMs);
   if (highest === undefined || claim?.end !== null || claim.tick > highest.tick) return undefined;
   const isRerun =
@@ -75,13 +76,13 @@ export function jobOfLegacyKey(key: string): string | undefined {
 }
 
 /** Call it after a put. The key may be pruned before the job's next command would see it. */
-export function noteLegacyPut({ tables }: Draft, key: string): void {
+export function noteLegacyPut({ tables, meta }: Draft, key: string): void {
   const name = jobOfLegacyKey(key);
   if (name === undefined) return;
   const job = tables.get("jobs", name);
   if (job === undefined) return;
   const adopted = adopt(job, readLegacyKey(tables, name));
-  if (adopted !== job) tables.put("jobs", name, adopted);
+  if (adopted !== job) tables.put("jobs", name, withSuccessesFirst(adopted, meta.clusterVersion));
 }
 
 /** A run as `locks.once` writes it, for which an interrupted run remains `started`. */

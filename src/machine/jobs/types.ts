@@ -28,6 +28,8 @@ export type RunRecord = {
     readonly outcome: RunEnding;
     readonly atMs: number;
     readonly error: string | null;
+    /** Whether an interrupted run still had its lock at its end. From cluster version 9 on. */
+    readonly handedOver?: boolean;
   } | null;
   /** `locks.once` ran it. */
   readonly isAdopted?: true;
@@ -37,7 +39,8 @@ export type RunRecord = {
 export type JobRecord = {
   readonly schedule: JobSchedule | null;
   /**
-   * The last started first. The latest attempt of the highest tick is never dropped, because it
+   * The last started first, except that a success precedes all other attempts of its tick. So the
+   * first run of a tick decides its state. That of the highest tick is never dropped, because it
    * rules out every lower tick.
    */
   readonly runs: readonly RunRecord[];
@@ -61,6 +64,7 @@ export type RunView = Omit<RunRecord, "end" | "principal" | "isAdopted"> & {
   readonly outcome: RunEnding | "running";
   readonly endedAtMs: number | null;
   readonly error: string | null;
+  readonly handedOver?: boolean;
 };
 
 export const jobHealths = ["ok", "hung", "ahead", "overdue", "failing"] as const;

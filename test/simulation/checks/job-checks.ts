@@ -1,4 +1,6 @@
 import type { BodyOf, Outcome } from "../../../src/machine/command.ts";
+import { readMeta } from "../../../src/machine/state/meta.ts";
+import type { TableReader } from "../../../src/machine/state/tables.ts";
 import type { Finding } from "./finding.ts";
 import type { ReplayedEntry } from "./semantics-checks.ts";
 
@@ -14,6 +16,7 @@ type Job = { readonly runs: Run[]; retry: number | null; exists: boolean };
 /**
  * Checks the promises of jobs during the log replay, from commands, results and changes alone:
  * - A tick starts again only after a retry request, or as a permitted make-up of an interruption.
+ * - From cluster version 9, a tick never starts after any of its attempts has succeeded.
  * - Ticks rise, also between `locks.once` and a job.
  * - A run holds the lock when it starts, so it overlaps no other.
  * - A caller is told that its tick is taken, and how that run went, only if it is true.
@@ -32,6 +35,11 @@ export class JobAudit {
   readonly #jobs = new Map<string, Job>();
   /** The fences that hold a lock. */
   readonly #held = new Set<number>();
+  readonly #tables: TableReader;
+
+  constructor(tables: TableReader) {
+    this.#tables = tables;
+  }
 
   applied({ body, outcome, changes }: ReplayedEntry): void {
     const wasHeld = body?.kind === "jobFinish" && this.#held.has(body.fence);
@@ -49,7 +57,7 @@ export class JobAudit {
     if (body.kind === "jobRetry" && "tick" in outcome.value) {
       const job = this.#job(body.name);
       job.retry = outcome.value.tick;
-      const state = this.#stateOf(job.runs.find(({ tick }) => tick === job.retry));
+      const state = this.#stateOfTick(job, job.retry);
       this.#check(
         ["failed", "timedOut", "interrupted"].includes(state),
         `${body.name} is to retry a run that is ${state}`,
@@ -60,7 +68,7 @@ export class JobAudit {
   #started({ name, tick, attemptsMax }: BodyOf<"jobStart">, outcome: Outcome): void {
     const job = this.#job(name);
     const previous = job.runs.find((run) => run.tick === tick);
-    const state = this.#stateOf(previous);
+    const state = this.#stateOfTick(job, tick);
     const check = (isRight: boolean, what: string) =>
       this.#check(isRight, `tick ${tick} of ${name}, which is ${state}, ${what}`);
     if (!outcome.ok) {
@@ -75,6 +83,7 @@ export class JobAudit {
       return;
     }
     const { fence, attempt } = outcome.value as Run;
+    check(state !== "succeeded", "starts again");
     check(this.#held.has(fence), "starts without the lock");
     check(!job.runs.some((run) => this.#held.has(run.fence)), "starts during another run");
     check(attempt === (previous?.attempt ?? 0) + 1, `starts as attempt ${attempt}`);
@@ -110,7 +119,7 @@ export class JobAudit {
       const run = job.runs.find((one) => one.fence === fence);
       if (run !== undefined) run.end = end;
     } else {
-      const state = this.#stateOf(job.runs.find((run) => run.tick === tick));
+      const state = this.#stateOfTick(job, tick);
       const isRerun = tick === highestOf(job) && attempt > 1 && state === "interrupted";
       this.#check(
         !job.exists || tick > highestOf(job) || isRerun,
@@ -118,6 +127,13 @@ export class JobAudit {
       );
       add(job, { tick, attempt, fence });
     }
+  }
+
+  #stateOfTick({ runs }: Job, tick: number | null): string {
+    const attempts = runs.filter((run) => run.tick === tick);
+    const isSettled =
+      readMeta(this.#tables).clusterVersion >= 9 && attempts.some(({ end }) => end === "succeeded");
+    return isSettled ? "succeeded" : this.#stateOf(attempts[0]);
   }
 
   #stateOf(run: Run | undefined): string {

@@ -16,13 +16,18 @@ export function* withJob(random: RandomStream, nowMs: number): Scenario {
   if ((yield { kind: "jobPut", name, schedule }) === undefined) return;
   if (name === shared && random.chance(0.3)) yield* asOldCode(random, tick);
 
+  /** A run whose success reaches the cluster only after the next attempt has started. */
+  let delayedFence: number | undefined;
   for (let left = random.integer(2, 3); left > 0; left--) {
     const terms = { ttlMs: random.integer(500, 900), attemptsMax: random.pick([1, 3, 3]) };
     const run = yield make.startJob(name, tick, terms);
     if (run !== undefined && "fence" in run) {
+      if (delayedFence !== undefined) yield make.finishJob(name, delayedFence, "succeeded");
+      delayedFence = undefined;
       if (random.chance(0.3)) yield make.breakLock(name);
       if (random.chance(0.3)) yield make.startJob(name, tick + random.integer(0, 1), terms);
       if (random.chance(0.7)) yield make.finishJob(name, run.fence, random.pick(runEndings));
+      else delayedFence = run.fence;
     }
     if (random.chance(0.3)) yield { kind: "jobRetry", name, tick: random.pick([null, tick]) };
   }
