@@ -12,13 +12,17 @@ const withoutUnusedSdk: Plugin = {
   name: "without-unused-sdk",
   setup: ({ onLoad }) =>
     onLoad(
-      { filter: /openapi\/client\/\w+\/(live|once|schedule|elections|groups|barriers)\.ts$/ },
+      {
+        filter:
+          /openapi\/client\/\w+\/(live|once|schedule|one-shot|recorder|elections|groups|barriers)\.ts$/,
+      },
       () => ({
         contents: `export const openLive = () => { throw new Error("omitted by api/ui/build.ts"); };
         export const createOnce = () => openLive;
         export const createElectionClient = () => ({});
         export { createElectionClient as createGroupClient, createElectionClient as createBarrierClient };
-        export { openLive as runOnce, openLive as schedule };`,
+        export { openLive as runOnce, openLive as schedule };
+        export class RunRecorder {}`,
       }),
     ),
 };

@@ -97,7 +97,7 @@ describe("job run", { timeout: 90_000 }, () => {
     await says(first, "waiting for");
     expect(await start("job retry handed --wait 1m").ended()).toMatchObject({
       status: 0,
-      stdout: expect.stringContaining("started attempt 2"),
+      stdout: expect.stringMatching(/started attempt 2 .* still running.* job show handed/),
     });
     await logged("start2");
     const second = start(`job run handed ${yearly} -- true`);
@@ -115,7 +115,10 @@ describe("job run", { timeout: 90_000 }, () => {
 
 describe("job once", { timeout: 90_000 }, () => {
   test("runs on one of three hosts, and all succeed silently", async () => {
-    const call = () => start(`job once crontab ${yearly} -- sh -c`, "echo run >>events").ended();
+    // A call is on time within a minute either side of its tick.
+    const due = new Date(Date.now() + 45_000);
+    const daily = `--cron ${due.getUTCSeconds()}_${due.getUTCMinutes()}_${due.getUTCHours()}_*_*_*`;
+    const call = () => start(`job once crontab ${daily} -- sh -c`, "echo run >>events").ended();
     const ends = await Promise.all([call(), call(), call()]);
     expect(ends).toEqual(Array(3).fill({ status: 0, stdout: "", stderr: "" }));
     expect(lines()).toEqual(["run"]);

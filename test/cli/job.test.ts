@@ -70,6 +70,15 @@ test("behind a hung run, only a call for that run's tick is silent", async () =>
   expect((await keyhold("job rm hung")).status).toBe(4);
 });
 
+test("a call far from any tick says so, also without a terminal", async () => {
+  const cron = `0 ${(new Date().getUTCHours() + 12) % 24} * * *`;
+  for (const program of ["true", "false"])
+    expect(await keyhold("job once elsewhere --cron", cron, "--", program)).toMatchObject({
+      status: 0,
+      stderr: expect.stringContaining(`"${cron}" in UTC is not due`),
+    });
+});
+
 test("a tick below the job's newest is reported, and runs after the job is deleted", async () => {
   await keyhold("job once units --tick 2026-01-05 -- true");
   expect((await keyhold("job once units --tick 20260106 -- true")).status).toBe(11);

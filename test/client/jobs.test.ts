@@ -6,6 +6,7 @@ import {
   type KeyholdClient,
   unwrap,
 } from "../../openapi/client/index.ts";
+import { traced } from "../../openapi/examples/traces.ts";
 import { startGuardedApi } from "../api/guarded-api.ts";
 import { Replicas } from "./job-replicas.ts";
 import { must, withTestCluster } from "./test-cluster-clients.ts";
@@ -333,6 +334,30 @@ describe("an interrupted run", { timeout: 60_000 }, () => {
     expect([starts.at(-1), replicas.reported()]).toEqual(["p 01T12:00 #15", ["p job_interrupted"]]);
   });
 
+  test("counts as a handover by its lock, whatever its error says", async () => {
+    const { admin, name } = setUp("12:00");
+    const post = (action: string, body: object) =>
+      fetch(new URL(`/v1/jobs/${name}/${action}`, connect.endpoints()[0]), {
+        method: "POST",
+        headers: { "content-type": "application/json" },
+        body: JSON.stringify(body),
+      }).then((response) => response.json() as Promise<{ fence: number }>);
+    for (let deploy = 0; deploy < 3; deploy++) {
+      const { fence } = await post("start", { tick: 1, ttlMs: 600_000, attemptsMax: 3 });
+      await post("finish", { fence, outcome: "interrupted", error: "deploying" });
+    }
+    expect(await admin.jobs.run(name, { tick: 1 }, () => {})).toMatchObject({
+      value: { attempt: 4 },
+    });
+  });
+
+  test("is no handover if its runner gave the lock up for lost before the cluster did", async () => {
+    const { replicas, admin, name } = setUp("12:00");
+    const { client, clock } = replicas.connect();
+    await client.jobs.run(name, { tick: 1, ttlMs: 600_000 }, () => clock.advance(600_000));
+    expect((await must(admin.jobs.get(name))).runs).toMatchObject([{ handedOver: false }]);
+  });
+
   test("is made up before a later tick that is due too", async () => {
     const { replicas, starts, goTo } = setUp("11:59");
     const ada = await replicas.start("ada", {}, untilAborted);
@@ -363,6 +388,22 @@ describe("a deploy that changes the expression", { timeout: 60_000 }, () => {
     await goTo("03:01");
     await replicas.start("new", { cron: "0 2 * * *" });
     expect(starts).toEqual(["new 01T03:00"]);
+  });
+
+  test.each([
+    [true, ["ada 08T09:00"], /ticks that no host ran: 1$/],
+    [false, [], /^tick 2021-03-08T09:00:00Z .* was missed/],
+  ])("from Monday to Wednesday, with catchUp %s, makes up %j", async (catchUp, madeUp, detail) => {
+    const { replicas, starts, goTo } = setUp("2021-02-22T08:59", { catchUp, cron: "0 9 * * WED" });
+    const old = await replicas.start("old", { cron: "0 9 * * MON" });
+    await goTo("2021-02-22T09:00:01");
+    await old.stop();
+    await goTo("2021-03-11T12:00");
+    await (await replicas.start("ada")).stop();
+    await replicas.start("bob");
+    await goTo("2021-03-17T09:00:01");
+    expect(starts).toEqual(["old 22T09:00", ...madeUp, "bob 17T09:00"]);
+    expect(replicas.errors).toMatchObject([{ detail: expect.stringMatching(detail) }]);
   });
 
   test("and is rolled back leaves the remaining expression in the record", async () => {
@@ -401,13 +442,37 @@ describe("a cluster that fails requests", { timeout: 60_000 }, () => {
     expect(starts).toEqual(["ada 01T12:00"]);
   });
 
-  test("to record a success makes the call fail", async () => {
+  test("to record a success makes the call fail, and the next call records it", async () => {
     const { replicas, name } = setUp("12:00");
     replicas.intercept = ({ url }) =>
       url.endsWith("/finish") ? problem(503, "no_leader") : undefined;
-    const result = replicas.connect().client.jobs.run(name, { tick: 1 }, () => 1);
+    const { jobs } = replicas.connect().client;
+    const result = jobs.run(name, { tick: 1 }, () => 1);
     await replicas.pass(26_000);
     expect(await result).toMatchObject({ error: { code: "job_unrecorded" } });
+    replicas.intercept = () => undefined;
+    expect(await jobs.run(name, { tick: 1, waitMs: 0 }, () => 2)).toMatchObject({
+      value: { ran: false, run: { outcome: "succeeded" } },
+    });
+  });
+
+  test.each([
+    ["succeeded", "continues", [1]],
+    ["succeeded", "stops", [1]],
+    ["failed", "continues", []],
+  ])("for long learns that a run %s, from a schedule that %s", async (outcome, then, reported) => {
+    const { replicas, starts, goTo, admin, name, outcomes } = setUp("11:59", { ttlMs: 60_000 });
+    const successes: number[] = [];
+    const onRun = ({ attempt }: { attempt: number }) => successes.push(attempt);
+    const ada = await replicas.start("ada", { onRun }, () => ({ ok: outcome === "succeeded" }));
+    replicas.intercept = ({ url }) =>
+      url.endsWith("/finish") ? problem(503, "no_leader") : undefined;
+    await goTo("12:00:01");
+    await must(admin.locks.break(name));
+    await replicas.pass(120_000);
+    replicas.intercept = () => undefined;
+    await (then === "stops" ? ada.stop() : replicas.pass(20_000));
+    expect([starts, await outcomes(), successes]).toEqual([["ada 01T12:00"], [outcome], reported]);
   });
 
   describe("for lack of permission", () => {
@@ -467,7 +532,7 @@ describe("a one-shot call", { timeout: 60_000 }, () => {
       throw cause;
     });
     await started.opened;
-    expect([await call(5), await call(6), await call(4)]).toEqual([
+    expect([await call(5, { waitMs: 0 }), await call(6, { waitMs: 0 }), await call(4)]).toEqual([
       false,
       "job_blocked",
       "tick_behind",
@@ -477,6 +542,92 @@ describe("a one-shot call", { timeout: 60_000 }, () => {
     expect(await admin.jobs.run(name, { tick: 5 }, () => {})).toMatchObject({
       error: { code: "job_failed", detail: expect.stringContaining('"no database"') },
     });
+  });
+
+  test("waits for a runner that has crashed, even beyond its own TTL, and takes over", async () => {
+    const { replicas, admin, name } = setUp("12:00");
+    const dead = replicas.connect();
+    void dead.client.jobs.run(name, { tick: 1, ttlMs: 600_000 }, hang);
+    await replicas.settle();
+    dead.crash();
+    let startCalls = 0;
+    replicas.intercept = ({ url }) => {
+      if (url.endsWith("/start")) startCalls++;
+      return undefined;
+    };
+    const restarted = replicas.connect().client.jobs.run(name, { tick: 1 }, () => {});
+    await replicas.pass(40_000);
+    await must(admin.locks.break(name));
+    await replicas.pass(5_000);
+    expect([await restarted, startCalls]).toMatchObject([{ value: { ran: true, attempt: 2 } }, 2]);
+  });
+
+  test("leaves its tick to a runner that renews its lock", async () => {
+    const { replicas, name } = setUp("12:00");
+    const { jobs } = replicas.connect().client;
+    void jobs.run(name, { tick: 1, ttlMs: 600_000 }, hang);
+    await replicas.settle();
+    const remainingMs = [590_000, 580_000, 599_000];
+    replicas.intercept = ({ url }) =>
+      url.includes("/verify") ? Response.json({ remainingMs: remainingMs.shift() }) : undefined;
+    const second = jobs.run(name, { tick: 1 }, () => {});
+    await replicas.pass(17_001);
+    expect(await second).toMatchObject({ value: { ran: false, run: { outcome: "running" } } });
+    expect(remainingMs).toEqual([]);
+  });
+
+  test("fails if its job returns a rejected write inside another result", async () => {
+    const { admin, name } = setUp("12:00");
+    const put = () => admin.config.put(name, 1, { expect: { revision: 1 } });
+    const using = (lock: string, work: () => unknown) =>
+      admin.locks.using(`${name}/${lock}`, { ttlMs: 600_000 }, work);
+    const cycle: unknown[] = [];
+    cycle.push(cycle);
+    const jobs: (() => unknown)[] = [
+      () => using("a", put),
+      () => using("a", () => using("b", put)),
+      () => admin.locks.once(`${name}/c`, { tick: 1, ttlMs: 600_000 }, put),
+      () => Promise.all([1, using("a", put)]),
+      () => using("a", () => admin.config.put(name, { ok: false })),
+      () => admin.config.get(name),
+      () => [{ host: "a", ok: false }, cycle],
+    ];
+    const ends: string[] = [];
+    for (const [tick, job] of jobs.entries()) {
+      const result = await admin.jobs.run(name, { tick }, job);
+      ends.push(result.ok ? "ok" : result.error.code);
+    }
+    expect(ends).toEqual([...Array(4).fill("job_failed"), "ok", "ok", "ok"]);
+  });
+
+  test.each([
+    ["0 9-17 * * *", "17:00:50", [0, 0]],
+    ["0 9-17 * * *", "17:03", [0, 1]],
+    ["0 9-17 * * *", "19:00", [1, 1]],
+    ["0 9-17 * * *", "08:58", [1, 1]],
+    ["@every 1h", "17:30", [0, 0]],
+    ["0 9 */1 * 1-5", "09:00", [1, 1]],
+  ])("for %s at %s warns %j times when it runs and when it skips", async (cron, time, counts) => {
+    const { replicas, name } = setUp(time);
+    const call = async () => {
+      await must(replicas.connect().client.jobs.run(name, { cron }, () => {}));
+      return replicas.warnings.splice(0).filter((text) => text.includes(cron)).length;
+    };
+    expect([await call(), await call()]).toEqual(counts);
+  });
+
+  test("leaves no error span if it is the job's first, or finds its tick taken", async () => {
+    const { name } = setUp("12:00");
+    const statuses: unknown[] = [];
+    const span = {
+      setAttribute() {},
+      end() {},
+      setStatus: (status: unknown) => statuses.push(status),
+    };
+    const { jobs } = connect({ hooks: traced({ startSpan: () => span } as never) });
+    for (const ran of [true, false])
+      expect(await must(jobs.run(name, { tick: 1 }, () => {}))).toMatchObject({ ran });
+    expect(statuses).toEqual([]);
   });
 
   test("warns when it passes over an interrupted tick", async () => {

@@ -156,3 +156,29 @@ test("a schedule reads its job only when that has changed", async () => {
   await must(other.jobs.retry("yearly"));
   await expect.poll(() => attempts).toEqual([2]);
 });
+
+test("a waiting jobs.run reads its job only when that has changed", async () => {
+  let [reads, clockChecks] = [0, 0];
+  const { clock } = hostEnvironment;
+  const setTimer = (delayMs, run) =>
+    delayMs !== 10_000 ? clock.setTimer(delayMs, run) : clock.setTimer(5, () => run(clockChecks++));
+  const finish = await new Promise((started) => {
+    void connect().jobs.run("awaited", { ...hour, tick: 1 }, () => new Promise(started));
+  });
+  const { client } = await behindGateway(undefined, {
+    callsOver: "socket",
+    requestTimeoutMs: 20_000,
+    environment: { clock: { ...clock, setTimer } },
+    hooks: {
+      call:
+        ({ operation }) =>
+        () =>
+          operation === "getJob" && reads++,
+    },
+  });
+  const waiting = client.jobs.run("awaited", { tick: 1, waitMs: 3_600_000 }, () => {});
+  await expect.poll(() => clockChecks).toBeGreaterThan(20);
+  expect(reads).toBeLessThanOrEqual(2);
+  finish();
+  expect(await must(waiting)).toMatchObject({ ran: false, run: { outcome: "succeeded" } });
+});

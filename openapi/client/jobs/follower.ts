@@ -5,6 +5,11 @@ import type { Transport } from "../connection/transport.ts";
 /** Timers stop during a suspend, so a long wait reads the wall clock this often. */
 const clockCheckMs = 10_000;
 
+/** Without notices, short waits are polled closely, and long ones every five seconds. */
+export function pollPauseMs(waitedMs: number): number {
+  return Math.min(5_000, Math.max(100, waitedMs / 4));
+}
+
 /**
  * Waits for a job's record to change. A read on the shared connection subscribes to one notice.
  * After any other read, the caller has to poll.

@@ -2,6 +2,7 @@ import { type CallResult, mutate, queryOf, read } from "../connection/calls.ts";
 import { tracked } from "../connection/transport.ts";
 import { type CallOptions, defined, type WriteOptions } from "../options.ts";
 import type { Result } from "../result.ts";
+import { runOnce } from "./one-shot.ts";
 import type {
   JobError,
   JobFunction,
@@ -10,8 +11,9 @@ import type {
   JobSchedule,
   JobScheduleOptions,
 } from "./options.ts";
+import { RunRecorder } from "./recorder.ts";
 import type { JobParts } from "./runner.ts";
-import { runOnce, schedule } from "./schedule.ts";
+import { schedule } from "./schedule.ts";
 
 /**
  * Scheduled jobs. A job has the name of its lock and needs only that lock's permissions. The
@@ -114,8 +116,9 @@ export type JobClient = {
   readonly remove: (name: string, options?: WriteOptions) => CallResult<"deleteJob">;
 };
 
-export function createJobClient(parts: JobParts): JobClient {
-  const { transport } = parts;
+export function createJobClient(given: Omit<JobParts, "recorder">): JobClient {
+  const { transport } = given;
+  const parts = { ...given, recorder: new RunRecorder(transport) };
   const { rest } = transport;
   return {
     schedule: (name, options, job) => schedule(parts, name, options, job),

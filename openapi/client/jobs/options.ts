@@ -3,6 +3,9 @@ import type * as wire from "../../generated/types.ts";
 import type { KeyholdErrorCode } from "../errors.ts";
 import type { Hold } from "../locks/hold.ts";
 
+/** The defaults that the SDK and the CLI share. */
+export const jobDefaults = { ttlMs: 15_000, graceMs: 5_000 } as const;
+
 /** What a job is told about its run. */
 export type JobContext = {
   /** The scheduled time in Unix milliseconds, or the `tick` that was given to `jobs.run`. */
@@ -16,7 +19,10 @@ export type JobContext = {
   readonly signal: AbortSignal;
 };
 
-/** The work of a job. It fails by throwing, or by returning a failed `Result`. */
+/**
+ * The work of a job. It fails by throwing, or by returning a failed `Result`, also in an array or
+ * inside the result of `locks.using`.
+ */
 export type JobFunction<Value> = (hold: Hold, run: JobContext) => Value | Promise<Value>;
 
 /** The options that `jobs.schedule` and `jobs.run` share. */
@@ -62,7 +68,8 @@ export type JobScheduleOptions<Value = unknown> = JobOptions & {
 export type JobRunOptions = JobOptions & {
   /**
    * The schedule on which the caller is started. The tick is its latest scheduled time, or the next
-   * one if that is less than a minute, and less than a quarter of the interval, away.
+   * one if that is less than a minute, and less than a quarter of the interval, away. A call that is
+   * far from its tick logs a warning.
    */
   readonly cron?: string;
   /** Like `cron`, for periods of a fixed length that count from 1970 in UTC. */
@@ -71,7 +78,8 @@ export type JobRunOptions = JobOptions & {
   readonly tick?: number | Date;
   /**
    * How long to wait for a run in progress, to start after an earlier tick or to take over this
-   * one. Default: 0.
+   * one. By default, the call waits for `ttlMs` plus two seconds, and until it has seen the runner
+   * of its tick renew the lock. With a shorter wait, a runner that has crashed can look alive.
    */
   readonly waitMs?: number;
 };

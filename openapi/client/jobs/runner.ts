@@ -5,23 +5,41 @@ import { linkedController, onAbort, pause } from "../base/signals.ts";
 import { encodeOperation, type Notifier } from "../connection/batches.ts";
 import { mutate, read } from "../connection/calls.ts";
 import type { Transport } from "../connection/transport.ts";
-import type { KeyholdErrorCode } from "../errors.ts";
+import { errorTable, type KeyholdErrorCode } from "../errors.ts";
 import { confirmHold } from "../locks/acquire.ts";
 import type { Hold } from "../locks/hold.ts";
-import { checkedOption, defined, timeMsMax } from "../options.ts";
+import { type CallOptions, checkedOption, defined, timeMsMax } from "../options.ts";
 import { err, KeyholdError, ok, type Result } from "../result.ts";
-import type { JobError, JobFunction, JobOptions, JobSuccess } from "./options.ts";
+import {
+  type JobError,
+  type JobFunction,
+  type JobOptions,
+  type JobSuccess,
+  jobDefaults,
+} from "./options.ts";
+import type { RequestError, RunRecorder } from "./recorder.ts";
+import { isSameSchedule, recordedTimetable, type Timetable } from "./timetable.ts";
 
 /** `handOver` aborts when a shutdown can no longer wait for runs to finish. */
-export type JobParts = { readonly transport: Transport; readonly handOver: AbortSignal };
-
-/** A job's schedule, with the first tick after a given time. */
-export type Timetable = {
-  readonly cron: string;
-  readonly timeZone: string;
-  readonly latest: (timeMs: number) => number;
-  readonly after: (timeMs: number) => number;
+export type JobParts = {
+  readonly transport: Transport;
+  readonly handOver: AbortSignal;
+  readonly recorder: RunRecorder;
 };
+
+type TakeOptions<Value> = {
+  readonly onStart?: () => void;
+  /** Called if a success is recorded after `take` has returned `job_unrecorded`. */
+  readonly onLateRecord?: (run: JobSuccess<Value>) => void;
+  /** For a tick of the recorded schedule, which this runner's replaces: its own first tick. */
+  readonly firstOwnTick?: number | undefined;
+};
+
+/**
+ * A tick that is blocked for less than this is not reported, because a caller of `locks.once` holds
+ * the lock for a moment before it takes or skips a tick.
+ */
+export const briefHoldMs = 3_000;
 
 /** The outcome of an attempt to take a tick. `missed` reports earlier ticks that no host ran. */
 export type TickOutcome<Value> =
@@ -38,8 +56,6 @@ type Ending<Value> =
   | { readonly outcome: "succeeded"; readonly value: Value }
   | { readonly outcome: keyof typeof failures; readonly error: string; readonly cause?: unknown };
 
-type RequestError = { readonly code: KeyholdErrorCode; readonly detail: string };
-
 const failures = {
   failed: { code: "job_failed", verb: "failed" },
   timedOut: { code: "job_timed_out", verb: "timed out" },
@@ -47,8 +63,8 @@ const failures = {
 } as const;
 
 /**
- * The recorded error of a handover starts with this, so that other replicas can distinguish it from
- * a crash.
+ * The recorded error of a handover starts with this. Do not reword it: the SDK of 0.4.0 reads it, and
+ * a run from before cluster version 9 has no other sign of a handover.
  */
 const handedOver = "handed over by a process that was stopping";
 /** A job that kills its process must not kill every replica. */
@@ -64,6 +80,7 @@ export class JobRunner<Value> {
   readonly #transport: Transport;
   readonly #closing: AbortSignal;
   readonly #handOver: AbortSignal;
+  readonly #recorder: RunRecorder;
   readonly #name: string;
   readonly #options: JobOptions & { readonly ttlMs: number; readonly graceMs: number };
   readonly #timetable: Timetable | undefined;
@@ -72,7 +89,7 @@ export class JobRunner<Value> {
 
   /** Throws TypeError for an invalid option. */
   constructor(
-    { transport, handOver }: JobParts,
+    { transport, handOver, recorder }: JobParts,
     given: {
       readonly name: string;
       readonly options: JobOptions;
@@ -80,7 +97,7 @@ export class JobRunner<Value> {
       readonly job: JobFunction<Value>;
     },
   ) {
-    const { ttlMs = 15_000, graceMs = 5_000, timeLimitMs } = given.options;
+    const { ttlMs = jobDefaults.ttlMs, graceMs = jobDefaults.graceMs, timeLimitMs } = given.options;
     checkedOption("ttlMs", ttlMs, { min: 500, max: 86_400_000 });
     checkedOption("graceMs", graceMs, { min: 0, max: timeMsMax });
     if (timeLimitMs !== undefined)
@@ -93,6 +110,15 @@ export class JobRunner<Value> {
     this.#options = { ...given.options, ttlMs, graceMs };
     this.#timetable = given.timetable;
     this.#job = given.job;
+    this.#recorder = recorder;
+    const warning = given.timetable?.warning;
+    if (warning !== undefined)
+      transport.settings.environment.warn?.(`job ${given.name}: ${warning}`);
+  }
+
+  /** Records the end of an earlier run, if that has failed so far. Call it before `read`. */
+  flush(options: CallOptions): Promise<RequestError | undefined> {
+    return this.#recorder.flush(this.#name, options);
   }
 
   /** The job's record, or undefined if it has none. */
@@ -142,7 +168,7 @@ export class JobRunner<Value> {
   async take(
     tick: number,
     record: wire.Job | undefined,
-    onStart?: () => void,
+    { onStart, onLateRecord, firstOwnTick }: TakeOptions<Value> = {},
   ): Promise<TickOutcome<Value>> {
     const transport = this.#transport;
     const { environment, requestTimeoutMs } = transport.settings;
@@ -152,13 +178,22 @@ export class JobRunner<Value> {
     const schedule = timetable && {
       cron: timetable.cron,
       timeZone: timetable.timeZone,
-      nextTick: timetable.after(tick),
+      nextTick: firstOwnTick ?? timetable.after(tick),
     };
+    const source =
+      firstOwnTick !== undefined && record?.schedule
+        ? recordedTimetable(record.schedule)
+        : timetable;
     const body = {
       tick,
       ttlMs,
       attemptsMax: this.#attemptsMax(tick, record),
-      ...defined({ owner, timeLimitMs, schedule, missed: this.#missedBefore(tick, record) }),
+      ...defined({
+        owner,
+        timeLimitMs,
+        schedule,
+        missed: this.#missedBefore(tick, record, source),
+      }),
     };
     const reply = await transport.call({
       operation: "startJob",
@@ -194,7 +229,7 @@ export class JobRunner<Value> {
       signal: undefined,
     });
     const result = held.ok
-      ? await this.#runAndRecord(held.value, started)
+      ? await this.#runAndRecord(held.value, started, onLateRecord)
       : err(this.error("job_interrupted", tick, `was interrupted: ${held.error.detail}`));
     const missed =
       started.missed > 0
@@ -227,6 +262,10 @@ export class JobRunner<Value> {
     return this.error("job_blocked", tick, `cannot start, because ${why}`);
   }
 
+  tooLate(tick: number): JobError {
+    return this.error("job_missed", tick, "was missed: no host started it within a minute");
+  }
+
   overrun(tick: number, running: number): JobError {
     const why = `tick ${this.#textOf(running)} is still running in this process`;
     return this.error("job_blocked", tick, `cannot start, because ${why}`);
@@ -244,6 +283,7 @@ export class JobRunner<Value> {
   async #runAndRecord(
     hold: Hold,
     { tick, attempt }: wire.JobStarted,
+    onLateRecord: TakeOptions<Value>["onLateRecord"],
   ): Promise<Result<JobSuccess<Value>, JobError>> {
     const transport = this.#transport;
     const ending = await this.#call(hold, { tick, attempt });
@@ -252,23 +292,18 @@ export class JobRunner<Value> {
       outcome: ending.outcome,
       ...("error" in ending && { error: wireTextOf(ending.error) }),
     };
-    // This releases the lock too. It is accepted after the lease has expired, so a job that
-    // finished in time is recorded even if an outage outlasts the lease.
-    const finished = await transport.call({
-      operation: "finishJob",
-      name: this.#name,
-      send: (target) =>
-        transport.rest.POST("/v1/jobs/{name}/finish", {
-          ...target,
-          params: { path: { name: this.#name } },
-          body,
-        }),
-      mutates: true,
-      idempotencyKey: transport.newIdempotencyKey(),
-      storeId: hold.storeId,
-      isCleanup: true,
-      timeoutMs: Math.min(transport.settings.requestTimeoutMs + hold.ttlMs, timeMsMax),
-    });
+    const successOf = (value: Value) => ({ ran: true, tick, attempt, value }) as const;
+    const onFlushed = () => {
+      if (ending.outcome === "succeeded") onLateRecord?.(successOf(ending.value));
+    };
+    // A hold ends here before it does in the cluster, which would record the loss as a handover.
+    if (ending.outcome === "interrupted" && hold.signal.aborted && !transport.stopped.aborted)
+      await hold.release({ timeoutMs: lastCheckMs });
+    const unrecorded = await this.#recorder.record(
+      this.#name,
+      { body, storeId: hold.storeId, onFlushed },
+      { timeoutMs: Math.min(transport.settings.requestTimeoutMs + hold.ttlMs, timeMsMax) },
+    );
     // Stops the renewals without a release, which would be a wasted request.
     hold.handOver();
 
@@ -276,9 +311,9 @@ export class JobRunner<Value> {
       const { code, verb } = failures[ending.outcome];
       return err(this.error(code, tick, `${verb}: ${ending.error}`, ending.cause));
     }
-    if (finished.ok) return ok({ ran: true, tick, attempt, value: ending.value });
-    const what = `succeeded, but may run again: recording it failed (${finished.error.code})`;
-    return err(this.error("job_unrecorded", tick, what, finished.error));
+    if (unrecorded === undefined) return ok(successOf(ending.value));
+    const what = `succeeded, but may run again: recording it failed (${unrecorded.code})`;
+    return err(this.error("job_unrecorded", tick, what, unrecorded));
   }
 
   /** Calls the job, and waits until it settles or has ignored its signal for `graceMs`. */
@@ -352,15 +387,19 @@ export class JobRunner<Value> {
   #attemptsMax(tick: number, record: wire.Job | undefined): number {
     const runs = record?.runs.filter((run) => run.tick === tick) ?? [];
     const crashes = runs.filter(
-      ({ outcome, error }) => outcome === "interrupted" && !error?.startsWith(handedOver),
+      (run) =>
+        run.outcome === "interrupted" && !(run.handedOver ?? run.error?.startsWith(handedOver)),
     );
     if (this.#options.rerun === false || crashes.length >= crashesMax) return 1;
     // A rolling deploy can hand one run from replica to replica, so handovers do not count.
     return Math.min(wireAttemptsMax, Math.max(crashesMax, (runs[0]?.attempt ?? 0) + 1));
   }
 
-  #missedBefore(tick: number, record: wire.Job | undefined): wire.JobStartRequest["missed"] {
-    const timetable = this.#timetable;
+  #missedBefore(
+    tick: number,
+    record: wire.Job | undefined,
+    timetable: Timetable | undefined,
+  ): wire.JobStartRequest["missed"] {
     if (timetable === undefined || record?.schedule == null || record.tick === null)
       return undefined;
     // If the record has another cron expression, its ticks do not count as missed.
@@ -386,10 +425,6 @@ export class JobRunner<Value> {
   }
 }
 
-export function isSameSchedule(recorded: wire.JobSchedule, own: Timetable): boolean {
-  return recorded.cron === own.cron && recorded.timeZone === own.timeZone;
-}
-
 /** Truncates an error. That may split a surrogate pair, which is not valid in UTF-8. */
 function wireTextOf(error: string): string {
   return error.slice(0, wireErrorCharsMax).replaceAll(/\p{Surrogate}/gu, "\uFFFD");
@@ -403,13 +438,38 @@ async function endingOf<Value>(call: () => Value | Promise<Value>): Promise<Endi
   let cause: unknown;
   try {
     const value = await call();
-    const result = value as { readonly ok?: unknown; readonly error?: unknown } | null | undefined;
-    if (result?.ok !== false) return { outcome: "succeeded", value };
-    cause = result.error ?? value;
+    const failure = failureIn(value);
+    if (failure === undefined) return { outcome: "succeeded", value };
+    cause = failure.error ?? failure;
   } catch (error) {
     cause = error;
   }
   return { outcome: "failed", error: messageOf(cause), cause };
+}
+
+type Returned = {
+  readonly ok?: unknown;
+  readonly ran?: unknown;
+  readonly value?: unknown;
+  readonly error?: { readonly code?: unknown } | null;
+};
+
+/**
+ * Finds a failure in what a job returned. `locks.using` and `locks.once` wrap the result of their
+ * callback in a success, and `Promise.all` wraps results in an array. An array may also be a report
+ * with its own `ok` fields, so only the SDK's errors count there.
+ */
+function failureIn(returned: unknown): Returned | undefined {
+  // The loop also visits the entries that it adds, each value once.
+  const values = new Map<unknown, boolean>([[returned, false]]);
+  for (const [value, isInArray] of values) {
+    if (Array.isArray(value)) for (const item of value) values.set(item, true);
+    const result = (value ?? {}) as Returned;
+    if (result.ok === true || result.ran === true) values.set(result.value, isInArray);
+    if (result.ok !== false) continue;
+    if (!isInArray || Object.hasOwn(errorTable, String(result.error?.code))) return result;
+  }
+  return undefined;
 }
 
 /** Describes an Error, the error of a `Result`, a failed `Response`, or any other thrown value. */

@@ -8,45 +8,32 @@ import { callSafely } from "../base/listeners.ts";
 import { linkedController, pause } from "../base/signals.ts";
 import { tracked } from "../connection/transport.ts";
 import { momentOf } from "../environment.ts";
-import { checkedOption, timeMsMax } from "../options.ts";
-import { err, ok, type Result } from "../result.ts";
-import { cronTicks } from "./cron.ts";
-import { JobFollower } from "./follower.ts";
+import { JobFollower, pollPauseMs } from "./follower.ts";
 import type {
   JobError,
   JobFunction,
-  JobOutcome,
-  JobRunOptions,
   JobSchedule,
   JobScheduleOptions,
+  JobSuccess,
 } from "./options.ts";
+import { briefHoldMs, type JobParts, JobRunner, type TickOutcome } from "./runner.ts";
 import {
   isSameSchedule,
-  type JobParts,
-  JobRunner,
-  type TickOutcome,
+  punctualMs,
+  recordedTimetable,
   type Timetable,
-} from "./runner.ts";
+  timetableOf,
+} from "./timetable.ts";
 
-/** How late a tick may start without `catchUp`, and how early a one-shot call may come. */
-const punctualMs = 60_000;
 /** How often an idle schedule checks for a retry request, if it gets no notices. */
 const idlePauseMs = 10_000;
-/**
- * A tick that is blocked for less than this is not reported, because a caller of `locks.once` holds
- * the lock for a moment before it takes or skips a tick.
- */
-const briefHoldMs = 3_000;
+/** How long a schedule that is stopping tries to record a run that ended in an outage. */
+const lastFlushMs = 2_000;
 /**
  * If the recorded schedule is not this one and its next tick is this late, no replica runs it any
  * more. This is less than the minute after which a node reports the job as overdue.
  */
 const abandonedMs = 30_000;
-
-/** Without notices, short waits are polled closely, and long ones every five seconds. */
-function pollPauseMs(waitedMs: number): number {
-  return Math.min(5_000, Math.max(100, waitedMs / 4));
-}
 
 export function schedule<Value>(
   parts: JobParts,
@@ -54,7 +41,7 @@ export function schedule<Value>(
   options: JobScheduleOptions<Value>,
   job: JobFunction<Value>,
 ): JobSchedule {
-  const timetable = cronTimetable(options.cron, options.timeZone);
+  const timetable = timetableOf(options.cron, options.timeZone);
   const runner = new JobRunner(parts, { name, options, timetable, job });
   const { controller, unlink } = linkedController([parts.transport.closed, options.signal]);
   const follower = new JobFollower(parts.transport, name);
@@ -102,6 +89,7 @@ class Scheduler<Value> {
   /** The first tick that has not been seen to start. */
   #next: number;
   #isDeclared = false;
+  #hasInherited = false;
   /** When the next step is due even without a change, on the wall clock. */
   #reviewAtMs = Number.POSITIVE_INFINITY;
   /** For each kind of lasting condition, the one that was last reported. */
@@ -113,7 +101,7 @@ class Scheduler<Value> {
   }
 
   async run(): Promise<void> {
-    const { parts, follower, halt } = this.#given;
+    const { parts, runner, follower, halt } = this.#given;
     const { clock } = parts.transport.settings.environment;
     let busySinceMs: number | undefined;
     while (!halt.aborted) {
@@ -137,6 +125,7 @@ class Scheduler<Value> {
       };
       await follower.wait(pollMs, leftMs, halt);
     }
+    await runner.flush({ timeoutMs: lastFlushMs });
   }
 
   #reviewAt(timeMs: number): void {
@@ -146,14 +135,22 @@ class Scheduler<Value> {
   async #step(): Promise<"progressed" | WaitState> {
     const { runner, follower, timetable, options, halt } = this.#given;
     this.#reviewAtMs = timetable.after(this.#nowMs());
-    const found = await runner.read(halt, follower.beforeRead());
+    const onNotifier = follower.beforeRead();
+    const unrecorded = await runner.flush({ signal: halt });
+    if (unrecorded !== undefined) {
+      if (!halt.aborted) this.#reportOnce("read", runner.requestError(this.#due(), unrecorded));
+      return "waiting";
+    }
+    const found = await runner.read(halt, onNotifier);
     if (halt.aborted) return "idle";
     if (!found.ok && found.error.code !== "permission_denied") {
       this.#reportOnce("read", runner.requestError(this.#due(), found.error));
       return "waiting";
     }
     const record = found.ok ? found.value : undefined;
-    if (!(await this.#declare(record)) || halt.aborted) return "waiting";
+    const inherited = record && this.#inherited(record);
+    if ((inherited === undefined && !(await this.#declare(record))) || halt.aborted)
+      return "waiting";
     // A caller that may acquire the lock but not read it can still run the ticks.
     const blind =
       "cannot see interrupted runs or retry requests without permission to read its lock";
@@ -165,7 +162,7 @@ class Scheduler<Value> {
     // An unfinished tick goes first, because the cluster reruns only the newest one.
     const unfinished = record && this.#unfinished(record);
     const running = record?.runs.find(({ outcome }) => outcome === "running");
-    const due = this.#due();
+    const due = inherited ?? this.#due();
     if (unfinished !== undefined && running === undefined) {
       const tickOutcome = await this.#take(unfinished, record);
       this.#reportOutcome(tickOutcome, unfinished, Number.POSITIVE_INFINITY);
@@ -178,30 +175,49 @@ class Scheduler<Value> {
     const lateMs = this.#nowMs() - due;
     if (!record?.runs.some(({ tick }) => tick === due)) {
       if (options.catchUp === false && lateMs > punctualMs) {
-        this.#report(tooLate(runner, due));
+        this.#report(runner.tooLate(due));
       } else {
         // A start could overtake the rerun of a run that was just handed over. But only the
         // cluster knows whether a run of `locks.once` is this tick under another number.
         const tickOutcome: TickOutcome<Value> =
           running !== undefined && running.tick < due && record?.legacyKey === null
             ? { kind: "blocked", error: runner.blocked(due, running) }
-            : await this.#take(due, record);
-        const waitedMs = this.#nowMs() - this.#next;
+            : await this.#take(due, record, inherited === undefined ? undefined : this.#next);
+        const waitedMs = this.#nowMs() - (inherited ?? this.#next);
         this.#reportOutcome(tickOutcome, due, waitedMs);
         if (tickOutcome.kind === "blocked" && running !== undefined && waitedMs >= briefHoldMs)
           return "following";
         if (tickOutcome.kind === "blocked" || tickOutcome.kind === "unavailable") return "waiting";
       }
     }
-    this.#next = timetable.after(due);
+    if (inherited === undefined) this.#next = timetable.after(due);
+    else this.#hasInherited = true;
     return "progressed";
+  }
+
+  /**
+   * The latest tick that was missed under the expression that this schedule replaces. Its start
+   * records the new expression. If that were recorded first, with the old due time, every replica
+   * would take the new expression's past ticks for missed ones.
+   */
+  #inherited({ schedule: recorded, tick: highest }: wire.Job): number | undefined {
+    const nowMs = this.#nowMs();
+    if (this.#isDeclared || this.#hasInherited || this.#due() !== undefined) return undefined;
+    if (recorded === null || recorded.nextTick > nowMs) return undefined;
+    if (isSameSchedule(recorded, this.#given.timetable)) return undefined;
+    const tick = Math.max(recorded.nextTick, recordedTimetable(recorded)?.latest(nowMs) ?? 0);
+    return highest === null || tick > highest ? tick : undefined;
   }
 
   /**
    * Takes a tick. While it runs, this reports the later ticks that it blocks, because there may be
    * no other replica to do so.
    */
-  async #take(tick: number, record: wire.Job | undefined): Promise<TickOutcome<Value>> {
+  async #take(
+    tick: number,
+    record: wire.Job | undefined,
+    firstOwnTick?: number,
+  ): Promise<TickOutcome<Value>> {
     const { parts, runner, timetable, halt } = this.#given;
     const { clock } = parts.transport.settings.environment;
     const ended = new AbortController();
@@ -215,7 +231,11 @@ class Scheduler<Value> {
         next = timetable.after(this.#nowMs());
       }
     };
-    return runner.take(tick, record, () => void reportOverruns()).finally(() => ended.abort());
+    const onStart = () => void reportOverruns();
+    const onLateRecord = (run: JobSuccess<Value>) => this.#reportSuccess(run);
+    return runner
+      .take(tick, record, { onStart, onLateRecord, firstOwnTick })
+      .finally(() => ended.abort());
   }
 
   /** The latest tick whose time has come, unless it has been seen to start. */
@@ -242,7 +262,7 @@ class Scheduler<Value> {
     if (this.#isDeclared && !isAbandoned) return true;
 
     const { cron, timeZone } = timetable;
-    if (!this.#isDeclared && recorded !== undefined && recorded.nextTick <= nowMs)
+    if (!this.#isDeclared && isOwn && recorded.nextTick <= nowMs)
       this.#next = Math.min(this.#next, recorded.nextTick);
     const declared = await runner.declare({ cron, timeZone, nextTick: this.#next }, halt);
     if (halt.aborted) return false;
@@ -268,15 +288,14 @@ class Scheduler<Value> {
   }
 
   #reportOutcome(tickOutcome: TickOutcome<Value>, tick: number, waitedMs: number): void {
-    const { parts, options, runner } = this.#given;
+    const { options, runner } = this.#given;
     if (tickOutcome.kind === "ran") {
       const { result, missed } = tickOutcome;
       this.#reported.delete("start");
       if (options.rerun === false) this.#reported.set("interrupted", String(tickOutcome.fence));
       if (missed !== undefined) this.#report(missed);
       if (!result.ok) this.#report(result.error);
-      else
-        callSafely(parts.transport.settings.environment.clock, () => options.onRun?.(result.value));
+      else this.#reportSuccess(result.value);
     } else if (tickOutcome.kind === "taken") {
       const { run } = tickOutcome;
       if (run?.outcome === "interrupted" && options.rerun === false)
@@ -284,6 +303,11 @@ class Scheduler<Value> {
     } else if (tickOutcome.kind !== "blocked" || waitedMs >= briefHoldMs) {
       this.#reportOnce("start", tickOutcome.error, `${tickOutcome.error.code} ${tick}`);
     }
+  }
+
+  #reportSuccess(run: JobSuccess<Value>): void {
+    const { parts, options } = this.#given;
+    callSafely(parts.transport.settings.environment.clock, () => options.onRun?.(run));
   }
 
   /** Reports a condition that lasts for many steps once, and again for each tick that it affects. */
@@ -305,107 +329,4 @@ class Scheduler<Value> {
   #nowMs(): number {
     return momentOf(this.#given.parts.transport.settings.environment.clock).wallTimeMs;
   }
-}
-
-export async function runOnce<Value>(
-  parts: JobParts,
-  name: string,
-  options: JobRunOptions,
-  job: JobFunction<Value>,
-): Promise<Result<JobOutcome<Value>, JobError>> {
-  const { clock, warn } = parts.transport.settings.environment;
-  const began = momentOf(clock);
-  const { tick, timetable } = tickOf(options, began.wallTimeMs);
-  const { waitMs = 0 } = options;
-  checkedOption("waitMs", waitMs, { min: 0, max: timeMsMax });
-  const runner = new JobRunner(parts, { name, options, timetable, job });
-  const isLate =
-    options.catchUp === false && timetable !== undefined && began.wallTimeMs - tick > punctualMs;
-  const { controller, unlink } = linkedController([parts.transport.closed, options.signal]);
-  const halt = controller.signal;
-  let mayRetry = true;
-  try {
-    for (;;) {
-      const found = await runner.read(halt);
-      if (halt.aborted) return err(runner.error("aborted", tick, "was not started: aborted"));
-      if (!found.ok && found.error.code !== "permission_denied")
-        return err(runner.requestError(tick, found.error));
-      const record = found.ok ? found.value : undefined;
-
-      // No other process would act on a retry request, and the next call is for another tick.
-      const retried = record?.retry?.tick ?? tick;
-      if (retried < tick && mayRetry) {
-        mayRetry = false;
-        const tickOutcome = await runner.take(retried, record);
-        if (tickOutcome.kind === "ran" && !tickOutcome.result.ok)
-          warn?.(tickOutcome.result.error.detail);
-        continue;
-      }
-      if (isLate && !record?.runs.some((run) => run.tick === tick))
-        return err(tooLate(runner, tick));
-
-      const tickOutcome = await runner.take(tick, record);
-      const waitedMs = clock.monotonicMs() - began.monotonicMs;
-      let leftMs = waitMs - waitedMs;
-      if (tickOutcome.kind === "ran") {
-        if (tickOutcome.missed !== undefined) warn?.(tickOutcome.missed.detail);
-        const previous = record?.runs.find((run) => run.tick === record.tick && run.tick < tick);
-        const passedOver = previous?.outcome === "interrupted" && runner.failureOf(previous);
-        if (passedOver) warn?.(passedOver.detail);
-        return tickOutcome.result;
-      }
-      if (tickOutcome.kind === "taken") {
-        const { run } = tickOutcome;
-        // Only a read reveals a run's error.
-        const known = record?.runs.find((one) => one.fence === run?.fence && one.error !== null);
-        const failure = run === null ? undefined : runner.failureOf(known ?? run);
-        if (failure !== undefined) return err(failure);
-        if (run?.outcome !== "running" || leftMs <= 0) return ok({ ran: false, tick, run });
-      } else {
-        if (!record?.runs.some((run) => run.outcome === "running"))
-          leftMs = Math.max(leftMs, briefHoldMs - waitedMs);
-        if (tickOutcome.kind !== "blocked" || leftMs <= 0) return err(tickOutcome.error);
-      }
-      await pause(clock, Math.min(leftMs, pollPauseMs(waitedMs)), halt);
-    }
-  } finally {
-    unlink();
-  }
-}
-
-function tooLate<Value>(runner: JobRunner<Value>, tick: number): JobError {
-  return runner.error("job_missed", tick, "was missed: no host started it within a minute");
-}
-
-function cronTimetable(cron: string, timeZone = "UTC"): Timetable {
-  return { ...cronTicks(cron, timeZone), cron: cron.trim().replaceAll(/\s+/g, " "), timeZone };
-}
-
-function tickOf(
-  { cron, timeZone, everyMs, tick }: JobRunOptions,
-  nowMs: number,
-): { readonly tick: number; readonly timetable: Timetable | undefined } {
-  if ([cron, everyMs, tick].filter((given) => given !== undefined).length !== 1)
-    throw new TypeError("jobs.run needs exactly one of cron, everyMs and tick");
-  if (cron === undefined && timeZone !== undefined)
-    throw new TypeError("timeZone applies only to cron");
-
-  let timetable: Timetable;
-  if (cron !== undefined) timetable = cronTimetable(cron, timeZone);
-  else if (everyMs !== undefined) {
-    if (!Number.isSafeInteger(everyMs) || everyMs < 1)
-      throw new TypeError("everyMs must be a positive integer");
-    const latest = (timeMs: number) => Math.floor(timeMs / everyMs) * everyMs;
-    const after = (timeMs: number) => latest(timeMs) + everyMs;
-    timetable = { cron: `@every ${everyMs}ms`, timeZone: "UTC", latest, after };
-  } else {
-    const named = tick instanceof Date ? tick.getTime() : tick;
-    if (named === undefined || !Number.isSafeInteger(named) || named < 0)
-      throw new TypeError("tick must be an integer that is not negative, or a Date");
-    return { tick: named, timetable: undefined };
-  }
-  // The clock of the scheduler that started this call may be ahead of this one.
-  const [latest, next] = [timetable.latest(nowMs), timetable.after(nowMs)];
-  const isEarly = next - nowMs < Math.min(punctualMs, (next - latest) / 4);
-  return { tick: isEarly ? next : latest, timetable };
 }

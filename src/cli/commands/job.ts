@@ -1,6 +1,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import type { Job } from "../../../openapi/client/index.ts";
+import { jobDefaults } from "../../../openapi/client/jobs/options.ts";
 import { defined } from "../../../openapi/client/options.ts";
 import { describeRun, outcomes, runMs, tickText } from "../../doctor/jobs.ts";
 import { allItems, onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
@@ -24,11 +25,13 @@ After SIGTERM, a run in progress has --drain to finish, and is then stopped and 
 const onceNotes = `
 For crontab and Kubernetes CronJobs. Give --cron the schedule that starts this command, so that all hosts agree on the
 tick. It exits with 0 only if the program succeeded, here or on another host, or if another host is running this tick.
-Otherwise: the program's exit code, 124 at the time limit, 75 if it was interrupted, and 11 if it did not run.`;
+Otherwise: the program's exit code, 124 at the time limit, 75 if it was interrupted, and 11 if it did not run.
+It warns if it is called far from any tick, as when --time-zone is not that of the crontab.`;
 
 const retryNotes = `
 The cluster runs no program itself. A running \`keyhold job run\` or \`jobs.schedule\` starts the run within ten seconds. If
-none does within --wait, this command exits with 11, and the request waits for a scheduler or the next \`keyhold job once\`.`;
+none does within --wait, this command exits with 11, and the request waits for a scheduler or the next \`keyhold job once\`.
+Exit code 0 means that the run has started, not that it has succeeded.`;
 
 const retryPollMs = 250;
 
@@ -117,13 +120,17 @@ function withRunnerFlags(command: Command): Command {
       .option("--no-rerun", "never start a tick again after its run was interrupted")
       .addOption(timeOption("--drain <time>", "how long a run may continue after SIGTERM", "20s"))
       .addOption(
-        timeOption("--grace <time>", "time between SIGTERM and SIGKILL to stop the program", "5s"),
+        timeOption(
+          "--grace <time>",
+          "time between SIGTERM and SIGKILL to stop the program",
+          `${jobDefaults.graceMs / 1_000}s`,
+        ),
       )
       .addOption(
         timeOption(
           "--ttl <time>",
           "lease TTL: a run is interrupted this long after a crash",
-          "15s",
+          `${jobDefaults.ttlMs / 1_000}s`,
         ),
       )
       .option("--owner <text>", "owner to record for each run (default: host name and process ID)"),
@@ -243,7 +250,7 @@ async function retry({ client, flags, print }: Session<RetryFlags>, name: string
       const run = runs.find((one) => one.tick === tick);
       if (retry !== null || run === undefined)
         return fail("conflict", `${name}: another request or run has replaced this retry`);
-      await report(run, `started attempt ${run.attempt} of ${name}: ${describeRun(run)}`);
+      await report(run, startedLine(name, run));
       return "ok";
     }
     if (performance.now() >= deadline) {
@@ -257,6 +264,16 @@ async function retry({ client, flags, print }: Session<RetryFlags>, name: string
     }
     await delay(retryPollMs);
   }
+}
+
+function startedLine(name: string, run: Job["runs"][number]): string {
+  const { attempt, tick, owner, outcome, error } = run;
+  const where = owner === null ? "" : ` on ${owner}`;
+  const state =
+    outcome === "running"
+      ? `It is still running. For its outcome: ${commandLine("job show", [name])}`
+      : `Its outcome: ${outcomes[outcome]}${error === null ? "" : ` (${error})`}`;
+  return `started attempt ${attempt} of ${name} for tick ${tickText(tick)}${where}. ${state}`;
 }
 
 async function remove({ client, print }: Session<object>, name: string): Promise<Exit> {

@@ -33,8 +33,6 @@ export type OnceFlags = RunnerFlags & {
   readonly wait?: number;
 };
 
-/** Added to the TTL for the default of `--wait`: the time to notice that a lease has expired. */
-const expiryMarginMs = 2_000;
 const ttlMsMin = 500;
 
 const retryable: readonly string[] = ["job_failed", "job_timed_out", "job_interrupted"];
@@ -99,14 +97,12 @@ export async function runOneTick(
   name: string,
   command: readonly string[],
 ): Promise<Exit | number> {
-  // A runner that has crashed looks alive until its lease expires. Kubernetes restarts its pod
-  // sooner than that, and the new pod must not exit with 0.
-  const { cron, tick, ttl, wait = Math.min(ttl + expiryMarginMs, timeMsMax) } = flags;
+  const { cron, tick, wait } = flags;
   if (cron === undefined && tick === undefined)
     return fail("usage", "name the tick with --cron, such as --cron '0 3 * * *', or with --tick");
 
   return withRunner(name, command, flags, async (runner) => {
-    const options = { ...runner.options, ...defined({ cron, tick }), waitMs: wait };
+    const options = { ...runner.options, ...defined({ cron, tick, waitMs: wait }) };
     runner.stopping.addEventListener("abort", () => runner.endWait());
     const result = await client.jobs.run(name, options, (hold, run) => runner.run(hold, run));
     if (result.ok) {

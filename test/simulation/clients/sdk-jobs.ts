@@ -29,7 +29,9 @@ async function callOnce(harness: SdkHarness): Promise<void> {
 }
 
 async function callRun(harness: SdkHarness): Promise<void> {
-  const options = { ...drawTerms(harness), ...drawTick(harness) };
+  const { waitMs, ...terms } = { ...drawTerms(harness), ...drawTick(harness) };
+  // A call that waits uses the default, which also checks that the runner renews its lock.
+  const options = waitMs === 0 ? { ...terms, waitMs } : terms;
   const running = harness.client.jobs.run("job", options, workOf(harness, "job", options));
   const result = await harness.track(`job ${options.tick}`, Number.POSITIVE_INFINITY, running);
   if (!result.ok) return;
