@@ -104,6 +104,8 @@ export class EarlierBackups {
     const misnamed = obstacleToTakeover(ownership, location.url, takeOverFrom);
     if (misnamed !== undefined) return { reason: "other_store", detail: misnamed };
 
+    const stores = describeChoice(ownership, location.url);
+    const choice = stores === undefined ? "" : `. ${stores}`;
     // Without a takeover, the setting may be left over from the start of a store that became a copy.
     const roleOf = ({ storeId }: Origin) => ownership.stores.get(storeId)?.role;
     const newest = this.backups.find((backup) => roleOf(backup) !== "replaced");
@@ -118,15 +120,13 @@ export class EarlierBackups {
         detail:
           `${location.url} holds backups of store ${storeId}, up to revision ${revision}, but the data directories are empty. ` +
           `That store is a copy. To restore it, run ${takeOverCommand(location.url, storeId)}, and set KEYHOLD_RESTORE_FROM=${location.url}. ` +
-          `To start empty instead, set KEYHOLD_ABANDON_STORE=${storeId}`,
+          `To start empty instead, set KEYHOLD_ABANDON_STORE=${storeId}${choice}`,
       };
     }
 
     const latest = backupsLeftOut(ownership, origin)[0] ?? (origin ? undefined : this.backups[0]);
     if (latest === undefined || latest.storeId === abandonStore) return undefined;
     const takeOver = takeOverSetting(ownership);
-    const stores = describeChoice(ownership, location.url);
-    const choice = stores === undefined ? "" : `. ${stores}`;
     const found = `${location.url} holds backups of store ${latest.storeId}, up to revision ${latest.revision}`;
     const abandon = `KEYHOLD_ABANDON_STORE=${latest.storeId}`;
     if (origin === undefined) {

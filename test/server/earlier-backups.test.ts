@@ -96,3 +96,9 @@ test("nodes with the setting of an earlier recovery name the store that a restor
     `KEYHOLD_TAKE_OVER_FROM=${second}`,
   );
 });
+
+test("nodes that wait because of a copy's backups also name the owner", async () => {
+  const outlived = { name: `keyhold-store-${first}-outlives-${second}`, bytes: 0 };
+  const earlier = await listed(async () => [...files, outlived], { abandonStore: "3".repeat(16) });
+  expect(earlier.obstacleToFounding(empty).detail).toMatch(new RegExp(`is a copy.*${first}`));
+});
