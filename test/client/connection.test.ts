@@ -121,8 +121,8 @@ describe("slowness", () => {
     expect(calls.filter(({ operation }) => operation === "/v1/config/k")).toEqual([]);
   });
 
-  test("of commits costs a link at most one ping in 2 s, and sends no renewal over REST", async () => {
-    const { client, nodes, finish, pass, sockets, calls } = startSocketNodes();
+  test("of commits sends no renewal over REST while a link has not had its try", async () => {
+    const { client, nodes, finish, pass, calls } = startSocketNodes();
     const hold = await must(finish(client.locks.acquire("x", { ttlMs: 15_000 })));
     await pass(3_000);
     calls.length = 0;
@@ -130,7 +130,6 @@ describe("slowness", () => {
     void client.config.get("k");
     await pass(30_000);
     expect([hold.state, ways(calls)]).toEqual(["held", ["a", "b"]]);
-    expect(Math.max(...sockets.map(({ pings }) => pings))).toBeLessThanOrEqual(15);
   });
 
   test("that has ended leaves no long timeout", async () => {
@@ -219,6 +218,15 @@ describe("a holder", () => {
     for (const socket of sockets) socket.isForgotten = true;
     await pass(3_500);
     expect([live.status.state, opened().length]).toEqual(["live", 3]);
+  });
+
+  test("whose link has broken tests its standby at once", async () => {
+    const { client, finish, pass, sockets } = startSocketNodes();
+    await must(finish(client.locks.acquire("x", { ttlMs: 15_000 })));
+    await pass(4_000);
+    const before = sockets[1].pings;
+    sockets[0].send("close", "transport close");
+    expect(sockets[1].pings).toBe(before + 1);
   });
 
   test("that waits for a leader spends no backoff on the nodes that are down", async () => {

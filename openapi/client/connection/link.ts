@@ -65,8 +65,11 @@ const deadAfterTimeouts = 5;
  * that is busy or was paused does not blame the node.
  */
 const stepsPerTimeout = 8;
-/** A node that has responded only after `slowResponseMs` counts as slow for `slowForMs`. */
-const slowResponseMs = timeoutMsMin / 3;
+/**
+ * A node that responds after this much silence has slow commits, or has kept even the ping waiting.
+ * It counts as such for `slowForMs`.
+ */
+const silenceMs = { slow: timeoutMsMin / 3, congested: timeoutMsMin / 2 };
 const slowForMs = 2 * timeoutMsMin;
 
 export class Link {
@@ -100,6 +103,7 @@ export class Link {
   #isPinging = false;
   #wasPinged = false;
   #slowUntilMs = Number.NEGATIVE_INFINITY;
+  #congestedUntilMs = Number.NEGATIVE_INFINITY;
   #rejectingSinceMs: number | undefined;
   #bytesReceived = 0;
   /** The silence so far, and up to when it is counted. */
@@ -122,13 +126,17 @@ export class Link {
   /** How long the node may be silent while it owes a response: two round trips, within limits. */
   get timeoutMs(): number {
     if (this.hello === undefined) return this.#parts.settings.attemptTimeoutMs;
-    const leastMs = this.isSlow ? 2 * timeoutMsMin : timeoutMsMin;
+    const leastMs = this.#isCongested ? 2 * timeoutMsMin : timeoutMsMin;
     return Math.min(timeoutMsMax, Math.max(leastMs, 2 * this.#roundTripMs));
   }
 
   /** Whether the node has lately responded after a silence. It is then slow, and not out of reach. */
   get isSlow(): boolean {
     return this.#clock.monotonicMs() < this.#slowUntilMs;
+  }
+
+  get #isCongested(): boolean {
+    return this.#clock.monotonicMs() < this.#congestedUntilMs;
   }
 
   /** Whether the timeout is longer than usual. Only a quick exchange shortens it again. */
@@ -179,8 +187,9 @@ export class Link {
   /** The node has sent something. */
   heard(): void {
     this.heardAtMs = this.#clock.monotonicMs();
-    if (this.calls !== undefined && (this.#silence?.ms ?? 0) >= slowResponseMs)
-      this.#slowUntilMs = this.heardAtMs + slowForMs;
+    const silentMs = this.calls === undefined ? 0 : (this.#silence?.ms ?? 0);
+    if (silentMs >= silenceMs.slow) this.#slowUntilMs = this.heardAtMs + slowForMs;
+    if (silentMs >= silenceMs.congested) this.#congestedUntilMs = this.#slowUntilMs;
     this.#silence = undefined;
     if (this.state === "late") this.#enter("open");
   }
@@ -205,9 +214,9 @@ export class Link {
     this.#roundTripMs = Math.min(this.#roundTripMs, tookMs);
   }
 
-  /** Tests the link because something else has failed, unless slowness explains that. */
+  /** Tests the link because something else has failed, unless congestion explains that. */
   suspect(): void {
-    if (!this.isSlow) this.ping();
+    if (!this.#isCongested) this.ping();
   }
 
   /** Measures the round trip. It also distinguishes a slow commit from a silent node. */

@@ -137,6 +137,7 @@ export class Links {
     else if (hasFailed && from === "connecting" && !link.isStream) this.#onNotConnected(link);
     else if (hasFailed && from === "open" && !link.isRetired)
       endpoints.markFailed(link.endpoint, "silent");
+    if (hasFailed && from === "open") this.pingAll();
 
     for (const listener of this.#listeners.toArray()) listener();
   };
