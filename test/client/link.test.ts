@@ -49,7 +49,7 @@ test("after a large message that took 8 s, the timeout is long enough for anothe
 
 test("a node that has responded late gets twice the time for 6 s, and no further pings", () => {
   const { clock, link, pings } = start();
-  clock.advance(1_600);
+  clock.advance(1_500);
   pings.shift()();
   link.suspect();
   expect([link.timeoutMs, pings.length]).toEqual([6_000, 0]);
