@@ -1,5 +1,7 @@
 // Parses the values of HTTP headers: content types, and the entity tags of conditional requests.
 
+import { isJson } from "../../openapi/client/config/value.ts";
+
 /**
  * How a value of some content type is represented in JSON: as itself, as a string, or as base64.
  */
@@ -27,9 +29,8 @@ export function isUtf8Charset(contentType: string): boolean {
 }
 
 export function valueKindOf(contentType: string): ValueKind {
-  const mediaType = mediaTypeOf(contentType);
-  if (mediaType === "application/json" || mediaType.endsWith("+json")) return "json";
-  return mediaType.startsWith("text/") ? "text" : "bytes";
+  if (isJson(contentType)) return "json";
+  return mediaTypeOf(contentType).startsWith("text/") ? "text" : "bytes";
 }
 
 /** One entity tag (RFC 9110 §8.8.3), without its quotes. */

@@ -1,5 +1,5 @@
 import { useEffect, useState } from "preact/hooks";
-import { withMovedReferences } from "../../src/base/references.ts";
+import { withMovedReferences } from "../../openapi/client/config/references.ts";
 import { ok, type Result } from "../../src/base/result.ts";
 import type { LeftOut } from "../../src/changes/left-out.ts";
 import { planOf } from "../../src/changes/plan.ts";

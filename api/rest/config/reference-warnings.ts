@@ -1,7 +1,7 @@
 // Schemas and approvals guard the stored value, in which a reference is only a name. These warnings
 // say where a reference lets another key's value past them.
 
-import { referencesIn } from "../../../src/base/references.ts";
+import { referencesIn } from "../../../openapi/client/config/references.ts";
 import { ok, type Result } from "../../../src/base/result.ts";
 import {
   type CompoundCall,
@@ -85,9 +85,7 @@ function targetsOf({ value, contentType }: Value): readonly string[] {
   const mayRefer = bytes.includes("keyhold:") || bytes.includes("\\u00");
   if (!mayRefer || valueKindOf(contentType) !== "json") return [];
   try {
-    return [
-      ...new Set(referencesIn({ value: JSON.parse(bytes.toString()) }).map(({ key }) => key)),
-    ];
+    return [...new Set(referencesIn(JSON.parse(bytes.toString())))];
   } catch {
     // A resolving read fails on such a value too.
     return [];

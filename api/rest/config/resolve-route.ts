@@ -1,6 +1,7 @@
 // Reads a value and replaces its references with the values that they name, all at one revision.
+
+import { resolveReferences } from "../../../openapi/client/config/references.ts";
 import { exactJson } from "../../../src/base/exact-json.ts";
-import { referencesIn } from "../../../src/base/references.ts";
 import { err, ok, type Result } from "../../../src/base/result.ts";
 import {
   nameBytesMax,
@@ -26,11 +27,6 @@ import type { Exchange, Router } from "../router.ts";
 import { readEntry } from "./config-routes.ts";
 
 type Context = RouteContext & Pick<FlowControl, "bulkQueue">;
-
-/** The number of references that one request may follow. */
-const referencesMax = 256;
-/** The length of a chain of references. Each value can also be deeply nested itself. */
-const chainLengthMax = 8;
 
 export function bindResolveRoute(router: Router, context: Context): void {
   const limited = createHeavyRequestLimiter(context.ports);
@@ -61,7 +57,7 @@ async function resolveConfig(
       { ...options, consistency: "stale", minRevision: null, timeoutMs },
       context,
     );
-    const value = await resolution.valueOf(path.key, []);
+    const value = await resolution.resolve(path.key);
     if (!value.ok) return value;
     const scheduled = await context.bulkQueue(resolution.bytes, { leftMs });
     if (!scheduled.ok) return scheduled;
@@ -79,7 +75,6 @@ class Resolution {
   readonly #revision: number;
   readonly #options: ReadOptions;
   readonly #context: Context;
-  #followed = 0;
   #bytes = 0;
 
   constructor(revision: number, options: ReadOptions, context: Context) {
@@ -93,9 +88,25 @@ class Resolution {
     return this.#bytes;
   }
 
-  /** Returns the resolved value of `key`. `chain` holds the keys that led to it. */
-  async valueOf(key: string, chain: readonly string[]): Promise<Result<unknown, Problem>> {
-    const from = chain.at(-1);
+  /** Returns the resolved value of `root`. */
+  async resolve(root: string): Promise<Result<unknown, Problem>> {
+    let stored = await this.#read(root);
+    if (!stored.ok) return stored;
+    const resolution = resolveReferences(root, stored.value);
+    for (let step = resolution.next(); ; step = resolution.next(stored.value)) {
+      if (step.done === true) return ok(step.value);
+      const { from, key, whyBroken } = step.value;
+      // An invalid name must not reach the state machine.
+      if (nameTextError(key) !== null)
+        return broken(from, key.slice(0, nameBytesMax), "is not a valid key");
+      if (whyBroken !== undefined) return broken(from, key, whyBroken);
+      stored = await this.#read(key, from);
+      if (!stored.ok) return stored;
+    }
+  }
+
+  /** Returns the stored value of `key`, to which `from` refers. */
+  async #read(key: string, from?: string): Promise<Result<unknown, Problem>> {
     const found = await readEntry({ key, revision: this.#revision }, this.#options, this.#context);
     if (!found.ok)
       return from !== undefined && found.error.code === "key_not_found"
@@ -122,23 +133,7 @@ class Resolution {
     const parsed = parseParts(bytes, 0, { keepsSpelling: this.#bytes <= spelledBytesMax });
     if (!parsed.ok)
       return broken(from ?? key, key, "is too deeply nested, or has too many items, to resolve");
-    const top = { value: parsed.value.value };
-    for (const reference of referencesIn(top)) {
-      // An invalid name must not reach the state machine.
-      if (nameTextError(reference.key) !== null)
-        return broken(key, reference.key.slice(0, nameBytesMax), "is not a valid key");
-      const longerChain = [...chain, key];
-      if (longerChain.includes(reference.key))
-        return broken(key, reference.key, "creates a reference cycle");
-      if (longerChain.length > chainLengthMax)
-        return broken(key, reference.key, `is more than ${chainLengthMax} references deep`);
-      if (++this.#followed > referencesMax)
-        return broken(key, reference.key, `exceeds the limit of ${referencesMax} references`);
-      const inner = await this.valueOf(reference.key, longerChain);
-      if (!inner.ok) return inner;
-      reference.holder[reference.name] = inner.value;
-    }
-    return ok(top.value);
+    return ok(parsed.value.value);
   }
 }
 

@@ -1,6 +1,6 @@
 import { useState } from "preact/hooks";
+import { withMovedReferences } from "../../../openapi/client/config/references.ts";
 import type { ConfigItem } from "../../../openapi/client/index.ts";
-import { withMovedReferences } from "../../../src/base/references.ts";
 import { err, ok, type Result } from "../../../src/base/result.ts";
 import { planOf } from "../../../src/changes/plan.ts";
 import { type DocumentOptions, fileFormats, readDocument } from "../../../src/formats/document.ts";

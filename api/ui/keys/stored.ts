@@ -1,5 +1,6 @@
 /** Reads a value's raw bytes, so that editing it as text cannot round its numbers. */
 
+import { isJson as isJsonType } from "../../../openapi/client/config/value.ts";
 import { err, ok, type Result } from "../../../src/base/result.ts";
 import { textInBytes, utf8Of } from "../../../src/formats/text.ts";
 import { request } from "../cluster.ts";
@@ -26,7 +27,7 @@ export async function readStored(key: string): Promise<Result<Stored, string>> {
       return err(`Cannot read the key: the node responded with HTTP ${response.status}.`);
     const bytes = new Uint8Array(await response.arrayBuffer());
     const contentType = response.headers.get("content-type") ?? "";
-    const isJson = /^application\/(json|[^;]*\+json)/i.test(contentType);
+    const isJson = isJsonType(contentType);
     const text = isJson || contentType.startsWith("text/") ? utf8Of(bytes) : textInBytes(bytes);
     // A proxy that compresses the response weakens the ETag to W/"41".
     const revision = Number((response.headers.get("etag") ?? "").replaceAll(/^W\/|"/g, ""));

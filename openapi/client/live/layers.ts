@@ -3,6 +3,8 @@
  * values and origins from here.
  */
 
+import { isPlainObject, referredKey } from "../config/references.ts";
+
 /**
  * How a value of a later layer overrides an earlier one. With `replace`, it replaces the whole
  * value, and the keys below its name. With `deep`, maps are merged field by field at every depth,
@@ -202,16 +204,7 @@ type Fields = Readonly<Record<string, unknown>>;
  * stops being a reference when it gains a field.
  */
 export function isMap(value: unknown): value is Fields {
-  if (typeof value !== "object" || value === null) return false;
-  // Does not compare with Object.prototype, of which a test runner's sandbox has its own.
-  if (Object.getPrototypeOf(Object.getPrototypeOf(value) ?? Object.prototype) !== null)
-    return false;
-  const { $ref: target } = value as Fields;
-  return !(
-    typeof target === "string" &&
-    target.startsWith("keyhold:") &&
-    Object.keys(value).length === 1
-  );
+  return isPlainObject(value) && referredKey(value) === undefined;
 }
 
 /** Merges one value into another by the deep rule. */

@@ -4,15 +4,13 @@
  * the watch restarts with that key among its targets.
  */
 import type * as wire from "../../generated/types.ts";
+import { resolveReferences } from "../config/references.ts";
 import { type RolloutSubject, valueFor } from "../config/rollouts.ts";
 import type { ConfigEntry } from "../config/value.ts";
 import type { Watch, WatchItem } from "../watches/watch.ts";
 
-/** The limits of `GET /v1/resolve/{key}`, and the limit on the targets of one watch. */
-const referencesMax = 256;
-const depthMax = 8;
+/** The limit on the targets of one watch. */
 const targetsMax = 100;
-const scheme = "keyhold:";
 
 /**
  * The followed keys at one revision. A key is in `broken`, with the reason, if one of its
@@ -20,6 +18,7 @@ const scheme = "keyhold:";
  */
 export type ResolvedView = {
   readonly kind: "resolved";
+  readonly storeId: string | undefined;
   readonly revision: number;
   /** The keys that are not broken. Each read builds a copy, so read it before the next view. */
   readonly entries: ReadonlyMap<string, ConfigEntry>;
@@ -83,7 +82,7 @@ export async function* watchResolved(
         yield item;
         continue;
       }
-      const view = keys.resolve(item.revision);
+      const view = keys.resolve(watch.storeId(), item.revision);
       restarts = view === undefined;
       if (view === undefined) {
         outside = await obstaclesTo(keys.referredOutside(), options);
@@ -139,7 +138,7 @@ class ResolvedKeys {
   }
 
   /** Returns undefined if a value refers to a key that the watch does not know of. */
-  resolve(revision: number): ResolvedView | undefined {
+  resolve(storeId: string | undefined, revision: number): ResolvedView | undefined {
     const { subject, isFollowed, obstacles } = this.#rules;
     const affected = new Set([...this.#touched].filter(isFollowed));
     for (const key of this.#touched)
@@ -173,6 +172,7 @@ class ResolvedKeys {
     this.#isWhole = false;
     return {
       kind: "resolved",
+      storeId,
       revision,
       changed,
       isWhole,
@@ -234,47 +234,16 @@ function resolveEntry(
 ): Resolved {
   const referred = new Set<string>();
   let whyBroken: string | undefined;
-  let count = 0;
-  const resolve = (from: ConfigEntry, path: readonly string[]): unknown =>
-    replaceReferences(valueFor(from, subject), (key) => {
-      const reject = (why: string) => {
-        whyBroken ??= `${from.key} refers to ${key}, which ${why}`;
-      };
-      if (path.includes(key)) return reject("creates a reference cycle");
-      if (path.length > depthMax) return reject(`is more than ${depthMax} references deep`);
-      if (++count > referencesMax)
-        return reject(`exceeds the limit of ${referencesMax} references`);
-      referred.add(key);
-      const found = find(key);
-      if (typeof found === "string") return reject(found);
-      return found.value instanceof Uint8Array
-        ? reject("is neither JSON nor text")
-        : resolve(found, [...path, key]);
-    });
-  const value = resolve(entry, [entry.key]);
-  return { entry: { ...entry, value }, referred, whyBroken };
-}
-
-/**
- * Returns `value` itself if it has no references. Class instances, such as bytes and lossless
- * numbers, are not searched.
- */
-function replaceReferences(value: unknown, replace: (key: string) => unknown): unknown {
-  if (typeof value !== "object" || value === null) return value;
-  const prototype: unknown = Object.getPrototypeOf(value);
-  if (!Array.isArray(value) && prototype !== Object.prototype && prototype !== null) return value;
-  const members = Object.entries(value);
-  const [name, target] = members[0] ?? [];
-  if (
-    members.length === 1 &&
-    name === "$ref" &&
-    typeof target === "string" &&
-    target.startsWith(scheme)
-  )
-    return replace(target.slice(scheme.length));
-  const replaced = members.map(
-    ([member, inner]) => [member, replaceReferences(inner, replace)] as const,
-  );
-  if (replaced.every(([, inner], index) => inner === members[index]?.[1])) return value;
-  return Array.isArray(value) ? replaced.map(([, inner]) => inner) : Object.fromEntries(replaced);
+  const resolution = resolveReferences(entry.key, valueFor(entry, subject));
+  let step = resolution.next();
+  while (step.done !== true) {
+    const { from, key, whyBroken: obstacle } = step.value;
+    if (obstacle === undefined) referred.add(key);
+    let found = obstacle ?? find(key);
+    if (typeof found !== "string" && found.value instanceof Uint8Array)
+      found = "is neither JSON nor text";
+    if (typeof found === "string") whyBroken ??= `${from} refers to ${key}, which ${found}`;
+    step = resolution.next(typeof found === "string" ? undefined : valueFor(found, subject));
+  }
+  return { entry: { ...entry, value: step.value }, referred, whyBroken };
 }

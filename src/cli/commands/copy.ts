@@ -1,6 +1,7 @@
 // `keyhold cp` and `keyhold mv`. Each transaction requires its source keys to be unchanged, so a
 // concurrent write is never lost.
 import type { Command } from "commander";
+import { withMovedReferences } from "../../../openapi/client/config/references.ts";
 import { isSameValue } from "../../../openapi/client/config/value.ts";
 import type {
   Condition,
@@ -13,7 +14,6 @@ import type {
 import { defined } from "../../../openapi/client/options.ts";
 import { exactJson, jsonAsWritten } from "../../base/exact-json.ts";
 import { excludes } from "../../base/exclusions.ts";
-import { withMovedReferences } from "../../base/references.ts";
 import { ok, type Result } from "../../base/result.ts";
 import { expectationOf, partsOf, proposedChangeOf } from "../../changes/writes.ts";
 import { transactionWritesMax } from "../../machine/limits.ts";

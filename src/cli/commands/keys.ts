@@ -1,4 +1,5 @@
 import { type Command, Option } from "commander";
+import { isJson } from "../../../openapi/client/config/value.ts";
 import type {
   ConfigEntry,
   Expectation,
@@ -16,13 +17,7 @@ import { maskingFor, revealOption } from "../cluster/masking.ts";
 import { overrideOption } from "../cluster/override.ts";
 import { allItems, onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
 import { fileLabel, readFileWithin } from "../documents/read-file.ts";
-import {
-  isJsonType,
-  type Typed,
-  typedArgument,
-  typedFile,
-  verbatimFile,
-} from "../documents/values.ts";
+import { type Typed, typedArgument, typedFile, verbatimFile } from "../documents/values.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { duration, guard, revision } from "../terminal/flag-values.ts";
 import {
@@ -104,7 +99,7 @@ async function asWritten(
   options: GetOptions,
 ): Promise<string | Uint8Array> {
   const { key, value, contentType, modRevision } = entry;
-  if (!isJsonType(contentType))
+  if (!isJson(contentType))
     return typeof value === "string" && !process.stdout.isTTY ? Buffer.from(value) : rawOf(value);
   if (typeof value !== "object") return rawOf(value);
   // Parsing has lost the layout of an object or a list. If the key has changed since, the first
@@ -266,7 +261,7 @@ async function givenValue(
 
 /** With a JSON content type, the text is still parsed. */
 function asText(value: string, contentType: string | undefined): Result<Typed, string> {
-  if (contentType !== undefined && isJsonType(contentType))
+  if (contentType !== undefined && isJson(contentType))
     return typedFile("the value", Buffer.from(value), contentType);
   return ok(contentType === undefined ? { value } : { value, contentType });
 }

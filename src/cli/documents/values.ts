@@ -4,6 +4,7 @@
 
 import { extname } from "node:path";
 import { isDeepStrictEqual } from "node:util";
+import { isJson } from "../../../openapi/client/config/value.ts";
 import { containsExactNumber, exactJson, jsonAsWritten } from "../../base/exact-json.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import type { Document } from "../../formats/document.ts";
@@ -23,11 +24,6 @@ const typeOfName: Readonly<Record<string, string>> = {
 
 function contentTypeOf(name: string): string | undefined {
   return typeOfName[extname(name)];
-}
-
-/** Whether values of this content type are JSON. */
-export function isJsonType(contentType: string): boolean {
-  return /^application\/(.*\+)?json\b/i.test(contentType);
 }
 
 /**
@@ -58,7 +54,7 @@ export function typedFile(
   const text = utf8Of(bytes);
   if (type === undefined)
     return text === undefined ? ok({ value: bytes }) : typedArgument(text.replace(/\r?\n$/, ""));
-  if (!isJsonType(type)) {
+  if (!isJson(type)) {
     if (!/^text\//i.test(type)) return ok({ value: bytes, contentType: type });
     return text === undefined
       ? err(`${name} is not UTF-8, which ${type} requires`)
@@ -86,7 +82,7 @@ export function verbatimFile(
   const type = contentType ?? contentTypeOf(name);
   const text = utf8Of(bytes);
   const json = text === undefined ? undefined : parsed(text);
-  if (type !== undefined && isJsonType(type))
+  if (type !== undefined && isJson(type))
     return json === undefined ? undefined : ok({ value: bytes, contentType: type });
   if (text === undefined && contentType === undefined && type !== "application/x-pem-file")
     return ok({ value: bytes });

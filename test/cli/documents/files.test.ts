@@ -299,3 +299,12 @@ describe("a template", () => {
     expect(rendered(text)).toEqual({ ok: false, error });
   });
 });
+
+test("a file is parsed as JSON for the same content types as in a node", () => {
+  const bytes = Buffer.from("[1]");
+  const valueAs = (type: string) => typedFile("file", bytes, type).value.value;
+  expect(valueAs("application/json-seq")).toBe(bytes);
+  expect(valueAs("application/geo+json-seq")).toBe(bytes);
+  expect(valueAs("model/gltf+json")).toEqual([1]);
+  expect(valueAs("Application/JSON ; charset=utf-8")).toEqual([1]);
+});
