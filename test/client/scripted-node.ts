@@ -19,11 +19,15 @@ const limits = {
  * sees only the work of the client.
  */
 export class ScriptedNode {
+  storeId = "s1";
   revision = 1;
   /** In the order of the last snapshot, then of their creation. */
   stored = new Map<string, ConfigEntry>();
+  /** The error code with which it rejects every new watch. */
+  rejection: string | undefined;
   #handlers = new Map<string, (payload: never) => void>();
   #watchId = "";
+  #onClose: (detail: string) => void = () => {};
 
   constructor(writes: Writes) {
     this.#apply(writes);
@@ -61,6 +65,14 @@ export class ScriptedNode {
     await this.#reached(live);
   }
 
+  /** Closes the connection, and comes back as `storeId` with only these keys. */
+  restart(storeId: string, writes: Writes): void {
+    this.storeId = storeId;
+    this.stored.clear();
+    this.#apply(writes);
+    this.#onClose("closed");
+  }
+
   async #reached(live: { readonly revision: number | null }): Promise<void> {
     const deadlineMs = performance.now() + 3_000;
     while (live.revision !== this.revision) {
@@ -91,17 +103,23 @@ export class ScriptedNode {
   #openSocket(): WatchSocket {
     const handlers = new Map<string, (payload: never) => void>();
     this.#handlers = handlers;
-    const { revision } = this;
-    const hello = { storeId: "s1", node: "n1", term: 1, revision, compactRevision: 0, limits };
+    const { storeId, revision } = this;
+    const hello = { storeId, node: "n1", term: 1, revision, compactRevision: 0, limits };
     queueMicrotask(() => this.#send("hello", hello));
     return {
       emit: (name, payload, onAck) => {
         if (name !== "watch:open") return;
+        const { watchId, storeId: expected = storeId } = payload as WatchOpen;
+        const code = expected === storeId ? this.rejection : "store_changed";
+        if (code !== undefined)
+          return onAck?.({ ok: false, error: { watchId, code, detail: code } });
         onAck?.({ ok: true, startRevision: this.revision + 1 });
         this.#sendSnapshot(payload as WatchOpen);
       },
       on: (name, handler) => void handlers.set(name, handler),
-      onClose: () => {},
+      onClose: (listener) => {
+        this.#onClose = listener;
+      },
       close: () => handlers.clear(),
     };
   }

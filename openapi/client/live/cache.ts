@@ -28,7 +28,7 @@ type CacheOptions = CacheFormat & {
   readonly signal: AbortSignal;
   /** Returns the valid values, which must be those of the position that was saved last. */
   readonly current: () => KeyChanges;
-  /** Called when `failure` may have changed. */
+  /** Called after each write, when `failure` may have changed. */
   readonly notify: () => void;
 };
 
@@ -161,7 +161,13 @@ function textOf(
 }
 
 function parseCache(text: string, { prefix, json }: CacheFormat): CachedValues {
-  const cached = json.parse(text) as Partial<CacheFile> | null;
+  let cached: Partial<CacheFile> | null;
+  try {
+    cached = json.parse(text) as Partial<CacheFile> | null;
+  } catch {
+    // The parser's message quotes the text, and this error is logged.
+    throw new Error("its content is not JSON");
+  }
   const { keyhold, prefix: ofPrefix, storeId, revision, values } = cached ?? {};
   if (
     keyhold !== 1 ||

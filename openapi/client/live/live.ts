@@ -13,9 +13,11 @@ import { err, ok, type Result } from "../result.ts";
 import type { EventsItem, SnapshotItem } from "../watches/cursor.ts";
 import { openWatch, type Watch, type WatchFailure, type WatchItem } from "../watches/watch.ts";
 import { CacheStore, type LiveCache, type Position, type Prefix } from "./cache.ts";
+import { FailureLog } from "./failure-log.ts";
 import { locate, type MergeRule, mergeRules, missingSlashWarning } from "./layers.ts";
 import { RejectionLog } from "./rejection-log.ts";
 import { type ResolvedView, watchResolved } from "./resolved-watch.ts";
+import { StoreGuard, type Update } from "./store-guard.ts";
 import {
   frozen,
   type KeyChanges,
@@ -110,6 +112,9 @@ export type LiveStatus = {
    * lacks its slash. For each, the config shows the last valid value or the default. Until there
    * are valid values, it also lists the required names that are missing. Each is also reported to
    * `environment.warn`, without its value.
+   *
+   * A prefix that is empty after the cluster's store has changed keeps its last values, and is
+   * listed with the prefix as its `name`.
    */
   readonly rejected: readonly RejectedValue[];
   /** @deprecated Use `rejected`. */
@@ -279,9 +284,6 @@ export function openLive<Schema extends StandardSchema>(
   };
 }
 
-/** With `isWhole`, the keys that `changes` lacks do not exist. */
-type Update = { readonly changes: KeyChanges; readonly isWhole: boolean };
-
 class LiveConfigRunner<Schema extends StandardSchema> {
   readonly changes: Listeners<LiveChange<OutputOf<Schema>>>;
   readonly statuses: Listeners<LiveStatus>;
@@ -301,6 +303,8 @@ class LiveConfigRunner<Schema extends StandardSchema> {
   readonly #resolves: boolean;
   readonly #values: LiveValues;
   readonly #log: RejectionLog;
+  readonly #failures: FailureLog;
+  readonly #guard: StoreGuard;
   readonly #cache: CacheStore | undefined;
   readonly #closing = new AbortController();
   readonly #signal: AbortSignal;
@@ -323,6 +327,11 @@ class LiveConfigRunner<Schema extends StandardSchema> {
    * goes back to an older one of the same store.
    */
   #received: Position | undefined;
+  /**
+   * The position of the cache. It stays in the old store while values of that store are kept, so
+   * that a restarted program keeps them too.
+   */
+  #cachedAt: Position | undefined;
   #retries = 0;
   /** Why the references of a key cannot be resolved. */
   #broken: ReadonlyMap<string, string> = new Map();
@@ -345,6 +354,8 @@ class LiveConfigRunner<Schema extends StandardSchema> {
     this.#resolves = resolve === true;
     this.#values = new LiveValues({ prefixes, merge, wrapping, schema, defaults, json });
     this.#log = new RejectionLog(environment, prefixes);
+    this.#failures = new FailureLog(environment, prefixes);
+    this.#guard = new StoreGuard(prefixes, (text) => this.#failures.warn(`the cluster's ${text}`));
     if (defaults !== undefined) {
       const { published, rejected } = this.#values.accept();
       if (published === null)
@@ -362,14 +373,16 @@ class LiveConfigRunner<Schema extends StandardSchema> {
     this.#signal = controller.signal;
     this.#unlink = unlink;
     if (cache !== undefined) {
-      const { table } = this.#values;
       const store = new CacheStore(cache, {
         prefix,
         json,
         clock,
         signal: this.#signal,
-        current: () => table.entriesOf(table.stored.keys()).map(({ key, value }) => [key, value]),
-        notify: () => this.#updateStatus({ cacheFailure: store.failure }),
+        current: () => this.#validValues(),
+        notify: () => {
+          this.#failures.note("cache write", store.failure);
+          this.#updateStatus({ cacheFailure: store.failure });
+        },
       });
       this.#cache = store;
     }
@@ -439,10 +452,13 @@ class LiveConfigRunner<Schema extends StandardSchema> {
     const store = this.#cache;
     if (store === undefined) return;
     const cached = await store.read();
+    if (!this.#signal.aborted) this.#failures.note("cache read", store.failure);
     if (cached !== undefined) {
       const { storeId, revision, stored } = cached;
       this.#received = { storeId, revision };
       this.#publish("cache", this.#received, { changes: stored, isWhole: true });
+      if (this.status.rejected.length > 0)
+        this.#failures.note("cache read", "some cached values are rejected; see status.rejected");
     }
     this.#updateStatus({ cacheFailure: store.failure });
   }
@@ -452,15 +468,18 @@ class LiveConfigRunner<Schema extends StandardSchema> {
     const { endpoints } = this.#transport;
     let watch: Watch | undefined;
     const open = (targets: readonly WatchTarget[]): Watch => {
-      const onStatus = (state: "live" | "away") =>
+      const onStatus = (state: "live" | "away") => {
+        if (state === "live") this.#failures.connected();
         this.#updateStatus(
           state === "live" ? { state, watchFailure: null, lastError: null } : { state },
         );
+      };
       watch = openWatch(
         this.#transport,
         { targets, resync: true, onStatus, signal: this.#signal },
         (detail) => {
           this.#retries += 1;
+          this.#failures.retrying(detail);
           this.status = { ...this.status, lastError: detail };
         },
       );
@@ -473,7 +492,7 @@ class LiveConfigRunner<Schema extends StandardSchema> {
     let hasPublished = false;
     for await (const item of items) {
       const storeId = watch?.storeId() ?? "";
-      if (item.kind === "failed") this.#updateStatus({ watchFailure: item.error });
+      if (item.kind === "failed") this.#noteFailure(item.error);
       if (item.kind === "failed" || item.kind === "synced") continue;
       const isState = item.kind === "snapshot" || item.kind === "resolved";
       if (isState && this.#isAhead(storeId, item.revision)) {
@@ -494,6 +513,17 @@ class LiveConfigRunner<Schema extends StandardSchema> {
       hasPublished ||= item.kind !== "progress";
     }
     return hasPublished;
+  }
+
+  #noteFailure(watchFailure: WatchFailure): void {
+    const { code, detail } = watchFailure;
+    this.#failures.note("watch", `its watch failed, so it receives no changes: ${code}: ${detail}`);
+    this.#updateStatus({ watchFailure });
+  }
+
+  #validValues(): KeyChanges {
+    const { table } = this.#values;
+    return table.entriesOf(table.stored.keys()).map(({ key, value }) => [key, value]);
   }
 
   #read(key: string): Promise<Result<unknown, { readonly code: string }>> {
@@ -554,12 +584,12 @@ class LiveConfigRunner<Schema extends StandardSchema> {
   }
 
   /** Publishes the newest valid values, and caches them if they came from the cluster. */
-  #publish(source: "cache" | "cluster", position: Position, { changes, isWhole }: Update): void {
-    this.#values.take(changes, isWhole);
+  #publish(source: "cache" | "cluster", position: Position, update: Update): void {
+    const changes = this.#guard.filter(position.storeId, update, () => this.#validValues());
+    this.#values.take(changes, update.isWhole);
     const { published, rejected: invalid } = this.#values.accept(this.#writtenAt);
     const rejected = this.#report(source, published !== null, invalid);
     this.#warnOfMissingSlash(changes);
-    const isFirst = this.status.source !== source;
     this.#position = position;
     if (published === null) this.#updateStatus({ rejected, refused: rejected });
     else {
@@ -570,11 +600,25 @@ class LiveConfigRunner<Schema extends StandardSchema> {
         this.#transport.settings.environment.warn?.(
           `${dropWarning}; pass merge: "deep" to merge maps, or merge: "replace" if you mean to drop these fields`,
         );
-      if (source === "cluster" && (isFirst || hasChanged)) this.#cache?.save(position);
-      this.#updateStatus({ rejected, refused: rejected, source });
+      this.#adopt(source, position, hasChanged, rejected);
       if (differences.length > 0) this.changes.emit(changeOf(read, differences, position));
     }
     if (source === "cluster") this.#loaded.abort();
+  }
+
+  /** Brings the cache and the status up to the values that were just published. */
+  #adopt(
+    source: "cache" | "cluster",
+    position: Position,
+    hasChanged: boolean,
+    rejected: readonly RejectedValue[],
+  ): void {
+    const keeps = this.#guard.kept.size > 0;
+    const isFirst = this.status.source !== source || this.#cachedAt?.storeId !== position.storeId;
+    if (!keeps || this.#cachedAt === undefined) this.#cachedAt = position;
+    if (source === "cluster" && (hasChanged || (isFirst && !keeps)))
+      this.#cache?.save(this.#cachedAt);
+    this.#updateStatus({ rejected, refused: rejected, ...(!keeps && { source }) });
   }
 
   /**
@@ -605,7 +649,11 @@ class LiveConfigRunner<Schema extends StandardSchema> {
     const isReplaced = ({ key }: Rejection) =>
       key === undefined || !isPublished || !this.#values.table.stored.has(key);
     this.#replaced = [...unused.filter(isReplaced), ...misplaced].map(shown);
-    return all.map(shown);
+    const kept = [...this.#guard.kept].map(([name, storeId]) => ({
+      name,
+      detail: `the cluster's new store has no keys under "${name}", so the values of store ${storeId} are kept`,
+    }));
+    return [...kept, ...all.map(shown)];
   }
 
   #updateStatus(changed: Partial<LiveStatus>): void {

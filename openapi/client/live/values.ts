@@ -11,7 +11,15 @@ import {
 import { SchemaShape } from "../config/schema-shape.ts";
 import { isSameValue, type JsonForm } from "../config/value.ts";
 import { ok, type Result } from "../result.ts";
-import { type Layered, Layers, locate, type MergeRule, mergeDeeply, originsOf } from "./layers.ts";
+import {
+  type Layered,
+  Layers,
+  locate,
+  type MergeRule,
+  mergeDeeply,
+  originsOf,
+  parentsOf,
+} from "./layers.ts";
 import {
   type Draft,
   type Edits,
@@ -173,27 +181,22 @@ export class LiveValues {
     let edits = newest;
     let checked = this.#check(edits);
     const issuesOfNewest = checked.ok ? [] : checked.error.issues;
-    while (!checked.ok) {
+    for (;;) {
+      if (checked.ok) {
+        const uncovering = this.#uncovering(edits, new Set(rejected.keys()));
+        if (uncovering.size === 0) break;
+        for (const [key, below] of uncovering) rejected.set(key, rejected.get(below) ?? []);
+        edits = without(edits, [...uncovering.keys()]);
+        checked = this.#check(edits);
+        continue;
+      }
       const { error } = checked;
       const changed = this.#changedKeys(edits);
       // The issues of the trials are about values that were reverted here, and may be valid.
       if (changed.length === 0)
         return { published: null, rejected: this.#explain(issuesOfNewest, newest) };
 
-      const isSuspect = (key: string) => {
-        const trial = this.#check(without(edits, [key]));
-        return trial.ok || trial.error.issues.length < error.issues.length;
-      };
-      const blamed = this.#issuesByKey(error.issues, changed, edits);
-      if (blamed.size === 0) {
-        // A rule on the whole object names no key. Blaming the latest write first makes a program
-        // that restarts agree with those that saw the writes one by one.
-        const revisionOf = (key: string) => writtenAt?.get(key) ?? Number.MAX_SAFE_INTEGER;
-        changed.sort((a, b) => revisionOf(a) - revisionOf(b));
-        const suspect = changed.slice(-suspectsMax).reverse().find(isSuspect);
-        for (const key of suspect === undefined ? changed : [suspect])
-          blamed.set(key, [...error.issues]);
-      }
+      const blamed = this.#blame(error.issues, changed, edits, writtenAt);
       for (const [key, issues] of blamed) rejected.set(key, issues);
       edits = without(edits, [...blamed.keys()]);
       checked = this.#check(edits);
@@ -204,7 +207,9 @@ export class LiveValues {
     const restore = (keys: readonly string[]): void => {
       if (++retrials > retrialsMax) return;
       const trial = this.#check(withKeys(valid.draft.edits, keys, (key) => newest.get(key)));
-      if (trial.ok) {
+      const others = new Set(rejected.keys());
+      for (const key of keys) others.delete(key);
+      if (trial.ok && this.#uncovering(trial.value.draft.edits, others).size === 0) {
         valid = trial.value;
         for (const key of keys) rejected.delete(key);
       } else if (keys.length > 1) {
@@ -224,6 +229,56 @@ export class LiveValues {
       published,
       rejected: [...rejected].map(([key, issues]) => this.#rejectionOf(key, issues)),
     };
+  }
+
+  /** Chooses at least one of the `changed` keys to revert, each with its issues. */
+  #blame(
+    issues: readonly SchemaIssue[],
+    changed: readonly string[],
+    edits: Edits,
+    writtenAt: ReadonlyMap<string, number> | undefined,
+  ): ReadonlyMap<string, readonly SchemaIssue[]> {
+    const named = this.#issuesByKey(issues, changed, edits);
+    if (named.size > 0) return named;
+
+    const isSuspect = (key: string) => {
+      const trial = this.#check(withKeys(edits, [key], () => this.#reverted(key)));
+      return trial.ok || trial.error.issues.length < issues.length;
+    };
+    // A rule on the whole object names no key. Blaming the latest write first makes a program that
+    // restarts agree with those that saw the writes one by one.
+    const revisionOf = (key: string) => writtenAt?.get(key) ?? Number.MAX_SAFE_INTEGER;
+    const byAge = changed.toSorted((a, b) => revisionOf(a) - revisionOf(b));
+    const suspect = byAge.slice(-suspectsMax).reverse().find(isSuspect);
+    return new Map((suspect === undefined ? byAge : [suspect]).map((key) => [key, issues]));
+  }
+
+  /**
+   * Finds the changes that would uncover the last valid value of a rejected key, each with that key.
+   * If `base/db` and `prod/db` are both deleted, keeping only the first may satisfy the schema. But
+   * its value is neither stored nor was it in effect.
+   */
+  #uncovering(edits: Edits, rejected: ReadonlySet<string>): ReadonlyMap<string, string> {
+    const { prefixes, merge } = this.#rules;
+    const table = this.#table;
+    const found = new Map<string, string>();
+    if (![...rejected].some((key) => table.stored.has(key))) return found;
+    const layers = new Layers(prefixes, merge);
+    const changed = new Set(layers.canOverlap ? this.#changedKeys(edits) : []);
+    if (changed.size === 0) return found;
+
+    const entries = table.entriesOf(new Set([...table.stored.keys(), ...edits.keys()]), edits);
+    const before = table.origins();
+    const after = originsOf(
+      layers.merge(entries.map(({ key, value }) => [key, value])).names.values(),
+    );
+    for (const name of new Set([...before.keys(), ...after.keys()])) {
+      const [above, below] = [nearestOrigin(before, name), nearestOrigin(after, name)];
+      if (!changed.has(above) || !rejected.has(below)) continue;
+      const field = name.slice(locate(prefixes, below).name.length).split("/").slice(1);
+      if (at(table.stored.get(below)?.value, field) !== undefined) found.set(above, below);
+    }
+    return found;
   }
 
   #check(edits: Edits): Result<Trial, InvalidValue> {
@@ -396,6 +451,11 @@ export class LiveValues {
     const causes = issues.slice(0, causesMax).map((issue) => this.#shape.causeOf(issue));
     return { key, name, detail: detailOf(issues), cause: causes.join("; ") };
   }
+}
+
+/** The key that supplies `name` or the map around it, or "" if there is none. */
+function nearestOrigin(origins: ReadonlyMap<string, string>, name: string): string {
+  return origins.get([...parentsOf(name), name].findLast((one) => origins.has(one)) ?? name) ?? "";
 }
 
 /** Returns a copy of `edits` in which `keys` have the values from `source`. */

@@ -5,31 +5,31 @@ import type {
   WatchOptions,
 } from "../../../openapi/client/index.ts";
 import { watchResolved } from "../../../openapi/client/live/resolved-watch.ts";
+import { StoreGuard } from "../../../openapi/client/live/store-guard.ts";
 import { type Failure, say } from "../terminal/messages.ts";
 import { noticeWatchStatus } from "../terminal/retry-notices.ts";
 
 export type LiveKeys = ReadonlyMap<string, ConfigEntry>;
+type Targets = NonNullable<WatchOptions["targets"]>;
 
 /**
  * Yields the current keys, and again after each revision that changes one, until `signal` aborts.
  * It fails if no current node responds within `firstMsMax`. After that, it waits out any outage.
+ * A target that is empty in another store keeps its last keys.
  */
 export async function* liveKeys(
   client: KeyholdClient,
-  options: Pick<WatchOptions, "prefix" | "targets"> & {
+  options: {
+    readonly targets: Targets;
     readonly firstMsMax: number;
     readonly signal: AbortSignal;
     readonly resolve?: boolean | undefined;
   },
 ): AsyncGenerator<Result<LiveKeys, Failure>, undefined, undefined> {
-  const { firstMsMax, signal, resolve, ...what } = options;
-  if (resolve === true)
-    return yield* resolvedKeys(
-      client,
-      what.targets ?? [{ kind: "config", prefix: what.prefix ?? "" }],
-      options,
-    );
-  const watch = client.watch({ ...what, signal, resync: true, onStatus: noticeWatchStatus });
+  const { firstMsMax, signal, resolve, targets } = options;
+  if (resolve === true) return yield* resolvedKeys(client, targets, options);
+  const guarded = createGuard(targets);
+  const watch = client.watch({ targets, signal, resync: true, onStatus: noticeWatchStatus });
   let current: Map<string, ConfigEntry> | undefined;
   const timer = setTimeout(() => watch.close(), firstMsMax);
   try {
@@ -38,7 +38,7 @@ export async function* liveKeys(
       if (item.kind === "snapshot") {
         clearTimeout(timer);
         current = new Map(item.config.map((entry) => [entry.key, entry]));
-        yield { ok: true, value: current };
+        yield { ok: true, value: guarded(watch.storeId(), current) };
       }
       if (item.kind !== "events" || current === undefined) continue;
       current = new Map(current);
@@ -46,7 +46,7 @@ export async function* liveKeys(
         if (event.kind === "configPut") current.set(event.key, event);
         if (event.kind === "configDeleted") current.delete(event.key);
       }
-      yield { ok: true, value: current };
+      yield { ok: true, value: guarded(watch.storeId(), current) };
     }
   } finally {
     clearTimeout(timer);
@@ -62,18 +62,37 @@ export async function* liveKeys(
   }
 }
 
+/** Returns a function that adds the kept keys of an earlier store to the stored ones. */
+function createGuard(
+  targets: Targets,
+): (storeId: string | undefined, stored: LiveKeys) => LiveKeys {
+  const names = targets.map(
+    (target) => ("key" in target && target.key) || ("prefix" in target && target.prefix) || "",
+  );
+  const guard = new StoreGuard(names, (text) => say(`The cluster's ${text}.`));
+  let last: LiveKeys = new Map();
+  return (storeId, stored) => {
+    const keys = guard.filter(storeId ?? "", { changes: [...stored], isWhole: true }, () => [
+      ...last,
+    ]);
+    last = new Map(keys.flatMap(([key, entry]) => (entry === undefined ? [] : [[key, entry]])));
+    return last;
+  };
+}
+
 /**
  * Like `liveKeys`, with references resolved. A broken reference is an error at first. Later, it
  * postpones all changes.
  */
 async function* resolvedKeys(
   client: KeyholdClient,
-  targets: NonNullable<WatchOptions["targets"]>,
+  targets: Targets,
   { firstMsMax, signal: stopped }: { readonly firstMsMax: number; readonly signal: AbortSignal },
 ): AsyncGenerator<Result<LiveKeys, Failure>, undefined, undefined> {
   const late = new AbortController();
   const timer = setTimeout(() => late.abort(), firstMsMax);
   const signal = AbortSignal.any([stopped, late.signal]);
+  const guarded = createGuard(targets);
   let isFirst = true;
   try {
     for await (const item of watchResolved({
@@ -86,7 +105,7 @@ async function* resolvedKeys(
       if (item.kind !== "resolved") continue;
       clearTimeout(timer);
       const [detail] = item.broken.values();
-      if (detail === undefined) yield { ok: true, value: item.entries };
+      if (detail === undefined) yield { ok: true, value: guarded(item.storeId, item.entries) };
       else if (isFirst) return yield { ok: false, error: { code: "reference_broken", detail } };
       else say(`Ignoring changes until a reference is fixed: ${detail}.`);
       isFirst = false;
