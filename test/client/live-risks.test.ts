@@ -160,7 +160,7 @@ describe("one warning reports", () => {
 
   test.each([
     ["a watch that is denied again and again", "permission_denied", 1],
-    ["an outage, but not a failover", "overloaded", 0],
+    ["an outage, but not a failover", "recovering", 0],
   ])("%s", async (_, code, atOnce) => {
     const node = new ScriptedNode([]);
     const { warnings, restart, pass } = await follow(node);

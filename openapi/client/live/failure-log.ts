@@ -27,6 +27,11 @@ export class FailureLog {
     }
   }
 
+  /** Records a failure that was reported elsewhere. */
+  skip(task: Task): void {
+    this.#failing.add(task);
+  }
+
   /** Call it when the watch fails to connect, or leaves a node. */
   retrying(detail: string): void {
     const nowMs = this.#environment.clock.monotonicMs();

@@ -373,6 +373,9 @@ class LiveConfigRunner<Schema extends StandardSchema> {
     this.#signal = controller.signal;
     this.#unlink = unlink;
     if (cache !== undefined) {
+      // The check of the arguments has warned of a cache that lacks its methods.
+      for (const method of ["read", "write"] as const)
+        if (typeof cache?.[method] !== "function") this.#failures.skip(`cache ${method}`);
       const store = new CacheStore(cache, {
         prefix,
         json,
