@@ -1565,6 +1565,13 @@ paths:
           in: query
           description: With false, omit the checkpoints under `keyhold/notify/` and the keys `NAME/last-run` of jobs, except for overrides.
           schema: { type: boolean, default: true }
+        - name: sample
+          in: query
+          description: |
+            With true, busy keys cannot make the list long. It covers only the three newest changes of each key,
+            before the other filters apply. If more than about 1,000 keys have changed, it omits older keys of
+            the busiest prefixes. `complete` is false in every sample.
+          schema: { type: boolean, default: false }
         - $ref: "#/components/parameters/Author"
         - $ref: "#/components/parameters/Limit"
         - $ref: "#/components/parameters/Cursor"

@@ -10191,6 +10191,12 @@ export interface operations {
                 readonly counters?: boolean;
                 /** @description With false, omit the checkpoints under `keyhold/notify/` and the keys `NAME/last-run` of jobs, except for overrides. */
                 readonly bookkeeping?: boolean;
+                /**
+                 * @description With true, busy keys cannot make the list long. It covers only the three newest changes of each key,
+                 *     before the other filters apply. If more than about 1,000 keys have changed, it omits older keys of
+                 *     the busiest prefixes. `complete` is false in every sample.
+                 */
+                readonly sample?: boolean;
                 /** @description Only changes that this person made, proposed or decided. */
                 readonly author?: components["parameters"]["Author"];
                 /**

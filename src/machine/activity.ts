@@ -4,6 +4,9 @@
 import { isNamed } from "./caller.ts";
 import { policyScope, schemaScope } from "./rule-keys.ts";
 
+/** A sample of activity covers this many of the newest changes of a key. */
+export const sampledPerKeyMax = 3;
+
 /** The prefix that the policy or schema in `key` governs, or undefined for any other key. */
 export function governedPrefix(key: string): string | undefined {
   return policyScope(key) ?? schemaScope(key);

@@ -181,6 +181,8 @@ export type ActivityFilter = {
   readonly counters?: boolean | undefined;
   /** False omits the keys that Keyhold's own programs write. */
   readonly bookkeeping?: boolean | undefined;
+  /** True limits the keys that are visited, and the changes of each. */
+  readonly sample?: boolean | undefined;
   /** Any name of the person who made, proposed or decided the change. */
   readonly author?: string | undefined;
 };

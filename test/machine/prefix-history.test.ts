@@ -387,3 +387,45 @@ test("below cluster version 7, the state has nothing that the last release lacks
   );
   expect(answer(machine.tables, { kind: "configVersion", key: "b", revision: 1 }).ok).toBe(false);
 });
+
+describe("a sample of the changes", () => {
+  const sample = (limit = 100) =>
+    readAll({
+      kind: "configChanges",
+      prefix: "",
+      since: { revision: 0, wallTimeMs: 0 },
+      filter: { sample: true },
+      limit,
+    });
+
+  test.each([1, 2, 100])("has three changes of a busy key, in pages of %i", (limit) => {
+    put("quiet", "x");
+    for (const i of upTo(100)) put("busy", i);
+    remove("busy");
+    const { items, isComplete } = sample(limit);
+    expect(items.map(({ record }) => text(record))).toEqual([undefined, "99", "98", "x"]);
+    expect(isComplete).toBe(false);
+  });
+
+  test("keeps a quiet key and the newest one, at a cost that does not grow with a busy folder", () => {
+    // The summary begins after the first entry.
+    machine.tick();
+    put("shop/settings/pool");
+    const [few, many] = [300, 3_000].map((count) => {
+      for (const i of upTo(count)) put(`shop/hits/${scattered(count + i)}`);
+      const { items, rows } = sample();
+      const newest = `shop/hits/${scattered(2 * count - 1)}`;
+      expect(items.map(({ key }) => key)).toEqual(
+        expect.arrayContaining(["shop/settings/pool", newest]),
+      );
+      return rows;
+    });
+    expect(many).toBeLessThan(1.5 * few);
+  });
+
+  test("finds the keys of a store that has no summary", () => {
+    begin(6);
+    put("a");
+    expect(sample().items.map(({ key }) => key)).toEqual(["a"]);
+  });
+});

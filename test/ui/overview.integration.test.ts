@@ -75,6 +75,26 @@ describe.skipIf(!hasBrowser)("the first screen and the shell", () => {
     expect(own.url()).toContain(`#review?id=${request.id}`);
   });
 
+  test("lists a person's change beside a busy counter and a busy key", async () => {
+    await site.put("shop/pool", "40");
+    const write = async (count: number, one: (index: number) => Promise<unknown>) => {
+      for (const result of await Promise.all(
+        Array.from({ length: count }, (_, index) => one(index)),
+      ))
+        unwrap(result);
+    };
+    for (let round = 0; round < 60; round++) await write(100, () => admin.config.add("shop/id", 1));
+    await write(20, (index) => admin.config.put("shop/status", index));
+    const page = await site.open("admin", "");
+    await see(region(page, "Recent changes"), "shop/pool");
+
+    await write(20, (index) => admin.config.put("shop/status", index));
+    await site.put("shop/last", "1");
+    await see(region(page, "Recent changes"), "shop/last");
+    const shown = (await lines(page)).map((line) => line.split(" ")[0]);
+    expect(shown).toEqual(["shop/last", ...Array(3).fill("shop/status"), "shop/pool"]);
+  });
+
   test("Activity shows a prefix's policy and an override, each in one line, and counters on request", async () => {
     await site.put("prod/hits", "0");
     await site.put("prod/gone", "1");

@@ -76,7 +76,7 @@ async function listChanges(
   context: Context,
 ): Promise<RouteResult> {
   const { query } = exchange;
-  const { rules, counters, bookkeeping, author } = query;
+  const { rules, counters, bookkeeping, sample, author } = query;
   const cursor = decodeCursor("changes", query.cursor);
   if (!cursor.ok) return cursor;
   const options = readOptionsOf(exchange);
@@ -88,7 +88,7 @@ async function listChanges(
       after: cursor.value && { key: cursor.value.after, revision: cursor.value.revision },
       limit: pageLimitOf(query),
       bytesMax: context.limits.pageBytesMax / escapedBytesPerByte,
-      filter: { rules, counters, bookkeeping, author },
+      filter: { rules, counters, bookkeeping, sample, author },
     },
     options,
   );

@@ -6,6 +6,7 @@ import {
   type WatchTarget,
 } from "../../../openapi/client/index.ts";
 import { err, ok, type Result } from "../../../src/base/result.ts";
+import { sampledPerKeyMax } from "../../../src/machine/activity.ts";
 import { stagedRoot } from "../changes/changes.ts";
 import { client, watch } from "../cluster.ts";
 import { mayRead } from "../design/permitted.tsx";
@@ -27,9 +28,12 @@ export type Feed = {
 type Wanted = {
   readonly filter: Filter;
   readonly itemsMax: number;
-  /** Look no further back than this many pages of changes reach. Default: no limit. */
-  readonly pagesMax?: number;
+  /** Shows only the newest changes of each key, so that a busy key cannot displace the others. */
+  readonly sample?: true;
 };
+
+/** A sample needs more pages only if its values are large. */
+const samplePagesMax = 16;
 
 const emptyFeed: Feed = { items: [], isLive: false, hasMore: false, isComplete: true };
 
@@ -82,23 +86,27 @@ async function listNewest(
   const head = await client.config.list({ prefix, limit: 1, keysOnly: true, signal });
   if (!head.ok) return err(head.error.detail);
   const { revision } = head.value;
-  let shorter: Listing = { feed: emptyFeed, revision, prefixes: [prefix] };
+  let known = emptyFeed;
   // Only the version before it shows that a change ended a rollout, and that version may be of any
   // age.
   for (let depth = kind === "rollouts" ? revision : 4; ; depth *= 8) {
     const sinceRevision = Math.max(0, revision - depth);
     // Only the last round can be long, and shows its progress.
-    const progress = sinceRevision === 0 && wanted.pagesMax === undefined ? show : () => {};
+    const progress = sinceRevision === 0 && !wanted.sample ? show : () => {};
     const listing = await listBetween({ ...wanted, sinceRevision, revision }, progress, signal);
     if (!listing.ok) return listing;
-    if (listing.value === undefined)
-      return ok({ ...shorter, feed: { ...shorter.feed, hasMore: true } });
-    if (listing.value.feed.hasMore || sinceRevision === 0) return ok(listing.value);
-    shorter = listing.value;
+    let { feed } = listing.value;
+    if (wanted.sample) {
+      // A round that ran out of pages may lack newer changes, which the rounds before it have.
+      const oldest = known.items.at(-1)?.revision ?? revision + 1;
+      const older = feed.items.filter((item) => item.revision < oldest);
+      feed = withItems({ ...feed, items: known.items }, older, wanted);
+    }
+    if (feed.hasMore || sinceRevision === 0) return ok({ ...listing.value, feed });
+    known = feed;
   }
 }
 
-/** Returns no listing if it needs more than `pagesMax` pages. */
 async function listBetween(
   {
     sinceRevision,
@@ -107,8 +115,8 @@ async function listBetween(
   }: Wanted & Readonly<Record<"sinceRevision" | "revision", number>>,
   show: (feed: Feed) => void,
   signal: AbortSignal,
-): Promise<Result<Listing | undefined, string>> {
-  const { filter, pagesMax = Number.POSITIVE_INFINITY } = wanted;
+): Promise<Result<Listing, string>> {
+  const { filter, sample } = wanted;
   const routine = filter.hasRoutine ? {} : { counters: false, bookkeeping: false };
   let pages = 0;
   const sinceMs =
@@ -116,7 +124,13 @@ async function listBetween(
   let feed = emptyFeed;
   const prefixes: string[] = [];
   for (const prefix of withProposals(filter.prefix)) {
-    const query = { sinceRevision, ...sinceMs, ...routine, rules: prefix === filter.prefix };
+    const query = {
+      sinceRevision,
+      ...sinceMs,
+      ...routine,
+      ...(sample && { sample }),
+      rules: prefix === filter.prefix,
+    };
     // The last change of a page waits for the next page, which may have the version that it
     // replaced.
     let carried: readonly ConfigChange[] = [];
@@ -135,17 +149,29 @@ async function listBetween(
       feed = { ...withItems(feed, found, wanted), isComplete: feed.isComplete && complete };
       show(feed);
       if (cursor === null) prefixes.push(prefix);
-      else if (++pages >= pagesMax) return ok(undefined);
+      else if (sample && ++pages >= samplePagesMax)
+        return ok({ feed: { ...feed, hasMore: true }, revision, prefixes: [filter.prefix] });
     }
   }
   return ok({ feed, revision, prefixes });
 }
 
 /** Returns the same feed if none of `found` matches the filter. */
-function withItems(feed: Feed, found: readonly FeedItem[], { filter, itemsMax }: Wanted): Feed {
+function withItems(
+  feed: Feed,
+  found: readonly FeedItem[],
+  { filter, itemsMax, sample }: Wanted,
+): Feed {
   const wanted = found.filter((item) => item.kind === "other" || matches(item, filter));
   if (wanted.length === 0) return feed;
-  const items = [...feed.items, ...wanted].sort((a, b) => b.revision - a.revision);
+  const counts = new Map<string, number>();
+  const isShown = (item: FeedItem) => {
+    if (!sample || item.kind === "other") return true;
+    const count = counts.get(item.key) ?? 0;
+    counts.set(item.key, count + 1);
+    return count < sampledPerKeyMax;
+  };
+  const items = [...feed.items, ...wanted].sort((a, b) => b.revision - a.revision).filter(isShown);
   return {
     ...feed,
     items: items.slice(0, itemsMax),

@@ -288,7 +288,7 @@ function Keys() {
 function RecentChanges() {
   const { state, problem } = useFollowed<Feed>(
     (show, signal) =>
-      followFeed({ filter: defaultFilter(), itemsMax: 150, pagesMax }, show, signal),
+      followFeed({ filter: defaultFilter(), itemsMax: 150, sample: true }, show, signal),
     "",
   );
   const groups = byRevision(state?.items ?? []).slice(0, revisionsMax);

@@ -187,6 +187,7 @@ export const clientSignatures = {
         rules: flag,
         counters: flag,
         bookkeeping: flag,
+        sample: flag,
         author: strict(text),
         ...paging,
         ...reading,

@@ -88,6 +88,11 @@ export type ChangesOptions = HistoryOptions & {
   readonly counters?: boolean;
   /** With false, omit the checkpoints of notifiers and the last runs of jobs. */
   readonly bookkeeping?: boolean;
+  /**
+   * Covers only the three newest changes of each key, and omits older keys of the busiest prefixes,
+   * so that the list is short however much was written. `complete` is then false.
+   */
+  readonly sample?: boolean;
 };
 
 /** A put or a delete in the history of a key. `at` is an ISO 8601 time. */

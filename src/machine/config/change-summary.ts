@@ -11,9 +11,9 @@ import { intersection } from "../identity/authorize.ts";
 import { marksMax, marksPerPrefixMin, summarizedTogether } from "../limits.ts";
 import type { Since } from "../query.ts";
 import type { Draft } from "../state/draft.ts";
-import { commonPrefix, summaryKey } from "../state/keys.ts";
+import { commonPrefix, keyAfter, summaryKey } from "../state/keys.ts";
 import type { Mark, MetaRecord } from "../state/records.ts";
-import type { TableReader } from "../state/tables.ts";
+import { seekKey, type TableReader } from "../state/tables.ts";
 import { type Revision, toRevision } from "../types.ts";
 import { changeAt, recordsAfter, recordsBackFrom } from "./change-log.ts";
 
@@ -127,11 +127,23 @@ type Changed = {
   readonly earlier: Revision;
 };
 
-/** Narrows `scopes`, which are disjoint and under `prefix`, to what changed since `since`. */
+/** Keys that a sample takes from under all merged marks together. Each costs a seek. */
+const sampledMergedKeysMax = 128;
+
+/**
+ * Narrows `scopes`, which are disjoint and under `prefix`, to what changed since `since`. A sample
+ * has only a few keys for each merged mark. The summary thus limits its size, and shares it fairly
+ * between busy and quiet prefixes.
+ */
 export function changedScopes(
   tables: TableReader,
   meta: MetaRecord,
-  request: { readonly prefix: string; readonly scopes: readonly Scope[]; readonly since: Since },
+  request: {
+    readonly prefix: string;
+    readonly scopes: readonly Scope[];
+    readonly since: Since;
+    readonly isSample?: boolean;
+  },
 ): Changed {
   const { prefix, scopes, since } = request;
   const { summarizedRevision, compactRevision, clockBehindRevision = meta.revision } = meta;
@@ -171,6 +183,16 @@ export function changedScopes(
     }
   }
   if (marked.every((scope) => "exact" in scope)) return narrowed(marked, earlier);
+  if (request.isSample === true) {
+    const wide = intersection(
+      scopes,
+      marked.filter((scope) => "prefix" in scope),
+    );
+    return narrowed(
+      [...marked.filter((scope) => "exact" in scope), ...firstKeys(tables, wide)],
+      earlier,
+    );
+  }
 
   const oldest = toRevision(Math.max(compactRevision, meta.revision - loggedChangesMax));
   const isInReach =
@@ -178,4 +200,22 @@ export function changedScopes(
   return isInReach && readLog(Math.max(oldest, since.revision), loggedChangesMax)
     ? narrowed([], unread)
     : narrowed(marked, earlier);
+}
+
+/** The first current keys of each scope, in equal parts. */
+function* firstKeys(tables: TableReader, scopes: readonly Scope[]): Generator<Scope, void> {
+  const visited = scopes.slice(0, sampledMergedKeysMax);
+  const part = Math.floor(sampledMergedKeysMax / visited.length);
+  for (const scope of visited) {
+    if ("exact" in scope) {
+      yield scope;
+      continue;
+    }
+    for (let [from, count] = [scope.prefix, 0]; count < part; count++) {
+      const key = seekKey(tables, "config", { from });
+      if (key === undefined || !key.startsWith(scope.prefix)) break;
+      yield { exact: key };
+      from = keyAfter(key);
+    }
+  }
 }

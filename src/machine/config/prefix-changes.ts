@@ -3,6 +3,7 @@
  * Unlike a watch, it reaches below the window of revisions. It costs one step for each key in the
  * scopes, which `changedScopes` has narrowed, and for each change that it finds.
  */
+import { sampledPerKeyMax } from "../activity.ts";
 import type { Scope } from "../caller.ts";
 import type { ChangesCursor, KeyEvent, Since } from "../query.ts";
 import type { Candidate } from "../reads/pages.ts";
@@ -17,6 +18,8 @@ import { configAt, keysSince } from "./reads.ts";
 
 type Search = {
   readonly since: Since;
+  /** Whether to visit only the newest changes of each key. */
+  readonly isSample: boolean;
   /** Called when a key's history ends before it reaches `since`. */
   readonly onGap: () => void;
   /** Called with the revision of a key's last put that is not later than `since`. */
@@ -35,27 +38,57 @@ export function* prefixChanges(
     ...search
   }: Search & { readonly scopes: readonly Scope[]; readonly after: ChangesCursor | null },
 ): Generator<Candidate<KeyEvent>, void> {
-  const { since } = search;
+  const { since, isSample } = search;
   // The position comes from a client's cursor.
   const isSelected = (key: string) =>
     scopes.some((one) => ("exact" in one ? one.exact === key : key.startsWith(one.prefix)));
-  if (after !== null && after.revision !== null && isSelected(after.key))
-    yield* olderChanges(tables, after, configAt(tables, after.key, after.revision), search);
+  if (after !== null && after.revision !== null && isSelected(after.key)) {
+    const { key, revision } = after;
+    // A sample counts from the key's newest change, or each page would extend it.
+    yield* isSample
+      ? sampled(key, keyChanges(tables, key, tables.get("config", key), search), revision)
+      : olderChanges(tables, after, configAt(tables, key, revision), search);
+  }
   for (const [key, current] of keysSince(tables, {
     scopes,
     after: after?.key ?? null,
     revision: since.revision,
   })) {
-    if (current === undefined)
-      yield* olderChanges(tables, { key, revision: null }, undefined, search);
-    else if (isLater(current.modRevision, current.wallTimeMs, since)) {
-      yield listed(current.modRevision, { kind: "configPut", key, record: current });
-      yield* olderChanges(tables, { key, revision: current.modRevision }, current, search);
-    } else {
-      search.onEarlier(current.modRevision);
-      yield passed(key);
-    }
+    const changes = keyChanges(tables, key, current, search);
+    yield* isSample ? sampled(key, changes) : changes;
   }
+}
+
+function* keyChanges(
+  tables: TableReader,
+  key: string,
+  current: ConfigRecord | undefined,
+  search: Search,
+): Generator<Candidate<KeyEvent>, void> {
+  if (current === undefined)
+    yield* olderChanges(tables, { key, revision: null }, undefined, search);
+  else if (isLater(current.modRevision, current.wallTimeMs, search.since)) {
+    yield listed(current.modRevision, { kind: "configPut", key, record: current });
+    yield* olderChanges(tables, { key, revision: current.modRevision }, current, search);
+  } else {
+    search.onEarlier(current.modRevision);
+    yield passed(key);
+  }
+}
+
+/** The first `changes` of a key, without those from `before` on, which an earlier page had. */
+function* sampled(
+  key: string,
+  changes: Iterable<Candidate<KeyEvent>>,
+  before = Number.POSITIVE_INFINITY,
+): Generator<Candidate<KeyEvent>, void> {
+  let count = 0;
+  for (const change of changes) {
+    const { revision } = parseChangesCursor(change.cursor);
+    if (revision !== null && revision < before) yield change;
+    if (++count === sampledPerKeyMax) break;
+  }
+  yield passed(key);
 }
 
 /** The changes of a key before a cursor. `written` is the version at the cursor, if any. */

@@ -288,6 +288,7 @@ function queryChanges(
   if (since.revision > meta.revision)
     return err({ kind: "futureRevision", revision: meta.revision });
   const hasRules = filter.rules === true;
+  const isSample = filter.sample === true;
   const horizon = (hasRules ? ["", policyRoot, schemaRoot] : [""])
     .map((root) => historyHorizon(tables, meta, { prefix: root + prefix }))
     .reduce((latest, next) => (next.revision > latest.revision ? next : latest));
@@ -301,7 +302,7 @@ function queryChanges(
   const onEarlier = (revision: Revision) => {
     isPastHorizon ||= revision >= horizon.revision;
   };
-  const changed = changedScopes(tables, meta, { prefix, scopes: scopes.value, since });
+  const changed = changedScopes(tables, meta, { prefix, scopes: scopes.value, since, isSample });
   onEarlier(changed.earlier);
   // The keys of all rules start with an underscore.
   const rules = hasRules
@@ -309,12 +310,14 @@ function queryChanges(
         prefix: "_",
         scopes: ruleScopes(granted, prefix, scopes.value),
         since,
+        isSample,
       })
     : undefined;
   const changes = prefixChanges(tables, {
     scopes: rules === undefined ? changed.scopes : disjoint([...changed.scopes, ...rules.scopes]),
     after: query.after,
     since,
+    isSample,
     onGap,
     onEarlier,
   });
@@ -326,7 +329,7 @@ function queryChanges(
   return ok({
     ...page,
     next: next === null ? null : parseChangesCursor(next),
-    isComplete: isPastHorizon && !hasGap,
+    isComplete: isPastHorizon && !hasGap && !isSample,
     horizon: isPastHorizon ? null : horizon.revision,
   });
 }

@@ -248,7 +248,8 @@ export class Draws {
       configChanges: () => {
         const since = { revision: this.#held.oldRevision, wallTimeMs: 0 };
         const after = page.after === null ? null : { key: page.after, revision };
-        const filter = { rules: this.#random() < 0.5 };
+        const choice = this.#random();
+        const filter = { rules: choice < 0.5, sample: choice % 0.5 < 0.1 };
         return { kind: "configChanges", ...page, since, after, bytesMax: 100_000, filter };
       },
       configList: () => ({ kind: "configList", ...page, revision, bytesMax: 100_000 }),
