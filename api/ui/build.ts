@@ -1,5 +1,5 @@
 /** Builds the web UI and replaces the given directory with it: `tsx api/ui/build.ts dist/ui`. */
-import { copyFileSync, mkdirSync, rmSync } from "node:fs";
+import { copyFileSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build, type Plugin } from "esbuild";
@@ -27,23 +27,40 @@ const withoutUnusedSdk: Plugin = {
     ),
 };
 
-/** The console holds no locks, and a browser makes no calls on its socket. */
+/**
+ * The console holds no locks and makes no concurrent updates, and a browser makes no calls on its
+ * socket.
+ */
 const withoutHolds: Plugin = {
   name: "without-holds",
   setup: ({ onLoad }) =>
     onLoad(
       {
         filter:
-          /openapi\/client\/\w+\/(acquire|acquire-all|contention|hold|resume|withdrawals|link-calls)\.ts$/,
+          /openapi\/client\/\w+\/(acquire|acquire-all|cleanup|contention|deadline|hold|lifecycle|resume|retry-queues|withdrawals|link-calls)\.ts$/,
       },
       () => ({
         contents: `export const acquireHold = () => { throw new Error("omitted by api/ui/build.ts"); };
         export { acquireHold as acquireAll, acquireHold as resumeHold, acquireHold as lossFrom };
+        export { acquireHold as promptly, acquireHold as withDeadline };
         export class Hold {}
         export { Hold as ContendedLocks, Hold as Withdrawals };
+        export class Lifecycle { constructor(closed) { this.inJob = { closed }; } }
+        export class RetryQueues { join() {} }
         export class LinkCalls { isOpen = true; close() { this.isOpen = false; } }`,
       }),
     ),
+};
+
+/** Of the lock client, the console needs only the calls that inspect and break locks. */
+const onlyLockAdmin: Plugin = {
+  name: "only-lock-admin",
+  setup: ({ onLoad }) =>
+    onLoad({ filter: /openapi\/client\/locks\/locks\.ts$/ }, ({ path }) => ({
+      loader: "ts",
+      contents: `${readFileSync(path, "utf8").replace("export function createLockClient", "function omitted")}
+        export { createLockAdmin as createLockClient };`,
+    })),
 };
 
 /** The compiler has checked the console's calls, so it omits the SDK's checks of their arguments. */
@@ -71,6 +88,6 @@ await build({
   jsxImportSource: "preact",
   legalComments: "linked",
   logLevel: "warning",
-  plugins: [withoutUnusedSdk, withoutHolds, withoutArgumentChecks],
+  plugins: [withoutUnusedSdk, withoutHolds, onlyLockAdmin, withoutArgumentChecks],
 });
 for (const name of ["ui.html", "icon.svg"]) copyFileSync(source(name), join(to, name));

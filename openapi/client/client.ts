@@ -2,7 +2,7 @@ import { type ClusterClient, createClusterClient } from "./admin/cluster.ts";
 import { createIdentityClient, type IdentityClient } from "./admin/identity.ts";
 import { checked, withChecks } from "./arguments/arguments.ts";
 import { clientSignatures, createClientSignature } from "./arguments/signatures.ts";
-import { linkedController, pause } from "./base/signals.ts";
+import { linkedController, onAbort, pause } from "./base/signals.ts";
 import { type ConfigClient, createConfigClient } from "./config/config.ts";
 import { createTransport, type Transport } from "./connection/transport.ts";
 import { type Environment, hostEnvironment } from "./environment.ts";
@@ -53,19 +53,24 @@ export type KeyholdClient = {
    */
   readonly close: () => void;
   /**
-   * Closes the client gracefully. It refuses new locks, ends waits and watches, and aborts every
-   * `hold.signal` to ask the work to stop. Renewals, reads and writes continue until the functions
-   * of `using`, `lead` and `join` have returned and their locks are released, for at most
-   * `timeoutMs` (default: the client's `requestTimeoutMs`). Then it closes the client. Await it
-   * before `process.exit()`, so that the next process takes over immediately. Do not await it
-   * inside that work.
+   * Closes the client gracefully, within `timeoutMs` (default: the client's `requestTimeoutMs`).
+   * Await it before `process.exit()`, so that the next process takes over immediately, but not
+   * inside work that it waits for. Work that may finish can do all that it could before, and work
+   * that must stop is told so.
    *
-   * Schedules stop, and a scheduled job that is running may finish. If it is still running with a
-   * third of the time left, or five seconds if that is less, its signal aborts, and another replica
-   * takes the tick over. A run of `locks.once` without `rerun` may finish too.
+   * Schedules stop, and a running job may finish. If it is still running with a third of the time
+   * left, or five seconds if that is less, its signal aborts, and another replica takes the tick
+   * over. A run of `locks.once` without `rerun` may finish too.
    *
-   * With `interrupt: true`, jobs are asked to stop at once. With `interrupt: false`, holds stay
-   * `held`, and their signals abort only when the time is up.
+   * Other work must stop: `hold.signal` aborts with the reason `closed`, waits and watches end, and
+   * new locks are refused. For watches, and for calls that began while a job was running, that
+   * happens once the jobs have ended. Renewals, reads and writes continue until the functions of
+   * `using`, `lead` and `join` have returned, their locks are released, and aborted calls have left
+   * their queues.
+   *
+   * With `interrupt: true`, jobs must stop at once too. With `interrupt: false`, the holds that
+   * exist may finish as jobs do, and the call waits for their release. A hold that is acquired
+   * later must stop when they have ended.
    *
    * @example
    * ```ts
@@ -101,21 +106,9 @@ export function createClient(given: Partial<ClientOptions> | string = {}): Keyho
   const { warn } = { ...hostEnvironment, ...options.environment };
   const settings = checked("createClient", createClientSignature, warn, toSettings)(options);
   const { controller, unlink } = linkedController([options.signal]);
-  const closing = linkedController([controller.signal]).controller;
-  // Scheduled jobs, and `locks.once` without `rerun`, are interrupted at once only by `interrupt:
-  // true`, because their tick could be lost.
-  const interruptingAll = linkedController([controller.signal]).controller;
-  const interruptingHolds = linkedController([interruptingAll.signal]).controller;
-  const handingOver = linkedController([interruptingAll.signal]).controller;
-  const transport = createTransport(settings, closing.signal, {
-    interrupted: interruptingHolds.signal,
-    stopped: controller.signal,
-  });
+  const transport = createTransport(settings, controller.signal);
+  const { lifecycle } = transport;
   const locks = createLockClient(transport, settings.environment.owner);
-  const { once } = createLockClient(
-    { ...transport, interrupted: interruptingAll.signal },
-    settings.environment.owner,
-  );
   // The owner of an election is the value that observers act on, so it has no default.
   const elections = createElectionClient(transport, createLockClient(transport));
   const close = () => {
@@ -125,11 +118,12 @@ export function createClient(given: Partial<ClientOptions> | string = {}): Keyho
   const client: KeyholdClient = {
     config: createConfigClient(transport),
     leases: createLeaseClient(transport),
-    locks: {
-      ...locks,
-      once: (name, terms, job) => (terms?.rerun ? locks.once : once)(name, terms, job),
-    },
-    jobs: createJobClient({ transport, handOver: handingOver.signal }),
+    locks,
+    // Schedules stop as soon as a shutdown begins.
+    jobs: createJobClient({
+      transport: { ...transport, ...lifecycle.outside },
+      handOver: lifecycle.handOver,
+    }),
     elections,
     groups: createGroupClient(transport, locks, elections),
     barriers: createBarrierClient(transport),
@@ -138,15 +132,13 @@ export function createClient(given: Partial<ClientOptions> | string = {}): Keyho
     watch: (watchOptions) => openWatch(transport, watchOptions),
     close,
     shutdown: async ({ interrupt, ...callOptions } = {}) => {
-      closing.abort(new Error("the client was closed"));
-      if (interrupt ?? true)
-        (interrupt ? interruptingAll : interruptingHolds).abort(closing.signal.reason);
+      lifecycle.shutDown(interrupt);
       let cancelHandOver = () => {};
       try {
         const timeoutMs = callTimeoutMs(settings, callOptions.timeoutMs);
         cancelHandOver = settings.environment.clock.setTimer(
           timeoutMs - Math.min(timeoutMs / 3, handOverMsMax),
-          () => handingOver.abort(),
+          () => lifecycle.handOverJobs(),
         );
         await drain(transport, callOptions);
       } finally {
@@ -161,9 +153,9 @@ export function createClient(given: Partial<ClientOptions> | string = {}): Keyho
 /** The most time that a shutdown reserves at its end for jobs to stop and record their handover. */
 const handOverMsMax = 5_000;
 
-/** Waits until no operation is left that may release a lock. */
+/** Waits for the work that may finish, and for every operation that may release a lock. */
 async function drain(
-  { settings, unfinished }: Transport,
+  { settings, unfinished, lifecycle }: Transport,
   { timeoutMs, signal }: CallOptions,
 ): Promise<void> {
   const drained = new AbortController();
@@ -174,6 +166,7 @@ async function drain(
     signal,
   );
   const waitForAll = async () => {
+    await new Promise<void>((resolve) => onAbort(lifecycle.inJob.closed, resolve));
     while (!unfinished.isEmpty) await Promise.allSettled(unfinished.toArray());
     drained.abort();
   };

@@ -29,7 +29,8 @@ export type BadResponse = {
 export type LockLost = {
   readonly code: "lock_lost";
   readonly detail: string;
-  readonly reason: "expired" | "leaseGone" | "notHolder";
+  /** `closed` means that the client was shut down or closed. */
+  readonly reason: "expired" | "leaseGone" | "notHolder" | "closed";
   readonly fence: number;
   /** Who broke the lock, and why, if that ended the hold. */
   readonly broken?: wire.LockBreak;

@@ -890,7 +890,8 @@ export interface paths {
          *     hundreds of expired holds on these locks, the error can have `remainingMs` 0; retry in that case.
          *
          *     With `ttlMs`, or with a lease that a hold owns, the locks are also released together: releasing or breaking one releases
-         *     them all and revokes the lease.
+         *     them all and revokes the lease. From cluster version 9, `names` may include exclusive locks that such a lease has been
+         *     granted from their queues. They keep their fencing tokens, and end together with the others.
          */
         readonly post: operations["acquireLocks"];
         readonly delete?: never;

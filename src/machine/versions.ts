@@ -96,3 +96,5 @@ export const overridesSinceVersion = 8;
 
 /** A late success settles its tick, and an interrupted run records whether it was handed over. */
 export const runEndingsSinceVersion = 9;
+/** An acquire of several locks takes in those that its lease has got from their queues. */
+export const joinedLocksSinceVersion = 9;

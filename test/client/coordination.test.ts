@@ -5,7 +5,7 @@ import { must, waitersOf, withTestCluster } from "./test-cluster-clients.ts";
 const connect = withTestCluster();
 const ttlMs = 30_000;
 
-test("acquireAll holds no lock while it waits, and then gets all", async () => {
+test("acquireAll leaves a free lock alone while it waits for a taken one, and then gets all", async () => {
   const client = connect();
   const taken = await must(client.locks.acquire("all/b", { ttlMs }));
   const waiting = must(connect().locks.acquireAll(["all/a", "all/b"], { ttlMs, waitMs: 20_000 }));

@@ -272,7 +272,7 @@ describe("the signal", () => {
   test("aborts when the client is closed, because renewals stop", async () => {
     const { clock, client, hold } = await acquire(() => renewed);
     client.close();
-    expect(reasonOf(hold)).toBe("expired");
+    expect(reasonOf(hold)).toBe("closed");
     expect(clock.dueInMs()).toEqual([]);
   });
 });

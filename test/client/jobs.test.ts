@@ -262,7 +262,7 @@ describe("an interrupted run", { timeout: 60_000 }, () => {
     const { open, opened } = gate();
     const job = async () => {
       await opened;
-      return ada.client.locks.using(`${name}/part`, { ttlMs: 600_000 }, () => {});
+      throw new Error("the query was aborted");
     };
     const { replicas, ada, admin, name, outcomes } = await adaRuns(job, { rerun });
     const stopped: Promise<void> = ada.client.shutdown();

@@ -226,7 +226,17 @@ export class NaiveModel extends NaiveLocks {
   }
 
   #acquireAll({ names, lease, owner }: Body<"lockAcquireAll">): Outcome {
+    const awaited = (name: string) =>
+      this.holdersOf(name).find(
+        ({ leaseId, ticket, limit }) =>
+          lease.kind === "existing" &&
+          leaseId === lease.leaseId &&
+          ticket !== null &&
+          limit === 1 &&
+          ![null, name].includes((this.lease(leaseId) as Lease).ownedByLock),
+      );
     for (const name of names) {
+      if (awaited(name) !== undefined) continue;
       const refused = this.#leaseRefusal(name, lease) ?? this.#taken(name, { name });
       if (refused !== undefined) return refused;
     }
@@ -235,6 +245,11 @@ export class NaiveModel extends NaiveLocks {
         ? (this.lease(lease.leaseId) as Lease)
         : this.startLease(lease, owner, names[0] ?? null);
     const fences = names.map((name) => {
+      const hold = awaited(name);
+      if (hold !== undefined) {
+        this.#update(hold, { together: true });
+        return toFence(hold.fence);
+      }
       this.grant({
         name,
         lease: mine,

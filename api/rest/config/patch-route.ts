@@ -41,6 +41,8 @@ export function bindPatchRoute(router: Router, context: Context): void {
       writeConditionally(exchange, (precondition) =>
         patchConfig({ ...exchange, precondition }, limiters, context),
       );
+    // A patch that names its version does not start over, and would only go stale in the queue.
+    if ((exchange.headers["If-Match"] ?? "*") !== "*") return write();
     return perKey(limiters.deadline, write, exchange.path.key);
   };
   router.bind("patchConfig", patch, { rawBody: valueSize(context) });

@@ -32,6 +32,11 @@ const nameLike = kind("a string", (value) =>
 // Names often come from input, so a wrong one is an error result, as an empty one is.
 const name = required(nameLike, "invalid");
 const optionalName = strict(nameLike, "invalid");
+const names = listOf(name);
+const nameOrNames = {
+  ...name,
+  check: (given: unknown) => (Array.isArray(given) ? names : name).check(given),
+};
 const key = name;
 const prefix = name;
 const id = name;
@@ -349,14 +354,14 @@ export const clientSignatures = {
   locks: {
     acquire: write({ name, options: acquire }),
     tryAcquire: write({ name, options: required(object(trying)) }),
-    using: write({ name, options: acquire, work }),
+    using: write({ name: nameOrNames, options: acquire, work }),
     once: write({
       name,
       options: required(object({ everyMs: anything, ...acquiring, tick: anything, rerun: flag })),
       job: work,
     }),
     acquireAll: write({
-      names: required(listOf(name)),
+      names: required(names),
       options: required(object({ ...holding, ttlMs: leaseTtl, waitMs: number })),
     }),
     resume: write({

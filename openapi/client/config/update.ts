@@ -13,6 +13,7 @@ import {
   type PutOptions,
   typed,
 } from "./keys.ts";
+import { RetryQueues } from "./retry-queues.ts";
 import { checkValue, type InvalidValue, type StandardSchema } from "./schema.ts";
 import { type Expectation, encodeExpectation, guardQuery } from "./transactions.ts";
 import { type ConfigEntry, encodeComment, encodeValue } from "./value.ts";
@@ -24,6 +25,7 @@ export type UpdateOptions = Omit<PutOptions, "expect" | "force" | "requestId"> &
 };
 
 export function createUpdate(transport: Transport, get: PlainGet, put: Put) {
+  const queues = new RetryQueues(transport);
   return async (
     key: string,
     compute: (current: ConfigEntry | null) => unknown,
@@ -31,7 +33,7 @@ export function createUpdate(transport: Transport, get: PlainGet, put: Put) {
   ): Promise<Result<wire.ConfigWritten, GetError | PutError | InvalidValue>> => {
     const { schema, ...rest } = options;
     return retryOnConflict<GetError | PutError | InvalidValue>(
-      transport,
+      { transport, queues, key },
       options,
       async (callOptions) => {
         const read = await get(key, callOptions());
@@ -71,6 +73,7 @@ export type Patch = (
 
 /** The node applies the patch, so large numbers keep all their digits. */
 export function createPatch(transport: Transport, get: PlainGet): Patch {
+  const queues = new RetryQueues(transport);
   return async (key, patch, options = {}) => {
     const { bytes, contentType } = encodeValue(
       patch,
@@ -92,7 +95,7 @@ export function createPatch(transport: Transport, get: PlainGet): Patch {
     const isPinned = typeof expect === "number";
     const rounds = isPinned ? { ...options, roundsMax: 1 } : options;
     return retryOnConflict<GetError | ProblemOf<"patchConfig">>(
-      transport,
+      { transport, queues, key },
       rounds,
       async (callOptions) => {
         // A patch can be retried after a lost response only if it names a version.
@@ -133,10 +136,11 @@ function hasNonFinite(value: unknown): boolean {
 }
 
 type Limits = Pick<UpdateOptions, "signal" | "timeoutMs">;
+type Target = { readonly transport: Transport; readonly queues: RetryQueues; readonly key: string };
 
 /** Retries `readAndWrite` on a conflict, up to `roundsMax` times and within the timeout. */
 async function retryOnConflict<Failure extends { readonly code: string }>(
-  transport: Transport,
+  { transport, queues, key }: Target,
   { roundsMax = 16, signal, timeoutMs }: Limits & Pick<UpdateOptions, "roundsMax">,
   readAndWrite: (callOptions: () => Limits) => Promise<Result<wire.ConfigWritten, Failure>>,
 ): Promise<Result<wire.ConfigWritten, Failure>> {
@@ -145,13 +149,23 @@ async function retryOnConflict<Failure extends { readonly code: string }>(
   // Computed for each call: the write has only the time that the read left.
   const callOptions = () =>
     defined({ signal, timeoutMs: Math.max(1, deadlineMs - clock.monotonicMs()) });
-  for (let round = 0; ; round++) {
-    const written = await readAndWrite(callOptions);
-    if (written.ok || written.error.code !== "revision_mismatch" || round + 1 >= roundsMax)
-      return written;
-    const pauseMs = transport.backoffMs(round);
-    if (clock.monotonicMs() + pauseMs >= deadlineMs) return written;
-    await pause(clock, pauseMs, signal, transport.stopped);
+  let leave: (() => void) | undefined;
+  try {
+    for (let round = 0; ; round++) {
+      const written = await readAndWrite(callOptions);
+      if (written.ok || written.error.code !== "revision_mismatch" || round + 1 >= roundsMax)
+        return written;
+      const pauseMs = transport.backoffMs(round);
+      if (clock.monotonicMs() + pauseMs >= deadlineMs) return written;
+      await pause(clock, pauseMs, signal, transport.stopped);
+      if (leave !== undefined) continue;
+
+      leave = await queues.join(key, Math.max(0, deadlineMs - clock.monotonicMs()), signal);
+      // A timer may fire a millisecond early.
+      if (clock.monotonicMs() + 2 >= deadlineMs) return written;
+    }
+  } finally {
+    leave?.();
   }
 }
 

@@ -34,8 +34,7 @@ export type CallParts = AttemptParts & {
   readonly endpoints: Endpoints;
   readonly budget: RetryBudget;
   readonly tokens: TokenGrace;
-  /** See `Transport.closed` and `Transport.stopped`. */
-  readonly closed: AbortSignal;
+  /** See `Transport.stopped`. */
   readonly stopped: AbortSignal;
   /** Whether the client is renewing a lease. */
   readonly isHolding: () => boolean;
@@ -239,11 +238,10 @@ function detailOf(failure: FailedAttempt): string {
  */
 function cancelOnAbort(
   parts: CallParts,
-  { signal, isCleanup, endsAtShutdown }: AnyCall,
+  { signal, isCleanup, closed = parts.stopped }: AnyCall,
   cancellation: Cancellation,
 ): () => void {
   const { clock } = parts.settings.environment;
-  const closed = endsAtShutdown === true ? parts.closed : parts.stopped;
   let cancelTimer: (() => void) | undefined;
   const unlinkClosed = onAbort(closed, () => {
     if (isCleanup === true)
@@ -314,9 +312,13 @@ function hidesEarlierAttempts(code: string): boolean {
   return early.includes(code) || !Object.hasOwn(errorTable, code);
 }
 
+const abortedInFlight = "aborted; the write may or may not take effect";
+
 function aborted({ mayHaveHappened }: RetryState): Aborted {
-  return {
-    code: "aborted",
-    detail: mayHaveHappened ? "aborted; the write may or may not take effect" : "aborted",
-  };
+  return { code: "aborted", detail: mayHaveHappened ? abortedInFlight : "aborted" };
+}
+
+/** Whether the mutation that failed with `error` may take effect nevertheless. */
+export function isOutcomeOpen(error: { readonly code: string; readonly detail: string }): boolean {
+  return error.code === "outcome_unknown" || error.detail === abortedInFlight;
 }

@@ -68,10 +68,8 @@ export type Call<Operation extends keyof operations> = {
    * the client is closed.
    */
   readonly isCleanup?: boolean;
-  /**
-   * True for an acquire or a wait. Other calls continue while `shutdown` waits for running work.
-   */
-  readonly endsAtShutdown?: boolean;
+  /** For an acquire or a wait, the `closed` of its scope. Other calls last through a shutdown. */
+  readonly closed?: AbortSignal | undefined;
   /** The longest delay before a retry. */
   readonly pauseMsMax?: number;
   /**

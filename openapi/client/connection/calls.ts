@@ -15,10 +15,7 @@ export type CallResult<Operation extends keyof operations> = Promise<
 export async function mutate<Operation extends keyof operations>(
   transport: Transport,
   options: WriteOptions,
-  call: Pick<
-    Call<Operation>,
-    "operation" | "name" | "send" | "batched" | "storeId" | "endsAtShutdown"
-  >,
+  call: Pick<Call<Operation>, "operation" | "name" | "send" | "batched" | "storeId" | "closed">,
 ): CallResult<Operation> {
   const { timeoutMs, signal } = options;
   const reply = await transport.call({
@@ -37,7 +34,7 @@ export async function read<Operation extends keyof operations>(
   { timeoutMs, signal }: Pick<Call<Operation>, "timeoutMs" | "signal">,
   call: Pick<
     Call<Operation>,
-    "operation" | "name" | "send" | "batched" | "storeId" | "endpoint" | "onNotifier"
+    "operation" | "name" | "send" | "batched" | "storeId" | "endpoint" | "onNotifier" | "closed"
   >,
 ): CallResult<Operation> {
   const reply = await transport.call({ mutates: false, timeoutMs, signal, ...call });

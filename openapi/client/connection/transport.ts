@@ -1,6 +1,7 @@
 /** The state that all parts of one client share, and the entry point of their calls. */
 
 import type { operations } from "../../generated/types.ts";
+import { Lifecycle, type Scope } from "../base/lifecycle.ts";
 import { LinkedList } from "../base/linked-list.ts";
 import { callSafely } from "../base/listeners.ts";
 import { onAbort } from "../base/signals.ts";
@@ -18,16 +19,10 @@ import { createRest, type Rest } from "./rest.ts";
 import { backoffMs, RetryBudget } from "./retries.ts";
 import { TokenGrace } from "./token-grace.ts";
 
-export type Transport = {
+export type Transport = Scope & {
   readonly rest: Rest;
   readonly settings: Settings;
-  /** Aborted when the client begins to close. It ends watches and waits, and refuses new locks. */
-  readonly closed: AbortSignal;
-  /**
-   * Aborted when running work is asked to stop, at or after `closed`. It aborts the signals of
-   * holds.
-   */
-  readonly interrupted: AbortSignal;
+  readonly lifecycle: Lifecycle;
   /**
    * Aborted when the client has closed, which `shutdown` delays for running work. It ends calls and
    * renewals.
@@ -57,11 +52,8 @@ export type Transport = {
 };
 
 /** Creates a client's transport. Aborting `stopped` cancels all its calls. */
-export function createTransport(
-  settings: Settings,
-  closed: AbortSignal,
-  { interrupted = closed, stopped = closed } = {},
-): Transport {
+export function createTransport(settings: Settings, stopped: AbortSignal): Transport {
+  const lifecycle = new Lifecycle(stopped);
   const { clock, random } = settings.environment;
   const endpoints = createEndpoints(
     settings.endpoints,
@@ -111,7 +103,6 @@ export function createTransport(
     slots: new Map(),
     budget: new RetryBudget(clock),
     tokens,
-    closed,
     stopped,
     isHolding,
   };
@@ -126,8 +117,8 @@ export function createTransport(
   return {
     rest,
     settings,
-    closed,
-    interrupted,
+    lifecycle,
+    ...lifecycle.inJob,
     stopped,
     renewedLeases,
     unfinished,
@@ -138,6 +129,12 @@ export function createTransport(
     backoffMs: pauseBefore,
     awaitsToken: tokens.awaitsToken,
   };
+}
+
+/** The transport for a lock call or a wait that begins now. */
+export function scoped(transport: Transport): Transport {
+  const { closed, interrupted } = transport.lifecycle.scope();
+  return { ...transport, closed, interrupted };
 }
 
 /** Makes `shutdown` wait for `operation`, and returns it. */

@@ -1,7 +1,8 @@
 import { type CallResult, mutate, queryOf, read } from "../connection/calls.ts";
-import { tracked } from "../connection/transport.ts";
+import { scoped, tracked } from "../connection/transport.ts";
 import { type CallOptions, defined, type WriteOptions } from "../options.ts";
 import type { Result } from "../result.ts";
+import { withDeadline } from "./deadline.ts";
 import { runOnce } from "./one-shot.ts";
 import type {
   JobError,
@@ -122,7 +123,13 @@ export function createJobClient(given: Omit<JobParts, "recorder">): JobClient {
   const { rest } = transport;
   return {
     schedule: (name, options, job) => schedule(parts, name, options, job),
-    run: (name, options, job) => tracked(transport, runOnce(parts, name, options, job)),
+    run: (name, options, job) =>
+      withDeadline(transport, { name, signal: options.signal, job }, (watched) =>
+        tracked(
+          transport,
+          runOnce({ ...parts, transport: scoped(transport) }, name, options, watched),
+        ),
+      ),
     list: async (options = {}) =>
       read(transport, options, {
         operation: "listJobs",

@@ -11,6 +11,7 @@ import type { Transport } from "../connection/transport.ts";
 import { momentOf } from "../environment.ts";
 import type { LockLost } from "../errors.ts";
 import type { AcquireError, AcquireOptions } from "../locks/acquire.ts";
+import { promptly } from "../locks/cleanup.ts";
 import { Hold } from "../locks/hold.ts";
 import { verifyFence } from "../locks/lock-request.ts";
 import { defined, timeMsMax } from "../options.ts";
@@ -95,13 +96,14 @@ export function createOnce(
     return err({ code: "invalid_value", detail, issues: [{ message: detail }] });
   };
 
-  const isInJob = async (name: string, tick: number): Promise<boolean> => {
+  const isInJob = async (name: string, tick: number, signal?: AbortSignal): Promise<boolean> => {
     const found = await transport.call({
       operation: "getJob",
       name,
       send: (target) =>
         transport.rest.GET("/v1/jobs/{name}", { ...target, params: { path: { name } } }),
       mutates: false,
+      signal,
     });
     return found.ok && found.value.data.runs.some((run) => run.tick === tick);
   };
@@ -176,6 +178,7 @@ export function createOnce(
       return isLocked ? skip("locked", seen.value.last) : acquired;
     }
     const hold = acquired.value;
+    let recording: Promise<JobRun> | undefined;
     try {
       const recorded = await read(key, terms.signal);
       if (!recorded.ok) return recorded;
@@ -191,16 +194,20 @@ export function createOnce(
         endedAt: null,
         outcome: "started",
       });
-      const started = await put(key, run, { guard: hold, expect, comment: run.outcome });
+      const starting = put(key, run, { guard: hold, expect, comment: run.outcome });
+      const started = await promptly(transport, starting, terms.signal);
+      if (started === undefined)
+        return err({ code: "aborted", detail: "aborted; the tick may count as started" });
       if (!started.ok) {
         // The cluster rejects this write in the same way if `client.jobs` already has the tick.
-        const isJobs = started.error.code === "revision_mismatch" && (await isInJob(name, tick));
+        const isJobs =
+          started.error.code === "revision_mismatch" && (await isInJob(name, tick, terms.signal));
         return isJobs ? ok({ ran: false, reason: "taken", last }) : started;
       }
 
       // The revision guards this write instead of the lock, so a job that finished in time is
       // recorded even if an outage outlasts the lease.
-      const end = async (outcome: JobRun["outcome"]): Promise<JobRun> => {
+      const record = async (outcome: JobRun["outcome"]): Promise<JobRun> => {
         const ended = { ...run, endedAt: new Date(nowMs()).toISOString(), outcome };
         const written = await put(key, ended, {
           expect: { revision: started.value.modRevision },
@@ -210,6 +217,11 @@ export function createOnce(
         if (written.ok) return ended;
         environment.warn?.(`cannot record that ${name} ${outcome}: ${written.error.code}`);
         return run;
+      };
+
+      const end = async (outcome: JobRun["outcome"]): Promise<JobRun> => {
+        recording = record(outcome);
+        return (await promptly(transport, recording, terms.signal)) ?? run;
       };
 
       const lostEarly = lossOf(hold);
@@ -224,7 +236,9 @@ export function createOnce(
         throw error;
       }
     } finally {
-      await hold.release();
+      // The record goes first, or the next holder would take the run for an interrupted one.
+      const release = () => hold.release();
+      await promptly(transport, recording?.then(release, release) ?? release(), terms.signal);
     }
   };
 }

@@ -104,7 +104,7 @@ export class JobRunner<Value> {
       checkedOption("timeLimitMs", timeLimitMs, { min: 1, max: timeMsMax });
     // A tick that is being started runs even if a shutdown begins, and its hold outlasts the job.
     this.#transport = { ...transport, closed: transport.stopped, interrupted: transport.stopped };
-    this.#closing = transport.closed;
+    this.#closing = transport.lifecycle.outside.closed;
     this.#handOver = handOver;
     this.#name = given.name;
     this.#options = { ...given.options, ttlMs, graceMs };
@@ -165,10 +165,19 @@ export class JobRunner<Value> {
   }
 
   /** Runs `tick` if the cluster grants it. `record` is the job as it was last read. */
-  async take(
+  take(
     tick: number,
     record: wire.Job | undefined,
-    { onStart, onLateRecord, firstOwnTick }: TakeOptions<Value> = {},
+    options: TakeOptions<Value> = {},
+  ): Promise<TickOutcome<Value>> {
+    const work = this.#transport.lifecycle.begin("job");
+    return this.#take(tick, record, options).finally(work.end);
+  }
+
+  async #take(
+    tick: number,
+    record: wire.Job | undefined,
+    { onStart, onLateRecord, firstOwnTick }: TakeOptions<Value>,
   ): Promise<TickOutcome<Value>> {
     const transport = this.#transport;
     const { environment, requestTimeoutMs } = transport.settings;
@@ -339,6 +348,8 @@ export class JobRunner<Value> {
       cleanUps.push(clock.setTimer(timeLimitMs, () => stopRun("timedOut", error)));
     }
 
+    const { lifecycle } = this.#transport;
+    const waitsBefore = lifecycle.waits;
     let hasSignal = false;
     const context = {
       ...run,
@@ -368,15 +379,19 @@ export class JobRunner<Value> {
       return (await lossSinceRenewal(hold)) ?? ending;
     if (forcedDuringRun === undefined)
       return this.#unlessStopping((hold.signal.aborted ? forced : ending) as Ending<Value>);
-    // A job may have returned early if it has its signal, or can see that of its caller.
-    const mayHaveStopped = hasSignal || isLost || this.#options.signal?.aborted === true;
+    // A job may have returned early if it has its signal or its caller's, or was refused a lock.
+    const mayHaveStopped =
+      hasSignal ||
+      lifecycle.waits > waitsBefore ||
+      isLost ||
+      this.#options.signal?.aborted === true;
     const isComplete = ending?.outcome === "succeeded" && !mayHaveStopped;
     return isComplete && forcedDuringRun.outcome === "interrupted" ? ending : forcedDuringRun;
   }
 
   /**
-   * A shutdown ends the client's other locks, and the program may close its own connections. A job
-   * that fails meanwhile is therefore handed over.
+   * During a shutdown, the program may close its own connections. A job that fails meanwhile
+   * is therefore handed over.
    */
   #unlessStopping(ending: Ending<Value>): Ending<Value> {
     if (ending.outcome !== "failed" || !this.#closing.aborted || this.#options.rerun === false)

@@ -6,6 +6,7 @@ import { type Clock, elapsedMs, type Moment, momentOf } from "../environment.ts"
 import type { Aborted, ClientError, LockLost, ProblemOf } from "../errors.ts";
 import { checkedOption, defined, timeMsMax } from "../options.ts";
 import { err, ok, type Result } from "../result.ts";
+import { promptly } from "./cleanup.ts";
 import type { ContendedLocks, Contender } from "./contention.ts";
 import { Hold, lossFrom } from "./hold.ts";
 import { type AcquireRequest, releaseGrant, requestAcquire } from "./lock-request.ts";
@@ -58,8 +59,9 @@ export type AcquireOptions = {
    */
   readonly renewForMs?: number;
   /**
-   * Cancels the acquisition: leaves the queue, or releases a lock that was just granted. It has no
-   * effect once the hold is returned.
+   * Cancels the acquisition: leaves the queue, or releases a lock that was just granted. The call
+   * waits at most 250 ms for that, even during an outage, so use `AbortSignal.timeout` for a
+   * deadline. It does not end a hold, but `using` then waits only that long for its release.
    */
   readonly signal?: AbortSignal;
 };
@@ -73,7 +75,7 @@ export type AcquireOptions = {
 export type AcquireError = ProblemOf<"acquireLock"> | LockLost | ClientError;
 
 /** What all acquires of one client share. */
-type Shared = {
+export type Shared = {
   readonly transport: Transport;
   readonly contended: ContendedLocks;
   readonly withdrawals: Withdrawals;
@@ -244,15 +246,16 @@ class Waiter {
   }
 
   /** Unless the cluster has ended the wait, it may still grant the lock, or have done so. */
-  async #leave(error: AcquireError): Promise<AcquireError> {
-    const { withdrawals } = this.#shared;
+  #leave(error: AcquireError): Promise<AcquireError> {
+    const { transport, withdrawals } = this.#shared;
     const { code } = error;
-    if (code === "aborted")
-      return abortedBy(this.#clock, this.#deadlineMs, withdrawals.withdraw(this.#request));
-    const mayWait =
-      this.#queuedAt !== undefined && code !== "wait_timeout" && code !== "wait_cancelled";
-    if (mayWait || code === "outcome_unknown") void withdrawals.withdraw(this.#request);
-    return error;
+    const request = { ...this.#request, holdMs: 0, signal: undefined, isCleanup: true } as const;
+    return withdrawals.after(error, {
+      resend: (timeoutMs) => requestAcquire(transport, { ...request, timeoutMs }),
+      isQueued:
+        this.#queuedAt !== undefined && code !== "wait_timeout" && code !== "wait_cancelled",
+      signal: this.#options.signal,
+    });
   }
 
   #send(withRelease: boolean): ReturnType<typeof requestAcquire> {
@@ -308,7 +311,7 @@ export async function confirmHold(
   const init = { name, fence, storeId, leaseId, ttlMs, renewForMs, onEnd };
   const { clock } = transport.settings.environment;
   const giveUp = async () =>
-    err(await abortedBy(clock, deadlineMs, releaseGrant(transport, granted)));
+    err((await promptly(transport, releaseGrant(transport, granted), signal)) ?? abortedEarly());
   if (isAborted(signal, transport.closed)) return giveUp();
   const ageMs = elapsedMs(clock, notGrantedAt);
   if (ageMs < renewalIntervalMs(ttlMs))
@@ -336,22 +339,9 @@ export async function confirmHold(
   // With a long TTL, the unused lock would long outlive this call.
   const leftMs = receivedAtMs + livesMs - clock.monotonicMs();
   if (reason === "expired" && leftMs > 0)
-    await releaseGrant(transport, granted, Math.min(leftMs, 5_000));
+    await promptly(transport, releaseGrant(transport, granted, Math.min(leftMs, 5_000)), signal);
   const detail = `the lock was granted, but its lease could not be renewed in time: ${renewal.error.detail}`;
   return err({ code: "lock_lost", fence, ...lossFrom(renewal.error, reason, detail) });
-}
-
-/**
- * Resolves with the result of `cleanup`, or at the deadline, because an abort must not prolong the
- * call. The cleanup then continues in the background.
- */
-function abortedBy(clock: Clock, deadlineMs: number, cleanup: Promise<Aborted>): Promise<Aborted> {
-  return new Promise((resolve, reject) => {
-    const cancel = clock.setTimer(Math.max(0, deadlineMs - clock.monotonicMs()), () =>
-      resolve({ code: "aborted", detail: "aborted; the request is still being withdrawn" }),
-    );
-    cleanup.then(resolve, reject).finally(cancel);
-  });
 }
 
 /** A function, because the compiler would narrow `signal.aborted` to false across an `await`. */

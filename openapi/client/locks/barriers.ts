@@ -51,6 +51,7 @@ export function createBarrierClient(transport: Transport): BarrierClient {
   return {
     arrive: async (key, { parties, waitMs = timeMsMax, ticket: given, ...options }) => {
       checkedOption("waitMs", waitMs, { min: 0, max: timeMsMax });
+      const { closed } = transport.lifecycle.scope();
       const endsAtMs = clock.monotonicMs() + waitMs;
       const leftMs = () => Math.max(0, Math.floor(endsAtMs - clock.monotonicMs()));
       const idempotencyKey = transport.newIdempotencyKey(options);
@@ -68,7 +69,7 @@ export function createBarrierClient(transport: Transport): BarrierClient {
           ...(ticket === undefined ? { mutates: true, idempotencyKey } : { mutates: false }),
           longPollMs: holdMs,
           signal: options.signal,
-          endsAtShutdown: true,
+          closed,
           timeoutMs: Math.min(timeMsMax, leftMs() + requestTimeoutMs),
         });
         if (!reply.ok) return reply;
@@ -77,7 +78,7 @@ export function createBarrierClient(transport: Transport): BarrierClient {
         ticket = data.ticket;
         // A node that has no capacity for the long poll responds at once.
         if (clock.monotonicMs() - sentAt.monotonicMs < holdMs / 2)
-          await pause(clock, transport.backoffMs(early++), options.signal, transport.closed);
+          await pause(clock, transport.backoffMs(early++), options.signal, closed);
       }
     },
   };

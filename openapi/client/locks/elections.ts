@@ -3,7 +3,7 @@ import { type CallResult, mutate } from "../connection/calls.ts";
 import type { Transport } from "../connection/transport.ts";
 import type { ClientError, ProblemOf } from "../errors.ts";
 import { defined, type ReadOptions, timeMsMax, type WriteOptions } from "../options.ts";
-import { ok, type Result } from "../result.ts";
+import { err, ok, type Result } from "../result.ts";
 import { type ObserveOptions, openWatch, type WatchFailure } from "../watches/watch.ts";
 import type { AcquireError, AcquireOptions } from "./acquire.ts";
 import type { Hold } from "./hold.ts";
@@ -147,18 +147,16 @@ export function createElectionClient(transport: Transport, locks: LockClient): E
   return {
     lead: async (name, leadOptions, work) => {
       const options = acquireOptionsOf(leadOptions);
+      const { closed } = transport.lifecycle.scope();
       for (let failures = 0; ; ) {
         const led = await locks.using(name, options, work);
         if (led.ok || permanentErrors.has(led.error.code)) return led;
         // Losing leadership does not mean that the cluster is unreachable, so it resets the
         // backoff.
         failures = led.error.code === "lock_lost" ? 0 : failures + 1;
-        await pause(
-          environment.clock,
-          transport.backoffMs(failures),
-          options.signal,
-          transport.closed,
-        );
+        await pause(environment.clock, transport.backoffMs(failures), options.signal, closed);
+        // A job that is running by now must not extend the campaign into a shutdown.
+        if (closed.aborted) return err({ code: "aborted", detail: "aborted" });
       }
     },
     campaign: (name, options) => locks.acquire(name, acquireOptionsOf(options)),

@@ -22,7 +22,7 @@ export type ReleaseError = ProblemOf<"releaseLock"> | ClientError;
 const clockCheckIntervalMs = 1_000;
 
 const notRenewed = "no lease renewal was acknowledged in time";
-const clientClosed = "the client was closed";
+const clientClosed = { reason: "closed", detail: "the client was closed" } as const;
 
 /**
  * The state of a hold. `held`: the lease is being renewed in time. `jeopardy`: no renewal was
@@ -96,6 +96,7 @@ export class Hold {
   readonly ttlMs: number;
   readonly #transport: Transport;
   readonly #onEnd: (() => void) | undefined;
+  readonly #work: { readonly end: () => void };
   #ending: Ending | undefined;
   /** Created on demand, because a signal and its error cost more than the rest of a lock cycle. */
   #controller: AbortController | undefined;
@@ -124,6 +125,7 @@ export class Hold {
     this.ttlMs = init.ttlMs;
     this.#transport = transport;
     this.#onEnd = init.onEnd;
+    this.#work = transport.lifecycle.begin("hold");
     this.#releaseKey = transport.newIdempotencyKey();
     const { renewer, renewForMs } = init;
     this.#renewer = renewer;
@@ -139,18 +141,23 @@ export class Hold {
         );
       else if (result.error.code === "store_changed")
         this.#end({ reason: "leaseGone", detail: result.error.detail });
-      else
-        this.#end({
-          reason: "expired",
-          detail: transport.stopped.aborted ? clientClosed : notRenewed,
-        });
+      else if (transport.stopped.aborted) this.#end(clientClosed);
+      else this.#end({ reason: "expired", detail: notRenewed });
     };
     testedHolds()?.add(this);
     // This asks the work to stop. Renewals continue for as long as `shutdown` waits for it.
-    this.#unlinkInterrupted = onAbort(transport.interrupted, () =>
-      this.#announceEnd({ reason: "expired", detail: clientClosed }),
-    );
+    this.#unlinkInterrupted = onAbort(transport.interrupted, () => this.#announceEnd(clientClosed));
     this.#watchDeadline();
+  }
+
+  /**
+   * Internal. Starts `renewForMs` for a hold that has waited for further locks. Returns false if it
+   * has ended meanwhile.
+   */
+  static beginWork(hold: Hold, renewForMs = Number.POSITIVE_INFINITY): boolean {
+    hold.#renewer.untilMs = hold.#transport.settings.environment.clock.monotonicMs() + renewForMs;
+    hold.#checkDeadline();
+    return hold.#ending === undefined;
   }
 
   /**
@@ -166,7 +173,7 @@ export class Hold {
 
   /**
    * Aborts, with a `LockLostError` as its reason, once the lock is lost, not renewed in time or
-   * released, or the client begins to close. After a suspend, it aborts as soon as you read this
+   * released, or a shutdown asks the work to stop. After a suspend, it aborts as soon as you read this
    * property, or within a second. A forward jump of the wall clock may abort it early.
    */
   get signal(): AbortSignal {
@@ -432,6 +439,7 @@ export class Hold {
     this.#abortIfEnded();
     this.#states?.emit(this.#state);
     if (reason !== "released") this.#onEnd?.();
+    this.#work.end();
   }
 
   #abortIfEnded(): void {

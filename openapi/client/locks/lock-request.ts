@@ -16,7 +16,9 @@ import type { Result } from "../result.ts";
 export type AcquireRequest = {
   readonly name: string;
   readonly idempotencyKey: IdempotencyKey;
-  readonly body: wire.LockRequestWithTtl;
+  readonly body: wire.LockRequestWithTtl | wire.LockRequestWithLease;
+  /** The store of the lease in `body`. */
+  readonly storeId?: string;
 };
 
 /**
@@ -52,7 +54,8 @@ export function requestAcquire(
     onNotifier: request.onNotifier,
     signal: request.signal,
     isCleanup: request.isCleanup === true,
-    endsAtShutdown: request.isCleanup !== true,
+    storeId: request.storeId,
+    closed: request.isCleanup ? undefined : transport.closed,
   });
 }
 

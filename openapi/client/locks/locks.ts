@@ -1,13 +1,14 @@
 import type * as wire from "../../generated/types.ts";
 import { isAbortOf } from "../base/signals.ts";
 import { mutate, queryOf, read } from "../connection/calls.ts";
-import { type Transport, tracked } from "../connection/transport.ts";
+import { scoped, type Transport, tracked } from "../connection/transport.ts";
 import type { ClientError, LockLost, ProblemOf } from "../errors.ts";
 import { createOnce, type Once } from "../jobs/once.ts";
 import { type CallOptions, defined, type ReadOptions, type WriteOptions } from "../options.ts";
 import { err, ok, type Result } from "../result.ts";
 import { type AcquireError, type AcquireOptions, acquireHold } from "./acquire.ts";
 import { type AcquireAllOptions, acquireAll, type HoldOfAll } from "./acquire-all.ts";
+import { promptly } from "./cleanup.ts";
 import { ContendedLocks } from "./contention.ts";
 import { Hold, type HoldToken, lossFrom, type ReleaseError } from "./hold.ts";
 import { type ResumeError, resumeHold } from "./resume.ts";
@@ -39,8 +40,9 @@ export type LockClient = {
    * Acquires up to 32 locks, all or none, each with its own fencing token. They share one hold and
    * are released together. It fails like `acquire`.
    *
-   * It holds no lock while it waits, so callers cannot deadlock, whatever order they use. Clients
-   * that acquire single locks can starve it, however.
+   * Waiters are served in turn, and cannot deadlock, whatever order they name the locks in. While
+   * it waits for one lock, it may keep those whose names sort before it. It gives them up when that
+   * lock stays with one holder, so it cannot deadlock with nested single locks either.
    *
    * @example
    * ```ts
@@ -83,7 +85,8 @@ export type LockClient = {
   /**
    * Acquires a lock, runs `work`, and always releases the lock afterwards. `work` should stop when
    * `hold.signal` aborts. Fails like `acquire`, or with `lock_lost` if the hold ends before `work`
-   * does. An error thrown by `work` is rethrown.
+   * does. An error thrown by `work` is rethrown. Given several names, it acquires them as
+   * `acquireAll` does.
    *
    * @example
    * ```ts
@@ -96,11 +99,18 @@ export type LockClient = {
    * else if (!done.ok) throw new KeyholdError(done.error);
    * ```
    */
-  readonly using: <Value>(
-    name: string,
-    options: AcquireOptions,
-    work: (hold: Hold) => Value | Promise<Value>,
-  ) => Promise<Result<Value, AcquireError>>;
+  readonly using: {
+    <Value>(
+      names: readonly string[],
+      options: AcquireAllOptions,
+      work: (hold: HoldOfAll) => Value | Promise<Value>,
+    ): Promise<Result<Value, AcquireError>>;
+    <Value>(
+      name: string,
+      options: AcquireOptions,
+      work: (hold: Hold) => Value | Promise<Value>,
+    ): Promise<Result<Value, AcquireError>>;
+  };
   /**
    * Runs `job` once per tick, however many replicas call it. Call it from your scheduler in each
    * of them. It holds the lock `name` while the job runs, and records the run in the key
@@ -204,53 +214,77 @@ export function createLockClient(
   transport: Transport,
   defaultOwner?: () => string | undefined,
 ): LockClient {
-  const shared = {
-    transport,
-    contended: new ContendedLocks(),
-    withdrawals: new Withdrawals(transport),
-  };
+  const contended = new ContendedLocks();
+  const withdrawals = new Withdrawals(transport);
+  const shared = (own = scoped(transport)) => ({ transport: own, contended, withdrawals });
 
   const owned = <Options extends AcquireAllOptions>(options: Options): Options =>
     // Faster than adding a field to a spread.
     Object.assign({}, options, defined({ owner: options?.owner ?? defaultOwner?.() }));
 
   const acquire: LockClient["acquire"] = (name, options) =>
-    tracked(transport, acquireHold(shared, name, owned(options)));
+    tracked(transport, acquireHold(shared(), name, owned(options)));
+  const acquireSeveral: LockClient["acquireAll"] = (names, options) =>
+    tracked(transport, acquireAll(shared(), names, owned(options)));
 
-  const once = createOnce(transport, acquire);
+  const once: Once = (name, options, job) => {
+    const { lifecycle } = transport;
+    // Without `rerun`, an interrupted run would lose its tick, so it may finish during a shutdown.
+    const mayFinish = !options.rerun;
+    const own = {
+      ...scoped(transport),
+      ...(mayFinish && { interrupted: lifecycle.inJob.interrupted }),
+    };
+    const work = mayFinish ? lifecycle.begin("once") : undefined;
+    const run = createOnce(own, (lock, terms) => acquireHold(shared(own), lock, owned(terms)));
+    return tracked(transport, run(name, options, job).finally(work?.end));
+  };
 
-  const using: LockClient["using"] = async (name, options, work) => {
-    const acquired = await acquire(name, options);
+  const using = async <Value>(
+    names: string | readonly string[],
+    options: AcquireOptions,
+    work: (hold: HoldOfAll) => Value | Promise<Value>,
+  ): Promise<Result<Value, AcquireError>> => {
+    const acquired = await (Array.isArray(names)
+      ? acquireSeveral(names, checkedForSeveral(options))
+      : acquire(names as string, options));
     if (!acquired.ok) return acquired;
-    const hold = acquired.value;
-    let released: ReturnType<Hold["release"]> | undefined;
+    const hold = acquired.value as HoldOfAll;
+    const release = () => promptly(transport, hold.release(), options.signal);
+    let released: ReturnType<typeof release> | undefined;
     try {
       const value = await work(hold);
       const lost = lostWhileWorking(hold);
-      released = hold.release();
+      released = release();
       return lost ?? brokenSinceRenewal(hold, await released) ?? ok(value);
     } catch (error) {
       const lost = isAbortOf(hold.signal, error) ? lostWhileWorking(hold) : undefined;
       if (lost === undefined) throw error;
       return lost;
     } finally {
-      await (released ?? hold.release());
+      await (released ?? release());
     }
   };
 
   return {
     acquire,
-    acquireAll: (names, options) =>
-      tracked(transport, acquireAll({ transport, acquire }, names, owned(options))),
+    acquireAll: acquireSeveral,
     tryAcquire: async (name, options) => {
       const acquired = await acquire(name, { ...options, waitMs: 0 });
       return !acquired.ok && acquired.error.code === "lock_held" ? ok(null) : acquired;
     },
-    resume: (token, options = {}) => resumeHold(transport, token, options),
-    using: (name, options, work) => tracked(transport, using(name, options, work)),
-    once: (name, options, job) => tracked(transport, once(name, options, job)),
+    resume: (token, options = {}) => resumeHold(scoped(transport), token, options),
+    using: <Value>(...args: Parameters<typeof using<Value>>) => tracked(transport, using(...args)),
+    once,
     ...createLockAdmin(transport),
   };
+}
+
+function checkedForSeveral(options: AcquireOptions): AcquireAllOptions {
+  for (const option of ["limit", "reentryKey", "lockDelayMs"] as const)
+    if (options[option] !== undefined)
+      throw new TypeError(`locks.using supports ${option} only with a single name`);
+  return options;
 }
 
 function lostWhileWorking(hold: Hold): Result<never, LockLost> | undefined {
@@ -269,9 +303,9 @@ function lostWhileWorking(hold: Hold): Result<never, LockLost> | undefined {
 /** Only the release reveals a break that came after the last renewal. */
 function brokenSinceRenewal(
   { fence }: Hold,
-  released: Result<unknown, ReleaseError>,
+  released: Result<unknown, ReleaseError> | undefined,
 ): Result<never, LockLost> | undefined {
-  if (released.ok || !("broken" in released.error)) return undefined;
+  if (released?.ok !== false || !("broken" in released.error)) return undefined;
   const { error } = released;
   return err({ code: "lock_lost", fence, ...lossFrom(error, "notHolder", error.detail) });
 }

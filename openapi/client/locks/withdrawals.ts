@@ -1,15 +1,26 @@
 import type * as wire from "../../generated/types.ts";
 import { onAbort, pause } from "../base/signals.ts";
 import { encodeOperation } from "../connection/batches.ts";
-import { cleanupMsMax } from "../connection/call-loop.ts";
+import { cleanupMsMax, isOutcomeOpen } from "../connection/call-loop.ts";
 import type { IdempotencyKey } from "../connection/idempotency.ts";
 import { type Transport, tracked } from "../connection/transport.ts";
 import { type Aborted, isRetryable } from "../errors.ts";
-import { type AcquireRequest, requestAcquire, requestRelease } from "./lock-request.ts";
+import type { Result } from "../result.ts";
+import { promptly } from "./cleanup.ts";
+import { requestRelease } from "./lock-request.ts";
+
+type Failure = { readonly code: string; readonly detail: string };
+
+/** Sends an acquire again, with its idempotency key and without a long poll. */
+type Resend = (
+  timeoutMs: number,
+) => Promise<Result<{ readonly data: wire.LockGranted | wire.LockQueued }, Failure>>;
 
 /** An acquire that its caller has given up. It may be queued, or have been granted the lock. */
 type Abandoned = {
-  readonly request: AcquireRequest;
+  readonly resend: Resend;
+  /** Called with the outcome of each attempt. */
+  readonly report: (outcome: string) => void;
   /** Shared by all attempts, so that they cannot also release a reentry. */
   readonly releaseKey: IdempotencyKey;
 };
@@ -19,52 +30,79 @@ type Attempt = { readonly outcome: string; readonly failure?: { readonly code: s
 
 /** All steps of one attempt together. */
 const attemptMsMax = 5_000;
-/** Further withdrawals are not retried. Such an acquire blocks its lock for at most two TTLs. */
-const pendingMax = 1_000;
+/** Further acquires are not withdrawn. Each blocks its lock for at most two TTLs. */
+const pendingMax = 10_000;
+/** The most withdrawals in flight. They start together, so their requests share batches. */
+const roundMax = 256;
+const roundMin = 4;
+const stillPending = "the request is still being withdrawn";
 
 /**
  * Takes abandoned acquires out of their queues, or releases their locks.
  *
  * Leases do not expire while the cluster has no leader. A waiter that was abandoned during an
  * outage would therefore be granted the lock afterwards, and block it for a whole TTL. So a
- * withdrawal that fails is retried, one at a time, until the client closes.
+ * withdrawal that fails is retried until the client has closed.
+ *
+ * Callers give up when the cluster is slow, which is the worst time for more requests. So
+ * withdrawals go in rounds, which grow while they succeed, and shrink to one after a failure.
  */
 export class Withdrawals {
   readonly #transport: Transport;
   /** In the order of their next attempts. */
-  readonly #pending = new Set<Abandoned>();
-  #isRetrying = false;
+  readonly #pending: Abandoned[] = [];
+  #isRunning = false;
 
   constructor(transport: Transport) {
     this.#transport = transport;
   }
 
-  /** Resolves after the first attempt, with the error for a caller that aborted. */
-  async withdraw(request: AcquireRequest): Promise<Aborted> {
-    const abandoned = { request, releaseKey: this.#transport.newIdempotencyKey() };
-    const outcome = await this.#attempt(abandoned);
-    if (this.#pending.size > 0 && !this.#isRetrying) void this.#retry();
-    return { code: "aborted", detail: `aborted; ${outcome}` };
+  /**
+   * Withdraws an acquire that failed with `error`, if it may have left anything in the cluster.
+   * Returns the error for its caller. Only an aborted call waits for the first attempt.
+   */
+  async after<Cause extends Failure>(
+    error: Cause,
+    acquire: {
+      readonly resend: Resend;
+      readonly isQueued: boolean;
+      readonly signal: AbortSignal | undefined;
+    },
+  ): Promise<Cause | Aborted> {
+    const transport = this.#transport;
+    const { resend, isQueued, signal } = acquire;
+    if (!(isQueued || isOutcomeOpen(error)) || this.#pending.length >= pendingMax) return error;
+    const attempted = new Promise<string>((report) => {
+      this.#pending.push({ resend, report, releaseKey: transport.newIdempotencyKey() });
+    });
+    if (!this.#isRunning) void tracked(transport, this.#run());
+    if (error.code !== "aborted") return error;
+    const outcome = await promptly(transport, attempted, signal);
+    return { code: "aborted", detail: `aborted; ${outcome ?? stillPending}` };
   }
 
-  async #retry(): Promise<void> {
-    const { settings, closed } = this.#transport;
+  async #run(): Promise<void> {
+    const { settings, stopped } = this.#transport;
     const { clock } = settings.environment;
     // A program that has nothing else to do may exit during a pause.
     const idle = { ...clock, setTimer: (clock.setIdleTimer ?? clock.setTimer).bind(clock) };
-    this.#isRetrying = true;
-    let mustPause = true;
-    for (const abandoned of this.#pending) {
-      if (mustPause) await pause(idle, settings.retry.delayMsMax, closed);
-      if (closed.aborted) break;
-      await this.#attempt(abandoned);
-      mustPause = this.#pending.has(abandoned);
+    this.#isRunning = true;
+    for (let size = roundMin; this.#pending.length > 0; ) {
+      const round = this.#pending.splice(0, size);
+      const areFinal = await Promise.all(round.map((abandoned) => this.#attempt(abandoned)));
+      size = Math.min(roundMax, 4 * size);
+      if (areFinal.every(Boolean)) continue;
+
+      size = 1;
+      for (const { report } of this.#pending) report(stillPending);
+      if (stopped.aborted) this.#pending.length = 0;
+      else await pause(idle, settings.retry.delayMsMax, stopped);
     }
-    this.#isRetrying = false;
+    this.#isRunning = false;
   }
 
-  /** Moves `abandoned` to the end of those pending, or removes it once its outcome is final. */
-  async #attempt(abandoned: Abandoned): Promise<string> {
+  /** Returns whether the outcome is final. Otherwise `abandoned` is pending again. */
+  async #attempt(abandoned: Abandoned): Promise<boolean> {
     const transport = this.#transport;
     const { clock } = transport.settings.environment;
     let deadlineMs =
@@ -75,16 +113,17 @@ export class Withdrawals {
     });
     const leftMs = () => Math.max(1, deadlineMs - clock.monotonicMs());
     const steps = cancelOrRelease(transport, abandoned, leftMs).finally(unlink);
-    const { outcome, failure } = await tracked(transport, steps);
-    this.#pending.delete(abandoned);
-    if (failure !== undefined && this.#pending.size < pendingMax && this.#isTransient(failure))
-      this.#pending.add(abandoned);
-    return outcome;
+    const { outcome, failure } = await steps;
+    abandoned.report(outcome);
+    if (failure === undefined || !this.#isTransient(failure)) return true;
+    this.#pending.push(abandoned);
+    return false;
   }
 
   #isTransient(error: { readonly code: string }): boolean {
     if (error.code === "unauthenticated") return this.#transport.awaitsToken();
-    return error.code === "unreachable" || (isRetryable(error.code) && !("forgotten" in error));
+    if (error.code === "unreachable" || error.code === "aborted") return true;
+    return isRetryable(error.code) && !("forgotten" in error);
   }
 }
 
@@ -94,11 +133,10 @@ export class Withdrawals {
  */
 async function cancelOrRelease(
   transport: Transport,
-  { request, releaseKey }: Abandoned,
+  { resend, releaseKey }: Abandoned,
   leftMs: () => number,
 ): Promise<Attempt> {
   const { rest } = transport;
-  const { name } = request;
   const release = async (granted: wire.LockGranted): Promise<Attempt> => {
     const released = await requestRelease(transport, granted, releaseKey, leftMs());
     return released.ok
@@ -107,13 +145,7 @@ async function cancelOrRelease(
   };
   // Two rounds, because the lock may be granted between reading the ticket and cancelling it.
   for (let round = 0; ; round++) {
-    const reply = await requestAcquire(transport, {
-      ...request,
-      holdMs: 0,
-      timeoutMs: leftMs(),
-      signal: undefined,
-      isCleanup: true,
-    });
+    const reply = await resend(leftMs());
     if (!reply.ok) {
       const { error } = reply;
       return {
@@ -124,7 +156,7 @@ async function cancelOrRelease(
     const found = reply.value.data;
     if ("fence" in found) return release(found);
 
-    const { ticket } = found;
+    const { name, ticket } = found;
     const cancelled = await transport.call({
       operation: "cancelWait",
       name,

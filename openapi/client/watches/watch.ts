@@ -123,6 +123,7 @@ export function openWatch(
   options: WatchOptions,
   onRetry = (_detail: string) => {},
 ): Watch {
+  transport.lifecycle.waits += 1;
   const closing = new AbortController();
   const run = new WatchRunner(transport, options, { closing: closing.signal, onRetry });
   const items = run.items();

@@ -26,7 +26,7 @@ import { addChange, begin, commit, type Draft } from "../state/draft.ts";
 import { leaseKey, lockHoldingKey, waiterKey } from "../state/keys.ts";
 import { askGrowth, holdGrowth } from "../state/usage.ts";
 import type { LeaseChoice, LeaseId, LeaseRecord, LockHold, LockRecord, Ticket } from "../types.ts";
-import { breakNoticeSinceVersion } from "../versions.ts";
+import { breakNoticeSinceVersion, joinedLocksSinceVersion } from "../versions.ts";
 import { type Definitions, itemBytes } from "./definition.ts";
 import * as field from "./fields.ts";
 
@@ -253,6 +253,7 @@ function lockAcquireAll(
     // Past the limit, an expired hold keeps its lock until a later entry ends it.
     if (mayExpireMore(draft, firstBatch)) expireHolders(draft, name);
     if (lease.kind === "existing") expireWaitOf(draft, name, lease.leaseId);
+    if (holdToJoin(draft, name, lease) !== undefined) continue;
     const taken =
       checkNotHeldBy(draft, { name, lease }) ??
       checkCanQueue(draft, { lock: readLock(draft.tables, name), waitMs: 0 });
@@ -266,6 +267,19 @@ function lockAcquireAll(
   const terms = isOwned ? ({ together: true } as const) : {};
   const grants: Granted[] = [];
   for (const name of names) {
+    const joined = holdToJoin(draft, name, lease);
+    if (joined !== undefined) {
+      const { fence, leaseId, ticket } = joined;
+      updateHold(draft, name, { ...joined, together: true });
+      grants.push({
+        kind: "granted",
+        fence,
+        leaseId,
+        ticket,
+        ttlMs: leaseOf(draft, leaseId).ttlMs,
+      });
+      continue;
+    }
     const [first] = grants;
     const shared: LeaseChoice =
       first === undefined ? lease : { kind: "existing", leaseId: first.leaseId };
@@ -277,6 +291,18 @@ function lockAcquireAll(
   }
   const { leaseId, ttlMs } = at(grants, 0);
   return ok({ fences: grants.map(({ fence }) => fence), leaseId, ttlMs });
+}
+
+/**
+ * An exclusive hold that the lease of another hold has waited for. Joining it to the others makes
+ * them end together, as if they had been granted at once.
+ */
+function holdToJoin(draft: Draft, name: string, lease: LeaseChoice): LockHold | undefined {
+  if (lease.kind === "own" || draft.meta.clusterVersion < joinedLocksSinceVersion) return undefined;
+  const [hold] = readLock(draft.tables, name).holders;
+  if (hold?.leaseId !== lease.leaseId || hold.ticket === null) return undefined;
+  const ownedByLock = usableLease(draft, lease.leaseId)?.ownedByLock ?? name;
+  return ownedByLock !== name && hold.limit === undefined ? hold : undefined;
 }
 
 function mayExpireMore({ batches }: Draft, firstBatch: number): boolean {

@@ -18,6 +18,7 @@ import { livenessMutants } from "./liveness.ts";
 import { lockMutants } from "./locks.ts";
 import { membershipMutants } from "./membership.ts";
 import { edited, type Mutant } from "./mutant.ts";
+import { progressMutants } from "./progress.ts";
 import { protectionMutants } from "./protections.ts";
 import { raftMutants } from "./raft.ts";
 import { recoveryMutants } from "./recovery.ts";
@@ -46,6 +47,7 @@ const mutants = [
   ...protectionMutants,
   ...recoveryMutants,
   ...lockMutants,
+  ...progressMutants,
   ...configMutants,
   ...authorizationMutants,
 ];

@@ -1,0 +1,31 @@
+import type { Mutant } from "./mutant.ts";
+
+const caughtBy = "test/simulation/programs";
+const acquireAll = "openapi/client/locks/acquire-all.ts";
+
+export const progressMutants: readonly Mutant[] = [
+  {
+    name: "several-locks-keep-none",
+    why: "Callers of single locks starve a caller of several.",
+    caughtBy,
+    edits: [{ file: acquireAll, find: "#mayKeepLocks = true", replace: "#mayKeepLocks = false" }],
+  },
+  {
+    name: "abort-awaits-cleanup",
+    why: "During an outage, a call outlasts its signal.",
+    caughtBy,
+    edits: [{ file: "openapi/client/locks/cleanup.ts", find: "if (!signal)", replace: "" }],
+  },
+  {
+    name: "shutdown-denies-job-its-locks",
+    why: "A job that may finish is refused its locks.",
+    caughtBy,
+    edits: [
+      {
+        file: "openapi/client/base/lifecycle.ts",
+        find: "if (this.#jobCount > 0) return this.inJob;",
+        replace: "",
+      },
+    ],
+  },
+];

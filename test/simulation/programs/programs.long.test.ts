@@ -1,0 +1,10 @@
+import { expect, test } from "vitest";
+import { seed } from "../../kit/replay.ts";
+import { runPrograms } from "./run.ts";
+
+test.each(Array.from({ length: 200 }, (_, index) => seed + 12 + index))(
+  "the random programs of seed %i end in time, are served, and leave true records",
+  async (one) => {
+    expect(await runPrograms(one)).toEqual([]);
+  },
+);
