@@ -4962,8 +4962,12 @@ components:
               counting: { description: True while the cluster is still counting the keys that existed before the policy., type: boolean }
         sensitivePrefixes:
           description: |
-            The prefixes with a `sensitive` policy under which the caller may read any key or staged change, even if it may not see
-            the policy. Nodes before 0.3.0 omit it.
+            The prefixes with a `sensitive` policy under which the caller may read or write any key or staged change, even if it may
+            not see the policy. Nodes before 0.3.0 omit it.
+          type: array
+          items: { type: string }
+        protectedPrefixes:
+          description: As `sensitivePrefixes`, for the policies that require approval. Nodes before 0.5.0 omit it.
           type: array
           items: { type: string }
     ConfigResolved:
@@ -5923,7 +5927,9 @@ components:
         warnings: { $ref: "#/components/schemas/ReferenceWarnings" }
     ReferenceWarnings:
       type: array
-      description: Sentences about references that leave a protected prefix, or that a schema does not follow.
+      description: |
+        Sentences about references that leave a protected prefix, or that a schema does not follow. For a change request, they also
+        name each emergency override that it would replace in a key that the caller may read.
       items: { type: string }
     ChangeRequest:
       type: object
@@ -5932,6 +5938,7 @@ components:
         id: { $ref: "#/components/schemas/Revision" }
         revision: { description: "The revision of the last amendment, which a decision must name.", allOf: [{ $ref: "#/components/schemas/Revision" }] }
         size: { type: integer, minimum: 1, maximum: 64, description: "The number of its keys, including those that the caller may not see." }
+        outdated: { type: boolean, description: "True if it waits, and a key that the caller may read has changed since it was proposed. Nodes before 0.5.0 omit it." }
         complete: { type: boolean, description: False if a plain write replaced or deleted one of its staged keys. It then cannot be approved. }
         proposer: { type: [string, "null"] }
         updatedAt: { type: string, format: date-time }
@@ -5989,6 +5996,7 @@ components:
         id: { $ref: "#/components/schemas/Revision" }
         revision: { description: "The revision of the last amendment or refresh, which a decision must name.", allOf: [{ $ref: "#/components/schemas/Revision" }] }
         size: { type: integer, minimum: 1, maximum: 64, description: "The number of its keys, including those that the caller may not see." }
+        outdated: { type: boolean, description: "True if it waits, and a key that the caller may read has changed since it was proposed. Nodes before 0.5.0 omit it." }
         state: { $ref: "#/components/schemas/ChangeRequestState" }
         proposer: { type: [string, "null"] }
         comment: { type: [string, "null"], description: "The comment of its first change. Null if the caller may not see all of its keys." }
@@ -6710,6 +6718,12 @@ components:
         status: { type: integer, minimum: 400, maximum: 599 }
         detail: { type: string, description: A human-readable explanation of this occurrence. Programs should use `code` and the other fields. }
         code: { $ref: "#/components/schemas/ErrorCode" }
+        subcode:
+          type: string
+          description: |
+            Distinguishes errors that share a code and have different remedies. `invalid_request` may have `comment_required` or
+            `empty_at_time`, `too_large` may have `needs_parts`, and `compacted` may have `purged` or `history_too_short`. A later
+            release may add others. Nodes before 0.5.0 omit it.
     InvalidRequestProblem:
       allOf:
         - $ref: "#/components/schemas/Problem"
@@ -7050,6 +7064,7 @@ components:
             actual:
               description: The key's current modRevision, or null if the key does not exist.
               oneOf: [{ $ref: "#/components/schemas/Revision" }, { type: "null" }]
+            pending: { description: A proposed key for which another change request waits., allOf: [{ $ref: "#/components/schemas/Key" }] }
             moved:
               type: array
               description: The first keys of a change request that have changed since it was proposed, or since the caller saw them.

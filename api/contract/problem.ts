@@ -219,7 +219,10 @@ export const serviceErrors: Table<ServiceError> = {
     const detail = `The policy for ${JSON.stringify(error.prefix)} requires a comment on every write. Send one in Keyhold-Comment.`;
     return {
       detail,
-      extensions: { errors: [{ path: "header/Keyhold-Comment", message: detail }] },
+      extensions: {
+        subcode: "comment_required",
+        errors: [{ path: "header/Keyhold-Comment", message: detail }],
+      },
     };
   }),
   prefixFull: define("prefix_full", (error) => {
@@ -230,7 +233,7 @@ export const serviceErrors: Table<ServiceError> = {
   approvalRequired: define("approval_required", (error) => {
     const { prefix } = error;
     const hint =
-      "Propose it (keyhold apply --propose, or POST /v1/change-requests), then have a different principal approve it. In an emergency, a caller with the override permission can give a reason instead (--override, or the header Keyhold-Override).";
+      "Propose it (--propose, or POST /v1/change-requests), then have a different principal approve it. In an emergency, a caller with the override permission can give a reason instead (--override, or the header Keyhold-Override).";
     return {
       detail: `The policy for ${JSON.stringify(prefix)} requires approval for every change. ${hint}`,
       extensions: { prefix },
@@ -245,7 +248,10 @@ export const serviceErrors: Table<ServiceError> = {
       changed: `${key} changed after you read it. Review its current value first.`,
       pending: `${key} already has a pending change. Amend, withdraw or decide that request first.`,
     };
-    return { detail: details[cause], extensions: { actual: null } };
+    return {
+      detail: details[cause],
+      extensions: { actual: null, ...(cause === "pending" && { pending: key }) },
+    };
   }),
   keysMoved: define("revision_mismatch", ({ keys, count }) => {
     const more = count > keys.length ? ` and ${count - keys.length} more` : "";
@@ -280,7 +286,7 @@ export const serviceErrors: Table<ServiceError> = {
   })),
   rangeTooLarge: define("too_large", (error) => ({
     detail: `Nothing was deleted. The range has more than ${error.keysMax} keys, ${error.keyBytesMax} bytes of key names or ${error.bytesMax} bytes of values. Delete narrower prefixes, or in parts with \`inParts\`.`,
-    extensions: { bytesMax: error.bytesMax },
+    extensions: { subcode: "needs_parts", bytesMax: error.bytesMax },
   })),
   quotaExceeded: define("quota_exceeded", (error) => ({
     detail: `Nothing was written. The store uses ${error.used} bytes of its ${error.limit}-byte quota. Delete keys to free space.`,
@@ -288,7 +294,10 @@ export const serviceErrors: Table<ServiceError> = {
   })),
   compacted: define("compacted", (error) => ({
     detail: compactedDetail(error),
-    extensions: { compactRevision: error.compactRevision },
+    extensions: {
+      compactRevision: error.compactRevision,
+      ...(error.missing && { subcode: "purged" in error.missing ? "purged" : "history_too_short" }),
+    },
   })),
   futureRevision: define("future_revision", (error) => ({
     detail: `The requested revision does not exist yet. The latest revision is ${error.revision}.`,
@@ -507,6 +516,10 @@ export function transferProblem(
 /** `path` locates the invalid field, such as `query/limit`. */
 export function invalidRequest(detail: string, path = ""): Problem {
   return { code: "invalid_request", detail, extensions: { errors: [{ path, message: detail }] } };
+}
+
+export function withSubcode(subcode: string, problem: Problem): Problem {
+  return { ...problem, extensions: { ...problem.extensions, subcode } };
 }
 
 /** The problem for a request that does not match the OpenAPI spec. */

@@ -14,13 +14,15 @@ const withoutUnusedSdk: Plugin = {
     onLoad(
       {
         filter:
-          /openapi\/client\/\w+\/(live|once|schedule|one-shot|recorder|elections|groups|barriers)\.ts$/,
+          /openapi\/client\/\w+\/(live|once|schedule|one-shot|recorder|elections|groups|barriers|staged|lookup)\.ts$/,
       },
       () => ({
         contents: `export const openLive = () => { throw new Error("omitted by api/ui/build.ts"); };
         export const createOnce = () => openLive;
         export const createElectionClient = () => ({});
         export { createElectionClient as createGroupClient, createElectionClient as createBarrierClient };
+        export { createElectionClient as createStaged, createOnce as serializeFailingNames };
+        export class Lookups {}
         export { openLive as runOnce, openLive as schedule };
         export class RunRecorder {}`,
       }),
@@ -74,6 +76,18 @@ const withoutArgumentChecks: Plugin = {
     })),
 };
 
+/** The SDK opens Socket.IO only over a WebSocket, so the console omits its other transports. */
+const withoutOtherTransports: Plugin = {
+  name: "without-other-transports",
+  setup: ({ onLoad }) =>
+    onLoad(
+      { filter: /engine\.io-client\/.*\/(polling-xhr|polling-fetch|webtransport)\.js$/ },
+      () => ({
+        contents: "export const XHR = undefined, Fetch = undefined, WT = undefined;",
+      }),
+    ),
+};
+
 rmSync(to, { recursive: true, force: true });
 mkdirSync(to, { recursive: true });
 await build({
@@ -88,6 +102,12 @@ await build({
   jsxImportSource: "preact",
   legalComments: "linked",
   logLevel: "warning",
-  plugins: [withoutUnusedSdk, withoutHolds, onlyLockAdmin, withoutArgumentChecks],
+  plugins: [
+    withoutUnusedSdk,
+    withoutHolds,
+    onlyLockAdmin,
+    withoutArgumentChecks,
+    withoutOtherTransports,
+  ],
 });
 for (const name of ["ui.html", "icon.svg"]) copyFileSync(source(name), join(to, name));

@@ -2,8 +2,9 @@ import { signal } from "@preact/signals";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { client, isReached, nodes } from "./cluster.ts";
 import { Badge } from "./design/labels.tsx";
-import { mayRead, self, viewDenial } from "./design/permitted.tsx";
+import { granted, mayRead, self, viewDenial } from "./design/permitted.tsx";
 import { healthOf } from "./health.ts";
+import { requestsToReview } from "./home/attention.ts";
 import { currentUrl, linkTo, type ViewName, views } from "./routing.ts";
 import { token } from "./session.ts";
 import { endSession } from "./sign-in.tsx";
@@ -53,13 +54,13 @@ export function titleOf(view: ViewName): string {
   return labels[view].title;
 }
 
-/** The number of change requests that wait for a decision. */
+/** The number of change requests that the caller can decide, as the overview lists them. */
 const waiting = signal(0);
 
 export async function refreshWaiting(): Promise<void> {
   if (viewDenial("review")) return;
-  const page = await client.config.requests.list({ limit: 1 });
-  if (page.ok) waiting.value = page.value.total;
+  const page = await client.config.requests.records({ state: "pending", limit: 500 });
+  if (page.ok) waiting.value = requestsToReview(page.value.items, granted()).length;
 }
 
 /** A sidebar, which becomes a top bar with a menu on a narrow screen. */

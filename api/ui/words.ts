@@ -68,10 +68,13 @@ export function keyUrl(key: string, ...query: readonly string[]): string {
  * requires a comment, `commentAdvice` replaces the API's advice to send a header.
  */
 export function failedWrite(
-  error: { readonly code: string; readonly detail: string },
+  error: { readonly code: string; readonly detail: string; readonly subcode?: string },
   commentAdvice = "Enter one in the Comment field.",
 ): string {
-  const detail = error.detail.replace(/Send one in Keyhold-Comment\.$/, commentAdvice);
+  const detail =
+    error.subcode === "comment_required"
+      ? `A policy requires a comment on every write. ${commentAdvice}`
+      : error.detail;
   return `${isUnknown(error) ? "The write may or may not have been applied" : "Nothing was written"}: ${detail}`;
 }
 

@@ -2529,10 +2529,12 @@ export interface components {
                 readonly counting: boolean;
             }[];
             /**
-             * @description The prefixes with a `sensitive` policy under which the caller may read any key or staged change, even if it may not see
-             *     the policy. Nodes before 0.3.0 omit it.
+             * @description The prefixes with a `sensitive` policy under which the caller may read or write any key or staged change, even if it may
+             *     not see the policy. Nodes before 0.3.0 omit it.
              */
             readonly sensitivePrefixes?: readonly string[];
+            /** @description As `sensitivePrefixes`, for the policies that require approval. Nodes before 0.5.0 omit it. */
+            readonly protectedPrefixes?: readonly string[];
         };
         readonly ConfigResolved: {
             readonly key: components["schemas"]["Key"];
@@ -3392,7 +3394,10 @@ export interface components {
             readonly revision: components["schemas"]["Revision"];
             readonly warnings: components["schemas"]["ReferenceWarnings"];
         };
-        /** @description Sentences about references that leave a protected prefix, or that a schema does not follow. */
+        /**
+         * @description Sentences about references that leave a protected prefix, or that a schema does not follow. For a change request, they also
+         *     name each emergency override that it would replace in a key that the caller may read.
+         */
         readonly ReferenceWarnings: readonly string[];
         readonly ChangeRequest: {
             readonly id: components["schemas"]["Revision"];
@@ -3400,6 +3405,8 @@ export interface components {
             readonly revision: components["schemas"]["Revision"];
             /** @description The number of its keys, including those that the caller may not see. */
             readonly size: number;
+            /** @description True if it waits, and a key that the caller may read has changed since it was proposed. Nodes before 0.5.0 omit it. */
+            readonly outdated?: boolean;
             /** @description False if a plain write replaced or deleted one of its staged keys. It then cannot be approved. */
             readonly complete: boolean;
             readonly proposer: string | null;
@@ -3455,6 +3462,8 @@ export interface components {
             readonly revision: components["schemas"]["Revision"];
             /** @description The number of its keys, including those that the caller may not see. */
             readonly size: number;
+            /** @description True if it waits, and a key that the caller may read has changed since it was proposed. Nodes before 0.5.0 omit it. */
+            readonly outdated?: boolean;
             readonly state: components["schemas"]["ChangeRequestState"];
             readonly proposer: string | null;
             /** @description The comment of its first change. Null if the caller may not see all of its keys. */
@@ -4211,6 +4220,12 @@ export interface components {
             /** @description A human-readable explanation of this occurrence. Programs should use `code` and the other fields. */
             readonly detail: string;
             readonly code: components["schemas"]["ErrorCode"];
+            /**
+             * @description Distinguishes errors that share a code and have different remedies. `invalid_request` may have `comment_required` or
+             *     `empty_at_time`, `too_large` may have `needs_parts`, and `compacted` may have `purged` or `history_too_short`. A later
+             *     release may add others. Nodes before 0.5.0 omit it.
+             */
+            readonly subcode?: string;
         };
         readonly InvalidRequestProblem: components["schemas"]["Problem"] & {
             /** @constant */
@@ -4543,6 +4558,8 @@ export interface components {
             readonly title?: string;
             /** @description The key's current modRevision, or null if the key does not exist. */
             readonly actual: components["schemas"]["Revision"] | null;
+            /** @description A proposed key for which another change request waits. */
+            readonly pending?: components["schemas"]["Key"];
             /** @description The first keys of a change request that have changed since it was proposed, or since the caller saw them. */
             readonly moved?: readonly components["schemas"]["Key"][];
         };

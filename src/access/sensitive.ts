@@ -2,7 +2,7 @@
  * Decides which values to mask, for the console, the CLI and notifications. Masking guards against
  * onlookers: the API returns a sensitive value to every caller who may read its key.
  */
-import { isUnder, stagedRoot } from "../machine/rule-keys.ts";
+import { governs } from "../machine/rule-keys.ts";
 
 type Policies = {
   readonly items: readonly {
@@ -25,6 +25,5 @@ export function sensitivePrefixesOf({ items, sensitivePrefixes }: Policies): rea
 
 /** Whether to mask the value of `key`. A proposed value is as sensitive as its key. */
 export function isSensitive(key: string, prefixes: readonly string[]): boolean {
-  const target = key.startsWith(stagedRoot) ? key.slice(stagedRoot.length) : key;
-  return prefixes.some((prefix) => isUnder(target, prefix) || isUnder(key, prefix));
+  return prefixes.some((prefix) => governs("masking", prefix, key));
 }

@@ -7,7 +7,7 @@ export type LeftOut = {
 };
 
 /** An error that the SDK returned. */
-export type Failure = { readonly code: string; readonly detail: string };
+export type Failure = { readonly code: string; readonly detail: string; readonly subcode?: string };
 
 export function whyLeftOut({ reason, requestId }: LeftOut): string {
   switch (reason) {

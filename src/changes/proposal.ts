@@ -7,6 +7,8 @@ import {
 } from "../../openapi/client/index.ts";
 import { ok, type Result } from "../base/result.ts";
 import { commentBytesMax } from "../machine/limits.ts";
+import { commonFolder } from "./deciders.ts";
+import { pendingKeyIn } from "./earlier-releases.ts";
 import type { Failure, LeftOut } from "./left-out.ts";
 
 /** Those of `keys` that have a pending change which the caller may see. */
@@ -26,12 +28,6 @@ export async function pendingAmong(
   return ok(pending);
 }
 
-function commonFolder([first = "", ...others]: readonly string[]): string {
-  const folders = first.split("/").slice(0, -1);
-  const prefixes = folders.map((_, last) => `${folders.slice(0, last + 1).join("/")}/`);
-  return prefixes.findLast((prefix) => others.every((key) => key.startsWith(prefix))) ?? "";
-}
-
 type Proposal = {
   /** Undefined if every key was left out. */
   readonly request: (RequestVersion & { readonly warnings: readonly string[] }) | undefined;
@@ -40,7 +36,7 @@ type Proposal = {
 
 /**
  * Proposes those of `changes` whose key has no pending change, as one request. The result adds the
- * other keys to `leftOut`, and the comment tells the reviewer which are missing.
+ * other keys to `leftOut`, and the comment tells the reviewer how many are missing.
  */
 export async function proposeRest(
   client: KeyholdClient,
@@ -62,37 +58,35 @@ export async function proposeRest(
     if (done.ok) return ok({ request: done.value, leftOut });
 
     // A proposer often may not read the requests of others, and learns of them only here.
-    const { code, detail } = done.error;
-    const taken = rest.find(({ key }) => detail.startsWith(`${key} already has a pending change.`));
-    if (code !== "revision_mismatch" || taken === undefined) return done;
+    if (done.error.code !== "revision_mismatch") return done;
+    const occupied = done.error.pending ?? pendingKeyIn(done.error);
+    const taken = rest.find(({ key }) => key === occupied);
+    if (taken === undefined) return done;
     pending.push({ key: taken.key, reason: "pending" });
   }
 }
 
 const reasons = {
   excluded: "excluded",
-  purged: "earlier value purged",
-  compacted: "earlier value compacted",
-  pending: "another request is pending",
+  purged: "with a purged value",
+  compacted: "with a compacted value",
+  pending: "in another request",
 } as const;
 
-/** Adds as many of the keys as fit, and counts the others. */
+/**
+ * Adds how many keys were left out, and why, if that fits. It names none: every reader of one
+ * changed key sees the comment, and may not be allowed to know of the others.
+ */
 export function commentFor(
   comment: string | undefined,
   leftOut: readonly LeftOut[],
 ): string | undefined {
   // A note alone would satisfy a policy that requires a comment.
   if (!comment || leftOut.length === 0) return comment;
-  let noted = comment;
-  const named: string[] = [];
-  for (let count = 0; count <= leftOut.length; count++) {
-    const rest = leftOut.length - count;
-    const others = count > 0 ? `and ${rest} more` : `${rest} ${rest === 1 ? "key" : "keys"}`;
-    const longer = `${comment} (left out: ${[...named, ...(rest > 0 ? [others] : [])].join("; ")})`;
-    if (new TextEncoder().encode(longer).length > commentBytesMax) break;
-    noted = longer;
-    const next = leftOut[count];
-    if (next !== undefined) named.push(`${next.key}, ${reasons[next.reason]}`);
-  }
-  return noted;
+  const counts = Object.entries(reasons).flatMap(([reason, text]) => {
+    const { length } = leftOut.filter((one) => one.reason === reason);
+    return length === 0 ? [] : `${length} ${text}`;
+  });
+  const noted = `${comment} (left out: ${counts.join(", ")})`;
+  return new TextEncoder().encode(noted).length > commentBytesMax ? comment : noted;
 }

@@ -1,6 +1,7 @@
 /** Plans the rollback of a prefix, which the CLI or the console then shows, applies or proposes. */
 import { type ConfigEntry, type KeyholdClient, pagesOf } from "../../openapi/client/index.ts";
 import { err, ok, type Result } from "../base/result.ts";
+import { lacksExclusions } from "./earlier-releases.ts";
 import type { Failure, LeftOut } from "./left-out.ts";
 
 /** The keys that a rollback changes, as of `fromRevision`. */
@@ -32,8 +33,8 @@ export async function planRollback(
   const added: { inParts?: true; skipUnavailable?: true } = {};
   let planned = await client.config.rollbackPrefix(prefix, options);
   while (!planned.ok) {
-    const { code, detail } = planned.error;
-    if (code === "invalid_request" && /\bexclude\b.* is not a known property/.test(detail))
+    const { code } = planned.error;
+    if (lacksExclusions(planned.error))
       return err({ code, detail: "Leaving keys out of a rollback requires Keyhold 0.4.0." });
     if ((code !== "too_large" && code !== "compacted") || added[remedies[code]]) return planned;
     added[remedies[code]] = true;

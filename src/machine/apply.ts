@@ -13,7 +13,7 @@ import { commandPermissions, definitionOf } from "./commands/table.ts";
 import { auditChanges } from "./config/audited-changes.ts";
 import { readChanges } from "./config/change-log.ts";
 import { compact } from "./config/compaction.ts";
-import { beginLongHistory } from "./config/kept-versions.ts";
+import { beginLongHistory, beginProposalRetention } from "./config/kept-versions.ts";
 import { countForPolicies } from "./config/policies.ts";
 import { expireReviewRecords } from "./config/review-records.ts";
 import { checkSchemas } from "./config/schema-check.ts";
@@ -27,7 +27,7 @@ import { hasDeadlines, readMeta } from "./state/meta.ts";
 import { forgetRequests, recallRequest, rememberRequest, scopedRequest } from "./state/requests.ts";
 import type { TableWrite, TableWriter } from "./state/tables.ts";
 import { toRevision } from "./types.ts";
-import { idleExpirySinceVersion } from "./versions.ts";
+import { idleExpirySinceVersion, proposalRetentionSinceVersion } from "./versions.ts";
 
 /** A committed entry with its commands decoded. */
 export type AppliedEntry = Omit<Entry, "payload"> & {
@@ -150,8 +150,10 @@ function execute(draft: Draft, payload: SinglePayload): Outcome | undefined {
 
 function raiseClusterVersion(draft: Draft, version: number): void {
   const hadLongHistory = hasLongHistory(draft);
+  const retainedProposals = draft.meta.clusterVersion >= proposalRetentionSinceVersion;
   draft.meta.clusterVersion = version;
   if (!hadLongHistory && hasLongHistory(draft)) beginLongHistory(draft);
+  if (!retainedProposals && version >= proposalRetentionSinceVersion) beginProposalRetention(draft);
 }
 
 /**

@@ -3,7 +3,8 @@
  * values that match `policySchema`. The counters hold each parsed policy with its usage, so that a
  * write reads no value to enforce it.
  */
-import { isUnder } from "./rule-keys.ts";
+import { governs } from "./rule-keys.ts";
+import { proposalRetentionSinceVersion } from "./versions.ts";
 
 /** A policy as it is written. An absent field requires nothing. */
 export type Policy = {
@@ -64,12 +65,17 @@ export function newPolicy(prefix: string, value: Uint8Array): PolicyRecord {
   return { prefix, policy: parsePolicy(value), keys: 0, bytes: 0, countedTo: "" };
 }
 
-/** The first policy that sets how many versions `key` keeps, or for how long. */
-export function retentionPolicyOf(
-  policies: readonly PolicyRecord[] | undefined,
-  key: string,
-): PolicyRecord | undefined {
-  return policies?.find((one) => setsRetention(one) && isUnder(key, one.prefix));
+type Rules = { readonly policies?: readonly PolicyRecord[]; readonly clusterVersion: number };
+
+/** Whether the policy sets how many versions `key` keeps, or for how long. */
+export function retains({ clusterVersion }: Rules, policy: PolicyRecord, key: string): boolean {
+  const rule = clusterVersion < proposalRetentionSinceVersion ? "writes" : "retention";
+  return setsRetention(policy) && governs(rule, policy.prefix, key);
+}
+
+/** The first policy that sets the retention of `key`. */
+export function retentionPolicyOf(rules: Rules, key: string): PolicyRecord | undefined {
+  return rules.policies?.find((policy) => retains(rules, policy, key));
 }
 
 export function setsRetention({ policy }: PolicyRecord): boolean {
@@ -81,12 +87,12 @@ export function setsRetention({ policy }: PolicyRecord): boolean {
  * `newer` versions of its key have left it.
  */
 export function keepsVersion(
-  policies: readonly PolicyRecord[],
+  rules: Rules,
   version: { readonly key: string; readonly newer: number; readonly ageMs: number },
 ): boolean {
-  return policies.some(({ prefix, policy: { keptVersionsMax, keptMsMax } }) => {
-    if ((keptVersionsMax === undefined && keptMsMax === undefined) || !isUnder(version.key, prefix))
-      return false;
+  return (rules.policies ?? []).some((one) => {
+    if (!retains(rules, one, version.key)) return false;
+    const { keptVersionsMax, keptMsMax } = one.policy;
     const { newer, ageMs } = version;
     return (
       newer < (keptVersionsMax ?? Number.POSITIVE_INFINITY) &&

@@ -36,17 +36,21 @@ export function isRule(key: string): boolean {
   return key.startsWith(schemaRoot) || key.startsWith(policyRoot);
 }
 
-/** Whether the rules for `prefix` apply to `key`. No rule applies to another rule. */
-export function isUnder(key: string, prefix: string): boolean {
-  return key.startsWith(prefix) && !isRule(key);
-}
+/** `writes` stands for required preconditions, required comments and quotas. */
+type RuleKind = "schema" | "approval" | "writes" | "retention" | "masking";
 
 /**
- * Whether the value of `key` must satisfy the schema for `prefix`. A staged value is validated when
- * it is approved.
+ * Whether a rule that is set for `prefix` governs `key`. No rule governs another rule.
+ *
+ * A proposed value follows the rules of its target. Those about a stored value, retention and
+ * masking, govern its staged key. The others are about a change, and govern the write to the target.
  */
-export function mustFit(key: string, prefix: string): boolean {
-  return isUnder(key, prefix) && isReserved(key) === isReserved(prefix);
+export function governs(rule: RuleKind, prefix: string, key: string): boolean {
+  const isUnder = key.startsWith(prefix) && !isRule(key);
+  if (rule === "writes") return isUnder;
+  if (rule === "approval") return isUnder && !isReserved(key);
+  if (rule === "schema") return isUnder && isReserved(key) === isReserved(prefix);
+  return isUnder || (isProposal(key) && governs(rule, prefix, key.slice(stagedRoot.length)));
 }
 
 /** A value that a command writes; null when it deletes the key. */

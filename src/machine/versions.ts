@@ -98,3 +98,7 @@ export const overridesSinceVersion = 8;
 export const runEndingsSinceVersion = 9;
 /** An acquire of several locks takes in those that its lease has got from their queues. */
 export const joinedLocksSinceVersion = 9;
+/** A retention policy also governs the values that were proposed for its keys. */
+export const proposalRetentionSinceVersion = 9;
+/** The audit record of an override names the lease that a key was put on. */
+export const overrideLeaseSinceVersion = 9;

@@ -32,7 +32,7 @@ export type {
 export { arrivalAt, hasReached, roundOf } from "../machine/config/barriers.ts";
 export type { PastVersion } from "../machine/config/history.ts";
 export { hasUnreachableStep } from "../machine/config/rollouts.ts";
-export { checkPermissions, mayKnow, readable } from "../machine/identity/authorize.ts";
+export { checkPermissions, mayKnow, mayUseSome } from "../machine/identity/authorize.ts";
 export { type JobSchedule, type JobView, jobHealths, type RunView } from "../machine/jobs/types.ts";
 export {
   commentBytesMax,
@@ -62,8 +62,14 @@ export type {
   TokenView,
 } from "../machine/query.ts";
 export { waitersShownMax } from "../machine/reads/views.ts";
-export { deletionType, isReserved, isRule, schemaRoot, stagedRoot } from "../machine/rule-keys.ts";
-export type { ReviewView } from "../machine/state/review-rows.ts";
+export {
+  deletionType,
+  governs,
+  isReserved,
+  isRule,
+  schemaRoot,
+  stagedRoot,
+} from "../machine/rule-keys.ts";
 export { compareKeys } from "../machine/state/tables.ts";
 export {
   commentTextError,
@@ -93,7 +99,7 @@ export { notReadyReasons, type ReadinessCheck, readinessOf } from "./cluster/rea
 export {
   type ChangeRecord,
   listRecords,
-  type RecordedVersion,
+  type RecordSummary,
   readChangeRecord,
 } from "./config/change-records.ts";
 export {
@@ -111,6 +117,11 @@ export {
   updateValue,
 } from "./config/compound-call.ts";
 export { purgeVersions } from "./config/purge.ts";
+export {
+  isRequestOutdated,
+  overridesAmong,
+  type RecordedVersion,
+} from "./config/request-targets.ts";
 export { revisionAtTime, rollbackPrefix, versionToRestore } from "./config/rollback.ts";
 export type { Break, HoldName } from "./reads/broken-holds.ts";
 export { digestOf, partsOfToken, tokenText } from "./tokens.ts";

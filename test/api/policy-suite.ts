@@ -84,9 +84,17 @@ export function describePolicies(api: () => TestApi): void {
     };
     expect(await seenBy("a")).toMatchObject({ items: [{ prefix: "a/" }] });
     // Part of a prefix is enough to learn that it is sensitive.
-    expect(await seenBy("a/b")).toEqual({ items: [], sensitivePrefixes: ["a/"] });
-    expect(await seenBy("_staged/b/")).toEqual({ items: [], sensitivePrefixes: ["b/"] });
-    expect(await seenBy("c/")).toEqual({ items: [], sensitivePrefixes: [] });
+    expect(await seenBy("a/b")).toEqual({
+      items: [],
+      sensitivePrefixes: ["a/"],
+      protectedPrefixes: [],
+    });
+    expect(await seenBy("_staged/b/")).toEqual({
+      items: [],
+      sensitivePrefixes: ["b/"],
+      protectedPrefixes: [],
+    });
+    expect(await seenBy("c/")).toEqual({ items: [], sensitivePrefixes: [], protectedPrefixes: [] });
     await on.stop();
   });
 

@@ -2,9 +2,13 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { Command } from "commander";
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { createClient, type KeyholdClient, unwrap } from "../../openapi/client/index.ts";
-import { overridesSinceVersion } from "../../src/machine/versions.ts";
+import { reportsOf } from "../../src/cli/notify/notifications.ts";
+import { slackMessage } from "../../src/cli/notify/slack.ts";
+import { subcommands } from "../../src/cli/subcommands.ts";
+import { clusterVersionSupported } from "../../src/machine/versions.ts";
 import { type GuardedApi, startGuardedApi } from "../api/guarded-api.ts";
 import { until } from "../kit/until.ts";
 import { runInProcess } from "./in-process.ts";
@@ -13,18 +17,23 @@ const directory = mkdtempSync(join(tmpdir(), "keyhold-incidents-"));
 let guarded: GuardedApi;
 let client: KeyholdClient;
 let writer: string;
+let proposer: string;
 
 beforeAll(async () => {
   guarded = await startGuardedApi();
   await until(
     "the version",
-    () => guarded.on.service.status().clusterVersion >= overridesSinceVersion,
+    () => guarded.on.service.status().clusterVersion >= clusterVersionSupported,
   );
   client = createClient({ endpoints: [guarded.on.url], token: guarded.admin });
   writer = await guarded.principal(
     [{ kind: "config", verbs: ["read", "write"], prefix: "prod/" }],
     "writer",
   );
+  proposer = await guarded.principal([
+    { kind: "config", verbs: ["read"], prefix: "prod/" },
+    { kind: "config", verbs: ["write"], prefix: "_staged/prod/" },
+  ]);
 });
 afterAll(async () => {
   client.close();
@@ -48,33 +57,127 @@ async function protect(prefix: string): Promise<string> {
 const file = join(directory, "values.json");
 writeFileSync(file, '{"new":3}');
 
-test.each(
-  [
-    "put P/n 3",
-    "patch P/n 3",
-    "add P/n",
-    "del P/n",
-    "del --prefix P/ --yes",
-    "txn --put P/n=3",
-    "cp P/n P/copy",
-    "mv P/n P/moved",
-    "apply FILE --prefix P/",
-    "import FILE --prefix P/",
-    "history P/n --restore OLD",
-    "rollback P/ --to OLD",
-    "rollback P/ --to OLD --in-parts",
-    "rollout start P/n 3 --steps 5",
-  ].map((line, number) => [line, `prod/${number}/`]),
-)("%s points to --override, and passes with it", async (line, prefix) => {
+/** Each way to change keys, with the values that it leaves. Null means that it cannot be proposed. */
+const writes = Object.entries({
+  "put P/n 3": { n: 3 },
+  "put P/n --file FILE": { n: { new: 3 } },
+  "put P/n 3 --ttl 1h": null,
+  'patch P/n {"a":1,"b":null}': { n: { a: 1 } },
+  "edit P/n": { n: { new: 3 } },
+  "add P/n": null,
+  "del P/n": {},
+  "del --prefix P/ --yes": {},
+  "del --prefix P/ --yes --in-parts": null,
+  "txn --put P/m=3 --if-absent P/m --del P/n": { m: 3 },
+  "txn --put P/n=3 --if-value P/n=2": null,
+  "cp P/n P/copy": { n: 2, copy: 2 },
+  "mv P/n P/moved": { moved: 2 },
+  "apply FILE --prefix P/": { n: 2, new: 3 },
+  "import FILE --prefix P/": { n: 2, new: 3 },
+  "history P/n --restore OLD": { n: 1 },
+  "rollback P/ --to OLD": { n: 1 },
+  "rollback P/ --to OLD --in-parts": null,
+  "rollout start P/n 3 --steps 5": { n: 2 },
+  "rollout promote P/n": { n: 3 },
+}).map(([line, values], number) => ({ line, values, number }));
+
+/** Protects `prefix`, and returns a function that runs `line` there. */
+async function prepare(line: string, prefix: string) {
   const old = await protect(prefix);
+  if (line.includes("promote"))
+    await keyhold(
+      "rollout",
+      "start",
+      `${prefix}n`,
+      "3",
+      "--steps",
+      "5:1h,50",
+      "--override",
+      "start",
+    );
   const [name, ...args] = line
     .split(" ")
     .map((word) => word.replace("P/", prefix).replace("OLD", old).replace("FILE", file));
-  expect(await keyhold(name, ...args)).toMatchObject({
+  return (token: string, ...more: string[]) => {
+    vi.stubEnv("VISUAL", `cp ${file}`);
+    vi.stubEnv("TMPDIR", directory);
+    return runAs(token, name, ...args, ...more);
+  };
+}
+
+async function valuesUnder(prefix: string) {
+  const { items } = unwrap(await client.config.list({ prefix }));
+  return Object.fromEntries(items.map(({ key, value }) => [key.slice(prefix.length), value]));
+}
+
+test("the table of writes has every subcommand that can override", async () => {
+  const found = new Set<string>();
+  for (const { name, load } of subcommands) {
+    const command = new Command(name);
+    (await load())(command, subcommands);
+    const options = [command, ...command.commands].flatMap((one) => one.options);
+    if (options.some(({ long }) => long === "--override")) found.add(name);
+  }
+  expect(found).toEqual(new Set(writes.map(({ line }) => line.split(" ")[0])));
+});
+
+test.each(writes.filter(({ values }) => values !== null))(
+  "$line points to --propose, and an approval then makes its changes",
+  async ({ line, values, number }) => {
+    const prefix = `prod/proposed/${number}/`;
+    const run = await prepare(line, prefix);
+    for (const token of [guarded.admin, proposer])
+      expect((await run(token)).stderr).toContain("add --propose");
+    expect(await run(proposer, "--propose", "-m", "why")).toMatchObject({ status: 0 });
+    expect(await valuesUnder(prefix)).toEqual({ n: 2 });
+    const [request] = unwrap(await client.config.requests.records({ prefix })).items;
+    expect(request.comment).toBe("why");
+    unwrap(await client.config.requests.approve(request));
+    expect(await valuesUnder(prefix)).toEqual(values);
+  },
+);
+
+test.each(writes.filter(({ values }) => values === null))(
+  "$line says why it cannot be proposed",
+  async ({ line, number }) => {
+    const run = await prepare(line, `prod/unproposed/${number}/`);
+    const stderr = expect.stringContaining("this cannot be proposed: ");
+    expect(await run(guarded.admin)).toMatchObject({ status: 8, stderr });
+    expect(await run(guarded.admin, "--propose")).toMatchObject({ status: 2, stderr });
+  },
+);
+
+test.each([
+  ["txn --put prod/x=1 --if-absent prod/y", "one condition on each key that it changes"],
+  ["del --prefix pro", "read permission on all of it"],
+  ["del prod/missing", "key_not_found"],
+  ["history prod/x", "requires --restore"],
+])("%s --propose fails instead of proposing something else", async (line, message) => {
+  const [name, ...args] = line.split(" ");
+  const { status, stderr } = await runAs(proposer, name, ...args, "--propose");
+  expect([status === 0, stderr]).toEqual([false, expect.stringContaining(message)]);
+});
+
+test("an override that puts a key on a lease says so in its audit record and its notification", async () => {
+  await protect("prod/leased/");
+  await keyhold("put", "prod/leased/n", "3", "--ttl", "1h", "--override", "INC-42");
+  const entry = unwrap(await client.config.get("prod/leased/n"));
+  expect((await keyhold("audit", "--action", "approvalOverridden")).stdout).toContain(
+    `prod/leased/n until lease ${entry.leaseId} ends`,
+  );
+  const [{ type, ...data }] = reportsOf([{ kind: "configPut", ...entry }], { revision: 1 });
+  const { message } = slackMessage([{ type, data: { ...data, url: "" } }]);
+  expect(JSON.stringify(message)).toContain(`deleted when lease ${entry.leaseId} ends`);
+});
+
+test.each(writes)("$line points to --override, and passes with it", async ({ line, number }) => {
+  const prefix = `prod/${number}/`;
+  const run = await prepare(line, prefix);
+  expect(await run(guarded.admin)).toMatchObject({
     status: 8,
-    stderr: expect.stringMatching(/keyhold request.*--override REASON/),
+    stderr: expect.stringContaining("pass --override REASON"),
   });
-  expect(await keyhold(name, ...args, "--override", "INC-42")).toMatchObject({ status: 0 });
+  expect(await run(guarded.admin, "--override", "INC-42")).toMatchObject({ status: 0 });
   expect((await keyhold("history", prefix)).stdout).toContain("OVERRIDE: INC-42");
   const { stdout } = await keyhold("audit", "--action", "approvalOverridden");
   expect(stdout).toMatch(new RegExp(`${prefix} +INC-42; revision \\d+; ${prefix}`));

@@ -246,7 +246,7 @@ test("a proposed rollback leaves out excluded, purged and pending keys, and is n
     { key: "p/back/b", reason: "pending" },
   ]);
   expect(await outputOf("bob", `request show ${id}`)).toContain(
-    `Comment: rollback to revision ${good} (left out: p/back/kept/, excluded; p/back/purged, earlier value purged; p/back/b, another request is pending)`,
+    `Comment: rollback to revision ${good} (left out: 1 excluded, 1 with a purged value, 1 in another request)`,
   );
   expect((await run("ann", `${line} --propose`)).status).toBe(4);
   await outputOf("bob", `request approve ${id} ${id}`);
@@ -353,21 +353,16 @@ test("a key that moved in an emergency override shows the reason", async () => {
   );
 });
 
-test("the comment counts the left-out keys that do not fit into it", () => {
-  const leftOut = ["a", "b", "c"].map(
-    (name) => ({ key: name + "é".repeat(300), reason: "excluded" }) as const,
-  );
-  expect(commentFor("undo", leftOut)).toBe(
-    `undo (left out: ${leftOut[0].key}, excluded; and 2 more)`,
-  );
-  expect(commentFor("x".repeat(900), leftOut)).toMatch(/x \(left out: 3 keys\)$/);
+test("the comment counts the left-out keys, and names none", () => {
+  const leftOut = ["a", "b", "c"].map((name) => ({ key: name, reason: "excluded" }) as const);
+  expect(commentFor("undo", leftOut)).toBe("undo (left out: 3 excluded)");
   expect(commentFor("x".repeat(1_020), leftOut)).toBe("x".repeat(1_020));
   expect(commentFor(undefined, leftOut)).toBeUndefined();
 });
 
 test("a denied put points to a proposal, unless the key is reserved", async () => {
   expect((await run("ann", "put p/denied 1")).stderr).toContain(
-    "if you may write _staged/p/denied, use `keyhold request propose`",
+    "if you may write _staged/p/denied, add --propose",
   );
   expect((await run("ann", "put _policies/p/ {}")).stderr).toMatch(/lists your permissions\s*$/);
 });
@@ -376,8 +371,95 @@ test("a valid JWT without a principal gets no hint about passing a token", () =>
   const printed = vi.spyOn(console, "error").mockImplementation(() => {});
   onTestFinished(() => printed.mockRestore());
   const detail = "The token is valid, but its principal jwt:7 does not exist.";
-  failWith("identity lookup", { code: "unauthenticated", detail });
+  failWith("identity lookup", { code: "unauthenticated", detail, principal: "jwt:7" });
   expect(printed).toHaveBeenLastCalledWith(expect.stringMatching(/\(unauthenticated\)$/));
   failWith("identity lookup", { code: "unauthenticated", detail: "Send a valid token." });
   expect(printed).toHaveBeenLastCalledWith(expect.stringContaining("admin-token"));
+});
+
+/** Ann proposes `proposed`, and an override then changes the host. */
+async function overtaken(prefix: string, proposed: string): Promise<string> {
+  await put(`${prefix}pool`, { size: 20, host: "db-1" });
+  await put(`${prefix}old`, 1);
+  unwrap(await client.config.policies.set(prefix, { approvalRequired: true }));
+  const id = await propose("ann", `${prefix}pool ${proposed} --delete ${prefix}old -m why`);
+  await put(`${prefix}pool`, { size: 20, host: "db-2" }, { override: "INC-42" });
+  return id;
+}
+
+test("a merge keeps the hotfix and the rest of the request, which lists then no longer mark", async () => {
+  const id = await overtaken("p/merge/", '{"size":40,"host":"db-1"}');
+  const lists = ["request ls p/merge/", "request ls p/merge/ --mine"];
+  for (const list of lists) expect(await outputOf("ann", list)).toContain("out of date");
+  await outputOf("ann", commandIn(await outputOf("ann", `request show ${id}`), "refresh"));
+  for (const list of lists) expect(await outputOf("ann", list)).not.toContain("out of date");
+  const shown = await outputOf("bob", `request show ${id}`);
+  expect(shown).toContain("Comment: why");
+  await outputOf("bob", commandIn(shown, "approve"));
+  expect(await valuesUnder("p/merge/")).toEqual({ pool: { size: 40, host: "db-2" } });
+});
+
+test("a merge stops at a conflict, and a plain refresh does not hide the override", async () => {
+  const id = await overtaken("p/clash/", '{"size":40,"host":"db-3"}');
+  const refresh = commandIn(await outputOf("ann", `request show ${id}`), "refresh");
+  expect(await run("ann", `${refresh} --merge`)).toMatchObject({
+    status: 4,
+    stderr: expect.stringMatching(/\.host +"db-1" +"db-2" +"db-3" +conflict/),
+  });
+  await outputOf("ann", refresh);
+  expect(await outputOf("bob", `request show ${id}`)).toContain(
+    'emergency override: admin wrote p/clash/pool with the reason "INC-42"',
+  );
+});
+
+test("a request that would undo an overridden deletion says so, until the key changes again", async () => {
+  await put("p/undo/a", 1);
+  unwrap(await client.config.policies.set("p/undo/", { approvalRequired: true }));
+  unwrap(await client.config.delete("p/undo/a", { override: "INC-7" }));
+  const { stdout, stderr } = await run("ann", "put p/undo/a 2 --propose -o raw");
+  const shown = await outputOf("bob", `request show ${stdout.trim()}`);
+  for (const text of [stderr, shown])
+    expect(text).toContain('admin deleted p/undo/a with the reason "INC-7"');
+  expect((await run("ann", "put p/undo/ 2 --propose")).stderr).toBe("");
+  await outputOf("bob", commandIn(shown, "approve"));
+  expect((await run("ann", "put p/undo/a 3 --propose")).stderr).toBe("");
+});
+
+test.for([
+  { name: "pipeline", reads: [] },
+  { name: "developer", reads: ["p/"] },
+])(
+  "a $name who may not read a sensitive key sees neither the proposed value nor what happened to the key",
+  async ({ name, reads }) => {
+    unwrap(
+      await client.config.policies.set(`${name}/`, { sensitive: true, approvalRequired: true }),
+    );
+    const token = await api.principal([
+      { kind: "config", verbs: ["write"], prefix: `_staged/${name}/` },
+      ...reads.map((prefix) => ({ kind: "config", verbs: ["read"], prefix })),
+    ]);
+    const id = await propose("ann", `${name}/password hush --token ${token}`);
+    await put(`${name}/password`, "other", { override: "INC-9" });
+    const show = `request show ${id} --token ${token}`;
+    expect(await outputOf("ann", show)).not.toMatch(/hush|INC-9/);
+    expect(await outputOf("ann", `${show} --reveal`)).toContain("hush");
+    expect(await outputOf("ann", `request ls --token ${token}`)).not.toContain("out of date");
+  },
+);
+
+test("a request that spans two teams says who can decide it, and names no hidden key", async () => {
+  const id = await propose("ann", "p/two/shop/a 1 p/two/billing/a 1");
+  const token = await api.principal(
+    ["p/two/shop/", "_staged/p/two/shop/"].map((prefix) => ({
+      kind: "config",
+      verbs: ["read", "write", "delete"],
+      prefix,
+    })),
+  );
+  expect(await outputOf("ann", `request show ${id}`)).toContain(
+    "in p/two/billing/ and in p/two/shop/. Only a principal",
+  );
+  const shown = await outputOf("bob", `request show ${id} --token ${token}`);
+  expect(shown).toContain("1 that you may not see. Only a principal");
+  expect(shown).not.toMatch(/billing|To approve/);
 });

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type FieldChange, threeWay } from "../../src/formats/three-way.ts";
+import { type FieldChange, threeWay } from "../../src/changes/three-way.ts";
 
 const change = (path: string, [base, theirs, yours]: readonly unknown[], isConflict = false) => ({
   path,

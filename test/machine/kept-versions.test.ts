@@ -200,3 +200,39 @@ test("whatever is written, deleted and compacted, the last versions of each key 
     { numRuns: 50 },
   );
 });
+
+test("a policy that keeps no versions drops proposed values from cluster version 9 on, earlier ones too", () => {
+  machine = MachineFixture.at(8);
+  setPolicy("a/", { keptVersionsMax: 0 });
+  const proposeAndEnd = () => {
+    write("_staged/a/password", "first", "amended");
+    machine.do(make.remove("_staged/a/password"));
+    // Versions are cleaned a whole chunk at a time.
+    for (let i = 0; i < 200; i++) write("other", "1");
+    passAll();
+    review();
+    return historyOf("_staged/a/password");
+  };
+  expect(proposeAndEnd()).toEqual(["amended", "first"]);
+  machine.apply({ kind: "clusterVersion", version: 9 });
+  review();
+  expect(historyOf("_staged/a/password")).toEqual([]);
+  expect(proposeAndEnd()).toEqual([]);
+});
+
+test.each([
+  [8, []],
+  [9, ["proposed"]],
+])(
+  "at cluster version %i, a requested compaction leaves the proposals %j of a key whose versions are kept",
+  (version, kept) => {
+    machine = MachineFixture.at(version);
+    setPolicy("a/", { keptVersionsMax: 9 });
+    write("_staged/a/k", "proposed");
+    machine.do(make.remove("_staged/a/k"));
+    write("other", "1");
+    machine.do({ kind: "historyCompact", revision: readMeta(machine.tables).revision });
+    review();
+    expect(historyOf("_staged/a/k")).toEqual(kept);
+  },
+);

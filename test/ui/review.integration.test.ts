@@ -153,7 +153,8 @@ describe.skipIf(!hasBrowser)("change requests in the console", () => {
       .getByRole("region", { name: "Rollout of prod/flag" })
       .getByText("approved by bob")
       .waitFor();
-    expect(await button(bob, "Promote").isDisabled()).toBe(true);
+    await button(bob, "Promote").click();
+    await button(bob.getByRole("dialog"), "Propose").waitFor();
     expect(await valuesOf("flag")).toEqual(["false"]);
   });
 
@@ -206,6 +207,7 @@ describe.skipIf(!hasBrowser)("change requests in the console", () => {
     const proposer = await site.openWith(dee.token, `review?id=${id}`);
     await proposer.getByText("Before: 10 → After: 5").waitFor();
     await button(proposer, "Bring up to date").click();
+    await proposer.getByLabel("Keep my values").check();
     await confirm(proposer, "Update");
     await proposer.getByText("Brought up to date by").waitFor();
     expect(await button(proposer, "Bring up to date").count()).toBe(0);
@@ -221,6 +223,110 @@ describe.skipIf(!hasBrowser)("change requests in the console", () => {
     await bob.getByLabel("Overwrite the 1 key").check();
     await confirm(bob, "Approve");
     await expect.poll(() => site.get("hot/pool"), { timeout: 10_000 }).toBe("20");
+  });
+
+  test("bringing a request up to date merges a hotfix, shows conflicts, and keeps the override in view", async () => {
+    await site.put("merge/pool", '{"size":20,"host":"db-1","idle":1}');
+    await protect("merge/");
+    const dee = await clientFor("merge/", "override");
+    const changes = [{ key: "merge/pool", value: { size: 40, host: "db-1", idle: 2 } }];
+    const { id } = unwrap(await dee.config.requests.propose(changes));
+    unwrap(
+      await dee.config.put(
+        "merge/pool",
+        { size: 20, host: "db-2", idle: 3 },
+        { override: "INC-42" },
+      ),
+    );
+    const page = await site.openWith(dee.token, `review?id=${id}`);
+    await page.getByText("out of date", { exact: true }).waitFor();
+    await button(page, "Bring up to date").click();
+    await page.getByRole("row", { name: ".idle 1 3 2" }).waitFor();
+    await checkLooks(page, "request-merge");
+    await page.getByLabel("Keep my values").check();
+    await confirm(page, "Update");
+    await page.getByText("Amended by").waitFor();
+    await page.getByText(/replaces an emergency override.*INC-42/).waitFor();
+    expect(await site.get("_staged/merge/pool")).toBe('{"size":40,"host":"db-2","idle":2}');
+  });
+
+  test("a request that spans two teams says who can decide it, and does not count as waiting for one team", async () => {
+    const [both, shop] = [await clientFor("two/"), await clientFor("two/shop/")];
+    for (const keys of [["two/shop/a", "two/billing/a"], ["two/shop/b"]])
+      unwrap(await both.config.requests.propose(keys.map((key) => ({ key, value: 1 }))));
+    const page = await site.openWith(shop.token, "review");
+    await page.getByText("1 that you may not see. Only a principal").waitFor();
+    await page.getByText("1 waiting").waitFor();
+    await checkLooks(page, "request-two-teams");
+  });
+
+  const edit = async (page, opener = "Edit") => {
+    await button(page, opener).click();
+    await value(page).fill("3");
+  };
+  /** Each opens a form that changes the key `n`, which was 1 and is 2, and leaves it as `left`. */
+  const forms = [
+    { name: "edit", left: "3", open: (page) => edit(page) },
+    {
+      name: "draft",
+      left: "3",
+      open: async (page) => {
+        await edit(page);
+        await button(page, "Add to draft").click();
+        await button(page, "Review draft").click();
+      },
+    },
+    { name: "delete", left: undefined, open: (page) => button(page, "Delete").click() },
+    {
+      name: "rollback",
+      left: "1",
+      open: (page) => page.getByRole("button", { name: /^Roll back to this/ }).click(),
+    },
+    { name: "rollout", left: "2", open: (page) => edit(page, "Propose a rollout") },
+    { name: "promote", left: "3", open: (page) => button(page, "Promote").click() },
+    {
+      name: "folder",
+      left: undefined,
+      open: async (page, prefix: string) => {
+        await page
+          .getByRole("navigation", { name: "Parent folders" })
+          .getByRole("link")
+          .last()
+          .click();
+        await page.getByText("protected", { exact: true }).waitFor();
+        await button(page, "Delete folder").click();
+        await page.getByLabel("To confirm").fill(prefix);
+      },
+    },
+  ];
+
+  describe.each(["proposed", "overridden"])("a change can be %s", (way) => {
+    test.each(forms)("in the form $name", async ({ name, left, open }) => {
+      // The policy is on a wider prefix than the caller may read.
+      const prefix = `${way}-${name}/team/`;
+      const key = `${prefix}n`;
+      const [dee, reviewer] = [await clientFor(prefix, "override"), await clientFor(prefix)];
+      for (const text of ["1", "2"]) await site.put(key, text);
+      if (name === "promote")
+        unwrap(await dee.config.rollouts.start(key, 3, { steps: [{ percent: 5 }] }));
+      await protect(`${way}-${name}/`);
+      const page = await site.openWith(dee.token, `config/${key}`);
+      await open(page, prefix);
+      await page.getByLabel("Emergency override").setChecked(way === "overridden");
+      if (way === "overridden") {
+        await page.getByLabel("Reason (required)").fill("INC-42");
+        await page.getByRole("button", { name: /^Override and/ }).click();
+        const last = async () => unwrap(await dee.config.changes(key)).items[0].override;
+        await expect.poll(last, { timeout: 10_000 }).toEqual({ reason: "INC-42" });
+      } else {
+        if (name === "folder" || name === "promote") await checkLooks(page, `propose-${name}`);
+        await page.getByRole("button", { name: /^Propose( rollout)?$/ }).click();
+        const waiting = async () => unwrap(await dee.config.requests.list({ prefix })).items;
+        await expect.poll(waiting, { timeout: 10_000 }).toHaveLength(1);
+        unwrap(await reviewer.config.requests.approve((await waiting())[0]));
+      }
+      expect(await site.get(key)).toBe(left);
+    });
   });
 
   test("a long rollback keeps its warnings and buttons in view, and leaves out chosen, purged and pending keys", async () => {

@@ -155,7 +155,7 @@ describe.skipIf(!hasBrowser)("rollouts in the console", () => {
     expect(await site.get("page/id")).toBe("12345678901234567891");
   });
 
-  test("disables what a reader may not do, and allows only an abort once a key needs approval", async () => {
+  test("disables what a reader may not do, and proposes a promotion once a key needs approval", async () => {
     await site.put("prod/flag", "false");
     await start("prod/flag", { value: true });
     const reader = await site.open("reader", "rollouts/prod/");
@@ -170,8 +170,9 @@ describe.skipIf(!hasBrowser)("rollouts in the console", () => {
 
     await site.put("_policies/prod/", '{"approvalRequired":true}');
     const ann = await site.open("ann", "config/prod/flag");
-    await ann.getByText("Changes under prod/ need approval. Abort the rollout").waitFor();
-    expect(await button(ann, "Promote").isDisabled()).toBe(true);
+    await button(ann, "Promote").click();
+    await button(ann.getByRole("dialog"), "Propose").waitFor();
+    await button(ann.getByRole("dialog"), "Cancel").click();
     await button(ann, "Abort").click();
     await button(ann.getByRole("dialog"), "Abort").click();
     await button(ann, "Propose a rollout").waitFor();

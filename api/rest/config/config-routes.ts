@@ -3,11 +3,11 @@ import {
   type ConfigEntry,
   type ConfigWritten,
   type Guard,
+  mayUseSome,
   nameTextError,
   type Page,
   type Precondition,
   type ReadOptions,
-  readable,
   stagedRoot,
   thisNode,
   toFence,
@@ -245,29 +245,32 @@ async function getPolicies(
     ...shown,
     counting: countedTo !== null,
   }));
-  const sensitive = await sensitivePrefixesFor(options, context);
-  if (!sensitive.ok) return fail(sensitive.error, context);
-  return json(
-    { items, sensitivePrefixes: sensitive.value },
-    { headers: readHeaders(options, context) },
-  );
+  const ruled = await ruledPrefixesFor(options, context);
+  if (!ruled.ok) return fail(ruled.error, context);
+  return json({ items, ...ruled.value }, { headers: readHeaders(options, context) });
 }
 
-/** A caller who may read only part of a prefix cannot see its policy, but must mask its values. */
-async function sensitivePrefixesFor(options: ReadOptions, { service }: RouteContext) {
+/**
+ * A caller who may use only part of a prefix, or only propose under it, cannot see its policy. It
+ * must still mask the values, and know that they need approval.
+ */
+async function ruledPrefixesFor(options: ReadOptions, { service }: RouteContext) {
   const local = { ...options, consistency: "stale" } as const;
   const self = await service.read({ kind: "self" }, local);
   if (!self.ok) return self;
   const all = await service.read({ kind: "policies" }, { ...local, caller: thisNode });
   if (!all.ok) return all;
-  const mayRead = (prefix: string) => readable(self.value, { kind: "config", prefix }).ok;
-  return ok(
-    all.value
-      .filter(
-        ({ prefix, policy }) => policy.sensitive && [prefix, stagedRoot + prefix].some(mayRead),
-      )
-      .map(({ prefix }) => prefix),
+  const concerning = all.value.filter(({ prefix }) =>
+    [prefix, stagedRoot + prefix].some((under) =>
+      (["read", "write"] as const).some((verb) => mayUseSome(self.value, verb, under)),
+    ),
   );
+  const having = (rule: "sensitive" | "approvalRequired") =>
+    concerning.filter(({ policy }) => policy[rule]).map(({ prefix }) => prefix);
+  return ok({
+    sensitivePrefixes: having("sensitive"),
+    protectedPrefixes: having("approvalRequired"),
+  });
 }
 
 /** Executes a put. Batches and rollbacks share it. */

@@ -8,7 +8,7 @@ import {
 } from "../../../src/service/service.ts";
 import { keyOf } from "../../contract/fields.ts";
 import { overrideOf } from "../../contract/override.ts";
-import { invalidRequest, tooLarge } from "../../contract/problem.ts";
+import { invalidRequest, tooLarge, withSubcode } from "../../contract/problem.ts";
 import type { RouteContext } from "../../http/context.ts";
 import { batchBytesMax } from "../../limits/work-queues.ts";
 import {
@@ -33,16 +33,22 @@ const noSingleTarget = invalidRequest(
   "body/toRevision",
 );
 const cursorWithoutParts = invalidRequest("A `cursor` requires `inParts`.", "body/cursor");
-const rollbackTooLarge = tooLarge({
-  what: `The rollback changes more than ${transactionWritesMax} keys or`,
-  bytesMax: batchBytesMax,
-  hint: "Roll back narrower prefixes, or in parts with `inParts`.",
-});
+const rollbackTooLarge = withSubcode(
+  "needs_parts",
+  tooLarge({
+    what: `The rollback changes more than ${transactionWritesMax} keys or`,
+    bytesMax: batchBytesMax,
+    hint: "Roll back narrower prefixes, or in parts with `inParts`.",
+  }),
+);
 
 function emptyAtTime(timeMs: number) {
-  return invalidRequest(
-    `The prefix had no keys at ${new Date(timeMs).toISOString()}, so the rollback would delete all of them. Check the time. To delete a prefix, use DELETE /v1/config?prefix=.`,
-    "body/toTimeMs",
+  return withSubcode(
+    "empty_at_time",
+    invalidRequest(
+      `The prefix had no keys at ${new Date(timeMs).toISOString()}, so the rollback would delete all of them. Check the time. To delete a prefix, use DELETE /v1/config?prefix=.`,
+      "body/toTimeMs",
+    ),
   );
 }
 

@@ -4,7 +4,7 @@ import {
   type ChangeRecord,
   listRecords,
   type RecordedVersion,
-  type ReviewView,
+  type RecordSummary,
   readChangeRecord,
   toRevision,
 } from "../../../src/service/service.ts";
@@ -23,7 +23,7 @@ import {
   readHeaders,
 } from "../../operations/handler.ts";
 import type { Exchange, Router } from "../router.ts";
-import { referenceWarnings } from "./reference-warnings.ts";
+import { requestWarnings } from "./request-warnings.ts";
 
 export function bindRecordRoutes(router: Router, context: RouteContext): void {
   const options = { backpressure: "beforeHandler" } as const;
@@ -75,20 +75,21 @@ async function get(
   const waiting = found.value.changes.flatMap(({ key, state, proposed: { record } }) =>
     state === "pending" && record !== undefined ? [{ key, ...record }] : [],
   );
-  const warnings = await referenceWarnings(call, waiting);
+  const warnings = await requestWarnings(call, waiting);
   if (!warnings.ok) return fail(warnings.error, context);
   return jsonText(recordJson(found.value, warnings.value), {
     headers: readHeaders(call.reads(), context),
   });
 }
 
-function summaryOf({ id, head, keys }: ReviewView): Schemas["ChangeRecordSummary"] {
+function summaryOf({ id, head, keys, outdated }: RecordSummary): Schemas["ChangeRecordSummary"] {
   const { revision, size, proposer, comment, decision } = head;
   return {
     id,
     revision,
     size,
     state: decision?.state ?? "pending",
+    outdated,
     proposer,
     comment,
     createdAt: isoTime(head.createdAtMs),

@@ -5,6 +5,7 @@ import { referencesIn } from "../../../openapi/client/config/references.ts";
 import { ok, type Result } from "../../../src/base/result.ts";
 import {
   type CompoundCall,
+  governs,
   isReserved,
   nameBytesMax,
   type ServiceError,
@@ -54,8 +55,7 @@ export async function referenceWarnings(
     after = read.value.next as string | null;
   } while (after !== null);
 
-  const guardOf = (key: string) =>
-    isReserved(key) ? undefined : guarded.find((prefix) => key.startsWith(prefix));
+  const guardOf = (key: string) => guarded.find((prefix) => governs("approval", prefix, key));
   return ok(
     referring.flatMap(({ key, targets }) => {
       const guard = guardOf(key);
@@ -71,7 +71,7 @@ export async function referenceWarnings(
         ),
         ...warn(elsewhere, `, outside the protected prefix. An approval there changes ${key} too.`),
         ...warn(
-          schemas.some((prefix) => key.startsWith(prefix)) ? targets : [],
+          schemas.some((prefix) => governs("schema", prefix, key)) ? targets : [],
           `. The schema for ${key} does not check the value behind a reference.`,
         ),
       ];

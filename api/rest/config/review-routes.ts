@@ -6,6 +6,7 @@ import {
   changesOfRequest,
   decideRequest,
   deletionType,
+  isRequestOutdated,
   isReserved,
   isSpecialProperty,
   listRequests,
@@ -46,7 +47,7 @@ import {
 import { preconditionOf } from "../preconditions.ts";
 import { checkJsonType, type Exchange, type Router, type RouterContext } from "../router.ts";
 import { bindRecordRoutes } from "./record-routes.ts";
-import { referenceWarnings } from "./reference-warnings.ts";
+import { requestWarnings } from "./request-warnings.ts";
 import { planOf } from "./rollout-routes.ts";
 import { canBeStaged, versionOf } from "./values.ts";
 
@@ -102,9 +103,11 @@ async function list(
   const texts: string[] = [];
   for (const request of items) {
     const values = request.changes.map(({ key, record }) => ({ key, ...record }));
-    const warnings = await referenceWarnings(call, values);
+    const warnings = await requestWarnings(call, values);
     if (!warnings.ok) return fail(warnings.error, context);
-    texts.push(requestJson(request, warnings.value));
+    const outdated = await isRequestOutdated(call, request);
+    if (!outdated.ok) return fail(outdated.error, context);
+    texts.push(requestJson({ ...request, outdated: outdated.value }, warnings.value));
   }
   const last = { after: String(items.at(-1)?.id), revision: null };
   const rest = { total, cursor: hasMore ? encodeCursor("changeRequests", last) : null, revision };
@@ -113,7 +116,10 @@ async function list(
   });
 }
 
-function requestJson({ changes, ...request }: ChangeRequest, warnings: readonly string[]): string {
+function requestJson(
+  { changes, ...request }: ChangeRequest & { readonly outdated: boolean },
+  warnings: readonly string[],
+): string {
   const { author, wallTimeMs, metadata } = changes[0].record;
   const head = JSON.stringify({
     ...request,
@@ -163,7 +169,7 @@ async function propose(
   const proposed = await context.service.execute<"reviewPropose">(command, call.writes());
   if (!proposed.ok) return fail(proposed.error, context);
   // The request is stored, so this read must not fail the call. Reviewers get the warnings anyway.
-  const warnings = await referenceWarnings(call, command.changes);
+  const warnings = await requestWarnings(call, command.changes);
   return json({ ...proposed.value, warnings: [...notes, ...(warnings.ok ? warnings.value : [])] });
 }
 

@@ -49,7 +49,7 @@ async function planPrefix({ path, to }: Rollback): Promise<Result<Plan, string>>
   // The API's advice to send a DELETE request is of no use in a form.
   if (!planned.ok)
     return err(
-      `Cannot roll back ${path}: ${planned.error.detail.replace(/ To delete a prefix, .*/, "")}`,
+      `Cannot roll back ${path}: ${planned.error.subcode === "empty_at_time" ? "The prefix had no keys at that time, so the rollback would delete all of them. Check the time." : planned.error.detail}`,
     );
   const plan = planned.value;
   const changes = await changesOf(client, plan, plan.needsParts ? previewedMax : undefined);
@@ -114,7 +114,7 @@ export async function applyRollback(
     const done = await client.config.rollbackPrefix(path, request);
     if (done.ok) return ok(leftOut);
     const text = `The rollback stopped. ${done.error.detail} The preview shows what is left.`;
-    return err({ text, needsApproval: false });
+    return err({ ...failureOf(done.error), text });
   }
   const done = await (scope === "prefix"
     ? client.config.rollbackPrefix(path, { ...optionsOf(plan), ...write })

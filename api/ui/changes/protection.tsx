@@ -1,7 +1,7 @@
 import type { ComponentChildren } from "preact";
 import { useId, useState } from "preact/hooks";
 import { changesMax } from "../../../src/changes/writes.ts";
-import { isUnder } from "../../../src/machine/rule-keys.ts";
+import { governs } from "../../../src/machine/rule-keys.ts";
 import { client } from "../cluster.ts";
 import { useResponse } from "../design/hooks.ts";
 import { useDenial } from "../design/permitted.tsx";
@@ -9,28 +9,20 @@ import { knownPolicies } from "../design/sensitive.tsx";
 import { type Change, type Failure, type Override, stagedRoot } from "./changes.ts";
 
 /**
- * Whether the key holds a schema, a policy or a staged change. Such a key needs no approval and
- * cannot have a rollout.
- */
-export function isSystemKey(key: string): boolean {
-  return /^_(schemas|policies|staged)\//.test(key);
-}
-
-/**
  * The caller sees only the policies of prefixes that it may read in full, so a write must still
  * expect a policy to reject it.
  */
 function usePolicies() {
   const policies = useResponse(() => client.config.policies.usage(), "");
-  return policies?.ok ? policies.value.items : knownPolicies.value;
+  return policies?.ok ? policies.value : knownPolicies.value;
 }
 
 /** Those of `keys` that need approval, each with a sentence that names its policy. */
 function useProtected(keys: readonly string[]) {
-  const policies = usePolicies().filter(({ policy }) => policy.approvalRequired === true);
+  const { protectedPrefixes = [] } = usePolicies();
   return keys.flatMap((key) => {
-    const found = policies.find(({ prefix }) => key.startsWith(prefix) && !isSystemKey(key));
-    return found ? { key, text: `${changesUnder(found.prefix)} need approval.` } : [];
+    const found = protectedPrefixes.find((prefix) => governs("approval", prefix, key));
+    return found === undefined ? [] : { key, text: `${changesUnder(found)} need approval.` };
   });
 }
 
@@ -59,9 +51,9 @@ export function useRoute(
   total = changes.length,
 ): Route {
   const keys = changes.map(({ key }) => key);
-  const [rejected, setRejected] = useState<readonly string[]>([]);
+  const [rejected, setRejected] = useState<ReadonlySet<string>>();
   const failed = ({ text, needsApproval }: Failure) => {
-    if (needsApproval) setRejected(keys);
+    if (needsApproval) setRejected(new Set(keys));
     return text;
   };
   const found = useProtected(keys);
@@ -69,7 +61,7 @@ export function useRoute(
     found.length > 0
       ? found
       : keys
-          .filter((key) => rejected.includes(key))
+          .filter((key) => rejected?.has(key))
           .map((key) => ({ key, text: "This change needs approval." }));
   const protection = guarded[0]?.text;
   const cannotWrite = useDenial(
@@ -96,6 +88,12 @@ export function useRoute(
       : undefined;
   const denial = cannotPropose ?? tooMany;
   return { ...shared, proposalReason, denial: denial && `${proposalReason} ${denial}` };
+}
+
+/** The label of the button that saves, deletes or promotes by this route. */
+export function actionOf({ proposalReason, override }: Route, verb: string): string {
+  if (proposalReason !== undefined) return "Propose";
+  return override === undefined ? verb : `Override and ${verb.toLowerCase()}`;
 }
 
 /** `reason` is undefined until the user chooses the override. */
@@ -132,9 +130,9 @@ function OverrideField(props: {
 
 /** Says which policy requires a comment on a new value of one of `keys`. */
 function useCommentRule(keys: readonly string[]): string | undefined {
-  const found = usePolicies().find(
+  const found = usePolicies().items.find(
     ({ prefix, policy }) =>
-      policy.commentRequired === true && keys.some((key) => isUnder(key, prefix)),
+      policy.commentRequired === true && keys.some((key) => governs("writes", prefix, key)),
   );
   return found && `${changesUnder(found.prefix)} need a comment.`;
 }

@@ -12,7 +12,7 @@ import { counted } from "../words.ts";
 import { type Change, type Outcome, propose, save } from "./changes.ts";
 import { KeyDiff } from "./diff.tsx";
 import { LeftOutList, proposeOthers, usePending } from "./left-out.tsx";
-import { CommentField, useRoute } from "./protection.tsx";
+import { actionOf, CommentField, useRoute } from "./protection.tsx";
 import { rolloutText } from "./rollout-text.ts";
 import { ChangeWarnings } from "./warnings.tsx";
 
@@ -113,7 +113,7 @@ export function SaveDialog(props: {
           ? `${isProposal ? "Propose" : "Save"} ${counted(included.length, "change")}?`
           : `Amend change request ${amends.id}?`
       }
-      action={amends ? "Amend" : isProposal ? "Propose" : isOverride ? "Override and save" : "Save"}
+      action={amends ? "Amend" : actionOf(route, "Save")}
       tone={isOverride ? "danger" : "primary"}
       isDisabled={included.length === 0 || conflicts.length > 0 || denial !== undefined}
       onConfirm={saveAll}

@@ -1,19 +1,8 @@
 /** Which views a caller can use, by the server's own permission rules. */
-import {
-  nameOfScope,
-  type Permissions,
-  type ResourceKind,
-  type Verb,
-} from "../../../src/machine/caller.ts";
-import { covers, readable } from "../../../src/machine/identity/authorize.ts";
+import type { Permissions, ResourceKind } from "../../../src/machine/caller.ts";
+import { mayUseSome, readable } from "../../../src/machine/identity/authorize.ts";
 import { policyRoot, schemaRoot, stagedRoot } from "../../../src/machine/rule-keys.ts";
 import type { ViewName } from "../routing.ts";
-
-/** Whether the caller may use `verb` on at least one key under `prefix`. */
-export function mayUseSome(permissions: Permissions, verb: Verb, prefix: string): boolean {
-  const names = permissions.grants.map(nameOfScope).filter((name) => name.startsWith(prefix));
-  return [prefix, ...names].some((exact) => covers(permissions, { kind: "config", verb, exact }));
-}
 
 /** What each page under Administration reads. */
 const adminReads = {

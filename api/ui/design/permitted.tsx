@@ -10,11 +10,16 @@ import {
   type Scope,
   type Verb,
 } from "../../../src/machine/caller.ts";
-import { covers, mayUseLease, readable } from "../../../src/machine/identity/authorize.ts";
+import {
+  covers,
+  mayUseLease,
+  mayUseSome,
+  readable,
+} from "../../../src/machine/identity/authorize.ts";
 import { isReserved } from "../../../src/machine/rule-keys.ts";
 import { readJson } from "../cluster.ts";
 import type { ViewName } from "../routing.ts";
-import { denialOfView, mayUseSome } from "./access.ts";
+import { denialOfView } from "./access.ts";
 
 /**
  * One action on a key or lock (`name`), on a `prefix`, or on every resource of the kind. The

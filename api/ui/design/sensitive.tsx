@@ -13,12 +13,12 @@ addEventListener("hashchange", () => {
 });
 
 /** The policies as of the last refresh, for a form whose own read has not returned yet. */
-export const knownPolicies = { value: [] as Policies["items"] };
+export const knownPolicies: { value: Policies } = { value: { items: [] } };
 
 export async function refreshSensitive(): Promise<void> {
   const policies = await client.config.policies.usage({ consistency: "stale", timeoutMs: 2_000 });
   if (!policies.ok) return;
-  knownPolicies.value = policies.value.items;
+  knownPolicies.value = policies.value;
   const found = sensitivePrefixesOf(policies.value);
   if (JSON.stringify(found) !== JSON.stringify(prefixes.peek())) prefixes.value = found;
 }

@@ -7,7 +7,7 @@ import { useMemo, useState } from "preact/hooks";
 import { isJson as isJsonType } from "../../../openapi/client/config/value.ts";
 import type { ConfigItem } from "../../../openapi/client/index.ts";
 import { jsonAsWritten } from "../../../src/base/exact-json.ts";
-import { merged, threeWay } from "../../../src/formats/three-way.ts";
+import { merged, threeWay } from "../../../src/changes/three-way.ts";
 import {
   amending,
   type Change,
@@ -19,11 +19,11 @@ import {
   setDrafted,
   textOf,
 } from "../changes/changes.ts";
-import { CommentField, useRoute } from "../changes/protection.tsx";
+import { MergeTable } from "../changes/merge-table.tsx";
+import { actionOf, CommentField, useRoute } from "../changes/protection.tsx";
 import { ChangeWarnings } from "../changes/warnings.tsx";
 import { client } from "../cluster.ts";
 import { Busy, useBusy } from "../design/labels.tsx";
-import { Text } from "../design/text.tsx";
 import { isJson } from "../json-text.ts";
 import { notFound, readStored, type Stored } from "../keys/stored.ts";
 import { Problem } from "../parts.tsx";
@@ -100,6 +100,7 @@ export function Editor(props: {
   const isProposal = route.proposalReason !== undefined;
   // A key of the request that is being amended can change only with the rest of it.
   const isAmending = amending.value !== undefined && draft.value.has(name);
+  const isDenied = isProposal && route.denial !== undefined;
   const addToDraft = () => {
     setDrafted(name, change);
     onDone(undefined);
@@ -110,7 +111,7 @@ export function Editor(props: {
   };
 
   const save = async () => {
-    if (!isReady) return;
+    if (!isReady || isDenied) return;
     if (isAmending) return addToDraft();
     setProblem(undefined);
     if (isProposal) {
@@ -204,21 +205,16 @@ export function Editor(props: {
       />
       <CommentField keys={isAmending ? [] : [name]} value={comment} onInput={setComment} />
       {!isAmending && route.overrideField}
+      {isDenied && <p class="notice caution">{route.denial}</p>}
       <Problem text={problem} />
       <div class="actions">
         <button
           type="submit"
           class={route.override ? "danger" : "primary"}
-          disabled={!isReady}
+          disabled={!isReady || isDenied}
           aria-disabled={isBusy}
         >
-          {isAmending
-            ? "Add to draft"
-            : isProposal
-              ? "Propose"
-              : route.override
-                ? "Override and save"
-                : "Save"}
+          {isAmending ? "Add to draft" : actionOf(route, "Save")}
         </button>
         {!isAmending && (
           <button type="button" disabled={!isReady || isBusy} onClick={addToDraft}>
@@ -276,28 +272,7 @@ function ConflictView(props: {
           ? "The key was deleted while you were editing. Your change was not saved."
           : `The key changed at revision ${theirs.revision} while you were editing. Your change was not saved.`}
       </p>
-      <div class="scroll">
-        <table>
-          <thead>
-            <tr>
-              <th scope="col">Path</th>
-              <th scope="col">Original</th>
-              <th scope="col">Current</th>
-              <th scope="col">Yours</th>
-            </tr>
-          </thead>
-          <tbody>
-            {changes.map(({ path, isConflict, ...versions }) => (
-              <tr class={isConflict ? "both" : ""} key={path}>
-                <th scope="row">{path === "" ? "whole value" : path}</th>
-                <td>{shown(versions.base)}</td>
-                <td>{shown(versions.theirs)}</td>
-                <td>{shown(versions.yours)}</td>
-              </tr>
-            ))}
-          </tbody>
-        </table>
-      </div>
+      <MergeTable changes={changes} />
       <div class="actions">
         {canMerge && (
           <button
@@ -323,8 +298,4 @@ function ConflictView(props: {
 
 function parsed(text: string | undefined): unknown {
   return text !== undefined && isJson(text) ? jsonAsWritten.parse(text) : text;
-}
-
-function shown(value: unknown) {
-  return value === undefined ? "not set" : <Text text={jsonAsWritten.stringify(value)} />;
 }

@@ -196,6 +196,7 @@ function RequestRow(props: { readonly request: ChangeRecordSummary; readonly isO
             {state}
           </Badge>
         )}
+        {props.request.outdated && <Badge tone="bad">out of date</Badge>}
       </span>
       {text && (
         <span class="remark">

@@ -2,8 +2,8 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import type { ConfigItem } from "../../../openapi/client/index.ts";
 import type { Result } from "../../../src/base/result.ts";
 import { nameOf } from "../../../src/machine/caller.ts";
+import { isReserved } from "../../../src/machine/rule-keys.ts";
 import { draft, type Outcome, stagedRoot } from "../changes/changes.ts";
-import { isSystemKey } from "../changes/protection.tsx";
 import { base, client } from "../cluster.ts";
 import { usePolled } from "../countdown.tsx";
 import { saveFile } from "../design/download.ts";
@@ -158,7 +158,7 @@ export function EntryView(props: {
         <Proposals ids={[pending.id]} onDone={() => onOutcome(undefined)} />
       )}
       {info !== undefined && <Facts info={info} />}
-      {stored !== undefined && entry !== undefined && !isSystemKey(name) && (
+      {stored !== undefined && entry !== undefined && !isReserved(name) && (
         <KeyRollout item={entry} isEditing={mode === "edit"} onWritten={reload} />
       )}
       {mode !== "edit" && <History name={name} revision={stored?.revision} onWritten={reload} />}

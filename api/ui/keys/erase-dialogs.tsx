@@ -1,10 +1,11 @@
 // The dialogs that delete a key or a folder, and purge history. They are loaded on demand.
 import { useState } from "preact/hooks";
-import type { ConfigItem } from "../../../openapi/client/index.ts";
-import type { Result } from "../../../src/base/result.ts";
+import { type ConfigItem, pagesOf } from "../../../openapi/client/index.ts";
+import { ok, type Result } from "../../../src/base/result.ts";
+import { changesMax } from "../../../src/changes/writes.ts";
 import { type Change, type Outcome, propose, save, stagedRoot } from "../changes/changes.ts";
 import { useParts } from "../changes/in-parts.tsx";
-import { CommentField, useRoute } from "../changes/protection.tsx";
+import { actionOf, CommentField, useRoute } from "../changes/protection.tsx";
 import { ChangeWarnings } from "../changes/warnings.tsx";
 import { client } from "../cluster.ts";
 import { useResponse } from "../design/hooks.ts";
@@ -43,9 +44,8 @@ export function DeleteDialog(props: {
   return (
     <Confirm
       title="Delete this key?"
-      action={
-        route.override ? "Override and delete" : protection === undefined ? "Delete" : "Propose"
-      }
+      action={actionOf(route, "Delete")}
+      isDisabled={route.denial !== undefined}
       onConfirm={remove}
       onCancel={onCancel}
     >
@@ -61,7 +61,7 @@ export function DeleteDialog(props: {
         <CommentField keys={[stagedRoot + name]} value={comment} onInput={setComment} />
       )}
       {route.overrideField}
-      <Problem text={problem} />
+      <Problem text={problem ?? route.denial} />
     </Confirm>
   );
 }
@@ -109,56 +109,93 @@ export function PurgeDialog(props: {
 /** Deletes the keys that it has counted, and stops at one that was written since. */
 export function DeleteFolderDialog(props: {
   readonly prefix: string;
-  readonly onClose: () => void;
+  readonly onClose: (outcome?: Outcome) => void;
 }) {
   const { prefix, onClose } = props;
   const [failure, setFailure] = useState<{ readonly count: number; readonly text?: string }>({
     count: 0,
   });
   const parts = useParts();
-  const planned = useResponse(async () => {
-    const whole = await client.config.deletePrefix(prefix, { dryRun: true });
-    const inParts = !whole.ok && whole.error.code === "too_large";
-    const plan = inParts
-      ? await client.config.deletePrefix(prefix, { dryRun: true, inParts })
-      : whole;
-    return { plan, inParts };
-  }, String(failure.count));
-  const plan = planned?.plan.ok ? planned.plan.value : undefined;
-  const inParts = planned?.inParts === true;
+  const [comment, setComment] = useState("");
+  const planned = useResponse(() => planDeletion(prefix), String(failure.count));
+  const plan = planned?.ok ? planned.value : undefined;
+  const changes = plan?.changes ?? [];
+  const route = useRoute(changes);
+  const isProposal = route.proposalReason !== undefined;
+  const inParts = plan?.inParts === true && !isProposal;
+  const retry = (text: string) => setFailure({ count: failure.count + 1, text });
   const remove = async () => {
     if (plan === undefined) return;
-    const options = { ...parts.start(), inParts, unchangedSince: plan.revision };
+    if (isProposal) {
+      const proposed = await propose(changes, comment);
+      return proposed.ok ? onClose(proposed.value) : retry(proposed.error.text);
+    }
+    const options = { ...parts.start(), ...route.override, inParts, unchangedSince: plan.revision };
     const done = await client.config.deletePrefix(prefix, options);
     if (done.ok) return onClose();
+    if (done.error.code === "approval_required")
+      return retry(
+        route.failed({ text: "The remaining keys need approval.", needsApproval: true }),
+      );
     const reason =
       done.error.code === "revision_mismatch"
         ? "A key was written after the keys were counted."
         : done.error.detail;
-    setFailure({ count: failure.count + 1, text: `${reason} Delete again to continue.` });
+    retry(`${reason} Delete again to continue.`);
   };
   return (
     <Confirm
       title="Delete this folder?"
-      action="Delete"
+      action={actionOf(route, "Delete")}
       name={prefix}
-      isDisabled={!plan?.deleted}
+      isDisabled={changes.length === 0 || route.denial !== undefined}
       onConfirm={remove}
-      onCancel={onClose}
+      onCancel={() => onClose()}
     >
       {planned === undefined && <Loading />}
-      {planned?.plan.ok === false && <Problem text={planned.plan.error.detail} />}
+      {planned?.ok === false && <Problem text={planned.error.detail} />}
       {plan !== undefined && (
         <p>
-          This deletes {counted(plan.deleted, "key")} under{" "}
+          This deletes {counted(changes.length, "key")} under{" "}
           <code>
             <Text text={prefix} />
           </code>
-          , including its subfolders{inParts ? "." : ", at one revision."}
+          , including its subfolders{inParts ? "." : ", at one revision."}{" "}
+          {isProposal &&
+            !route.denial &&
+            `${route.proposalReason} The deletion is proposed for review.`}
         </p>
       )}
-      {plan !== undefined && inParts && parts.notice(plan.deleted)}
-      <Problem text={failure.text} />
+      {plan !== undefined && inParts && parts.notice(changes.length)}
+      {isProposal && (
+        <CommentField keys={[stagedRoot + prefix]} value={comment} onInput={setComment} />
+      )}
+      {route.overrideField}
+      <Problem text={route.denial ?? failure.text} />
     </Confirm>
   );
+}
+
+/** Lists the keys, because a dry run of the delete fails if they need approval. */
+async function planDeletion(prefix: string) {
+  const changes: Change[] = [];
+  let revision = 0;
+  for await (const page of pagesOf((next) =>
+    client.config.list({ prefix, keysOnly: true, limit: 1_000, ...next }),
+  )) {
+    if (!page.ok) return page;
+    for (const before of page.value.items)
+      changes.push({ key: before.key, before, after: undefined });
+    revision = page.value.revision;
+  }
+  // Only the node knows whether the values fit into one revision. It checks that before policies.
+  const whole =
+    changes.length > changesMax
+      ? await client.config.deletePrefix(prefix, { dryRun: true })
+      : undefined;
+  return ok({
+    changes,
+    revision,
+    inParts: whole?.ok === false && whole.error.code === "too_large",
+  });
 }

@@ -1,6 +1,7 @@
 import { useMemo, useState } from "preact/hooks";
 import type { ConfigItem } from "../../../openapi/client/index.ts";
 import { type Outcome, stagedRoot, textOf } from "../changes/changes.ts";
+import { useProtection } from "../changes/protection.tsx";
 import { client } from "../cluster.ts";
 import { usePolled } from "../countdown.tsx";
 import { Ago, Badge } from "../design/labels.tsx";
@@ -51,10 +52,11 @@ export function FolderView(props: {
     usePartialDenial("write", stagedRoot + prefix),
   ];
   const denial = cannotPropose && cannotWrite;
-  const cannotDelete = useDenial([
-    { verb: "delete", prefix },
-    { verb: "read", prefix },
-  ]);
+  const cannotRead = useDenial([{ verb: "read", prefix }]);
+  const cannotDeleteAll = useDenial([{ verb: "delete", prefix }]);
+  const cannotProposeAll = useDenial([{ verb: "write", prefix: stagedRoot + prefix }]);
+  const cannotDelete = cannotRead ?? (cannotProposeAll && cannotDeleteAll);
+  const protection = useProtection([prefix]);
   // Every poll returns new arrays. Given the same element, Preact skips the table, until the
   // relative times are due.
   const table = useMemo(
@@ -68,6 +70,11 @@ export function FolderView(props: {
   return (
     <section>
       <h1 class={prefix === "" ? "" : "key"}>{prefix === "" ? "Keys" : prefix}</h1>
+      {protection && (
+        <p class="soft">
+          <Text text={protection} /> <Badge tone="warn">protected</Badge>
+        </p>
+      )}
       <div class="toolbar">
         <Search label="Search names and values" />
         <Action denial={denial} reasonId={reasonId} onClick={() => setDialog("import")}>
@@ -111,7 +118,7 @@ export function FolderView(props: {
       </div>
       {dialog === "import" && <ImportDialog prefix={prefix} onClose={close} />}
       {dialog === "export" && <ExportDialog prefix={prefix} onClose={close} />}
-      {dialog === "delete" && <DeleteFolderDialog prefix={prefix} onClose={() => close()} />}
+      {dialog === "delete" && <DeleteFolderDialog prefix={prefix} onClose={close} />}
     </section>
   );
 }

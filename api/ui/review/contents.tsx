@@ -1,10 +1,12 @@
 /** The parts of a change request that its card and its dialogs share. */
 import type {
   ChangeRecord,
+  ConfigEntry,
   RecordedChange,
   RecordedVersion,
 } from "../../../openapi/client/index.ts";
-import type { Change, Content } from "../changes/changes.ts";
+import { stagedRoot } from "../../../src/machine/rule-keys.ts";
+import type { Change } from "../changes/changes.ts";
 import { KeyDiff } from "../changes/diff.tsx";
 import { rolloutText } from "../changes/rollout-text.ts";
 import { ChangeWarnings } from "../changes/warnings.tsx";
@@ -25,8 +27,10 @@ export function absenceOf(version: RecordedVersion | undefined): string | undefi
   return version === undefined ? "cannot be read" : version.missing && absences[version.missing];
 }
 
-function proposedBy(change: RecordedChange | undefined): Content | undefined {
-  return change?.deletes ? undefined : change?.proposed.entry;
+/** It carries its staged key, by which it is masked. */
+function proposedBy(change: RecordedChange | undefined): ConfigEntry | undefined {
+  const entry = change?.deletes ? undefined : change?.proposed.entry;
+  return entry && { ...entry, key: stagedRoot + entry.key };
 }
 
 /** The writes that an approval would make. */
@@ -112,8 +116,9 @@ function Move(props: {
 }
 
 /** What an approval does besides its diff. */
-export function Warnings({ request }: { readonly request: ChangeRecord }) {
-  const moved = request.changes.filter(({ movedTo }) => movedTo !== undefined);
+export function Warnings(props: { readonly request: ChangeRecord; readonly isMerging?: boolean }) {
+  const { request, isMerging } = props;
+  const moved = request.changes.filter(({ movedTo }) => movedTo !== undefined && !isMerging);
   return (
     <ChangeWarnings
       // A rollout keeps the key's lease.

@@ -1,6 +1,11 @@
 import { useState } from "preact/hooks";
 import { type ChangeRecord, movedKeys } from "../../../openapi/client/index.ts";
+import { mergeOf, sendMerge } from "../../../src/changes/merge.ts";
+import { stagedRoot } from "../../../src/machine/rule-keys.ts";
+import { MergeTable } from "../changes/merge-table.tsx";
 import { client } from "../cluster.ts";
+import { Masked } from "../design/sensitive.tsx";
+import { Text } from "../design/text.tsx";
 import { Confirm, Problem } from "../parts.tsx";
 import { counted, failedWrite } from "../words.ts";
 import { Contents, NewsNotice, Warnings } from "./contents.tsx";
@@ -35,6 +40,7 @@ export function Decision(
   const isClosed = latest.state !== "pending";
   // Without news, the latest version does what was shown, though its revision may be newer.
   const seen = movedKeys(latest);
+  const merge = call === "refresh" ? mergeOf(latest) : undefined;
 
   const decide = async () => {
     setProblem(undefined);
@@ -42,7 +48,7 @@ export function Decision(
     const { requests } = client.config;
     const explained = reason === "" ? {} : { reason };
     const done = await (call === "refresh"
-      ? requests.refresh(latest, { seen })
+      ? sendMerge(client, mergeOf(latest))
       : call === "approve"
         ? requests.approve(latest, { ...explained, seen })
         : requests[call](latest, explained));
@@ -61,7 +67,7 @@ export function Decision(
       notes={
         <>
           {news && <NewsNotice news={news} latest={latest} />}
-          {!discards && !news && <Warnings request={shown} />}
+          {!discards && !news && <Warnings request={shown} isMerging={merge !== undefined} />}
           <Problem
             text={
               isClosed && !isSent
@@ -82,6 +88,12 @@ export function Decision(
                 Overwrite the {counted(seen.length, "key")} that changed after this was proposed
               </label>
             )}
+            {merge !== undefined && merge.conflicts.length > 0 && (
+              <label class="choice">
+                <input type="checkbox" required />
+                Keep my values where they conflict
+              </label>
+            )}
             {label !== undefined && (
               <label class="field">
                 {label}
@@ -96,12 +108,23 @@ export function Decision(
         )
       }
     >
-      {call === "refresh" && (
+      {merge !== undefined && (
         <p class="soft">
-          You propose the same values over the current ones. To change them, amend.
+          Your changes are merged into the current values. To choose other values, amend.
         </p>
       )}
-      <Contents request={shown} />
+      {!news &&
+        merge?.conflicts.map(({ key, fields }) => (
+          <section class="conflict merge" aria-label={`Conflict on ${key}`} key={key}>
+            <p>
+              <Text text={`Your change to ${key} conflicts with the later one.`} />
+            </p>
+            <Masked name={key} source={stagedRoot + key}>
+              <MergeTable changes={fields} />
+            </Masked>
+          </section>
+        ))}
+      <Contents request={merge && !news ? merge.request : shown} />
     </Confirm>
   );
 }

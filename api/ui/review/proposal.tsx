@@ -1,12 +1,15 @@
 import { useId, useRef, useState } from "preact/hooks";
 import type { ChangeRecord, RecordedVersion } from "../../../openapi/client/index.ts";
 import { ok } from "../../../src/base/result.ts";
+import { decidersOf } from "../../../src/changes/deciders.ts";
+import { mergeOf } from "../../../src/changes/merge.ts";
 import { versionAt } from "../../../src/changes/rollback.ts";
 import { principalOf } from "../../../src/machine/caller.ts";
 import { amending, draft, stagedRoot } from "../changes/changes.ts";
 import { client } from "../cluster.ts";
 import { usePolled } from "../countdown.tsx";
 import { Ago, Badge, Loading } from "../design/labels.tsx";
+import { lazy } from "../design/lazy.tsx";
 import { Action, Denial, self, useDenial } from "../design/permitted.tsx";
 import { Person } from "../design/person.tsx";
 import { Text } from "../design/text.tsx";
@@ -14,9 +17,11 @@ import { Empty, Problem } from "../parts.tsx";
 import { goTo, linkTo } from "../routing.ts";
 import { counted } from "../words.ts";
 import { absenceOf, Contents, changesOf, NewsNotice, Warnings } from "./contents.tsx";
-import { Decision, type Question } from "./decision.tsx";
+import type { Question } from "./decision.tsx";
 import { newsOf, replacedBy } from "./news.ts";
 import { StateBadge } from "./state-badge.tsx";
+
+const Decision = lazy(async () => (await import("./decision.tsx")).Decision);
 
 /** Receives a sentence that says what was done. */
 type OnDone = (text: string) => void;
@@ -104,6 +109,7 @@ function Card({ latest, onDone }: Props & { readonly latest: ChangeRecord }) {
   const news = isOwn ? undefined : newsOf(view.shown, latest);
   if (news === undefined) view.shown = latest;
   const { shown } = view;
+  const deciders = decidersOf(shown);
   const [question, setQuestion] = useState<Question>();
   const card = useRef<HTMLElement>(null);
   const showLatest = () => {
@@ -118,6 +124,7 @@ function Card({ latest, onDone }: Props & { readonly latest: ChangeRecord }) {
         <StateBadge state={state} />
         <Badge>{counted(shown.size, "key")}</Badge>
         {state === "pending" && !latest.complete && <Badge tone="bad">incomplete</Badge>}
+        {shown.outdated && <Badge tone="bad">out of date</Badge>}
       </h2>
       <Steps request={shown} />
       <Contents request={shown} />
@@ -134,6 +141,11 @@ function Card({ latest, onDone }: Props & { readonly latest: ChangeRecord }) {
         state === "pending" && (
           <>
             <Warnings request={shown} />
+            {deciders && (
+              <p class="soft note">
+                <Text text={deciders} />
+              </p>
+            )}
             <Actions
               request={shown}
               isOwn={isOwn}
@@ -228,7 +240,8 @@ function Actions(props: {
     (complete ? undefined : "It has lost a change. Its proposer must amend it.") ??
     (unread && `Cannot read the values of ${unread.key}.`);
   const amend = () => {
-    const drafted = changesOf(request);
+    // An amendment moves the base too, so it starts from the merged values.
+    const drafted = changesOf(mergeOf(request).request);
     draft.value = new Map(drafted.map((change) => [change.key, change]));
     amending.value = request;
     const key = drafted[0]?.key ?? "";

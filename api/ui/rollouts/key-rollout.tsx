@@ -19,7 +19,8 @@ export function KeyRollout(props: {
   const [isStarting, setStarting] = useState(false);
   const [result, setResult] = useState<{ readonly text: string }>();
   const section = useRef<HTMLDivElement>(null);
-  const { denial, proposalReason } = useStartRoute(name);
+  const { proposalReason, ...route } = useStartRoute(name);
+  const denial = route.overrideField ? undefined : route.denial;
   if (isEditing && !isStarting) return null;
   const finish = (text: string | undefined) => {
     setStarting(false);

@@ -1,6 +1,7 @@
 import { useId, useState } from "preact/hooks";
+import { type Change, failureOf, propose } from "../changes/changes.ts";
 import { ContentDiff } from "../changes/diff.tsx";
-import { useProtection } from "../changes/protection.tsx";
+import { actionOf, CommentField, useRoute } from "../changes/protection.tsx";
 import { client } from "../cluster.ts";
 import { Badge } from "../design/labels.tsx";
 import { Action, Denial, useDenial } from "../design/permitted.tsx";
@@ -8,7 +9,7 @@ import { Person } from "../design/person.tsx";
 import { KeyLink } from "../keys/key-link.tsx";
 import { Confirm, Problem } from "../parts.tsx";
 import { ReviewByline } from "../review/byline.tsx";
-import { failedWrite, moment } from "../words.ts";
+import { moment } from "../words.ts";
 import type { Running } from "./running.tsx";
 import { NextStep, Steps } from "./steps.tsx";
 
@@ -30,20 +31,29 @@ export function RolloutCard(props: {
   const [problem, setProblem] = useState<string>();
   const reasonId = useId();
   const denial = useDenial([{ verb: "write", name: key }]);
-  const protection = useProtection([key]);
-  const isLast = rollout.step === rollout.steps.length - 1;
-  const unapproved =
-    review === undefined
-      ? "Abort the rollout, and propose the value on the key's page."
-      : !isLast && "An approved rollout can be promoted in its last step.";
-  const promoteDenial =
-    denial ?? (protection && unapproved ? `${protection} ${unapproved}` : undefined);
+  const [note, setNote] = useState("");
+  // The approval or the override that started a rollout covers its promotion in the last step.
+  const isCovered =
+    rollout.step === rollout.steps.length - 1 && (review ?? item.override) !== undefined;
+  const route = useRoute(isCovered && denial === undefined ? [] : [promotionOf(item)]);
+  const promoteDenial = route.overrideField ? undefined : route.denial;
+  const isPromoting = question?.action === "Promote";
+  const isProposal = isPromoting && route.proposalReason !== undefined;
   const labels = Object.entries(rollout.labels).map((label) => label.join("="));
 
-  const decide = async ({ action, item: { modRevision: revision } }: Question) => {
-    const done = await client.config.rollouts[action === "Promote" ? "promote" : "abort"](key, {
-      expect: { revision },
-    });
+  const decide = async ({ action, item: shown }: Question) => {
+    if (isProposal) {
+      const proposed = await propose([promotionOf(shown)], note || "promote the rollout");
+      setQuestion(undefined);
+      setProblem(proposed.ok ? undefined : proposed.error.text);
+      if (proposed.ok)
+        onEnded(`Proposed the promotion of ${key}. Another principal must approve it.`);
+      return;
+    }
+    const expect = { revision: shown.modRevision };
+    const done = await (action === "Promote"
+      ? client.config.rollouts.promote(key, { expect, ...route.override })
+      : client.config.rollouts.abort(key, { expect }));
     setQuestion(undefined);
     if (done.ok) {
       setProblem(undefined);
@@ -53,7 +63,7 @@ export function RolloutCard(props: {
     setProblem(
       isStale
         ? "Nothing was written: the rollout changed in the meantime. Review it again."
-        : failedWrite(done.error),
+        : route.failed(failureOf(done.error)),
     );
   };
 
@@ -132,13 +142,14 @@ export function RolloutCard(props: {
         >
           Abort
         </Action>
-        <Denial id={reasonId} text={promoteDenial} />
+        <Denial id={reasonId} text={promoteDenial ?? denial} />
       </div>
       {question !== undefined && (
         <Confirm
           title={`${question.action} the rollout of ${key}?`}
-          action={question.action}
-          tone={question.action === "Promote" ? "primary" : "danger"}
+          action={isPromoting ? actionOf(route, "Promote") : "Abort"}
+          isDisabled={isPromoting && route.denial !== undefined}
+          tone={isPromoting && !route.override ? "primary" : "danger"}
           onConfirm={() => decide(question)}
           onCancel={() => setQuestion(undefined)}
         >
@@ -147,10 +158,24 @@ export function RolloutCard(props: {
             and the rollout ends.
           </p>
           <Values item={question.item} />
+          {isProposal && (
+            <>
+              <p class="notice caution">
+                {route.denial ?? `${route.proposalReason} The promotion is proposed for review.`}
+              </p>
+              <CommentField keys={[]} value={note} onInput={setNote} />
+            </>
+          )}
+          {isPromoting && route.overrideField}
         </Confirm>
       )}
     </section>
   );
+}
+
+function promotionOf(item: Running): Change {
+  const after = { value: item.rollout.value, contentType: "application/json" };
+  return { key: item.key, before: item, after };
 }
 
 function Values({ item }: { readonly item: Running }) {

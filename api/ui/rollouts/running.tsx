@@ -1,6 +1,7 @@
 import { type ConfigItem, pagesOf, type Rollout } from "../../../openapi/client/index.ts";
+import { isReserved } from "../../../src/machine/rule-keys.ts";
 import { rolloutEnding } from "../activity/summary.ts";
-import { isSystemKey, type Route, useRoute } from "../changes/protection.tsx";
+import { type Route, useRoute } from "../changes/protection.tsx";
 import { client, watch } from "../cluster.ts";
 import { watchProblem } from "../foreground.ts";
 
@@ -77,5 +78,5 @@ function howItEnded(before: Running, after: ConfigItem | undefined): string {
 export function useStartRoute(key: string): Route {
   const route = useRoute([{ key, after: { value: null, contentType: "application/json" } }]);
   const denial = "Schemas, policies and staged changes cannot have a rollout.";
-  return isSystemKey(key) ? { ...route, denial } : route;
+  return isReserved(key) ? { ...route, denial } : route;
 }

@@ -134,7 +134,7 @@ function Plan(props: {
   const body = useMemo(() => bodyOf(input), [input]);
   const violation = useViolation(key, body.ok ? body.value.text : undefined, "application/json");
   const error = body.ok ? violation : body.error;
-  const { denial, proposalReason, failed } = useStartRoute(key);
+  const { denial, proposalReason, failed, override, overrideField } = useStartRoute(key);
   const healthDenial = useDenial(healthKey === "" ? [] : [{ verb: "read", name: healthKey }]);
 
   const start = async () => {
@@ -162,7 +162,7 @@ function Plan(props: {
       setProblem(failureOf(proposed.error).text);
       return onStale();
     }
-    const options = { ...rollout, ...commented, expect };
+    const options = { ...rollout, ...commented, ...override, expect };
     const started = await client.config.rollouts.start(key, value, options);
     if (started.ok) return onDone(`Started the rollout of ${key}.`);
     if (started.error.code !== "revision_mismatch")
@@ -178,7 +178,7 @@ function Plan(props: {
       Cancel
     </button>
   );
-  if (denial !== undefined) {
+  if (denial !== undefined && !overrideField) {
     return (
       <>
         <p class="notice caution" role="status">
@@ -264,19 +264,24 @@ function Plan(props: {
         />
       </label>
       <CommentField keys={[key]} value={comment} onInput={setComment} />
+      {overrideField}
       <Problem text={problem} />
       <div class="actions">
         <button
           type="submit"
-          class="primary"
-          disabled={!body.ok || healthDenial !== undefined}
+          class={override ? "danger" : "primary"}
+          disabled={!body.ok || (denial ?? healthDenial) !== undefined}
           aria-disabled={isBusy}
         >
-          {proposalReason === undefined ? "Start rollout" : "Propose rollout"}
+          {override
+            ? "Override and start"
+            : proposalReason === undefined
+              ? "Start rollout"
+              : "Propose rollout"}
         </button>
         {cancel}
         <Busy isBusy={isBusy} />
-        <span class="soft denial">{healthDenial}</span>
+        <span class="soft denial">{denial ?? healthDenial}</span>
       </div>
     </form>
   );

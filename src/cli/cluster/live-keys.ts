@@ -56,6 +56,7 @@ export async function* liveKeys(
       ok: false,
       error: {
         code: "unreachable",
+        subcode: "not_current",
         detail: `no node responded within ${firstMsMax} ms with current values`,
       },
     };
@@ -118,6 +119,7 @@ async function* resolvedKeys(
       ok: false,
       error: {
         code: "unreachable",
+        subcode: "not_current",
         detail: `no node responded within ${firstMsMax} ms with current values`,
       },
     };

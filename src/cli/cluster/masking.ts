@@ -25,8 +25,8 @@ export async function maskingFor(
   if (format !== "table" || "reveal" in flags) return (_, value) => formatValue(value);
   const policies = await client.config.policies.usage({ consistency });
   let prefixes = policies.ok ? sensitivePrefixesOf(policies.value) : [];
-  // A caller who is denied can read no key, and a node without the route has no policies.
-  if (!policies.ok && !["permission_denied", "not_found"].includes(policies.error.code)) {
+  // A node without the route has no policies. A caller who is denied still sees its own proposals.
+  if (!policies.ok && String(policies.error.code) !== "not_found") {
     say(`All values are masked, because reading the policies failed (${policies.error.code}).`);
     prefixes = [""];
   }

@@ -6,10 +6,10 @@ import { timeOption } from "../terminal/flag-values.ts";
 import { fail, failWith } from "../terminal/messages.ts";
 import { type Format, formats, print, type Report } from "../terminal/output.ts";
 import { retryNotices } from "../terminal/retry-notices.ts";
+import { clientFor, obstacleToProposal } from "./approval.ts";
 import { type Connection, openClient, resolveConnection } from "./connection.ts";
 import { addConnectionFlags, connectionFlagsOf } from "./connection-flags.ts";
 import { keepRenewed } from "./login-file.ts";
-import { overriding } from "./override.ts";
 
 export type Session<Flags> = {
   readonly client: KeyholdClient;
@@ -23,7 +23,7 @@ export type Session<Flags> = {
 type CommonFlags = {
   readonly timeout: number;
   readonly output?: Format;
-  readonly override?: string;
+  readonly propose?: true;
 };
 
 /**
@@ -52,6 +52,8 @@ export function onCluster<Flags, Args extends readonly unknown[]>(
     const command = given.at(-1) as Command;
     const args = given.slice(0, -2) as unknown as Args;
     const flags = command.opts<Flags & CommonFlags>();
+    const obstacle = flags.propose && obstacleToProposal(command);
+    if (obstacle) return setExit(fail("usage", `this cannot be proposed: ${obstacle}`));
     const resolve = () => resolveConnection(connectionFlagsOf(command), process.env);
     let connection = resolve();
     if (connection.ok && connection.value.loginFile !== undefined) {
@@ -70,8 +72,7 @@ export function onCluster<Flags, Args extends readonly unknown[]>(
     if (!client.ok) return setExit(fail("usage", client.error));
     const format = flags.output ?? "table";
     const session = {
-      client:
-        flags.override === undefined ? client.value : overriding(client.value, flags.override),
+      client: clientFor(command, client.value),
       connection: connection.value,
       flags,
       format,

@@ -17,15 +17,10 @@ import { excludes } from "../../base/exclusions.ts";
 import { ok, type Result } from "../../base/result.ts";
 import { expectationOf, partsOf, proposedChangeOf } from "../../changes/writes.ts";
 import { transactionWritesMax } from "../../machine/limits.ts";
-import { overrideOption } from "../cluster/override.ts";
+import { withApprovalFlags } from "../cluster/approval.ts";
 import { allItems, onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
-import {
-  excludeOption,
-  proposeAndReport,
-  proposeOption,
-  sayLeftOut,
-} from "../documents/leaving-out.ts";
-import { failOrSuggestProposal, failTooLarge } from "../documents/propose.ts";
+import { excludeOption, proposeAndReport, sayLeftOut } from "../documents/leaving-out.ts";
+import { failTooLarge, proposeTransaction } from "../documents/propose.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { examples, type Failure, fail, failWith, say } from "../terminal/messages.ts";
 
@@ -50,23 +45,19 @@ const bytesMax = 512 * 1024;
 /** Defines `cp` or `mv`, by the name of `command`. */
 export function defineCopy(command: Command): void {
   const name = command.name();
-  withClusterFlags(command, "table")
+  withApprovalFlags(withClusterFlags(command, "table"))
     .argument(
       "<source>",
       `key, or a prefix that ends with /; up to ${keysMax} keys and 512 KiB are written atomically`,
     )
     .argument("<destination>", "new key, or a prefix that ends with /")
     .option("-f, --force", "overwrite keys that exist at the destination")
-    .addOption(excludeOption());
-  // A move that lacks one of its two changes would lose or duplicate the key.
-  if (name === "cp") command.addOption(proposeOption().implies({ force: true }));
-  command
+    .addOption(excludeOption())
     .option(
       "--dry-run",
       "list the affected keys without writing; policies and schemas are not checked",
     )
     .option("-m, --comment <text>", "comment to record in the history")
-    .addOption(overrideOption())
     .addHelpText(
       "after",
       examples(
@@ -122,7 +113,7 @@ async function copy(
     );
   const copies = all.filter((one) => !exclude.some((exclusion) => isExcluded(one, exclusion)));
   const leftOut = exclude.map((key) => ({ key, reason: "excluded" }) as const);
-  if (flags.propose) {
+  if (flags.propose && !moves) {
     const changes = copies.filter(isChange).map(proposalOf);
     if (changes.length > transactionWritesMax) return failTooLarge(changes.length);
     sayIfLeased(copies);
@@ -133,6 +124,11 @@ async function copy(
     .map((one) => obstacleTo(one, flags, moves))
     .find((found) => found !== undefined);
   if (obstacle !== undefined) return fail("conflict", obstacle);
+  // A move that lacks one of its two changes would lose or duplicate the key, so none is left out.
+  if (flags.propose && !flags.dryRun && copies.length > 0) {
+    sayLeftOut(leftOut);
+    return proposeTransaction(session, transactionOf(copies, moves, flags.comment));
+  }
   const parts = flags.dryRun ? [] : partsOf(copies, { countMax: keysMax, bytesMax, bytesOf });
   let done = 0;
   for (const part of parts) {
@@ -148,7 +144,7 @@ async function copy(
       );
     return written.ok
       ? fail("conflict", `a key at ${from} or ${target} changed meanwhile; try again`)
-      : (moves ? failWith : failOrSuggestProposal)(from, written.error);
+      : failWith(from, written.error);
   }
   sayLeftOut(leftOut);
   if (!moves) sayIfLeased(copies);

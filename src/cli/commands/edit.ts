@@ -6,22 +6,21 @@ import type { Command } from "commander";
 import type { ConfigEntry } from "../../../openapi/client/index.ts";
 import { defined } from "../../../openapi/client/options.ts";
 import { exactJson } from "../../base/exact-json.ts";
+import { expectationOf } from "../../changes/writes.ts";
+import { withApprovalFlags } from "../cluster/approval.ts";
 import { maskingFor } from "../cluster/masking.ts";
-import { overrideOption } from "../cluster/override.ts";
 import { onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
 import { conflictLines } from "../documents/conflicts.ts";
-import { typedFile } from "../documents/values.ts";
+import { type ProposeFlags, propose } from "../documents/propose.ts";
+import { forSending, typedFile } from "../documents/values.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { examples, fail, failWith, say } from "../terminal/messages.ts";
 import { commandLine } from "../terminal/text.ts";
 
-type Flags = { readonly comment?: string };
-
 export function defineEdit(command: Command): void {
-  withClusterFlags(command)
+  withApprovalFlags(withClusterFlags(command))
     .argument("<key>", "key to edit or create")
     .option("-m, --comment <text>", "comment to record in the history")
-    .addOption(overrideOption())
     .addHelpText(
       "after",
       examples(
@@ -29,10 +28,10 @@ export function defineEdit(command: Command): void {
         "EDITOR='code --wait' keyhold edit payments/pool -m 'more load'",
       ),
     )
-    .action(onCluster<Flags, [string]>(edit));
+    .action(onCluster<ProposeFlags, [string]>(edit));
 }
 
-async function edit(session: Session<Flags>, key: string): Promise<Exit> {
+async function edit(session: Session<ProposeFlags>, key: string): Promise<Exit> {
   const editor =
     process.env["VISUAL"] || process.env["EDITOR"] || (process.stdin.isTTY ? "vi" : "");
   if (editor === "")
@@ -85,7 +84,7 @@ type Edited = {
 };
 
 async function write(
-  { client, flags }: Session<Flags>,
+  { client, flags, print }: Session<ProposeFlags>,
   { key, base, file, before }: Edited,
 ): Promise<Exit> {
   const bytes = readFileSync(file);
@@ -97,9 +96,17 @@ async function write(
   const putFile = (...flags: readonly string[]) =>
     commandLine("put", [key], ["--file", file, ...flags]);
   if (!typed.ok) return fail("usage", `${typed.error}. Fix the file, then run: ${putFile()}`);
+  const contentType = base?.contentType ?? "application/json";
+  const expect = expectationOf(base);
+  if (flags.propose) {
+    const change = { key, ...forSending({ value: typed.value.value, contentType }), expect };
+    const exit = await propose({ client, print }, [change], flags);
+    if (exit !== "ok") say(`Your edit is saved in ${file}.`);
+    return exit;
+  }
   const written = await client.config.put(key, typed.value.value, {
-    expect: base === undefined ? "absent" : { revision: base.modRevision },
-    contentType: base?.contentType ?? "application/json",
+    expect,
+    contentType,
     ...(base?.leaseId ? { leaseId: base.leaseId } : {}),
     ...defined({ comment: flags.comment }),
   });

@@ -8,15 +8,17 @@ import {
 import { defined } from "../../../openapi/client/options.ts";
 import { differenceText, involves, policyDifferences } from "../../machine/activity.ts";
 import { policyScope } from "../../machine/rule-keys.ts";
+import { withApprovalFlags } from "../cluster/approval.ts";
 import { maskingFor, revealOption, type ShowValue } from "../cluster/masking.ts";
-import { overrideOption } from "../cluster/override.ts";
 import { allItems, onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
+import { propose } from "../documents/propose.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { type Moment, moment, revision } from "../terminal/flag-values.ts";
 import { confirm, examples, fail, failWith, say } from "../terminal/messages.ts";
 import { plural, truncateLine } from "../terminal/text.ts";
 
 type HistoryFlags = {
+  readonly propose?: true;
   readonly restore?: number;
   readonly diff?: number;
   readonly comment?: string;
@@ -35,7 +37,7 @@ const displayLengthMax = 60;
 const changesMax = 10_000;
 
 export function defineHistory(command: Command): void {
-  withClusterFlags(command, "table")
+  withApprovalFlags(withClusterFlags(command, "table"))
     .argument("<key>", "key whose versions to show, or a prefix that ends with /")
     .addOption(
       new Option("--prefix", "show the changes of all keys that start with <key>").conflicts([
@@ -71,7 +73,6 @@ export function defineHistory(command: Command): void {
     .option("--diff <revision>", "show how the value has changed since this revision", revision)
     .option("-m, --comment <text>", "comment to record with --restore")
     .addOption(revealOption())
-    .addOption(overrideOption())
     .addHelpText(
       "after",
       examples(
@@ -84,6 +85,8 @@ export function defineHistory(command: Command): void {
     .action(
       onCluster<HistoryFlags, [string]>(async (session, key) => {
         const { client, flags, print } = session;
+        if (flags.propose && flags.restore === undefined)
+          return fail("usage", "--propose requires --restore");
         if (flags.prefix === true || flags.since !== undefined || key === "")
           return showPrefix(session, key);
         if (flags.diff !== undefined) return showDiff(session, { key, from: flags.diff });
@@ -98,8 +101,14 @@ export function defineHistory(command: Command): void {
               "notFound",
               `revision ${flags.restore} does not exist yet; the latest is ${newest}`,
             );
-          const restored = await restore(client, items, { ...flags, key, restore: flags.restore });
-          if (typeof restored === "string") return fail("notFound", restored);
+          const write = restoringWrite(items, { ...flags, key, restore: flags.restore });
+          if (typeof write === "string") return fail("notFound", write);
+          const { value, leaseId, ...options } = write;
+          if (flags.propose) return propose(session, [{ key, value, ...options }], flags);
+          const restored = await client.config.put(key, value, {
+            ...options,
+            ...defined({ leaseId }),
+          });
           if (!restored.ok) return failWith(key, restored.error);
           const { modRevision } = restored.value;
           await print({
@@ -302,11 +311,10 @@ async function showDiff(
 }
 
 /**
- * Writes an old value with compare-and-set. Returns a message if there was no value at that
+ * The compare-and-set that writes an old value, or a message if there was no value at that
  * revision.
  */
-async function restore(
-  client: KeyholdClient,
+function restoringWrite(
   items: readonly ConfigVersion[],
   {
     key,
@@ -326,12 +334,7 @@ async function restore(
   // The key keeps its current lease.
   const leaseId = newest?.endRevision === null ? newest.leaseId : null;
   const { value, contentType } = wanted;
-  return client.config.put(key, value, {
-    expect: current,
-    contentType,
-    comment,
-    ...(leaseId === null ? {} : { leaseId }),
-  });
+  return { value, contentType, comment, expect: current, leaseId: leaseId ?? undefined } as const;
 }
 
 type PurgeFlags = { readonly all?: true; readonly yes?: true };

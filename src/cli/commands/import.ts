@@ -1,17 +1,17 @@
 // `keyhold import` creates the keys of a file or of Redis that the store lacks.
 import type { Command } from "commander";
 import type { Document } from "../../formats/document.ts";
+import { withApprovalFlags } from "../cluster/approval.ts";
 import { maskingFor, revealOption } from "../cluster/masking.ts";
-import { overrideOption } from "../cluster/override.ts";
 import { onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
 import {
   documentAt,
-  execute,
   type FileFlags,
   planFor,
   reportOf,
   withFileFlags,
   withPrefix,
+  writeOrPropose,
 } from "../documents/planned.ts";
 import { isSameAsInFile } from "../documents/values.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
@@ -74,18 +74,18 @@ export function defineImport(command: Command): void {
 }
 
 function withImportFlags(command: Command): Command {
-  return withClusterFlags(command, "table")
+  return withApprovalFlags(withClusterFlags(command, "table"))
     .option("--prefix <text>", "prefix to add to each key", "")
     .option("-n, --dry-run", "show the keys to be created without writing them")
     .option("-m, --comment <text>", "comment to record in the history")
-    .addOption(overrideOption())
     .addOption(revealOption());
 }
 
 async function create(
-  { client, flags, format, print }: Session<ImportFlags>,
+  session: Session<ImportFlags>,
   given: Document["entries"],
 ): Promise<Exit | number> {
+  const { client, flags, format } = session;
   const entries = withPrefix(flags.prefix, given);
   const planned = await planFor(client, { entries, isSameValue: isSameAsInFile });
   if ("exit" in planned) return planned.exit;
@@ -97,8 +97,8 @@ async function create(
     .filter(({ before }) => before !== undefined)
     .map(({ key }) => key);
   const show = await maskingFor({ client, flags, format });
-  await print(reportOf(plan, show, skipped.length === 0 ? undefined : "nothing to create"));
-  const exit = await execute(client, { ...planned, plan }, flags);
+  const report = reportOf(plan, show, skipped.length === 0 ? undefined : "nothing to create");
+  const exit = await writeOrPropose(session, { ...planned, plan }, report);
   if (exit !== "ok" || skipped.length === 0) return exit;
   const more = skipped.length > namesShownMax ? ` and ${skipped.length - namesShownMax} more` : "";
   const names = skipped.slice(0, namesShownMax).join(", ") + more;

@@ -13,11 +13,19 @@ import { err, ok, type Result } from "../../base/result.ts";
 import { numberWarning } from "../../formats/reading.ts";
 import { utf8Of } from "../../formats/text.ts";
 import { valueBytesMax } from "../../machine/limits.ts";
+import { withApprovalFlags } from "../cluster/approval.ts";
 import { maskingFor, revealOption } from "../cluster/masking.ts";
-import { overrideOption } from "../cluster/override.ts";
 import { allItems, onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
+import { proposeDeletions, proposePrefixDeletion } from "../documents/deletions.ts";
+import { type ProposeFlags, propose } from "../documents/propose.ts";
 import { fileLabel, readFileWithin } from "../documents/read-file.ts";
-import { type Typed, typedArgument, typedFile, verbatimFile } from "../documents/values.ts";
+import {
+  forSending,
+  type Typed,
+  typedArgument,
+  typedFile,
+  verbatimFile,
+} from "../documents/values.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { duration, guard, revision } from "../terminal/flag-values.ts";
 import {
@@ -112,6 +120,7 @@ async function asWritten(
 const readBytesMax = 8 * valueBytesMax;
 
 type PutFlags = {
+  readonly propose?: true;
   readonly file?: string;
   readonly string?: true;
   readonly type?: string;
@@ -124,7 +133,7 @@ type PutFlags = {
 };
 
 export function definePut(command: Command): void {
-  withClusterFlags(command, "table")
+  withApprovalFlags(withClusterFlags(command, "table"))
     .argument("<key>", "key to write")
     .argument("[value]", "parsed as JSON if valid, otherwise stored as a string")
     .option("-f, --file <path>", "read the value from a file; - reads standard input")
@@ -150,7 +159,6 @@ export function definePut(command: Command): void {
         .conflicts("lease"),
     )
     .option("-m, --comment <text>", "comment to record in the history")
-    .addOption(overrideOption())
     .addHelpText(
       "after",
       examples(
@@ -182,6 +190,12 @@ async function put(
     leaseId,
     comment: flags.comment,
   });
+  if (flags.propose)
+    return propose(
+      { client, print },
+      [{ key, ...options, ...forSending({ value, ...defined({ contentType }) }) }],
+      flags,
+    );
   let written = await client.config.put(key, value, options);
   const isGuessedText =
     contentType === "text/plain" && flags.type === undefined && !flags.file?.endsWith(".txt");
@@ -197,10 +211,7 @@ async function put(
       );
   }
   if (!written.ok) {
-    const mayBeProposed =
-      !key.startsWith("_") && written.error.detail.includes("roles grants write on config");
-    const hint = `\`keyhold whoami\` lists your permissions; if you may write _staged/${key}, use \`keyhold request propose\``;
-    const exit = failWith(key, written.error, mayBeProposed ? hint : undefined);
+    const exit = failWith(key, written.error);
     // If the write may have been applied, revoking the lease would delete the key.
     if (lease !== undefined && exit !== "unknown" && exit !== "unavailable")
       await client.leases.revoke(lease.value.leaseId);
@@ -266,7 +277,7 @@ function asText(value: string, contentType: string | undefined): Result<Typed, s
   return ok(contentType === undefined ? { value } : { value, contentType });
 }
 
-type DelFlags = {
+type DelFlags = ProposeFlags & {
   readonly ifRevision?: number;
   readonly ifHeld?: Guard;
   readonly ignoreMissing?: true;
@@ -280,7 +291,7 @@ type DelFlags = {
 const shownMax = 20;
 
 export function defineDel(command: Command): void {
-  withClusterFlags(command, "table")
+  withApprovalFlags(withClusterFlags(command, "table"))
     .argument("<keys...>", "keys to delete, one after another")
     .option("--prefix", "delete all keys that start with the argument, atomically; at most 1,000")
     .option(
@@ -300,7 +311,7 @@ export function defineDel(command: Command): void {
       guard,
     )
     .option("--ignore-missing", "skip keys that do not exist")
-    .addOption(overrideOption())
+    .option("-m, --comment <text>", "comment for the reviewer, with --propose")
     .addHelpText(
       "after",
       examples(
@@ -312,6 +323,8 @@ export function defineDel(command: Command): void {
     .action(
       onCluster<DelFlags, [readonly string[]]>(async (run, keys) => {
         const { client, flags, print } = run;
+        if (flags.comment !== undefined && !flags.propose)
+          return fail("usage", "--comment needs --propose");
         if (flags.prefix === true) return deletePrefix(run, keys);
         if (flags.dryRun === true) return fail("usage", "--dry-run requires --prefix");
         if (flags.inParts === true) return fail("usage", "--in-parts requires --prefix");
@@ -319,6 +332,7 @@ export function defineDel(command: Command): void {
         if (ifRevision !== undefined && keys.length > 1)
           return fail("usage", `--if-revision requires a single key, but got ${keys.length}`);
         const expect = ifRevision === undefined ? undefined : { revision: ifRevision };
+        if (flags.propose) return proposeDeletions(run, keys);
         for (const key of keys) {
           const deleted = await client.config.delete(key, defined({ expect, guard: flags.ifHeld }));
           if (!deleted.ok && deleted.error.code === "key_not_found" && ignoreMissing === true)
@@ -337,13 +351,15 @@ export function defineDel(command: Command): void {
 }
 
 async function deletePrefix(
-  { client, flags, print }: Session<DelFlags>,
+  session: Session<DelFlags>,
   prefixes: readonly string[],
 ): Promise<Exit> {
+  const { client, flags, print } = session;
   const [prefix = ""] = prefixes;
   if (prefixes.length > 1)
     return fail("usage", `--prefix requires a single prefix, but got ${prefixes.length}`);
   if (prefix === "") return fail("usage", "the prefix must not be empty");
+  if (flags.propose) return proposePrefixDeletion(session, prefix);
   const { inParts = false } = flags;
   let conditions = defined({ unchangedSince: flags.ifRevision, guard: flags.ifHeld, inParts });
   let total: number | undefined;

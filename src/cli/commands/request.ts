@@ -89,9 +89,9 @@ async function listPending({ client, print }: Session<ListFlags>, prefix: string
   if (!read.ok) return failWith("listing change requests", read.error);
   const { items } = read.value;
   if (items.length === 0) say("No change requests wait.");
-  const rows = items.map(({ id, proposer, updatedAt, changes }) => [
+  const rows = items.map(({ id, proposer, updatedAt, changes, outdated }) => [
     ...[id, proposer, updatedAt, changes[0]?.comment ?? null],
-    truncateLine(changes.map(({ key }) => key).join(", "), 60),
+    truncateLine(changes.map(({ key }) => key).join(", "), 60) + (outdated ? " (out of date)" : ""),
   ]);
   const human = { headers: ["ID", "PROPOSER", "UPDATED", "COMMENT", "KEYS"], rows };
   await print({ data: items, items, raw: items.map(({ id }) => id).join("\n"), human });
@@ -123,10 +123,12 @@ async function listRecords(
   const { items } = read.value;
   if (items.length === 0) say("No change requests match.");
   const short = (text: string | null) => text && truncateLine(text, 40);
-  const rows = items.map(({ id, state, proposer, updatedAt, comment, keys, decidedBy, reason }) => [
-    ...[id, state, proposer, updatedAt, short(comment)],
-    ...[short(keys.join(", ")), decidedBy, reason],
-  ]);
+  const rows = items.map(
+    ({ id, state, proposer, updatedAt, comment, keys, decidedBy, reason, outdated }) => [
+      ...[id, outdated ? `${state}, out of date` : state, proposer, updatedAt, short(comment)],
+      ...[short(keys.join(", ")), decidedBy, reason],
+    ],
+  );
   const headers = ["ID", "STATE", "PROPOSER", "UPDATED", "COMMENT", "KEYS", "DECIDED BY", "REASON"];
   const raw = items.map(({ id }) => id).join("\n");
   await print({ data: items, items, raw, human: { headers, rows } });
@@ -188,8 +190,12 @@ function defineAction(command: Command, action: Action): void {
       "a later change that you reviewed, as `request show` prints it; repeatable",
       (text, others: readonly Seen[] = []) => [...others, seenOf(text)],
     );
-  if (action !== "refresh")
-    subcommand.option("-m, --comment <text>", "your reason, to record in the history");
+  if (action === "refresh")
+    subcommand.option(
+      "--merge",
+      "keep the fields that changed after the proposal; stops at a conflict",
+    );
+  else subcommand.option("-m, --comment <text>", "your reason, to record in the history");
   const lines = adopts
     ? [`keyhold request ${action} 51`, `keyhold request ${action} 51 51 --seen prod/pool=54`]
     : [`keyhold request ${action} 51 -m 'why'`];

@@ -5,16 +5,15 @@ import { excludes } from "../../base/exclusions.ts";
 import { isPartial, whyLeftOut } from "../../changes/left-out.ts";
 import { changesOf, optionsOf, planRollback, type RollbackPlan } from "../../changes/rollback.ts";
 import { proposedChangeOf } from "../../changes/writes.ts";
-import { overrideOption } from "../cluster/override.ts";
+import { withApprovalFlags } from "../cluster/approval.ts";
 import { onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
 import {
   excludeOption,
   exitAfter,
   proposeAndReport,
-  proposeOption,
   sayLeftOut,
 } from "../documents/leaving-out.ts";
-import { failOrSuggestProposal, failTooLarge } from "../documents/propose.ts";
+import { failTooLarge } from "../documents/propose.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { type Moment, moment } from "../terminal/flag-values.ts";
 import { announceParts, examples, fail, failWith, say } from "../terminal/messages.ts";
@@ -32,7 +31,7 @@ type RollbackFlags = {
 };
 
 export function defineRollback(command: Command): void {
-  withClusterFlags(command, "table")
+  withApprovalFlags(withClusterFlags(command, "table"))
     .argument(
       "<prefix>",
       "prefix that ends with /; for a single key, use keyhold history KEY --restore",
@@ -44,14 +43,12 @@ export function defineRollback(command: Command): void {
     )
     .addOption(excludeOption())
     .option("--skip-unavailable", "leave out the keys whose earlier value was purged or compacted")
-    .addOption(proposeOption().conflicts("inParts"))
     .option(
       "--dry-run",
       "list the affected keys without writing; policies and schemas are not checked",
     )
     .option("--in-parts", "roll back any number of keys, 64 at a time and not atomically")
     .option("-m, --comment <text>", "comment to record in the history")
-    .addOption(overrideOption())
     .addHelpText(
       "after",
       examples(
@@ -153,7 +150,7 @@ async function apply(
     ...optionsOf(plan),
     ...defined({ dryRun, inParts, comment, onProgress }),
   });
-  if (!done.ok) return failOrSuggestProposal(prefix, done.error);
+  if (!done.ok) return failWith(prefix, done.error);
 
   const { toRevision } = plan;
   const { skipped = [] } = done.value;

@@ -1,15 +1,10 @@
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { pagesOf, type RolloutStep } from "../../../openapi/client/index.ts";
 import { defined } from "../../../openapi/client/options.ts";
+import { withApprovalFlags } from "../cluster/approval.ts";
 import { maskingFor, revealOption } from "../cluster/masking.ts";
-import { overrideOption } from "../cluster/override.ts";
 import { onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
-import {
-  amendOption,
-  failOrSuggestProposal,
-  type ProposeFlags,
-  propose,
-} from "../documents/propose.ts";
+import { amendOption, type ProposeFlags, propose } from "../documents/propose.ts";
 import { typedArgument } from "../documents/values.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { integer, lifetime, revision } from "../terminal/flag-values.ts";
@@ -82,17 +77,17 @@ function defineEnd(command: Command, end: keyof typeof ends): void {
     .argument("<key>", "key with a rollout in progress")
     .addHelpText("after", examples(`keyhold rollout ${end} flags/checkout`));
   if (end === "promote")
-    subcommand
-      .option("--propose", "make a change request, whose approval gives all clients the new value")
-      .option("-m, --comment <text>", "comment for the reviewer, with --propose")
-      .addOption(overrideOption());
+    withApprovalFlags(subcommand).option(
+      "-m, --comment <text>",
+      "comment for the reviewer, with --propose",
+    );
   subcommand.action(
     onCluster<EndFlags, [string]>(async (session, key) => {
       const { client, flags, print } = session;
       if (flags.propose) return proposePromotion(session, key);
       if (flags.comment !== undefined) return fail("usage", "--comment needs --propose");
       const ended = await client.config.rollouts[end](key, defined({ expect: flags.ifRevision }));
-      if (!ended.ok) return failOrSuggestProposal(key, ended.error);
+      if (!ended.ok) return failWith(key, ended.error);
       const human = `all clients get the ${end === "promote" ? "new" : "old"} value of ${key}`;
       await print({ data: ended.value, raw: String(ended.value.modRevision), human });
       return "ok";
@@ -144,7 +139,7 @@ function defineLs(command: Command): void {
 }
 
 function defineStart(command: Command): void {
-  withClusterFlags(command.command("start"), "table")
+  withApprovalFlags(withClusterFlags(command.command("start"), "table"))
     .description("start a rollout, replacing any that is in progress for the key")
     .argument("<key>", "existing key")
     .argument("<value>", "new value: parsed as JSON if valid, otherwise stored as a string")
@@ -160,10 +155,8 @@ function defineStart(command: Command): void {
     )
     .addOption(ifRevision())
     .option("--health <key>", "abort the rollout if this key's value is not true")
-    .option("--propose", "make a change request, whose approval starts the rollout")
     .addOption(amendOption())
     .option("-m, --comment <text>", "comment to record in the history")
-    .addOption(overrideOption())
     .addHelpText(
       "after",
       examples(

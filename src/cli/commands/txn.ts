@@ -2,8 +2,9 @@ import { type Command, InvalidArgumentError } from "commander";
 import type { Condition, TransactionWrite } from "../../../openapi/client/index.ts";
 import { defined } from "../../../openapi/client/options.ts";
 import { at } from "../../base/assert.ts";
-import { overrideOption } from "../cluster/override.ts";
+import { withApprovalFlags } from "../cluster/approval.ts";
 import { onCluster, withClusterFlags } from "../cluster/session.ts";
+import { type ProposeFlags, proposeTransaction } from "../documents/propose.ts";
 import { forSending, typedArgument } from "../documents/values.ts";
 import { guard, revision } from "../terminal/flag-values.ts";
 import { examples, fail, failWith } from "../terminal/messages.ts";
@@ -12,10 +13,10 @@ type TxnFlags = {
   readonly [Name in "ifRevision" | "ifAbsent" | "ifValue" | "ifHeld"]?: readonly Condition[];
 } & {
   readonly [Name in "put" | "del"]?: readonly TransactionWrite[];
-} & { readonly comment?: string };
+} & ProposeFlags;
 
 export function defineTxn(command: Command): void {
-  withClusterFlags(command, "table")
+  withApprovalFlags(withClusterFlags(command, "table"))
     .option(
       "--put <key=value>",
       "set a key to a JSON value or a string; repeatable",
@@ -47,7 +48,6 @@ export function defineTxn(command: Command): void {
       each((text) => ({ lock: guard(text) })),
     )
     .option("-m, --comment <text>", "comment to record in the history")
-    .addOption(overrideOption())
     .addHelpText(
       "after",
       examples(
@@ -55,7 +55,8 @@ export function defineTxn(command: Command): void {
       ),
     )
     .action(
-      onCluster<TxnFlags, []>(async ({ client, flags, print }) => {
+      onCluster<TxnFlags, []>(async (session) => {
+        const { client, flags, print } = session;
         const {
           put = [],
           del = [],
@@ -69,6 +70,7 @@ export function defineTxn(command: Command): void {
         const writes = [...put.map((write) => ({ ...write, ...defined({ comment }) })), ...del];
         if (writes.length === 0)
           return fail("usage", "a transaction needs at least one --put or --del");
+        if (flags.propose) return proposeTransaction(session, { conditions, writes });
         const done = await client.config.transact({ conditions, writes });
         if (!done.ok) return failWith("transaction", done.error);
         if (done.value.unmet !== null) {

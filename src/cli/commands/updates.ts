@@ -1,15 +1,18 @@
 import type { Command } from "commander";
+import { isJson } from "../../../openapi/client/config/value.ts";
 import { defined } from "../../../openapi/client/options.ts";
-import { overrideOption } from "../cluster/override.ts";
+import { mergePatch } from "../../base/merge-patch.ts";
+import { withApprovalFlags } from "../cluster/approval.ts";
 import { onCluster, withClusterFlags } from "../cluster/session.ts";
-import { typedFile } from "../documents/values.ts";
+import { type ProposeFlags, propose } from "../documents/propose.ts";
+import { forSending, typedFile } from "../documents/values.ts";
 import { integer, revision } from "../terminal/flag-values.ts";
 import { examples, fail, failWith } from "../terminal/messages.ts";
 
-type PatchFlags = { readonly comment?: string; readonly ifRevision?: number };
+type PatchFlags = ProposeFlags & { readonly ifRevision?: number };
 
 export function definePatch(command: Command): void {
-  withClusterFlags(command, "table")
+  withApprovalFlags(withClusterFlags(command, "table"))
     .argument("<key>", "key with a JSON value")
     .argument(
       "<patch>",
@@ -17,7 +20,6 @@ export function definePatch(command: Command): void {
     )
     .option("--if-revision <number>", "write only if the key is at this revision", revision)
     .option("-m, --comment <text>", "comment to record in the history")
-    .addOption(overrideOption())
     .addHelpText("after", examples(`keyhold patch payments/pool '{"size":24,"legacy":null}'`))
     .action(
       onCluster<PatchFlags, [string, string]>(async ({ client, flags, print }, key, text) => {
@@ -25,6 +27,20 @@ export function definePatch(command: Command): void {
         const patch = typedFile("the patch", Buffer.from(text), "application/json");
         if (!patch.ok) return fail("usage", patch.error);
         const expect = flags.ifRevision === undefined ? undefined : { revision: flags.ifRevision };
+        if (flags.propose) {
+          const read = await client.config.get(key);
+          if (!read.ok) return failWith(key, read.error);
+          const { value: current, contentType, modRevision } = read.value;
+          if (!isJson(contentType))
+            return fail("usage", `${key} cannot be patched: its value is not JSON`);
+          const patched = mergePatch(current, patch.value.value);
+          const content = forSending({
+            value: patched === undefined ? current : patched,
+            contentType,
+          });
+          const change = { key, ...content, expect: expect ?? { revision: modRevision } };
+          return propose({ client, print }, [change], flags);
+        }
         const written = await client.config.patch(
           key,
           patch.value.value,
@@ -52,13 +68,15 @@ type AddFlags = {
 const anyNumber = integer(Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
 
 export function defineAdd(command: Command): void {
-  withClusterFlags(command, "raw")
+  withApprovalFlags(
+    withClusterFlags(command, "raw"),
+    "the sum depends on the value at the approval. Propose a value with `keyhold put`",
+  )
     .argument("<key>", "key with an integer value; a missing key starts at 0")
     .option("--by <number>", "amount to add, which may be negative (default: 1)", anyNumber)
     .option("--min <number>", "fail if the result would be less than this", anyNumber)
     .option("--max <number>", "fail if the result would be greater than this", anyNumber)
     .option("-m, --comment <text>", "comment to record in the history")
-    .addOption(overrideOption())
     .addHelpText(
       "after",
       examples("keyhold add builds/number", "keyhold add tickets/left --by -1 --min 0"),

@@ -1,4 +1,4 @@
-import { threeWay } from "../../formats/three-way.ts";
+import { type FieldChange, threeWay } from "../../changes/three-way.ts";
 import type { ShowValue } from "../cluster/masking.ts";
 import { columns, truncateLine } from "../terminal/text.ts";
 
@@ -14,9 +14,18 @@ export function conflictLines(
   },
   show: ShowValue,
 ): readonly string[] {
+  return fieldLines(key, threeWay(versions), show);
+}
+
+/** As `conflictLines`, for fields that have been compared. */
+export function fieldLines(
+  key: string,
+  fields: readonly FieldChange[],
+  show: ShowValue,
+): readonly string[] {
   const shown = (value: unknown) =>
     value === undefined ? "(absent)" : truncateLine(show(key, value), displayLengthMax);
-  const rows = threeWay(versions).map(({ path, base, theirs, yours, isConflict }) => [
+  const rows = fields.map(({ path, base, theirs, yours, isConflict }) => [
     path === "" ? "(value)" : path,
     shown(base),
     shown(theirs),

@@ -18,13 +18,6 @@ export function excludeOption(): Option {
   ).argParser((key, others: readonly string[] = []) => [...others, key]);
 }
 
-export function proposeOption(): Option {
-  return new Option(
-    "--propose",
-    "make a change request instead, without the keys that cannot be in it",
-  );
-}
-
 export function sayLeftOut(leftOut: readonly LeftOut[]): void {
   for (const one of leftOut) say(`Left out ${one.key}: ${whyLeftOut(one)}.`);
 }

@@ -14,6 +14,7 @@ import {
   prefixToRead,
   type Step,
 } from "../../changes/plan.ts";
+import { proposedChangeOf } from "../../changes/writes.ts";
 import {
   type Document,
   type DocumentOptions,
@@ -21,8 +22,9 @@ import {
   readDocument,
 } from "../../formats/document.ts";
 import { fileBytesMax } from "../../formats/reading.ts";
+import { stagedRoot } from "../../machine/rule-keys.ts";
 import type { ShowValue } from "../cluster/masking.ts";
-import { allItems } from "../cluster/session.ts";
+import { allItems, type Session } from "../cluster/session.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { integer } from "../terminal/flag-values.ts";
 import { fail, failWith, say } from "../terminal/messages.ts";
@@ -31,9 +33,10 @@ import { truncateLine } from "../terminal/text.ts";
 import { type Applied, appliedOf } from "./applied.ts";
 import { conflictLines } from "./conflicts.ts";
 import { type Permits, predict } from "./predict.ts";
+import { type ProposeFlags, propose, sizeLimit } from "./propose.ts";
 import { fileLabel, readFileWithin } from "./read-file.ts";
 import { isSameAsInFile } from "./values.ts";
-import { transactionsOf, writeSteps } from "./write-steps.ts";
+import { sendable, transactionsOf, writeSteps } from "./write-steps.ts";
 
 const displayLengthMax = 50;
 const warningsMax = 20;
@@ -260,11 +263,53 @@ export function reportOf(
   };
 }
 
+/** Prints `report`, and then writes the plan of a file, proposes it, or predicts either. */
+export async function writeOrPropose(
+  session: Session<ProposeFlags & { readonly dryRun?: true }>,
+  planned: Planned,
+  report: Report,
+): Promise<Exit | number> {
+  const { client, flags, format, print } = session;
+  const { steps } = planned.plan;
+  const proposes = flags.propose === true && steps.length > 0;
+  // The formats for programs hold one document, which is then the change request.
+  if (!proposes || flags.dryRun || format === "table") await print(report);
+  if (!proposes) return execute(client, planned, flags);
+  if (flags.dryRun) return predictProposal(client, planned, flags);
+  return propose(
+    session,
+    steps.map((step) => proposedChangeOf(sendable(step))),
+    flags,
+  );
+}
+
+/** Reports why the plan could not be proposed or approved. */
+async function predictProposal(
+  client: KeyholdClient,
+  { plan: { steps }, permits }: Planned,
+  { comment }: ProposeFlags,
+): Promise<Exit> {
+  const mayPropose: Permits = (action, key) =>
+    action === "read" ? permits(action, key) : permits("write", stagedRoot + key);
+  const found = await predict(client, { steps, comment, permits: mayPropose, isThorough: true });
+  // Their advice would be to propose.
+  const rejections = found
+    .filter(({ error }) => error.code !== "approval_required")
+    .map(({ subject, error: { hint: _, ...error } }) => ({ subject, error }));
+  if (transactionsOf(steps).length > 1) {
+    const error = { code: "too_large", detail: sizeLimit };
+    rejections.push({ subject: "proposing the changes", error });
+  }
+  const [exit = "ok"] = rejections.map(({ subject, error }) => failWith(subject, error));
+  say("Dry run: nothing was proposed.");
+  return exit;
+}
+
 /**
  * Writes the plan, or in a dry run reports what would be rejected. A plan of several transactions
  * is checked first, so that a predictable error does not leave it half written.
  */
-export async function execute(
+async function execute(
   client: KeyholdClient,
   { plan: { steps }, permits, applied }: Planned,
   {

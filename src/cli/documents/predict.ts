@@ -7,12 +7,13 @@ import { defined } from "../../../openapi/client/options.ts";
 import type { Step } from "../../changes/plan.ts";
 import { commentBytesMax, nameBytesMax, valueBytesMax } from "../../machine/limits.ts";
 import {
+  governs,
   isReserved,
-  isUnder,
   policyScope,
   schemaRoot,
   schemaScope,
 } from "../../machine/rule-keys.ts";
+import { withAdvice } from "../cluster/approval.ts";
 import { allItems } from "../cluster/session.ts";
 import { type Failure, say } from "../terminal/messages.ts";
 import { storedBytes, transactionsOf } from "./write-steps.ts";
@@ -77,7 +78,12 @@ function stepError({ key, after }: Step, permits: Permits): Failure | undefined 
     return { code: "invalid_request", detail };
   }
   if (!permits(action, key))
-    return { code: "permission_denied", detail: `You lack the permission to ${action} this key.` };
+    return withAdvice({
+      code: "permission_denied",
+      detail: `You lack the permission to ${action} this key.`,
+      verb: action,
+      name: key,
+    });
   const bytes = after === undefined ? 0 : storedBytes(after);
   if (bytes > valueBytesMax)
     return {
@@ -110,24 +116,29 @@ async function policyErrors(
   const changed = new Set(steps.map(({ key }) => policyScope(key)));
   const groups = transactionsOf(steps);
   return usage.value.items.flatMap(({ prefix, policy, ...used }) => {
-    const covered = (some: readonly Step[]) => some.filter(({ key }) => isUnder(key, prefix));
+    const covered = (some: readonly Step[]) =>
+      some.filter(({ key }) => governs("writes", prefix, key));
     const under = covered(steps);
     const errors: Failure[] = [];
-    const add = (code: string, rule: string) =>
-      errors.push({ code, detail: `The policy for this prefix ${rule}.` });
+    const add = (code: string, rule: string, fields: object = {}) =>
+      errors.push(withAdvice({ code, detail: `The policy for this prefix ${rule}.`, ...fields }));
     // Across several transactions, the file's own version of the policy applies to some of the
     // writes.
     if (changed.has(prefix) && groups.length > 1) return [];
-    const guarded = under.filter(({ key }) => policy.approvalRequired === true && !isReserved(key));
+    const guarded = under.filter(
+      ({ key }) => policy.approvalRequired === true && governs("approval", prefix, key),
+    );
     if (override === undefined && guarded.length > 0) add("approval_required", "requires approval");
     else if (guarded.some(({ key }) => !permits("override", key)))
-      add("permission_denied", "requires approval, and you lack the permission to override it");
+      add("permission_denied", "requires approval, and you lack the permission to override it", {
+        verb: "override",
+      });
     if (
       policy.commentRequired === true &&
       !comment &&
       under.some(({ after }) => after !== undefined)
     ) {
-      add("invalid_request", "requires a comment on every write");
+      add("invalid_request", "requires a comment on every write", { subcode: "comment_required" });
     }
     for (const unit of ["keys", "bytes"] as const) {
       const limit = policy[`${unit}Max`];
@@ -205,13 +216,15 @@ async function stepsToCheck(
   const changed = steps.flatMap(({ key }) => schemaScope(key) ?? []);
   // A node can check neither values against a schema that is not stored yet, nor a schema against
   // values that are not.
-  const together = changed.filter((prefix) => steps.some(({ key }) => isUnder(key, prefix)));
+  const together = changed.filter((prefix) =>
+    steps.some(({ key }) => governs("schema", prefix, key)),
+  );
   for (const prefix of isThorough ? together : [])
     say(`Not checked: the schema for ${prefix} and its keys, which change together.`);
   const puts = steps.filter(
     ({ key, after }) =>
       after !== undefined &&
-      !together.some((prefix) => isUnder(key, prefix) || key === schemaRoot + prefix),
+      !together.some((prefix) => governs("schema", prefix, key) || key === schemaRoot + prefix),
   );
   const listed = permits("read", schemaRoot)
     ? await allItems((next) =>
@@ -231,6 +244,6 @@ async function stepsToCheck(
       index === largest ||
       isReserved(key) ||
       after?.contentType !== undefined ||
-      prefixes.some((prefix) => isUnder(key, prefix)),
+      prefixes.some((prefix) => governs("schema", prefix, key)),
   );
 }

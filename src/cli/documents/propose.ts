@@ -1,30 +1,28 @@
 /** What the subcommands that make a change request share. */
 import { Option } from "commander";
 import type {
-  KeyholdClient,
+  Expectation,
   ProposedChange,
   ProposeOptions,
+  Transaction,
 } from "../../../openapi/client/index.ts";
 import { defined } from "../../../openapi/client/options.ts";
 import { transactionWritesMax } from "../../machine/limits.ts";
-import { stagedRoot } from "../../machine/rule-keys.ts";
 import type { Session } from "../cluster/session.ts";
 import { findPending } from "../requests/record.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { revision } from "../terminal/flag-values.ts";
-import { type Failure, fail, failWith, say } from "../terminal/messages.ts";
+import { fail, failWith, say } from "../terminal/messages.ts";
 import { commandLine, plural } from "../terminal/text.ts";
-import type { Planned } from "./planned.ts";
-import { type Permits, predict } from "./predict.ts";
-import { transactionsOf } from "./write-steps.ts";
 
 export type ProposeFlags = {
+  readonly propose?: true;
   readonly amend?: number;
   readonly dropRollout?: true;
   readonly comment?: string;
 };
 
-const sizeLimit = `A change request can have at most ${transactionWritesMax} keys and 1 MiB.`;
+export const sizeLimit = `A change request can have at most ${transactionWritesMax} keys and 1 MiB.`;
 
 export function amendOption(): Option {
   return new Option("--amend <id>", "replace all changes of your own change request")
@@ -79,35 +77,36 @@ export function proposedText(verb: string, id: number): string {
   return `${verb} change request ${id}; another principal can review it with: ${show}`;
 }
 
-/** As `failWith`, for a subcommand that has `--propose`. */
-export function failOrSuggestProposal(subject: string, error: Failure): Exit {
-  const exit = failWith(subject, error);
-  if (error.code === "approval_required") say("To make a change request of it, add --propose.");
-  return exit;
+/** Proposes the writes of a transaction. Each condition must be on the revision of one of them. */
+export async function proposeTransaction(
+  session: Session<ProposeFlags>,
+  { conditions = [], writes = [] }: Transaction,
+): Promise<Exit> {
+  const expected = new Map<string, Expectation>();
+  for (const one of conditions) {
+    if (!("expect" in one) || expected.has(one.key) || !writes.some(({ key }) => key === one.key))
+      return fail(
+        "usage",
+        "this cannot be proposed: a change request can only have one condition on each key that it changes",
+      );
+    expected.set(one.key, one.expect);
+  }
+  const leased = writes.find((write) => "leaseId" in write);
+  if (leased !== undefined)
+    return fail(
+      "usage",
+      `this cannot be proposed: ${leased.key} would be on a lease, whose end deletes it without approval`,
+    );
+  const changes = writes.map((write) => ({
+    ...write,
+    ...defined({ expect: expected.get(write.key) }),
+  }));
+  return propose(session, changes, session.flags);
 }
 
 export function failTooLarge(keys: number): Exit {
   return fail(
     "usage",
-    `${sizeLimit} This one has ${plural(keys, "key")}. Use a longer prefix or --exclude to propose parts that are each safe alone`,
+    `${sizeLimit} This one has ${plural(keys, "key")}. Propose parts that are each safe alone, such as longer prefixes`,
   );
-}
-
-/** The dry run of `apply --propose`: reports why the plan could not be proposed or approved. */
-export async function predictProposal(
-  client: KeyholdClient,
-  { plan: { steps }, permits }: Planned,
-  { comment }: ProposeFlags,
-): Promise<Exit> {
-  const mayPropose: Permits = (action, key) =>
-    action === "read" ? permits(action, key) : permits("write", stagedRoot + key);
-  const found = await predict(client, { steps, comment, permits: mayPropose, isThorough: true });
-  const rejections = found.filter(({ error }) => error.code !== "approval_required");
-  if (transactionsOf(steps).length > 1) {
-    const error = { code: "too_large", detail: sizeLimit };
-    rejections.push({ subject: "proposing the changes", error });
-  }
-  const [exit = "ok"] = rejections.map(({ subject, error }) => failWith(subject, error));
-  say("Dry run: nothing was proposed.");
-  return exit;
 }

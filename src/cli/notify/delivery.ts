@@ -129,7 +129,7 @@ export class Delivery {
     const policies = await client.config.policies.usage({ signal: this.#over });
     if (policies.ok) {
       const prefixes = sensitivePrefixesOf(policies.value);
-      return (key) => isSensitive(key, prefixes) || isSensitive(stagedRoot + key, prefixes);
+      return (key) => isSensitive(stagedRoot + key, prefixes);
     }
     if (!this.#over.aborted)
       say(`All values are masked, because reading the policies failed (${policies.error.code}).`);

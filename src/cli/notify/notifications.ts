@@ -24,6 +24,8 @@ export type Change = {
   readonly replaces?: number;
   /** For a rollout that is running, the share of clients that get the new value. */
   readonly percent?: number;
+  /** For an override, the lease whose end will delete the key without approval. */
+  readonly leaseId?: string;
   readonly value?: unknown;
   readonly withheld?: Withheld;
   /** The key's value before this revision, if it had one. */
@@ -138,10 +140,11 @@ function changeOf(event: ConfigEvent, { deletedBy }: Context): Change {
     const author = isByLease ? null : deletedBy;
     return { key, action: "delete", author, comment: approval?.comment ?? null, ...proposed };
   }
-  const { author, comment, rollout, contentType } = entry;
+  const { author, comment, rollout, contentType, override, leaseId } = entry;
   if (isStaged && contentType === deletionType) return { key, action: "delete", author, comment };
   const share = rollout && { percent: rollout.percent };
-  return { key, action: "put", author, comment, ...proposed, ...share };
+  const leased = override !== undefined && leaseId !== null && { leaseId };
+  return { key, action: "put", author, comment, ...proposed, ...share, ...leased };
 }
 
 function replacedBy(event: ConfigEvent): Pick<Change, "replaces"> {

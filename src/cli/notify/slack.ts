@@ -166,7 +166,7 @@ function shownValue(value: unknown, withheld: Withheld | undefined): string {
 }
 
 function lineOf(change: Change, type: Notification["type"]): string {
-  const { key, action, percent, replaces, rule } = change;
+  const { key, action, percent, leaseId, replaces, rule } = change;
   const shown = shownValue(change.value, change.withheld);
   // Two masks would say no more than one, and an abort keeps the key's value.
   const previous =
@@ -181,6 +181,7 @@ function lineOf(change: Change, type: Notification["type"]): string {
     shown && ` = ${shown}`,
     percent === undefined ? "" : ` for ${percent}% of clients`,
     previous && ` (was ${previous})`,
+    leaseId === undefined ? "" : `, to be deleted when lease ${leaseId} ends`,
     replaces === undefined ? "" : `, replacing request ${replaces}`,
   ].join("");
 }

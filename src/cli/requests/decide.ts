@@ -6,13 +6,15 @@ import {
   pagesOf,
 } from "../../../openapi/client/index.ts";
 import { defined } from "../../../openapi/client/options.ts";
+import { decidersOf } from "../../changes/deciders.ts";
+import { mergeOf, sendMerge } from "../../changes/merge.ts";
 import { stagedRoot } from "../../machine/rule-keys.ts";
 import { maskingFor } from "../cluster/masking.ts";
 import type { Session } from "../cluster/session.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { confirm, fail, failWith, say } from "../terminal/messages.ts";
 import { commandLine, printable } from "../terminal/text.ts";
-import { amendmentLines, linesOf, nextSteps } from "./display.ts";
+import { amendmentLines, linesOf, mergeConflictLines, nextSteps } from "./display.ts";
 import { type FoundRecord, findPending } from "./record.ts";
 
 /** `adopts`: the action accepts the current values of the keys, so the user must have seen them. */
@@ -26,7 +28,11 @@ export type Action = keyof typeof actions;
 
 /** The version of a key that changed after the proposal. Null means that it was deleted. */
 export type Seen = { readonly key: string; readonly revision: number | null };
-export type DecideFlags = { readonly comment?: string; readonly seen?: readonly Seen[] };
+export type DecideFlags = {
+  readonly comment?: string;
+  readonly seen?: readonly Seen[];
+  readonly merge?: true;
+};
 
 type Reviewed = { readonly revision: number; readonly seen: readonly Seen[] };
 
@@ -49,15 +55,29 @@ export async function decide(
   if (action === "refresh" && record.isDerived)
     return fail("failed", `refreshing requires Keyhold 0.4.0; propose again with --amend ${id}`);
   if (reviewed && !isCurrent(record)) return showWhatChanged(session, record, reviewed);
-  const done = await send(client, action, record, flags.comment);
+  const merge = action === "refresh" ? mergeOf(record) : undefined;
+  if (flags.merge && merge?.conflicts.length) {
+    sayAll([...mergeConflictLines(merge, await maskingOf(session)), ...nextSteps(record), ""]);
+    return fail("conflict", `change request ${id}: nothing was merged, because of these conflicts`);
+  }
+  const done = await (flags.merge && merge
+    ? sendMerge(client, merge)
+    : send(client, action, record, flags.comment));
   if (!done.ok && done.error.code === "revision_mismatch" && reviewed) {
     const later = await findPending(client, id);
     if (typeof later === "string") return later;
     if (!isCurrent(later)) return showWhatChanged(session, later, reviewed);
   }
-  if (!done.ok) return failWith(`change request ${id}`, done.error);
+  if (!done.ok) {
+    const hint = done.error.code === "permission_denied" ? decidersOf(record) : undefined;
+    return failWith(`change request ${id}`, done.error, hint);
+  }
 
-  if (action === "approve") for (const warning of record.warnings) say(`Warning: ${warning}`);
+  if (merge?.differs && !flags.merge)
+    say(
+      `Warning: without --merge, the request undoes later changes. To keep them, use --amend ${id}.`,
+    );
+  if (adopts) for (const warning of record.warnings) say(`Warning: ${warning}`);
   const human = `${past} change request ${id} at revision ${done.value.revision}`;
   await print({ data: done.value, raw: String(done.value.revision), human });
   return "ok";
@@ -99,7 +119,10 @@ async function reviewOnTerminal(
     );
   const record = await findPending(session.client, id);
   if (typeof record === "string") return record;
-  sayAll([...linesOf(record, await maskingOf(session)), ""]);
+  const merge = action === "refresh" ? mergeOf(record) : undefined;
+  const shown = session.flags.merge && merge ? merge.request : record;
+  sayAll([...linesOf(shown, await maskingOf(session)), ""]);
+  if (merge?.differs && !session.flags.merge) say("To keep the later changes, add --merge.");
   const seen = movedKeys(record);
   const question =
     action === "refresh"

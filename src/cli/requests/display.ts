@@ -5,9 +5,12 @@ import { isJson } from "../../../openapi/client/config/value.ts";
 import { type ConfigEntry, movedKeys } from "../../../openapi/client/index.ts";
 import { mask } from "../../access/sensitive.ts";
 import { jsonAsWritten } from "../../base/exact-json.ts";
+import { decidersOf } from "../../changes/deciders.ts";
+import { type Merge, mergeOf } from "../../changes/merge.ts";
 import { textInBytes } from "../../formats/text.ts";
 import { stagedRoot } from "../../machine/rule-keys.ts";
 import type { ShowValue } from "../cluster/masking.ts";
+import { fieldLines } from "../documents/conflicts.ts";
 import { commandLine } from "../terminal/text.ts";
 import type { FoundRecord, RecordedChange, RecordedVersion } from "./record.ts";
 import { rolloutLines } from "./rollout-lines.ts";
@@ -38,13 +41,26 @@ export function linesOf(record: FoundRecord, show: ShowValue): readonly string[]
   for (const comment of new Set(comments)) if (comment) lines.push(`Comment: ${comment}`);
   lines.push(...rolloutLines(record.rollout));
   for (const change of changes) lines.push("", ...changeLines(record, change, show));
+  if (isOutOfDate) lines.push(...mergeConflictLines(mergeOf(record), show));
+  const deciders = decidersOf(record);
+  if (deciders !== undefined) lines.push("", deciders);
   const warnings = warningsOf(record).map((one) => `Warning: ${one}`);
   return warnings.length === 0 ? lines : [...lines, "", ...warnings];
 }
 
+/** A table for each key in which the request and a later change conflict. */
+export function mergeConflictLines({ conflicts }: Merge, show: ShowValue): readonly string[] {
+  return conflicts.flatMap(({ key, fields }) => [
+    "",
+    `The request (YOURS) conflicts with the later change of ${key} (THEIRS):`,
+    ...fieldLines(stagedRoot + key, fields, show),
+  ]);
+}
+
 /** The commands that act on exactly this version of a pending request. */
 export function nextSteps(record: FoundRecord): readonly string[] {
-  if (record.state !== "pending" || !record.complete) return [];
+  if (record.state !== "pending" || !record.complete || record.changes.length < record.size)
+    return [];
   const seen = movedKeys(record).flatMap(({ key, revision }) => [
     "--seen",
     `${key}=${revision ?? "absent"}`,
@@ -52,11 +68,16 @@ export function nextSteps(record: FoundRecord): readonly string[] {
   const command = (verb: string) =>
     commandLine(`request ${verb}`, [String(record.id), String(record.revision)], seen);
   if (seen.length === 0) return ["", `To approve: ${command("approve")}`];
+  const merges = !record.isDerived && mergeOf(record).conflicts.length === 0;
   return [
     "",
+    merges
+      ? `To keep the later changes, its proposer runs: ${command("refresh")} --merge`
+      : `To keep the later changes, its proposer merges them and uses --amend ${record.id}.`,
+    ...(merges || record.isDerived
+      ? []
+      : [`To propose the same values again, its proposer runs: ${command("refresh")}`]),
     `To approve it and overwrite the later changes: ${command("approve")}`,
-    ...(record.isDerived ? [] : [`Its proposer can bring it up to date: ${command("refresh")}`]),
-    `To keep the later changes, its proposer merges them and uses --amend ${record.id}.`,
   ];
 }
 
@@ -157,8 +178,7 @@ function diffOf(
   [before, after]: readonly [Content, Content],
   show: ShowValue,
 ): readonly string[] {
-  if ([key, stagedRoot + key].some((name) => show(name, null) === mask))
-    return [`${mask} (--reveal shows it)`];
+  if (show(stagedRoot + key, null) === mask) return [`${mask} (--reveal shows it)`];
   const [old, next] = [textOf(before), textOf(after)];
   if (old === next) return old === "" ? [] : ["(the same value)"];
   const patch = structuredPatch("", "", old, next, "", "", { maxEditLength: editsMax });

@@ -38,7 +38,14 @@ export function fail(exit: Exit, message: string): Exit {
 }
 
 /** An error that the SDK returned. */
-export type Failure = { readonly code: string; readonly detail?: string; readonly title?: string };
+export type Failure = {
+  readonly code: string;
+  readonly subcode?: string;
+  readonly detail?: string;
+  readonly title?: string;
+  /** Advice that the CLI has added, in place of the one for the code. */
+  readonly hint?: string;
+};
 
 /** Hints for errors whose own message does not say what to do. */
 const hints: Readonly<Record<string, string>> = {
@@ -50,7 +57,7 @@ const hints: Readonly<Record<string, string>> = {
   precondition_required:
     "pass --if-revision, or for a new key use `put --create` or `txn --if-absent`",
   approval_required:
-    "see `keyhold request --help`, or in an emergency pass --override REASON; approval requires authentication and a second principal",
+    "a principal other than the proposer must approve, which requires authentication; see `keyhold request --help`",
   quota_exceeded: "delete unused keys; `keyhold status` shows storage use",
   lock_held: "wait for it with --wait 1m, or inspect it with `keyhold lock show`",
   not_caught_up: "retry when the node has caught up; `keyhold status` shows its lag",
@@ -64,39 +71,31 @@ const hints: Readonly<Record<string, string>> = {
   bad_response: "check that the endpoint is a Keyhold node",
 };
 
-/**
- * Hints for errors that share their code with others. Each pattern also matches the wording of
- * nodes older than 0.2.0.
- */
-const hintsByDetail = [
-  // The detail says what to do, and another token is not the answer.
-  [/^The token is valid, but/, ""],
-  [
-    /certificate (verification failed|is refused)/,
-    "pass the CA that signed the node's certificate with --ca",
-  ],
-  [/requires a comment on every write|asks each write for a comment/, "add a comment with -m"],
-  [
-    /with current values$/,
-    "`keyhold status` shows whether the nodes are reachable and have a quorum",
-  ],
-  [
-    /does not reach back/,
+/** Hints for errors that share their code with others. */
+const hintsBySubcode: Readonly<Record<string, string>> = {
+  comment_required: "add a comment with -m",
+  history_too_short:
     "`keyhold history KEY` lists the versions that remain; `--restore` rolls back a single key",
-  ],
-  [/in parts with `inParts`/, "on the command line, pass --in-parts, which is not atomic"],
-  [
-    /grants override on/,
-    "propose the change instead, or have an administrator grant override:config:PREFIX*",
-  ],
-  [/was purged/, "`keyhold history KEY` shows who purged it"],
-  [/had no keys at/, "to delete a prefix on purpose, use `keyhold del --prefix`"],
-] as const;
+  needs_parts: "on the command line, pass --in-parts, which is not atomic",
+  purged: "`keyhold history KEY` shows who purged it",
+  empty_at_time: "to delete a prefix on purpose, use `keyhold del --prefix`",
+  not_current: "`keyhold status` shows whether the nodes are reachable and have a quorum",
+};
+
+function hintFor(error: Failure): string | undefined {
+  // The token is valid, so another one is not the answer. The detail says what to do.
+  if (error.code === "unauthenticated" && "principal" in error) return undefined;
+  if ("pending" in error) return "`keyhold request ls` lists the requests that wait";
+  // These words come from the SDK that is bundled with the CLI, and not from a node.
+  if (error.detail?.includes("certificate verification failed"))
+    return "pass the CA that signed the node's certificate with --ca";
+  return hintsBySubcode[error.subcode ?? ""] ?? hints[error.code];
+}
 
 /** Prints an SDK error about `subject`, with a hint, and returns the matching exit code. */
 export function failWith(subject: string, error: Failure, hint?: string): Exit {
   const what = error.detail ?? error.title ?? "failed";
-  const help = hint ?? hintsByDetail.find(([words]) => words.test(what))?.[1] ?? hints[error.code];
+  const help = hint ?? error.hint ?? hintFor(error);
   return fail(exitOf(error.code), `${subject}: ${what} (${error.code})${help ? `; ${help}` : ""}`);
 }
 

@@ -19,8 +19,8 @@ import { one, putPermissions } from "../identity/permissions.ts";
 import { nameBytesMax, rolloutBytesMax, transactionWritesMax } from "../limits.ts";
 import {
   deletionType,
+  governs,
   isReserved,
-  isUnder,
   type KeyWrite,
   schemaScope,
   stagedRoot,
@@ -228,7 +228,8 @@ function propose(draft: Draft, body: BodyOf<"reviewPropose">): OutcomeOf<"review
       return err({ kind: "reviewConflict", cause: "changed", key });
     const lacksComment = contentType !== deletionType && (comment ?? body.comment ?? "") === "";
     const requiring = draft.meta.policies?.find(
-      ({ prefix, policy }) => lacksComment && policy.commentRequired && isUnder(key, prefix),
+      ({ prefix, policy }) =>
+        lacksComment && policy.commentRequired && governs("writes", prefix, key),
     );
     if (requiring !== undefined) return err({ kind: "commentRequired", prefix: requiring.prefix });
   }

@@ -8,6 +8,7 @@ import { overriddenKeysListedMax } from "../limits.ts";
 import { parsePolicy } from "../policies.ts";
 import { policyScope } from "../rule-keys.ts";
 import type { AuditedChange, Draft } from "../state/draft.ts";
+import { overrideLeaseSinceVersion } from "../versions.ts";
 
 /** Writes the records for `draft.audited`, and empties it. */
 export function auditChanges(draft: Draft): void {
@@ -15,7 +16,10 @@ export function auditChanges(draft: Draft): void {
   draft.audited = [];
   const eventsOf = (isByLease: boolean) =>
     changes.filter((change) => change.isByLease === isByLease).flatMap(ruleEvents);
-  const [ended, written] = [eventsOf(true), [...eventsOf(false), ...overrideEvents(changes)]];
+  const [ended, written] = [
+    eventsOf(true),
+    [...eventsOf(false), ...overrideEvents(draft, changes)],
+  ];
   auditAll(draft, ended, { caller: null });
   auditAll(draft, written, draft.requester);
   draft.work += 2 * (ended.length + written.length);
@@ -35,14 +39,17 @@ function ruleEvents({ key, previous, version, revision, isByLease }: AuditedChan
 }
 
 /** One event for each protected prefix. A command has one reason, and overrides in one revision. */
-function overrideEvents(changes: readonly AuditedChange[]): readonly AuditEvent[] {
+function overrideEvents({ meta }: Draft, changes: readonly AuditedChange[]): readonly AuditEvent[] {
   const byPrefix = new Map<string, { readonly head: string[]; readonly keys: string[] }>();
-  for (const { key, override, revision } of changes) {
+  for (const { key, version, override, revision } of changes) {
     if (override === undefined) continue;
     const { prefix, reason } = override;
     const group = byPrefix.get(prefix) ?? { head: [reason, `revision ${revision}`], keys: [] };
     byPrefix.set(prefix, group);
-    group.keys.push(key);
+    const leaseId = meta.clusterVersion >= overrideLeaseSinceVersion ? version?.leaseId : null;
+    // The end of the lease deletes the key without approval, so a shortened list must keep it.
+    if (typeof leaseId === "string") group.keys.unshift(`${key} until lease ${leaseId} ends`);
+    else group.keys.push(key);
   }
   return [...byPrefix].map(([target, { head, keys }]) => {
     const more = keys.length - overriddenKeysListedMax;

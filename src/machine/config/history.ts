@@ -46,11 +46,9 @@ const pageRows = 16;
  * unless a policy decides for the key. Dropping their chunks and kept rows takes many entries, so
  * reads hide them as soon as they are below the window.
  */
-export function discardedUpTo(
-  { compactTo, compactRevision, policies }: MetaRecord,
-  key: string,
-): Revision {
-  const isSpared = compactTo === undefined || retentionPolicyOf(policies, key) !== undefined;
+export function discardedUpTo(meta: MetaRecord, key: string): Revision {
+  const { compactTo, compactRevision } = meta;
+  const isSpared = compactTo === undefined || retentionPolicyOf(meta, key) !== undefined;
   return toRevision(isSpared ? 0 : Math.min(compactTo, compactRevision));
 }
 
@@ -180,7 +178,7 @@ export function packReplaced(
   const bytes = versionBytes(key, record, keptKeyBytes);
   if (record.version % versionsPerRow === 0 || bytes > packedVersionBytesMax) return false;
   // A policy sets an upper limit too, and a chunk may stay for any time.
-  if (meta.policies && retentionPolicyOf(meta.policies, key) !== undefined) return false;
+  if (retentionPolicyOf(meta, key) !== undefined) return false;
   const row = versionsKey(endRevision);
   // Avoids a disk read for a chunk that cannot exist yet.
   const isBegun = (meta.packedRevision ?? -1) >= endRevision - (endRevision % numbersPerRow);

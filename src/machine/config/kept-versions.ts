@@ -16,7 +16,7 @@ import {
   versionsKeptDefault,
   workPerEviction,
 } from "../limits.ts";
-import { keepsVersion, retentionPolicyOf } from "../policies.ts";
+import { keepsVersion, retentionPolicyOf, setsRetention } from "../policies.ts";
 import {
   countCompactionWork,
   type Draft,
@@ -67,6 +67,14 @@ export function beginShares(draft: Draft): void {
   requestKeptReview(draft);
 }
 
+/** Call it when retention policies first govern proposals, so that they reach the earlier ones. */
+export function beginProposalRetention(draft: Draft): void {
+  const { meta } = draft;
+  if (!meta.policies?.some(setsRetention)) return;
+  if (meta.packedRevision !== undefined) meta.cleanTo = meta.packedRevision;
+  requestKeptReview(draft);
+}
+
 function hasPrefixHistory({ meta }: Draft): boolean {
   return meta.summarizedRevision !== undefined;
 }
@@ -75,7 +83,7 @@ function hasPrefixHistory({ meta }: Draft): boolean {
  * Whether a version of this key that leaves the window may be kept. If not, it need not be read.
  */
 export function mayKeep(draft: Draft, key: string): boolean {
-  return hasLongHistory(draft) || keepsVersion(draft.meta.policies ?? [], { key, ...newcomer });
+  return hasLongHistory(draft) || keepsVersion(draft.meta, { key, ...newcomer });
 }
 
 /**
@@ -94,7 +102,7 @@ export function keepVersion(
   const { key, record, endRevision } = ended;
   const isWanted = isKept(draft, ended, newcomer);
   if (!isWanted && !(draft.work >= workEnd && needsHorizon(record))) {
-    noteDropped(draft, ended, retentionPolicyOf(meta.policies, key)?.prefix);
+    noteDropped(draft, ended, retentionPolicyOf(meta, key)?.prefix);
     return false;
   }
   const row = keptKey(key, { endRevision, sinceMs: meta.clusterTimeMs });
@@ -170,7 +178,7 @@ function mayDisplace(draft: Draft, { key, record }: Ended): boolean {
   const current = tables.get("config", key);
   if (
     current?.createRevision !== record.createRevision ||
-    retentionPolicyOf(meta.policies, key) !== undefined
+    retentionPolicyOf(meta, key) !== undefined
   )
     return true;
   return current.version > versionsKeptDefault;
@@ -195,9 +203,8 @@ function isKept(
   { newer, ageMs }: Rank,
 ): boolean {
   const { tables, meta } = draft;
-  const { policies = [] } = meta;
-  if (!hasLongHistory(draft) || retentionPolicyOf(policies, key) !== undefined)
-    return keepsVersion(policies, { key, newer, ageMs });
+  if (!hasLongHistory(draft) || retentionPolicyOf(meta, key) !== undefined)
+    return keepsVersion(meta, { key, newer, ageMs });
   // Clients request a compaction to erase values, so only a policy overrides it.
   if (endRevision <= (meta.compactTo ?? 0)) return false;
   // If the key has left its lease since, this version tells a rollback not to delete the key.
@@ -299,7 +306,7 @@ function review(draft: Draft, left: { rows: number; bytes: number }, workEnd: nu
       const newer = cursor.row !== null && parseHistoryName(cursor.row) === key ? cursor.found : 0;
       const rank = { newer, ageMs: meta.clusterTimeMs - parseKeptSince(row) };
       if (!isKept(draft, { key, record, endRevision: parseHistoryEnd(row) }, rank))
-        drop(draft, row, record, retentionPolicyOf(meta.policies, key)?.prefix);
+        drop(draft, row, record, retentionPolicyOf(meta, key)?.prefix);
       cursor = { row, found: newer + 1 };
       draft.work += 1 + valueBytesOf(record) / valueBytesPerRow;
       left.rows -= 1;

@@ -7,7 +7,7 @@
 import type { CommandError } from "../command.ts";
 import { countedBytesPerEntryMax, countedPerEntryMax } from "../limits.ts";
 import { newPolicy, type PolicyRecord, setsRetention } from "../policies.ts";
-import { isUnder, policyScope } from "../rule-keys.ts";
+import { governs, policyScope } from "../rule-keys.ts";
 import { type Draft, valueBytesPerRow } from "../state/draft.ts";
 import { scanSelected } from "../state/scans.ts";
 import { compareKeys } from "../state/tables.ts";
@@ -26,7 +26,7 @@ export function policyError(
   isConditional: (key: string) => boolean,
 ): CommandError | undefined {
   for (const { prefix, policy, keys, bytes } of draft.meta.policies ?? []) {
-    const under = changes.filter(({ key }) => isUnder(key, prefix));
+    const under = changes.filter(({ key }) => governs("writes", prefix, key));
     if (policy.preconditionRequired === true && under.some(({ key }) => !isConditional(key)))
       return { kind: "preconditionRequired", prefix };
     if (
@@ -62,7 +62,7 @@ export function notePolicies({ meta }: Draft, change: KeyChange): void {
     if (isLimited && meta.packedRevision !== undefined) meta.cleanTo = meta.packedRevision;
   } else if (meta.policies !== undefined && meta.policies.length > 0) {
     const isCounted = ({ prefix, countedTo }: PolicyRecord) =>
-      isUnder(change.key, prefix) &&
+      governs("writes", prefix, change.key) &&
       (countedTo === null || compareKeys(change.key, countedTo) <= 0);
     meta.policies = meta.policies.map((one) =>
       isCounted(one) ? { ...one, ...added(one, growthOf(change)) } : one,
@@ -87,7 +87,8 @@ export function countForPolicies(draft: Draft): void {
   };
   countedTo = null;
   for (const [key, record] of scanSelected(tables, "config", selection)) {
-    if (isUnder(key, next.prefix)) [keys, bytes] = [keys + 1, bytes + valueBytesOf(record)];
+    if (governs("writes", next.prefix, key))
+      [keys, bytes] = [keys + 1, bytes + valueBytesOf(record)];
     [rows, read] = [rows + 1, read + valueBytesOf(record)];
     if (rows < countedPerEntryMax && read < countedBytesPerEntryMax) continue;
     countedTo = key;

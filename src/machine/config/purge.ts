@@ -11,10 +11,10 @@ import { audit } from "../identity/audit-trail.ts";
 import { checkPermissions } from "../identity/authorize.ts";
 import { one } from "../identity/permissions.ts";
 import { nameBytesMax } from "../limits.ts";
-import { setsRetention } from "../policies.ts";
+import { retains } from "../policies.ts";
 import type { Purgeable, Query } from "../query.ts";
 import type { Candidate } from "../reads/pages.ts";
-import { isUnder, policyRoot, stagedRoot } from "../rule-keys.ts";
+import { policyRoot, stagedRoot } from "../rule-keys.ts";
 import { type Draft, valueBytesPerRow } from "../state/draft.ts";
 import {
   endedAfter,
@@ -105,7 +105,7 @@ export function purge(
 ): OutcomeOf<"configPurge"> {
   const keys = withStagedKey(key);
   const required = (draft.meta.policies ?? [])
-    .filter((policy) => setsRetention(policy) && keys.some((name) => isUnder(name, policy.prefix)))
+    .filter((policy) => keys.some((name) => retains(draft.meta, policy, name)))
     .flatMap(({ prefix }) => one("config", "write", policyRoot + prefix));
   const allowed = checkPermissions(draft.granted, required);
   if (!allowed.ok) return err(allowed.error);

@@ -6,7 +6,7 @@ import { authorOf, type Permissions, principalOf } from "../caller.ts";
 import type { CommandError } from "../command.ts";
 import { movedKeysNamedMax } from "../limits.ts";
 import { allowedMetadata } from "../metadata.ts";
-import { deletionType, isReserved, stagedRoot } from "../rule-keys.ts";
+import { deletionType, governs, stagedRoot } from "../rule-keys.ts";
 import type { MetaRecord } from "../state/records.ts";
 import type { ConfigRecord, Review } from "../types.ts";
 import { reviewSinceVersion } from "../versions.ts";
@@ -31,9 +31,10 @@ export function approvalError(
   if (policies === undefined) return undefined;
   for (const change of changes) {
     const requiring = policies.find(
-      ({ prefix, policy }) => policy.approvalRequired === true && change.key.startsWith(prefix),
+      ({ prefix, policy }) =>
+        policy.approvalRequired === true && governs("approval", prefix, change.key),
     );
-    if (requiring === undefined || isReserved(change.key) || isApproved(change.review)) continue;
+    if (requiring === undefined || isApproved(change.review)) continue;
     if (change.override !== undefined) continue;
     return { kind: "approvalRequired", prefix: requiring.prefix };
   }

@@ -4,7 +4,7 @@
 import type { Checked, CheckOutdated, Command, CommandError } from "../command.ts";
 import { currentVersion } from "../commands/config-commands.ts";
 import { computedKeyOf, keysPut } from "../commands/table.ts";
-import { isUnder, schemaScope } from "../rule-keys.ts";
+import { governs, schemaScope } from "../rule-keys.ts";
 import type { Draft } from "../state/draft.ts";
 import { toRevision } from "../types.ts";
 import { keysChangedSince } from "./change-log.ts";
@@ -30,8 +30,9 @@ export function checkSchemas(
     // A later write may violate the new schema, fix a violation, or change the computed value.
     const changed = keysChangedSince(draft.tables, checked.revision, { newest, compactRevision });
     const isOutdated =
-      changed?.some((key) => key === computedKey || scopes.some((scope) => isUnder(key, scope))) ??
-      true;
+      changed?.some(
+        (key) => key === computedKey || scopes.some((scope) => governs("writes", scope, key)),
+      ) ?? true;
     if (isOutdated) return { kind: "checkOutdated" };
   }
   return checked.finding === "broken" ? { kind: "schemaViolation", violations: [] } : undefined;

@@ -16,6 +16,7 @@ import {
   type ResourceKind,
   resourceKinds,
   type Scope,
+  type Verb,
   verbs,
 } from "../caller.ts";
 import type { WatchTarget } from "../change.ts";
@@ -66,6 +67,12 @@ export function checkPermissions(
 
 export function covers({ principal, grants }: Permissions, permission: Permission): boolean {
   return principal === null || grants.some((grant) => allows(grant, permission));
+}
+
+/** Whether the caller may use `verb` on at least one key under `prefix`. */
+export function mayUseSome(permissions: Permissions, verb: Verb, prefix: string): boolean {
+  const names = permissions.grants.map(nameOfScope).filter((name) => name.startsWith(prefix));
+  return [prefix, ...names].some((exact) => covers(permissions, { kind: "config", verb, exact }));
 }
 
 export function denied(permission: Permission): AccessError {

@@ -1,25 +1,23 @@
 // Reads the records of change requests, and their values from history. As with pending requests,
 // this node reads them itself, and the functions here decide what the caller learns.
-import { err, ok, type Result } from "../../base/result.ts";
+import { ok, type Result } from "../../base/result.ts";
 import { isNamed, type Permissions } from "../../machine/caller.ts";
 import { emptyHead, stepOf } from "../../machine/config/review-records.ts";
 import { reviewOf } from "../../machine/config/reviews.ts";
-import { covers } from "../../machine/identity/authorize.ts";
-import type { Page } from "../../machine/query.ts";
 import { deletionType, stagedRoot } from "../../machine/rule-keys.ts";
 import type { ReviewOutcome, ReviewView } from "../../machine/state/review-rows.ts";
-import { type ConfigRecord, type Revision, toRevision, valueBytesOf } from "../../machine/types.ts";
+import { type Revision, toRevision, valueBytesOf } from "../../machine/types.ts";
 import type { ServiceError } from "../types.ts";
-import { forEachStaged, maySee, ownReads } from "./change-requests.ts";
+import { forEachStaged, maySee } from "./change-requests.ts";
 import type { CompoundCall } from "./compound-call.ts";
-import { readNext } from "./compound-call.ts";
-
-/** A key at one moment. A null revision means that it did not exist. */
-export type RecordedVersion = {
-  readonly revision: Revision | null;
-  readonly record?: ConfigRecord;
-  readonly missing?: "purged" | "expired" | "tooLarge";
-};
+import {
+  isOutdated,
+  mayRead,
+  type RecordedVersion,
+  readViews,
+  replacedBy,
+  versionWrittenAt,
+} from "./request-targets.ts";
 
 export type RecordedChange = {
   readonly key: string;
@@ -31,8 +29,11 @@ export type RecordedChange = {
   readonly movedTo?: RecordedVersion;
 };
 
+/** `outdated`: a waiting key that the caller may read has changed since it was proposed. */
+export type RecordSummary = ReviewView & { readonly outdated: boolean };
+
 /** `keys` and `changes` have those that the caller may see. */
-export type ChangeRecord = ReviewView & {
+export type ChangeRecord = RecordSummary & {
   readonly complete: boolean;
   readonly changes: readonly RecordedChange[];
 };
@@ -50,7 +51,6 @@ type Selection = {
 const replacedBytesMax = 4 * 1024 * 1024;
 /** A page ends with the request that takes its keys past this many characters. */
 const pageKeyLengthMax = 512 * 1024;
-const viewsPerRead = 100;
 
 /** Lists requests without their steps and values, the newest first. */
 export async function listRecords(
@@ -59,7 +59,7 @@ export async function listRecords(
 ): Promise<
   Result<
     {
-      readonly items: readonly ReviewView[];
+      readonly items: readonly RecordSummary[];
       readonly hasMore: boolean;
       readonly revision: Revision;
     },
@@ -76,7 +76,7 @@ export async function listRecords(
     (state === undefined ||
       (state === "decided" ? !!head.decision : state === (head.decision?.state ?? "pending")));
 
-  const items: ReviewView[] = [];
+  const items: RecordSummary[] = [];
   let keyLength = 0;
   for (let below = before; ; ) {
     const page = await readViews(call, { id: null, before: below });
@@ -90,10 +90,13 @@ export async function listRecords(
       if (view === undefined || !isSelected(view)) continue;
       if (items.length === limit || keyLength > pageKeyLengthMax)
         return ok({ items, hasMore: true, revision });
-      items.push(view);
+      const outdated = await isOutdated(call, self.value, { ...view.head, keys: view.keys });
+      if (!outdated.ok) return outdated;
+      items.push({ ...view, outdated: outdated.value });
       for (const { key } of view.keys) keyLength += key.length;
     }
-    if (next === null) return ok({ items, hasMore: false, revision });
+    if (next === null || (state === "pending" && pending.value.size === 0))
+      return ok({ items, hasMore: false, revision });
     below = toRevision(Number(next));
   }
 }
@@ -123,7 +126,7 @@ export async function readChangeRecord(
     const proposed = await versionWrittenAt(call, stagedRoot + key, view.head.revision);
     if (!proposed.ok) return proposed;
     const change = { key, deletes, state, proposed: proposed.value } as const;
-    if (!covers(self.value, { kind: "config", verb: "read", exact: key })) {
+    if (!mayRead(self.value, key)) {
       changes.push(change);
       continue;
     }
@@ -139,7 +142,8 @@ export async function readChangeRecord(
   const isWhole = changes.some(({ proposed }) => proposed.record?.metadata?.review !== undefined);
   const complete = head.decision !== undefined || !isWhole || waiting === head.size;
   const size = head.decision !== undefined || isWhole ? head.size : waiting;
-  return ok({ ...view, head: { ...view.head, size }, complete, changes });
+  const outdated = changes.some(({ state, movedTo }) => state === "pending" && movedTo);
+  return ok({ ...view, head: { ...view.head, size }, complete, outdated, changes });
 }
 
 async function findView(
@@ -155,65 +159,6 @@ async function findView(
   // The request may have been decided during the scan.
   const second = await readViews(call, { id, before: null });
   return second.ok ? ok(merged(second.value.items[0], pending.value.get(id))) : second;
-}
-
-/** What the key was when it was staged at `revision`, and what it became if it moved. */
-async function replacedBy(
-  call: CompoundCall,
-  { key, base: known, outcome, overwrote }: ReviewView["keys"][number],
-  revision: Revision,
-): Promise<Result<{ base: RecordedVersion; movedTo?: RecordedVersion }, ServiceError>> {
-  const base = await (known === undefined
-    ? versionHeldAt(call, key, revision)
-    : versionWrittenAt(call, key, known));
-  if (!base.ok) return base;
-  if (overwrote !== undefined) {
-    const movedTo = await versionWrittenAt(call, key, overwrote);
-    return movedTo.ok ? ok({ base: base.value, movedTo: movedTo.value }) : movedTo;
-  }
-  if (outcome !== undefined) return ok({ base: base.value });
-
-  const current = await readNext(asNode(call), { kind: "config", key, revision: null });
-  if (!current.ok) return current;
-  const record = current.value?.record;
-  const isUnchanged =
-    record !== undefined && known === undefined
-      ? record.modRevision <= revision
-      : (record?.modRevision ?? null) === base.value.revision;
-  if (isUnchanged) return ok({ base: base.value });
-  const movedTo = record ? { revision: record.modRevision, record } : { revision: null };
-  return ok({ base: base.value, movedTo });
-}
-
-/** The version of a key that `revision` wrote. */
-async function versionWrittenAt(
-  call: CompoundCall,
-  key: string,
-  revision: Revision | null,
-): Promise<Result<RecordedVersion, ServiceError>> {
-  if (revision === null) return ok({ revision });
-  const found = await versionHeldAt(call, key, revision);
-  return found.ok && found.value.revision !== revision
-    ? ok({ revision, missing: "expired" })
-    : found;
-}
-
-/** The version that a key had at `revision`. If it is lost, `revision` stands in for its own. */
-async function versionHeldAt(
-  call: CompoundCall,
-  key: string,
-  revision: Revision,
-): Promise<Result<RecordedVersion, ServiceError>> {
-  const found = await readNext(asNode(call), { kind: "configVersion", key, revision });
-  if (found.ok) {
-    const record = found.value?.record;
-    return ok(record ? { revision: record.modRevision, record } : { revision: null });
-  }
-  if (found.error.kind !== "compacted") return err(found.error);
-  const { missing } = found.error;
-  return missing !== undefined && "purged" in missing && missing.purged !== undefined
-    ? ok({ revision: missing.purged, missing: "purged" })
-    : ok({ revision, missing: "expired" });
 }
 
 /** The waiting requests as their staged keys describe them. Older ones have no other record. */
@@ -264,15 +209,4 @@ function visible(granted: Permissions, view: ReviewView | undefined): ReviewView
     step.revision <= view.head.revision ? { ...step, comment: null } : step,
   );
   return { ...view, keys, head: { ...view.head, comment: null }, steps };
-}
-
-function readViews(
-  call: CompoundCall,
-  selection: { readonly id: Revision | null; readonly before: Revision | null },
-): Promise<Result<Page<ReviewView>, ServiceError>> {
-  return readNext(asNode(call), { kind: "reviewList", ...selection, limit: viewsPerRead });
-}
-
-function asNode(call: CompoundCall): CompoundCall {
-  return { ...call, reads: () => ownReads(call) };
 }

@@ -5,7 +5,7 @@ import { err, ok, type Result } from "../../base/result.ts";
 import { thisNode } from "../../machine/caller.ts";
 import type { ConfigWritten, Guard, Precondition, Write } from "../../machine/command.ts";
 import type { Query, QueryResults } from "../../machine/query.ts";
-import { isUnder } from "../../machine/rule-keys.ts";
+import { governs } from "../../machine/rule-keys.ts";
 import type { ConfigRecord, Revision } from "../../machine/types.ts";
 import type { KeyholdService, ReadOptions, ServiceError, WriteOptions } from "../types.ts";
 
@@ -72,7 +72,7 @@ export async function checkBlindWrites(
   if (!policies.ok) return policies;
   const violated = policies.value.find(
     ({ prefix, policy }) =>
-      policy.preconditionRequired === true && keys.some((key) => isUnder(key, prefix)),
+      policy.preconditionRequired === true && keys.some((key) => governs("writes", prefix, key)),
   );
   return violated === undefined
     ? ok(null)

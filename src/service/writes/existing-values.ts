@@ -1,6 +1,6 @@
 import type { CommandBody, SchemaViolation } from "../../machine/command.ts";
 import { keysChangedSince } from "../../machine/config/change-log.ts";
-import { mustFit } from "../../machine/rule-keys.ts";
+import { governs } from "../../machine/rule-keys.ts";
 import { readMeta } from "../../machine/state/meta.ts";
 import { scanSelected } from "../../machine/state/scans.ts";
 import type { TableReader } from "../../machine/state/tables.ts";
@@ -129,5 +129,5 @@ function isFor(
   { prefix }: Schema,
   { replaced }: Pick<Request, "replaced">,
 ): (value: Value) => boolean {
-  return ({ key }) => mustFit(key, prefix) && !replaced.has(key);
+  return ({ key }) => governs("schema", prefix, key) && !replaced.has(key);
 }

@@ -4,8 +4,8 @@ import { numberValue, sumOf } from "../../machine/config/counters.ts";
 import { policiesMax, schemaBytesMax, schemasMax } from "../../machine/limits.ts";
 import { policyBytesMax, policySchema } from "../../machine/policies.ts";
 import {
+  governs,
   type KeyWrite,
-  mustFit,
   policyRoot,
   policyScope,
   schemaRoot,
@@ -58,7 +58,7 @@ export class SchemaValidator {
   }
 
   hasSchemaFor(key: string): boolean {
-    return [...this.#schemas.keys()].some((prefix) => mustFit(key, prefix));
+    return [...this.#schemas.keys()].some((prefix) => governs("schema", prefix, key));
   }
 
   /**
@@ -114,7 +114,7 @@ export class SchemaValidator {
       for (const { key, value } of writes) {
         if (value === null) continue;
         for (const [prefix, text] of schemas)
-          if (mustFit(key, prefix))
+          if (governs("schema", prefix, key))
             yield {
               violations: await violationsOf(checks, { prefix, text }, [{ key, value }]),
               revision,

@@ -60,6 +60,7 @@ test("a watch prints one notice when each outage begins, and one when it ends", 
 test("the hint for a lack of current values is about the quorum", () => {
   failWith("app/", {
     code: "unreachable",
+    subcode: "not_current",
     detail: "no node responded within 10 ms with current values",
   });
   expect(messages).toEqual([expect.stringMatching(/\(unreachable\); `keyhold status` .* quorum$/)]);

@@ -40,7 +40,7 @@ export function threeWay(
 }
 
 /** Deep equality of JSON values or bytes, ignoring the order of properties. */
-function isEqual(a: unknown, b: unknown): boolean {
+export function isEqual(a: unknown, b: unknown): boolean {
   if (Object.is(a, b)) return true;
   if (a instanceof ExactNumber && b instanceof ExactNumber) return a.text === b.text;
   if (a instanceof Uint8Array && b instanceof Uint8Array)
