@@ -20,7 +20,7 @@ import { type ConfigEntry, encodeComment, encodeValue } from "./value.ts";
 
 /** Options of `config.update`. */
 export type UpdateOptions = Omit<PutOptions, "expect" | "force" | "requestId"> & {
-  /** The maximum number of read-compute-write attempts. Default: 16. */
+  /** The most read-compute-write attempts. Default: 16, or no limit if `timeoutMs` is given. */
   readonly roundsMax?: number;
 };
 
@@ -141,10 +141,11 @@ type Target = { readonly transport: Transport; readonly queues: RetryQueues; rea
 /** Retries `readAndWrite` on a conflict, up to `roundsMax` times and within the timeout. */
 async function retryOnConflict<Failure extends { readonly code: string }>(
   { transport, queues, key }: Target,
-  { roundsMax = 16, signal, timeoutMs }: Limits & Pick<UpdateOptions, "roundsMax">,
+  { roundsMax: given, signal, timeoutMs }: Limits & Pick<UpdateOptions, "roundsMax">,
   readAndWrite: (callOptions: () => Limits) => Promise<Result<wire.ConfigWritten, Failure>>,
 ): Promise<Result<wire.ConfigWritten, Failure>> {
   const { clock } = transport.settings.environment;
+  const roundsMax = given ?? (timeoutMs === undefined ? 16 : Number.POSITIVE_INFINITY);
   const deadlineMs = clock.monotonicMs() + callTimeoutMs(transport.settings, timeoutMs);
   // Computed for each call: the write has only the time that the read left.
   const callOptions = () =>
