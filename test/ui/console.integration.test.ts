@@ -322,6 +322,22 @@ describe.skipIf(!hasBrowser)("the console", () => {
     await post("txn", { writes: [{ key: "prod/pool", value: { size: 2077 }, leaseId }] });
     await site.put("prod/flag", "true");
     await site.put("_policies/prod/", '{"approvalRequired":true,"commentRequired":true}');
+
+    // This caller may not read the policy, so only the refusal can ask for the comment.
+    const narrow = await site.api.principal(
+      [
+        { kind: "config", verbs: ["read", "write"], prefix: "prod/flag" },
+        { kind: "config", verbs: ["write"], prefix: "_staged/prod/flag" },
+      ],
+      "narrow",
+    );
+    const limited = await site.openWith(narrow, "config/prod/flag");
+    await button(limited, "Edit").click();
+    await button(limited, "Propose").click();
+    await limited
+      .getByText("requires a comment on every write. Enter one in the Comment field.")
+      .waitFor();
+
     const ann = await site.open("ann", "config/prod/pool");
     const propose = async (text: string) => {
       await button(ann, "Edit").click();
@@ -341,18 +357,6 @@ describe.skipIf(!hasBrowser)("the console", () => {
     await ann.getByLabel("Comment (optional)").fill("unused");
     await confirm(ann, "Propose");
     await ann.getByText("Nothing changes until").waitFor();
-
-    // This caller may not read the policy, so only the refusal can ask for the comment.
-    const narrow = await site.api.principal(
-      [{ kind: "config", verbs: ["read", "write"], prefix: "prod/flag" }],
-      "narrow",
-    );
-    const limited = await site.openWith(narrow, "config/prod/flag");
-    await button(limited, "Edit").click();
-    await button(limited, "Save").click();
-    await limited
-      .getByText("requires a comment on every write. Enter one in the Comment field.")
-      .waitFor();
 
     const reader = await site.open("reader", "review/prod/pool");
     await reader.getByText("You need delete permission on _staged/prod/pool").first().waitFor();
