@@ -47,13 +47,16 @@ test("after a large message that took 8 s, the timeout is long enough for anothe
   expect([link.state, link.timeoutMs, pings]).toEqual(["open", 16_000, []]);
 });
 
-test("a node that has responded late gets twice the time for 6 s, and no further pings", () => {
+test.each([
+  ["responds meanwhile", true, "open", 0],
+  ["stays silent", false, "late", 1],
+])("a slow node that is suspected and %s", (_, responds, state, pinged) => {
   const { clock, link, pings } = start();
-  clock.advance(1_500);
+  clock.advance(1_200);
   pings.shift()();
   link.suspect();
-  expect([link.timeoutMs, pings.length]).toEqual([6_000, 0]);
-  clock.advance(6_000);
-  link.suspect();
-  expect([link.timeoutMs, pings.length]).toEqual([3_000, 1]);
+  clock.advance(500);
+  if (responds) link.heard();
+  clock.advance(2_500);
+  expect([link.state, pings.length]).toEqual([state, pinged]);
 });

@@ -272,7 +272,7 @@ export class Connection {
     if (nowMs - neededAtMs >= surplusMs) link.close();
     else if (link.isUntried || nowMs - link.heardAtMs >= quietMs) link.ping();
     // A pause that has ended must not leave a long timeout.
-    else if (link.isFar) link.suspect();
+    else if (link.isFar && !link.isSlow) link.ping();
   }
 
   #followLeases(): void {

@@ -65,11 +65,8 @@ const deadAfterTimeouts = 5;
  * that is busy or was paused does not blame the node.
  */
 const stepsPerTimeout = 8;
-/**
- * A node that responds after this much silence has slow commits, or has kept even the ping waiting.
- * It counts as such for `slowForMs`.
- */
-const silenceMs = { slow: timeoutMsMin / 3, congested: timeoutMsMin / 2 };
+/** A node that has responded only after `slowResponseMs` counts as slow for `slowForMs`. */
+const slowResponseMs = timeoutMsMin / 3;
 const slowForMs = 2 * timeoutMsMin;
 
 export class Link {
@@ -103,7 +100,7 @@ export class Link {
   #isPinging = false;
   #wasPinged = false;
   #slowUntilMs = Number.NEGATIVE_INFINITY;
-  #congestedUntilMs = Number.NEGATIVE_INFINITY;
+  #isSuspect = false;
   #rejectingSinceMs: number | undefined;
   #bytesReceived = 0;
   /** The silence so far, and up to when it is counted. */
@@ -126,17 +123,12 @@ export class Link {
   /** How long the node may be silent while it owes a response: two round trips, within limits. */
   get timeoutMs(): number {
     if (this.hello === undefined) return this.#parts.settings.attemptTimeoutMs;
-    const leastMs = this.#isCongested ? 2 * timeoutMsMin : timeoutMsMin;
-    return Math.min(timeoutMsMax, Math.max(leastMs, 2 * this.#roundTripMs));
+    return Math.min(timeoutMsMax, Math.max(timeoutMsMin, 2 * this.#roundTripMs));
   }
 
   /** Whether the node has lately responded after a silence. It is then slow, and not out of reach. */
   get isSlow(): boolean {
     return this.#clock.monotonicMs() < this.#slowUntilMs;
-  }
-
-  get #isCongested(): boolean {
-    return this.#clock.monotonicMs() < this.#congestedUntilMs;
   }
 
   /** Whether the timeout is longer than usual. Only a quick exchange shortens it again. */
@@ -188,8 +180,8 @@ export class Link {
   heard(): void {
     this.heardAtMs = this.#clock.monotonicMs();
     const silentMs = this.calls === undefined ? 0 : (this.#silence?.ms ?? 0);
-    if (silentMs >= silenceMs.slow) this.#slowUntilMs = this.heardAtMs + slowForMs;
-    if (silentMs >= silenceMs.congested) this.#congestedUntilMs = this.#slowUntilMs;
+    if (silentMs >= slowResponseMs) this.#slowUntilMs = this.heardAtMs + slowForMs;
+    this.#isSuspect = false;
     this.#silence = undefined;
     if (this.state === "late") this.#enter("open");
   }
@@ -214,9 +206,11 @@ export class Link {
     this.#roundTripMs = Math.min(this.#roundTripMs, tookMs);
   }
 
-  /** Tests the link because something else has failed, unless congestion explains that. */
+  /** Tests the link because something else has failed. A slow node is pinged only if it is silent. */
   suspect(): void {
-    if (!this.#isCongested) this.ping();
+    this.#isSuspect = this.isSlow;
+    if (this.#isSuspect) this.expect();
+    else this.ping();
   }
 
   /** Measures the round trip. It also distinguishes a slow commit from a silent node. */
@@ -283,7 +277,7 @@ export class Link {
   }
 
   #isOwed(): boolean {
-    if (this.state !== "open" || this.#isPinging || this.calls?.isOwed === true) return true;
+    if (this.state !== "open" || this.#isPinging || this.#isSuspect || this.calls?.isOwed === true) return true;
     for (const watch of this.#watches.values()) if (watch.isOwed()) return true;
     return false;
   }
