@@ -6346,6 +6346,11 @@ components:
             that has not been modified since is a plain value, not a rule.
         nodeId: { type: string, description: The responding node's id. }
         rowFormat: { type: integer, format: int64, minimum: 10, description: Present in a full snapshot. The storage format of its rows. }
+        actualClusterVersion:
+          type: integer
+          format: int64
+          minimum: 1
+          description: "The true `clusterVersion`, for a request with `Keyhold-Timeout-Ms` and `User-Agent: keyhold`, as the CLI of 0.4.0 sends it."
         actual:
           type: object
           description: |

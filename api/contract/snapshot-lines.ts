@@ -6,6 +6,8 @@ import { isoTime, leaseShape, lockShape } from "./wire-format.ts";
 
 /** No release has this table. A row in it makes 0.2.0 and 0.3.0 reject the snapshot. */
 export const newerReleaseTable = "of a newer release";
+/** The same for 0.4.0, which skips the rows of `newerReleaseTable`. */
+export const laterReleaseTable = "of a later release";
 
 /** `revision` applies to all later lines. */
 export function headLine(

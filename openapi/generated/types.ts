@@ -3805,6 +3805,11 @@ export interface components {
              */
             readonly rowFormat?: number;
             /**
+             * Format: int64
+             * @description The true `clusterVersion`, for a request with `Keyhold-Timeout-Ms` and `User-Agent: keyhold`, as the CLI of 0.4.0 sends it.
+             */
+            readonly actualClusterVersion?: number;
+            /**
              * @description Only for a request that has `Keyhold-Timeout-Ms` and no `User-Agent`, as the CLIs up to 0.3.0 send it. They reject a newer
              *     `clusterVersion` or `rowFormat`, so those two fields then hold values that they accept, and this one holds the true values.
              */

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { newerReleaseTable } from "../../api/contract/snapshot-lines.ts";
+import { laterReleaseTable, newerReleaseTable } from "../../api/contract/snapshot-lines.ts";
 import type { SnapshotHead, SnapshotLine } from "../../openapi/client/index.ts";
 import { clusterVersionSupported } from "../machine/versions.ts";
 import { decryptStream, streamMagic, UndecryptableStream } from "../security/encrypted-stream.ts";
@@ -64,7 +64,8 @@ export function readSnapshot({ isCopy = false } = {}): SnapshotReader {
     hash.update(bytes);
     lines += 1;
     if (line.kind === "keyhold" && !isCopy) checkRestorable(line);
-    if (line.kind === "row" && line.table === newerReleaseTable) return undefined;
+    if (line.kind === "row" && [newerReleaseTable, laterReleaseTable].includes(line.table))
+      return undefined;
     contents = withLine(contents, line);
     return line;
   };
@@ -106,8 +107,9 @@ export function readSnapshot({ isCopy = false } = {}): SnapshotReader {
 /** Reads the whole file. Rejects with InvalidSnapshot, or with the error of a read. */
 export async function checkSnapshot(
   file: SnapshotFile,
+  options: { readonly isCopy?: boolean } = {},
 ): Promise<Contents & { readonly isEncrypted: boolean }> {
-  const reader = readSnapshot();
+  const reader = readSnapshot(options);
   let isEncrypted = true;
   const onPlain = () => {
     isEncrypted = false;
@@ -193,6 +195,8 @@ function parseLine(bytes: Uint8Array, before: number): SnapshotLine {
     throw new InvalidSnapshot(
       `has format ${String(line.format)}, but this version reads only format 1: upgrade Keyhold`,
     );
+  const { actualClusterVersion: clusterVersion, ...rest } = line;
+  if (clusterVersion !== undefined) return { ...rest, clusterVersion };
   const { actual, rowFormat: _, ...common } = line;
   return actual === undefined ? line : { ...common, ...actual };
 }

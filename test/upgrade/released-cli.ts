@@ -274,9 +274,7 @@ async function snapshots({ run, commit, supportsClusterVersion, directory }) {
   // Until 0.2.0, a snapshot had only keys, which every release can read.
   const isReadable = commit === "fa7984d" || supportsClusterVersion;
   const [shows, options] = isReadable ? ["", {}] : [/upgrade Keyhold/, { status: 2 }];
-  // 0.4.0 checks the cluster version here too. Earlier releases get a header that they accept.
-  if (commit === "c00a11f8") await run("snapshot inspect saved", shows, options);
-  else await run("snapshot inspect saved");
+  await run("snapshot inspect saved");
   await run("snapshot verify saved", shows, options);
   const members = "n1=http://127.0.0.1:7101|http://127.0.0.1:7001";
   await run(`snapshot restore saved --to restored --members ${members}`, shows, options);

@@ -4,33 +4,43 @@
  * they get a header that they accept, with the true versions in `actual`. Their `restore` must still
  * reject the file, and does: it takes every such file for a full snapshot, and then finds either an
  * unknown table or no counters.
+ *
+ * `snapshot inspect` of 0.4.0 has the same check, and reads `actual`. It gets `actualClusterVersion`.
  */
 import { createHash } from "node:crypto";
 import type { IncomingHttpHeaders } from "node:http";
 import type { SnapshotHead } from "../../../openapi/client/index.ts";
 import { ok } from "../../../src/base/result.ts";
 import type { BodyParts } from "../../contract/reply.ts";
-import { endLine, lineOf, newerReleaseTable } from "../../contract/snapshot-lines.ts";
+import {
+  endLine,
+  laterReleaseTable,
+  lineOf,
+  newerReleaseTable,
+} from "../../contract/snapshot-lines.ts";
 
 /** Up to this version, 0.3.0 can restore the snapshot, which a downgrade relies on. */
 const releasedClusterVersion = 7;
 /** What 0.2.0 accepts. */
 const accepted = { clusterVersion: 6, rowFormat: 10 } as const;
 
-/** Those CLIs are known by a timeout without a user agent. Any other request gets `parts` itself. */
+/** What 0.4.0 accepts. */
+const inspectedClusterVersion = 8;
+
+/** Those CLIs are known by a timeout and their user agent. Any other request gets `parts` itself. */
 export function forReleasedCli(
   parts: BodyParts,
   headers: IncomingHttpHeaders,
   clusterVersion: number,
 ): BodyParts {
-  const isReleasedCli = "keyhold-timeout-ms" in headers && !("user-agent" in headers);
-  if (!isReleasedCli || clusterVersion <= releasedClusterVersion) return parts;
+  const start = "keyhold-timeout-ms" in headers && startFor(headers["user-agent"], clusterVersion);
+  if (!start) return parts;
 
   const hash = createHash("sha256");
   let lines = 0;
   const rewrite = (line: string): string => {
     if (line.startsWith('{"kind":"end"')) return endLine({ lines, sha256: hash.digest("hex") });
-    const texts = lines === 0 ? acceptedStart(JSON.parse(line) as SnapshotHead) : [line];
+    const texts = lines === 0 ? start(JSON.parse(line) as SnapshotHead) : [line];
     for (const text of texts) hash.update(text);
     lines += texts.length;
     return texts.join("");
@@ -42,6 +52,25 @@ export function forReleasedCli(
     },
     close: () => parts.close(),
   };
+}
+
+function startFor(
+  agent: string | undefined,
+  clusterVersion: number,
+): typeof acceptedStart | undefined {
+  if (agent === undefined && clusterVersion > releasedClusterVersion) return acceptedStart;
+  return agent === "keyhold" && clusterVersion > inspectedClusterVersion
+    ? inspectedStart
+    : undefined;
+}
+
+/** 0.4.0 may restore a file of keys, because their form has not changed since. */
+function inspectedStart(head: SnapshotHead): readonly string[] {
+  const actualClusterVersion = head.clusterVersion;
+  const first = lineOf({ ...head, clusterVersion: inspectedClusterVersion, actualClusterVersion });
+  return head.rowFormat === undefined
+    ? [first]
+    : [first, lineOf({ kind: "row", table: laterReleaseTable, key: "", row: "" })];
 }
 
 function acceptedStart(head: SnapshotHead): readonly string[] {

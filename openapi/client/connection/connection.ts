@@ -189,8 +189,7 @@ export class Connection {
       );
     // A hedge that is back at its endpoint tries a new connection, if that may fare any better.
     const mayBeStuck = settings.endpoints.length === 1 || !ready.isSlow;
-    if (endpoints.failureOf(endpoint) === "silent" && mayBeStuck)
-      return undefined;
+    if (endpoints.failureOf(endpoint) === "silent" && mayBeStuck) return undefined;
     if (!ready.isCarryingBulk) return ready;
     return [...this.links.all].find(
       (link) => isReady(link) && !link.isCarryingBulk && !endpoints.failureOf(link.endpoint),

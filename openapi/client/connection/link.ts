@@ -277,7 +277,8 @@ export class Link {
   }
 
   #isOwed(): boolean {
-    if (this.state !== "open" || this.#isPinging || this.#isSuspect || this.calls?.isOwed === true) return true;
+    if (this.state !== "open" || this.#isPinging || this.#isSuspect || this.calls?.isOwed === true)
+      return true;
     for (const watch of this.#watches.values()) if (watch.isOwed()) return true;
     return false;
   }

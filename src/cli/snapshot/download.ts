@@ -38,7 +38,12 @@ export async function fetchSnapshot(
     try {
       const url = `${endpoint}/v1/snapshot${isFull ? "/full" : ""}${isStale ? "?consistency=stale" : ""}`;
       const authorization = token === undefined ? {} : { authorization: `Bearer ${token}` };
-      const headers = { "keyhold-timeout-ms": String(Math.max(1, timeoutMs)), ...authorization };
+      const headers = {
+        // A node takes the usual user agent for that of 0.4.0, and adapts the file to it.
+        "user-agent": "keyhold-cli",
+        "keyhold-timeout-ms": String(Math.max(1, timeoutMs)),
+        ...authorization,
+      };
       const stallMs = Math.max(timeoutMs, stallMsMin);
       const response = await send({ url, headers, tls, timeoutMs, stallMs });
       if (response.status === 200) return ok(response.body);

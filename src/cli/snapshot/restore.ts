@@ -28,7 +28,7 @@ export type VerifyFlags = SourceFlags & { readonly tempDir?: string };
 const keysOnly = "keys only, without tokens, roles, jobs, history or the audit log";
 
 export async function inspect(file: string, flags: SourceFlags): Promise<Exit> {
-  const snapshot = await open(file, flags);
+  const snapshot = await open(file, flags, { isCopy: true });
   if (typeof snapshot === "string") return snapshot;
   const { head, keys, leasedKeys, valueBytes, heldLocks, leases, lastWriteAt, rows } = snapshot;
   writeLines([
@@ -45,7 +45,7 @@ export async function inspect(file: string, flags: SourceFlags): Promise<Exit> {
 
 /** If a restore would have to choose between stores, verifies the newest backup of each. */
 export async function verify(file: string, flags: VerifyFlags): Promise<Exit> {
-  const snapshot = await open(file, flags, findCandidates);
+  const snapshot = await open(file, flags, { find: findCandidates });
   if (typeof snapshot === "string") return snapshot;
   try {
     const rows = await verifyByRestoring(snapshot, flags.tempDir ?? tmpdir());
@@ -145,7 +145,11 @@ function identityOf(
  * Finds a snapshot and reads all of it, because corruption is often at the end. If that fails,
  * prints why and returns the exit.
  */
-async function open(file: string, flags: SourceFlags, find = findSnapshot) {
+async function open(
+  file: string,
+  flags: SourceFlags,
+  { find = findSnapshot, isCopy = false } = {},
+) {
   const keys = masterKeysOf(flags);
   if (!keys.ok) return fail("usage", keys.error);
   let url = file;
@@ -154,7 +158,7 @@ async function open(file: string, flags: SourceFlags, find = findSnapshot) {
     if (choice !== undefined) say(`Warning: reading ${name}. ${choice}`);
     if (!file.endsWith(name)) url = `${location.url}/${name}`;
     const source = { read: () => location.read(name), masterKeys: keys.value };
-    const contents = await checkSnapshot(source);
+    const contents = await checkSnapshot(source, { isCopy });
     if (keys.value !== undefined && !contents.isEncrypted)
       say(`${url} is not encrypted, so the encryption key cannot verify its origin.`);
     return { ...source, ...contents, location, url, rivals };
