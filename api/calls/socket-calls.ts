@@ -87,6 +87,13 @@ const notWritable = invalidRequest(
 );
 const duplicateId = invalidRequest("A long poll with this id has no answer yet.", "body/id");
 
+/**
+ * The share of a request that a call counts as while the node sheds load. Its cost is mostly that of
+ * a commit, which it shares. With fewer calls in each commit, the retries of rejected ones would
+ * keep the node overloaded.
+ */
+const callShare = 1 / 8;
+
 /** Each kind has its own limit, so that a renewal is never rejected because of other calls. */
 type Kind = "ordinary" | "alwaysServed" | "longPoll";
 
@@ -240,7 +247,7 @@ class SocketCalls implements CallSession {
     let running = 0;
     for (const pending of calls) {
       const isLoad = !isShed && pending.kind !== "longPoll";
-      if (isLoad && running++ === 0) leave = shedding.enter();
+      if (isLoad && running++ === 0) leave = shedding.enter(Math.min(1, calls.length * callShare));
       this.#execute(pending, caller, isShed)
         .then((result) => {
           if (isLoad && --running === 0) leave?.();

@@ -227,7 +227,7 @@ describe("limits", () => {
     const api = await ownApi({ limits: { shedding }, monotonicMs: () => 0 });
     const client = await CallClient.open(api);
     const held = await client.call(acquire("l"));
-    const load = client.call(nextRead(api));
+    const load = client.all(callsOf(...Array(8).fill(nextRead(api))));
     expect(outcomes(await client.all(callsOf(get("k"), renew(held))))).toEqual([
       "overloaded backlogMax",
       200,
