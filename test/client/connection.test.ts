@@ -357,3 +357,14 @@ test("a release that is in flight when the client closes finishes, and then noth
   await pass(50);
   expect([open(), clock.dueInMs()]).toEqual([[], []]);
 });
+
+test("closing the client does not prolong an acquire beyond its timeout", async () => {
+  const { client, pause, pass, finish, clock } = await startApplication();
+  pause(1e9);
+  const beganMs = clock.monotonicMs();
+  const acquired = client.locks.acquire("y", { ttlMs: 15_000 });
+  await pass(9_000);
+  client.close();
+  expect((await finish(acquired)).error.code).toBe("aborted");
+  expect(clock.monotonicMs() - beganMs).toBeLessThanOrEqual(10_100);
+});

@@ -122,17 +122,18 @@ class SetWaiter {
         ? err({ code: "bad_response" as const, detail, status: 200 })
         : ok({ ...reply.value, data: { ...reply.value.data, ...first, ticket: null } });
     };
+    const deadlineMs = this.#clock.monotonicMs() + transport.settings.requestTimeoutMs;
     const reply = await send();
     if (!reply.ok)
       return err(
         await this.#shared.withdrawals.after(reply.error, {
           resend: send,
           isQueued: false,
+          deadlineMs,
           signal,
         }),
       );
     const { data, firstSentAt } = reply.value;
-    const deadlineMs = firstSentAt.monotonicMs + transport.settings.requestTimeoutMs;
     const limits = { notGrantedAt: firstSentAt, deadlineMs, renewForMs, signal };
     const hold = await confirmHold(transport, data, limits);
     return hold.ok ? ok(withFences(hold.value, data.locks)) : hold;

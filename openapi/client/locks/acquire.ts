@@ -254,6 +254,7 @@ class Waiter {
       resend: (timeoutMs) => requestAcquire(transport, { ...request, timeoutMs }),
       isQueued:
         this.#queuedAt !== undefined && code !== "wait_timeout" && code !== "wait_cancelled",
+      deadlineMs: this.#deadlineMs,
       signal: this.#options.signal,
     });
   }
@@ -311,7 +312,10 @@ export async function confirmHold(
   const init = { name, fence, storeId, leaseId, ttlMs, renewForMs, onEnd };
   const { clock } = transport.settings.environment;
   const giveUp = async () =>
-    err((await promptly(transport, releaseGrant(transport, granted), signal)) ?? abortedEarly());
+    err(
+      (await promptly(transport, releaseGrant(transport, granted), signal, deadlineMs)) ??
+        abortedEarly(),
+    );
   if (isAborted(signal, transport.closed)) return giveUp();
   const ageMs = elapsedMs(clock, notGrantedAt);
   if (ageMs < renewalIntervalMs(ttlMs))

@@ -8,25 +8,26 @@ import { type Transport, tracked } from "../connection/transport.ts";
 const abortGraceMs = 250;
 
 /**
- * Resolves with the result of `cleanup`, or with undefined shortly after `signal` has aborted. The
- * cleanup then continues in the background, and `shutdown` waits for it.
+ * Resolves with the result of `cleanup`, or with undefined shortly after `signal` has aborted or at
+ * the call's monotonic deadline. The cleanup then continues in the background, and `shutdown` waits
+ * for it.
  */
 export function promptly<Value>(
   transport: Transport,
   cleanup: Promise<Value>,
   signal: AbortSignal | undefined,
+  deadlineMs?: number,
 ): Promise<Value | undefined> {
-  if (!signal) return cleanup;
+  if (!signal && deadlineMs === undefined) return cleanup;
   const { clock } = transport.settings.environment;
   return new Promise((resolve, reject) => {
-    let cancel = () => {};
-    const unlink = onAbort(signal, () => {
-      cancel = clock.setTimer(abortGraceMs, () => resolve(undefined));
-    });
+    const cancels: (() => void)[] = [];
+    const leaveIn = (ms: number) => cancels.push(clock.setTimer(ms, () => resolve(undefined)));
+    if (deadlineMs !== undefined) leaveIn(Math.max(0, deadlineMs - clock.monotonicMs()));
+    if (signal) cancels.push(onAbort(signal, () => leaveIn(abortGraceMs)));
     tracked(transport, cleanup)
       .finally(() => {
-        unlink();
-        cancel();
+        for (const cancel of cancels) cancel();
       })
       .then(resolve, reject);
   });

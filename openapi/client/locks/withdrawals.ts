@@ -67,6 +67,7 @@ export class Withdrawals {
       readonly resend: Resend;
       readonly isQueued: boolean;
       readonly signal: AbortSignal | undefined;
+      readonly deadlineMs: number;
     },
   ): Promise<Cause | Aborted> {
     const transport = this.#transport;
@@ -77,7 +78,7 @@ export class Withdrawals {
     });
     if (!this.#isRunning) void tracked(transport, this.#run());
     if (error.code !== "aborted") return error;
-    const outcome = await promptly(transport, attempted, signal);
+    const outcome = await promptly(transport, attempted, signal, acquire.deadlineMs);
     return { code: "aborted", detail: `aborted; ${outcome ?? stillPending}` };
   }
 
