@@ -65,6 +65,8 @@ test.each([
   ["60/5 * * * *", "UTC", /"60\/5 /],
   ["*/0 * * * *", "UTC", /illegal stepping/],
   [", * * * *", "UTC", /is empty/],
+  ["0 9 * * 1, 3", "UTC", /remove the space beside the comma/],
+  ["0 9 ,17 * * *", "UTC", /remove the space beside the comma/],
   ["0~30 3 * * *", "UTC", /all hosts must agree/],
   ["CRON_TZ=UTC 0 3 * * *", "UTC", /time zone as an option/],
   ["@every 1d", "UTC", /a duration such as/],

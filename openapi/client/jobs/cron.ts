@@ -37,6 +37,9 @@ export function cronTicks(expression: string, timeZone: string): Ticks {
     throw invalid('all hosts must agree on the ticks, so replace the range with "~" by one value');
 
   const fields = expression.trim().split(/\s+/).map(inCronerSyntax);
+  // "0 9 * * 1, 3" would otherwise count as six fields, each with its neighbour's meaning.
+  if (fields.length > 5 && /,\s|\s,/.test(expression))
+    throw invalid("a space starts a new field, so remove the space beside the comma");
   let cron: Cron;
   try {
     cron = new Cron(fields.join(" "), {
