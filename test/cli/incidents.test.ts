@@ -142,7 +142,10 @@ test.each(writes.filter(({ values }) => values === null))(
   async ({ line, number }) => {
     const run = await prepare(line, `prod/unproposed/${number}/`);
     const stderr = expect.stringContaining("this cannot be proposed: ");
-    expect(await run(guarded.admin)).toMatchObject({ status: 8, stderr });
+    const denied = await run(guarded.admin);
+    expect(denied).toMatchObject({ status: 8, stderr });
+    expect(denied.stderr).toContain(`"prod/unproposed/${number}/" requires approval`);
+    expect(denied.stderr).not.toContain("--propose");
     expect(await run(guarded.admin, "--propose")).toMatchObject({ status: 2, stderr });
   },
 );

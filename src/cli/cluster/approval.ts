@@ -52,10 +52,17 @@ export function obstacleToProposal(command: Command): string | undefined {
 export function withAdvice<Denied extends Failure>(error: Denied, obstacle?: string): Denied {
   const { code, verb, name = "" }: Failure & { verb?: string; name?: string } = error;
   const advised = (hint: string) => ({ ...error, hint });
-  if (code === "approval_required")
-    return advised(
-      `${obstacle ? `this cannot be proposed: ${obstacle}` : "add --propose to make a change request, whose approval requires authentication and a second principal"}; in an emergency, pass --override REASON`,
-    );
+  if (code === "approval_required") {
+    const proposal = obstacle
+      ? `this cannot be proposed: ${obstacle}`
+      : "add --propose to make a change request, whose approval requires authentication and a second principal";
+    // The node's detail advises a proposal, even of a write that cannot be proposed.
+    const detail =
+      "prefix" in error
+        ? `The policy for ${JSON.stringify(error.prefix)} requires approval for every change.`
+        : error.detail;
+    return { ...advised(`${proposal}; in an emergency, pass --override REASON`), detail };
+  }
   if (code !== "permission_denied") return error;
   if (verb === "override")
     return advised(
