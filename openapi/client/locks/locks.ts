@@ -230,10 +230,14 @@ export function createLockClient(
   const once: Once = (name, options, job) => {
     const { lifecycle } = transport;
     // Without `rerun`, an interrupted run would lose its tick, so it may finish during a shutdown.
+    // For the same reason, none starts then.
     const mayFinish = !options.rerun;
     const own = {
       ...scoped(transport),
-      ...(mayFinish && { interrupted: lifecycle.inJob.interrupted }),
+      ...(mayFinish && {
+        closed: lifecycle.outside.closed,
+        interrupted: lifecycle.inJob.interrupted,
+      }),
     };
     const work = mayFinish ? lifecycle.begin("once") : undefined;
     const run = createOnce(own, (lock, terms) => acquireHold(shared(own), lock, owned(terms)));

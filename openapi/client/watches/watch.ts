@@ -123,13 +123,15 @@ export function openWatch(
   options: WatchOptions,
   onRetry = (_detail: string) => {},
 ): Watch {
-  transport.lifecycle.waits += 1;
   const closing = new AbortController();
   const run = new WatchRunner(transport, options, { closing: closing.signal, onRetry });
   const items = run.items();
   const close = () => closing.abort();
   return {
-    [Symbol.asyncIterator]: () => items,
+    [Symbol.asyncIterator]: () => {
+      transport.lifecycle.waits += 1;
+      return items;
+    },
     close,
     storeId: () => run.storeId,
     lastError: () => run.lastError,
