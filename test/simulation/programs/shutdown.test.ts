@@ -5,11 +5,13 @@ const terms = { ttlMs: 2_000, tick: 5 };
 
 test("a run that cannot be repeated does not start during a shutdown", async () => {
   const { startProgram, resultOf, pass } = await scriptedWithSdk(1);
-  const { client, sleep } = startProgram();
-  void client.locks.once("first", terms, () => sleep(2_000));
-  await pass(200);
+  const program = startProgram();
+  const { client } = program;
+  void client.locks.once("first", terms, () => program.sleep(2_500));
+  await pass(1_000);
   const stopped = client.shutdown({ timeoutMs: 3_000 });
-  void client.locks.once("second", terms, () => sleep(5_000));
+  await pass(100);
+  void client.locks.once("second", terms, () => program.sleep(5_000));
   await resultOf(stopped);
   const other = await resultOf(startProgram().client.locks.once("second", terms, () => 1));
   expect(other.value.ran).toBe(true);
