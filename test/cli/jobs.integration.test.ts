@@ -394,3 +394,10 @@ test("env, render and export agree on a merged map", { timeout: 60_000 }, async 
     "lacks the overrides in m/prod/db/port.",
   );
 });
+
+test("env warns if it starts a program without any variables", async () => {
+  expect(await start("env nothing/ -- true").ended()).toMatchObject({
+    status: 0,
+    stderr: expect.stringContaining("no keys under nothing/"),
+  });
+}, 60_000);

@@ -113,6 +113,10 @@ async function run(
     const merge = createMerge(prefixes, flags);
     const first = environmentOf(merge(keys.value).values());
     if (!first.ok) return fail("usage", first.error);
+    if (Object.keys(first.value.variables).length === 0)
+      say(
+        `Warning: there are no keys under ${prefixes.join(", ")}, so ${command[0]} gets no variables.`,
+      );
     reportOrigins(flags, first.value.origins);
     const supervision = { prefixes, merge, command, flags, relay, updates, signal };
     return await supervise(supervision, first.value.variables);

@@ -131,7 +131,8 @@ function warningsOf(record: FoundRecord): readonly string[] {
   const { state, size, rollout, complete, changes } = record;
   const warnings = [...record.warnings];
   for (const { key, deletes, base, movedTo } of changes) {
-    if (base === undefined) warnings.push(`The value of ${key} is not shown: you may not read it.`);
+    if (base === undefined)
+      warnings.push(`The current value of ${key} is not shown: you may not read it.`);
     if (state !== "pending") continue;
     const before = (movedTo ?? base)?.entry;
     if (movedTo !== undefined) warnings.push(`${key} has changed since this was proposed.`);
