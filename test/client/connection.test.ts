@@ -220,6 +220,18 @@ describe("a holder", () => {
     expect([live.status.state, opened().length]).toEqual(["live", 3]);
   });
 
+  test("whose new watch waits on a broken link also finds a standby that breaks later", async () => {
+    const { client, finish, pass, sockets } = startSocketNodes();
+    await must(finish(client.locks.acquire("x", { ttlMs: 15_000 })));
+    await pass(6_000);
+    sockets[0].isForgotten = true;
+    const live = client.config.live("");
+    await pass(500);
+    sockets[1].isForgotten = true;
+    await pass(4_200);
+    expect(live.status.state).toBe("live");
+  });
+
   test("whose link has broken tests its standby at once", async () => {
     const { client, finish, pass, sockets } = startSocketNodes();
     await must(finish(client.locks.acquire("x", { ttlMs: 15_000 })));

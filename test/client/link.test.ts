@@ -4,7 +4,7 @@ import { toSettings } from "../../openapi/client/options.ts";
 import { ManualClock } from "./manual-clock.ts";
 
 /** An open link whose node owes the response to a ping. */
-function start() {
+function start({ handshakeMs = 0, lastRoundTrip = { ms: 0 } } = {}) {
   const clock = new ManualClock();
   const [handlers, pings, network] = [{}, [], { bytes: 0 }];
   const socket = {
@@ -15,7 +15,8 @@ function start() {
     close() {},
   };
   const settings = toSettings({ endpoints: ["http://a"], environment: { clock } });
-  const link = new Link({ settings, socket, onChange() {} });
+  const link = new Link({ settings, socket, lastRoundTrip, onChange() {} });
+  clock.advance(handshakeMs);
   handlers.hello({ limits: {}, calls: {} });
   link.ping();
   return { clock, link, handlers, pings, network };
@@ -45,6 +46,24 @@ test("after a large message that took 8 s, the timeout is long enough for anothe
   handlers["watch:events"]({ ack: true, batches: ["x".repeat(100_000)] });
   pings.shift()();
   expect([link.state, link.timeoutMs, pings]).toEqual(["open", 16_000, []]);
+});
+
+test("one slow ping is taken for a pause, and two for distance", () => {
+  const { clock, link, pings } = start();
+  const timeouts = [8_000, 5_000].map((ms) => {
+    link.ping();
+    clock.advance(ms);
+    pings.shift()();
+    return link.timeoutMs;
+  });
+  expect(timeouts).toEqual([3_000, 10_000]);
+});
+
+test.each([
+  [5, 3_000],
+  [Number.POSITIVE_INFINITY, 8_000],
+])("after a round trip of %d ms, a handshake of 4 s gives a timeout of %i ms", (ms, timeoutMs) => {
+  expect(start({ handshakeMs: 4_000, lastRoundTrip: { ms } }).link.timeoutMs).toBe(timeoutMs);
 });
 
 test.each([

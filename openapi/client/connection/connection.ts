@@ -26,6 +26,8 @@ type Parts = {
 
 /** A running watch. */
 export type Watcher = {
+  /** Whether it still waits for a node to accept it. */
+  readonly isSeeking: () => boolean;
   readonly isAtHome: () => boolean;
   /** Moves the watch to the home endpoint, if that accepts it. */
   readonly returnHome: () => void;
@@ -270,8 +272,15 @@ export class Connection {
     this.#neededAtMs.set(link, neededAtMs);
     if (nowMs - neededAtMs >= surplusMs) link.close();
     else if (link.isUntried || nowMs - link.heardAtMs >= quietMs) link.ping();
-    // A pause that has ended must not leave a long timeout.
-    else if (link.isFar && !link.isSlow) link.ping();
+    else if (!link.isSlow && this.#needsTest(link)) link.ping();
+  }
+
+  /**
+   * A slow period must not leave a long timeout, and a watch must not wait on one broken link after
+   * another.
+   */
+  #needsTest({ isFar, hasWatches }: Link): boolean {
+    return isFar || (!hasWatches && this.#watchers.toArray().some(({ isSeeking }) => isSeeking()));
   }
 
   #followLeases(): void {

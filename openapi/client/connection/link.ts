@@ -48,6 +48,8 @@ export type LinkParts = Omit<LinkCallsParts, "socket" | "offer" | "expect"> & {
   readonly socket: WatchSocket;
   /** True for server-sent events, which carry one watch. */
   readonly isStream: boolean;
+  /** The client's latest measurement on any link. A handshake is compared with it. */
+  readonly lastRoundTrip: { ms: number };
   readonly onChange: (link: Link, from: LinkState) => void;
   /** A lock of this lease was lost or requested. */
   readonly onLeaseNotice: (leaseId: string) => void;
@@ -95,8 +97,10 @@ export class Link {
   readonly #clock: Clock;
   readonly #watches = new Map<string, LinkedWatch>();
   #watchesOpened = 0;
-  /** Of the handshake or the latest ping. Other responses include the time of a commit. */
+  /** The shorter of the last two measurements, because a pause delays only one. */
   #roundTripMs = 0;
+  /** Of the handshake or the latest ping. Other responses include the time of a commit. */
+  #measuredMs: number;
   #isPinging = false;
   #wasPinged = false;
   #slowUntilMs = Number.NEGATIVE_INFINITY;
@@ -116,6 +120,7 @@ export class Link {
     this.socket = parts.socket as NodeSocket;
     this.heardAtMs = this.#clock.monotonicMs();
     this.createdAtMs = this.heardAtMs;
+    this.#measuredMs = parts.lastRoundTrip.ms;
     this.#listen();
     this.expect();
   }
@@ -204,6 +209,7 @@ export class Link {
   /** An exchange took this long, so a round trip takes no longer. */
   limitRoundTrip(tookMs: number): void {
     this.#roundTripMs = Math.min(this.#roundTripMs, tookMs);
+    this.#measuredMs = Math.min(this.#measuredMs, tookMs);
   }
 
   /** Tests the link because something else has failed. A slow node is pinged only if it is silent. */
@@ -222,7 +228,7 @@ export class Link {
     this.expect();
     this.socket.emit("ping", {}, () => {
       this.#isPinging = false;
-      this.#roundTripMs = this.#clock.monotonicMs() - sentAtMs;
+      this.#measureSince(sentAtMs);
       this.heard();
     });
   }
@@ -236,6 +242,14 @@ export class Link {
     this.socket.close();
     this.calls?.close(this.failure.detail);
     this.#enter("closed");
+  }
+
+  #measureSince(sentAtMs: number): void {
+    const tookMs = this.#clock.monotonicMs() - sentAtMs;
+    // The next large message will take as long as this one.
+    this.#roundTripMs = this.isCarryingBulk ? tookMs : Math.min(this.#measuredMs, tookMs);
+    this.#measuredMs = tookMs;
+    this.#parts.lastRoundTrip.ms = tookMs;
   }
 
   #enter(state: LinkState): void {
@@ -264,7 +278,7 @@ export class Link {
   #onHello(hello: wire.Hello): void {
     if (this.hello !== undefined || this.state === "closed") return;
     this.hello = hello;
-    this.#roundTripMs = this.#clock.monotonicMs() - this.createdAtMs;
+    this.#measureSince(this.createdAtMs);
     this.heard();
     if (hello.calls !== undefined && !this.isStream) {
       const socket = { emit: this.socket.emit.bind(this.socket), on: this.#on };

@@ -35,6 +35,7 @@ export class Links {
   takesCalls: boolean | undefined;
   readonly #parts: Parts;
   readonly #histories = new Map<string, History>();
+  readonly #lastRoundTrip = { ms: Number.POSITIVE_INFINITY };
   readonly #listeners = new LinkedList<() => void>();
 
   constructor(parts: Parts) {
@@ -102,6 +103,7 @@ export class Links {
       authorization,
       socket,
       isStream,
+      lastRoundTrip: this.#lastRoundTrip,
       onChange,
     });
     this.all.add(link);

@@ -158,7 +158,10 @@ export class WatchSession {
     link.socket.emit("watch:open", message, (ack) => {
       link.heard();
       if (this.isClosed) return;
-      if (!ack.ok) return this.#reject(ack.error);
+      if (!ack.ok) {
+        link.limitRoundTrip(this.#clock.monotonicMs() - this.#openedAtMs);
+        return this.#reject(ack.error);
+      }
       link.noteServing(true);
       if (this.#phase === "opening") this.#phase = "catchingUp";
       this.#push({ kind: "opened", startRevision: ack.startRevision });

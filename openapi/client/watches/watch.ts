@@ -219,6 +219,7 @@ class WatchRunner {
     const request = () => this.#request();
     const options = { transport, signal, request, onLapse: () => this.#setState("away") };
     const watcher = {
+      isSeeking: () => this.#failures > 0,
       isAtHome: () => this.#isAtHome(),
       // The caller's `openSocket` may throw, which must not end the open session.
       returnHome: () => void this.#returnHome(options).catch(() => {}),
