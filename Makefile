@@ -104,7 +104,7 @@ contract: document
 
 lint: document
 	@$(bin)/biome ci --colors=off .
-	@node --import tsx test/module-cycles.ts
+	@node --import tsx test/lint/module-cycles.ts
 
 unused: document
 	@$(bin)/knip
@@ -146,10 +146,10 @@ chaos: build-tools ## Inject faults into five real nodes and check the histories
 	@exec node dist/test/chaos/main.js --minutes $(MINUTES) $(if $(filter file,$(origin SEED)),,--seed $(SEED))
 
 access: $(installed) ## Check authorization against random roles and requests (PAIRS=, SEED=)
-	@node --import tsx test/machine/access/main.ts $(PAIRS) $(SEED)
+	@node --import tsx test/src/machine/access/main.ts $(PAIRS) $(SEED)
 
 fuzz: document ## Fuzz the peer protocol of running nodes (FRAMES=, MINUTES=, SEED=)
-	@node --import tsx test/fuzz/main.ts $(FRAMES) $(MINUTES) $(SEED)
+	@node --import tsx test/chaos/fuzz/main.ts $(FRAMES) $(MINUTES) $(SEED)
 
 clean: ## Remove build output and installed packages (keeps the data in .keyhold)
 	rm -rf dist openapi/generated/document.ts node_modules openapi/dist test/versions/node_modules

@@ -13,12 +13,12 @@ import { ReplayReporter, seed } from "./kit/replay.ts";
 const integration = "test/**/*.integration.test.ts";
 /** They install the package, start Kubernetes, or open the data of earlier releases. */
 const deployment = [
-  "test/{install,upgrade}/**/*.integration.test.ts",
+  "test/{deploy/install,upgrade}/**/*.integration.test.ts",
   "test/deploy/kubernetes*.integration.test.ts",
 ];
 const long = "test/**/*.long.test.ts";
 /** They count what their whole process does, so nothing of another file may be left in it. */
-const alone = ["test/service/costs.test.ts", "test/api/costly-json.test.ts"];
+const alone = ["test/src/service/costs.test.ts", "test/api/contract/costly-json.test.ts"];
 
 /** Node.js parses extra certificates at every start, which can double the cost of a CLI call. */
 const offline = { NODE_EXTRA_CA_CERTS: "" };
@@ -67,8 +67,8 @@ export default defineConfig({
           name: "no-addon",
           env: { ...offline, MSGPACKR_NATIVE_ACCELERATION_DISABLED: "true" },
           include: [
-            "test/codec/**/*.test.ts",
-            "test/storage/{message-pack,records,rows,snapshot,lmdb-storage}.test.ts",
+            "test/src/codec/**/*.test.ts",
+            "test/src/storage/{message-pack,records,rows,snapshot,lmdb-storage}.test.ts",
           ],
         },
       },

@@ -2,7 +2,7 @@
  * An upper bound on how far a write may extend LMDB's file. LMDB is copy-on-write: it writes a new
  * page and puts the old one on a free list, which takes pages too. The bound assumes that every
  * page is new and every list is rewritten, so it holds for puts and removals of any size.
- * `test/storage/growth.test.ts` compares it with LMDB's behaviour.
+ * `test/src/storage/growth.test.ts` compares it with LMDB's behaviour.
  */
 
 const pageBytes = 4096;

@@ -7,7 +7,7 @@ import { io } from "socket.io-client";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { SharedTail } from "../../api/watch/frames.ts";
 import { adaptSocket, trackBuffering } from "../../api/watch/socket-adapter.ts";
-import { startApi } from "./harness.ts";
+import { startApi } from "../kit/api/harness.ts";
 
 async function listen(server: ReturnType<typeof createServer>): Promise<number> {
   onTestFinished(() => server.close().closeAllConnections());

@@ -5,9 +5,9 @@ import { expect, test } from "vitest";
 import { createContract } from "../../api/contract/contract.ts";
 import { createNativeClasses } from "../../api/http/native-classes.ts";
 import { realApiPorts, realTime } from "../../src/server/real-ports.ts";
+import { type Answer, send, sendRaw, startApi, type TestApi } from "../kit/api/harness.ts";
+import { testLimits } from "../kit/api/limits.ts";
 import { until } from "../kit/until.ts";
-import { type Answer, send, sendRaw, startApi, type TestApi } from "./harness.ts";
-import { testLimits } from "./limits.ts";
 
 test("requests and responses already have Express's prototypes", async () => {
   const api = await startApi();

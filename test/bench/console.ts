@@ -2,8 +2,8 @@
 // folder.
 import type { Browser, Page, Request } from "playwright-core";
 import { createClient, unwrap } from "../../openapi/client/index.ts";
+import { startBrowser } from "../api/ui/browser.ts";
 import { TestCluster } from "../kit/test-cluster.ts";
-import { startBrowser } from "../ui/browser.ts";
 import { percentile } from "./closed-loop.ts";
 
 const views = [

@@ -6,11 +6,11 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { hasBrowser, startBrowser } from "../api/ui/browser.ts";
 import { call } from "../cluster/rest.ts";
 import { secondsOfChildren } from "../kit/cpu-time.ts";
 import { TestCluster } from "../kit/test-cluster.ts";
 import { keyholdMain, projectRoot } from "../kit/test-node.ts";
-import { hasBrowser, startBrowser } from "../ui/browser.ts";
 
 /** Prints one line per measurement. */
 export async function runDoors({

@@ -6,9 +6,9 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { createClient, type KeyholdClient, pagesOf, unwrap } from "../../openapi/client/index.ts";
 import { transactionWritesMax, valueBytesMax } from "../../src/machine/limits.ts";
+import { startBrowser } from "../api/ui/browser.ts";
 import { cpuSecondsOf } from "../kit/cpu-time.ts";
 import { TestCluster } from "../kit/test-cluster.ts";
-import { startBrowser } from "../ui/browser.ts";
 
 export type HistoryOptions = {
   readonly keys: number;

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { z } from "zod";
 import { createClient, type LiveOptions, unwrap } from "../../openapi/client/index.ts";
 import { cacheFile } from "../../openapi/node/cache-file.ts";
-import { ScriptedNode } from "../client/scripted-node.ts";
+import { ScriptedNode } from "../openapi/client/scripted-node.ts";
 import { median } from "./put-cost.ts";
 
 type Plan = { readonly keys: readonly number[]; readonly changes: number; readonly rounds: number };

@@ -16,7 +16,7 @@ import { nodeUri } from "../../src/security/tls/certificate-names.ts";
 import { cpuSecondsOf } from "../kit/cpu-time.ts";
 import { keyholdMain } from "../kit/test-node.ts";
 import { until } from "../kit/until.ts";
-import { SlowSystem } from "../system/slow-system.ts";
+import { SlowSystem } from "../src/system/slow-system.ts";
 import type { Recorder } from "./history.ts";
 import {
   addressesOf,

@@ -4,12 +4,12 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { createClient } from "../../openapi/client/index.ts";
 import { memberName } from "../../src/base/member-name.ts";
-import { keyhold } from "../cli/command.ts";
 import { freePorts } from "../kit/ports.ts";
 import { TestNode } from "../kit/test-node.ts";
 import { tlsSettings } from "../kit/tls-files.ts";
 import { until } from "../kit/until.ts";
-import { lab } from "../security/tls/lab.ts";
+import { keyhold } from "../src/cli/command.ts";
+import { lab } from "../src/security/tls/lab.ts";
 
 const withinMs = 60_000;
 

@@ -8,10 +8,10 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { newStore, snapshotOf } from "../backup/saved-store.ts";
 import { freePorts } from "../kit/ports.ts";
 import { temporaryDirectory } from "../kit/temporary-directory.ts";
 import { keyholdMain, TestNode } from "../kit/test-node.ts";
+import { newStore, snapshotOf } from "../src/backup/saved-store.ts";
 import { call, RotatingCaller } from "./rest.ts";
 
 test.each([1, 2, 3])(

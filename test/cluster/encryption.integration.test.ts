@@ -8,11 +8,11 @@ import { expect, onTestFinished, test } from "vitest";
 import { createClient } from "../../openapi/client/index.ts";
 import { at } from "../../src/base/assert.ts";
 import { keyringOf, newKey } from "../../src/security/encryption.ts";
-import { keyhold } from "../cli/command.ts";
+import { privateValue } from "../kit/logged-secrets.ts";
 import { temporaryDirectory } from "../kit/temporary-directory.ts";
 import { TestCluster } from "../kit/test-cluster.ts";
-import { privateValue } from "../logged-secrets.ts";
-import { filesWith } from "../storage/files-with.ts";
+import { keyhold } from "../src/cli/command.ts";
+import { filesWith } from "../src/storage/files-with.ts";
 
 test("no value reaches a disk in plaintext, and none is lost in a key rotation", async () => {
   const directory = temporaryDirectory();

@@ -5,9 +5,9 @@
 import { expect, test } from "vitest";
 import { createClient } from "../../openapi/client/index.ts";
 import { at } from "../../src/base/assert.ts";
+import { awakeMsOf } from "../kit/stopwatch.ts";
 import { TestCluster } from "../kit/test-cluster.ts";
 import { until } from "../kit/until.ts";
-import { awakeMsOf } from "../stopwatch.ts";
 import { Contender, wrongHolds } from "./contenders.ts";
 import { Counter, numberIn } from "./counters.ts";
 import { RotatingCaller } from "./rest.ts";

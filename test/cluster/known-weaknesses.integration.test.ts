@@ -15,13 +15,13 @@ import { io } from "socket.io-client";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { at } from "../../src/base/assert.ts";
 import { issue } from "../../src/security/ca/issuer.ts";
-import { startApi } from "../api/harness.ts";
+import { startApi } from "../kit/api/harness.ts";
+import { privateValue, refuseSecretsIn } from "../kit/logged-secrets.ts";
 import { TestCluster } from "../kit/test-cluster.ts";
 import type { TestNode } from "../kit/test-node.ts";
 import { until } from "../kit/until.ts";
-import { privateValue, refuseSecretsIn } from "../logged-secrets.ts";
-import { newProvider, provider, rules } from "../security/jwt/provider.ts";
-import { certificateOf, expired, foreign, lab, valid } from "../security/tls/lab.ts";
+import { newProvider, provider, rules } from "../src/security/jwt/provider.ts";
+import { certificateOf, expired, foreign, lab, valid } from "../src/security/tls/lab.ts";
 
 let cluster: TestCluster;
 let node: TestNode;

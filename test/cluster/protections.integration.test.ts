@@ -3,11 +3,11 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { createClient } from "../../openapi/client/index.ts";
 import { newKey } from "../../src/security/encryption.ts";
-import { keyhold } from "../cli/command.ts";
+import { privateValue } from "../kit/logged-secrets.ts";
 import { temporaryDirectory } from "../kit/temporary-directory.ts";
 import { TestCluster } from "../kit/test-cluster.ts";
-import { privateValue } from "../logged-secrets.ts";
-import { filesWith } from "../storage/files-with.ts";
+import { keyhold } from "../src/cli/command.ts";
+import { filesWith } from "../src/storage/files-with.ts";
 
 test("a node without the cluster's key or authentication runs only if it turns them off", async () => {
   const directory = temporaryDirectory();

@@ -4,10 +4,10 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { createClient } from "../../openapi/client/index.ts";
 import { at } from "../../src/base/assert.ts";
-import { keyhold } from "../cli/command.ts";
 import { TestCluster } from "../kit/test-cluster.ts";
 import type { TestNode } from "../kit/test-node.ts";
 import { until } from "../kit/until.ts";
+import { keyhold } from "../src/cli/command.ts";
 
 const msMax = 60_000;
 

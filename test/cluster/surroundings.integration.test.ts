@@ -11,8 +11,8 @@ import { projectRoot, type TestNode } from "../kit/test-node.ts";
 import { get, tlsSettings } from "../kit/tls-files.ts";
 import { transcript } from "../kit/transcript.ts";
 import { until } from "../kit/until.ts";
-import { provider, rules } from "../security/jwt/provider.ts";
-import { forever, lacksSlowSystem, SlowSystem } from "../system/slow-system.ts";
+import { provider, rules } from "../src/security/jwt/provider.ts";
+import { forever, lacksSlowSystem, SlowSystem } from "../src/system/slow-system.ts";
 import { call, RotatingCaller } from "./rest.ts";
 
 async function put(node: TestNode, key = "probe", json: unknown = Math.random()): Promise<void> {

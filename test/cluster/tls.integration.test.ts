@@ -8,7 +8,7 @@ import { TestCluster } from "../kit/test-cluster.ts";
 import type { TestNode } from "../kit/test-node.ts";
 import { get, writeCertificate } from "../kit/tls-files.ts";
 import { until } from "../kit/until.ts";
-import { certificateOf, expired, foreign, lab } from "../security/tls/lab.ts";
+import { certificateOf, expired, foreign, lab } from "../src/security/tls/lab.ts";
 
 test("nodes with certificates need no secret, forward to the leader, and let a new node join", async () => {
   await using cluster = await TestCluster.start({ tls: true });

@@ -4,10 +4,10 @@ import { io } from "socket.io-client";
 import { expect, onTestFinished, test } from "vitest";
 import { createClient, type EventsItem, type Watch } from "../../openapi/client/index.ts";
 import { at } from "../../src/base/assert.ts";
-import { keyhold } from "../cli/command.ts";
 import { TestCluster } from "../kit/test-cluster.ts";
 import type { TestNode } from "../kit/test-node.ts";
 import { until } from "../kit/until.ts";
+import { keyhold } from "../src/cli/command.ts";
 import { RotatingCaller } from "./rest.ts";
 
 /** Collects a watch's items in the background. */

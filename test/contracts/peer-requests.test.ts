@@ -9,7 +9,7 @@ import { realApiPorts } from "../../src/server/real-ports.ts";
 import { requestGenesis } from "../../src/transport/genesis.ts";
 import { addressOf } from "../simulation/faults/operators.ts";
 import { Startup } from "../simulation/world/startup.ts";
-import { openRecorded, testAccess } from "../transport/http-harness.ts";
+import { openRecorded, testAccess } from "../src/transport/http-harness.ts";
 import { idleCluster } from "./idle-cluster.ts";
 
 const [n1, n2] = [toNodeId("n1"), toNodeId("n2")];

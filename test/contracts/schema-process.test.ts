@@ -6,7 +6,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { SchemaProcess } from "../../src/schemas/schema-process.ts";
 import { LmdbStorage } from "../../src/storage/lmdb-storage.ts";
 import { temporaryDirectory } from "../kit/temporary-directory.ts";
-import { optionsFor } from "../storage/storage-options.ts";
+import { optionsFor } from "../src/storage/storage-options.ts";
 
 const endless = ['{"pattern":"^(a+)+$"}', [Buffer.from(`"${"a".repeat(60)}!"`)]] as const;
 

@@ -3,7 +3,7 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { LmdbStorage } from "../../src/storage/lmdb-storage.ts";
 import { temporaryDirectory } from "../kit/temporary-directory.ts";
 import { SimSnapshotStore } from "../simulation/world/snapshot-store.ts";
-import { optionsFor } from "../storage/storage-options.ts";
+import { optionsFor } from "../src/storage/storage-options.ts";
 import { appliedAt, baseAt } from "./entries.ts";
 import { simulatedDisk } from "./simulated-disk.ts";
 import { written } from "./storage-contract.ts";

@@ -3,10 +3,10 @@ import { execFileSync } from "node:child_process";
 import { chmodSync, mkdirSync, renameSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { keyhold } from "../cli/command.ts";
 import { call } from "../cluster/rest.ts";
 import { temporaryDirectory } from "../kit/temporary-directory.ts";
 import { TestCluster } from "../kit/test-cluster.ts";
+import { keyhold } from "../src/cli/command.ts";
 
 const foreignFiles = (directory: string) =>
   execFileSync("find", ["-H", directory, "!", "(", "-uid", "61234", "-gid", "61235", ")"], {

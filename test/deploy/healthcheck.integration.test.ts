@@ -2,10 +2,10 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { certifyNode } from "../../src/cli/certificate-settings.ts";
-import { standIn } from "../backup/s3-stand-in.ts";
-import { endAll, keyhold, Running } from "../cli/command.ts";
 import { freePorts } from "../kit/ports.ts";
 import { temporaryDirectory } from "../kit/temporary-directory.ts";
+import { standIn } from "../src/backup/s3-stand-in.ts";
+import { endAll, keyhold, Running } from "../src/cli/command.ts";
 
 afterEach(endAll);
 

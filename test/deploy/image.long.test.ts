@@ -6,11 +6,11 @@ import { chownSync, existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { allPages, runbooksOf } from "../docs/pages.ts";
-import { cleanUp, installTimeoutMs, temporaryDirectory } from "../install/project.ts";
 import { until } from "../kit/until.ts";
 import { program } from "../programs.ts";
 import { Compose } from "./compose.ts";
 import { buildImage, type Image, lacksImageTools } from "./image.ts";
+import { cleanUp, installTimeoutMs, temporaryDirectory } from "./install/project.ts";
 
 const nodes = ["n1", "n2", "n3"];
 const patiently = { interval: 500, timeout: 90_000 };

@@ -4,10 +4,10 @@
  */
 import { existsSync, realpathSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { run } from "../install/project.ts";
 import { projectRoot } from "../kit/test-node.ts";
 import { debianSystem, lacks, program } from "../programs.ts";
 import { containerPrograms } from "./containers.ts";
+import { run } from "./install/project.ts";
 
 const base = "node:24-bookworm-slim";
 const node = join(projectRoot(), `test/versions/node_modules/node-24-${process.arch}/bin/node`);

@@ -6,7 +6,7 @@ import { once } from "node:events";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
-import { startGuardedApi } from "../api/guarded-api.ts";
+import { startGuardedApi } from "../kit/api/guarded-api.ts";
 import { freePorts } from "../kit/ports.ts";
 import { eventually, until } from "../kit/until.ts";
 import { startExampleNode } from "./example-node.ts";

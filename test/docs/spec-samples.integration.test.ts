@@ -4,8 +4,8 @@ import { once } from "node:events";
 import { expect, onTestFinished, test } from "vitest";
 import { document } from "../../openapi/generated/document.ts";
 import { digestOf, thisNode } from "../../src/service/service.ts";
-import { startGuardedApi } from "../api/guarded-api.ts";
-import { type Method, send, startApi, type TestApi } from "../api/harness.ts";
+import { startGuardedApi } from "../kit/api/guarded-api.ts";
+import { type Method, send, startApi, type TestApi } from "../kit/api/harness.ts";
 import { temporaryDirectory } from "../kit/temporary-directory.ts";
 
 type Operation = {

@@ -10,7 +10,7 @@ import type { CommandBody, CommandName, NewCommand } from "../../src/machine/com
 import { kindsByTag } from "../../src/machine/commands/table.ts";
 import { toFence, toRevision } from "../../src/machine/types.ts";
 import { toLogIndex, toNodeId } from "../../src/raft/types.ts";
-import { leaseId, make } from "../machine/machine-fixture.ts";
+import { leaseId, make } from "../src/machine/machine-fixture.ts";
 import { frozenCommands } from "./command-bytes.ts";
 import { bytesOf, expectFrozen } from "./frozen.ts";
 

@@ -7,15 +7,15 @@ import { mocksModules } from "./mocks-modules.ts";
  */
 const slow = [
   "test/cluster/kill.test.ts",
-  "test/fuzz/fuzz.test.ts",
-  "test/machine/access/oracle.test.ts",
+  "test/chaos/fuzz/fuzz.test.ts",
+  "test/src/machine/access/oracle.test.ts",
   "test/simulation/overload.test.ts",
   "test/simulation/schedules.test.ts",
   "test/simulation/seeds.test.ts",
-  "test/api/rest.test.ts",
-  "test/api/etcd-differential.integration.test.ts",
-  "test/backup/runbooks.integration.test.ts",
-  "test/cli/pages.integration.test.ts",
+  "test/api/rest/rest.test.ts",
+  "test/api/etcd/differential.integration.test.ts",
+  "test/src/backup/runbooks.integration.test.ts",
+  "test/src/cli/pages.integration.test.ts",
   "test/cluster/autopilot.integration.test.ts",
   "test/cluster/identity.integration.test.ts",
   "test/cluster/membership.integration.test.ts",
@@ -23,8 +23,8 @@ const slow = [
   "test/cluster/state-check.integration.test.ts",
   "test/cluster/surroundings.integration.test.ts",
   "test/demo/demo.integration.test.ts",
-  "test/examples/once.integration.test.ts",
-  "test/ui/admin.integration.test.ts",
+  "test/openapi/examples/once.integration.test.ts",
+  "test/api/ui/admin.integration.test.ts",
 ];
 
 /**

@@ -1,5 +1,5 @@
 import { expect } from "vitest";
-import { testLimits } from "../api/limits.ts";
+import { testLimits } from "../kit/api/limits.ts";
 import { SdkMachine } from "./clients/sdk-machine.ts";
 import { SdkNetwork } from "./clients/sdk-network.ts";
 import { SdkProcess } from "./clients/sdk-process.ts";

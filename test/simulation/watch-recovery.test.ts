@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { anyone } from "../../src/machine/caller.ts";
 import type { CommandBody } from "../../src/machine/command.ts";
 import { seed } from "../kit/replay.ts";
-import { make } from "../machine/machine-fixture.ts";
+import { make } from "../src/machine/machine-fixture.ts";
 import type { SdkProcess } from "./clients/sdk-process.ts";
 import { perBadNodeMs } from "./clients/witness.ts";
 import { type SdkWorld, scriptedWithSdk } from "./scripted-sdk.ts";

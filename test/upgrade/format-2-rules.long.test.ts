@@ -9,7 +9,7 @@ import { type LogEntry, type RowChange, tables } from "../../src/migration/forma
 import { createRandom, nextBelow } from "../../src/raft/random.ts";
 import { membership } from "../contracts/entries.ts";
 import { MemoryTables, writeAll } from "../contracts/memory-tables.ts";
-import { stateHash } from "../machine/state-hash.ts";
+import { stateHash } from "../src/machine/state-hash.ts";
 import { builtRelease } from "./releases.ts";
 
 const everything = { from: "", below: "\u{10ffff}" };

@@ -32,8 +32,8 @@ import { LmdbStorage } from "../../src/storage/lmdb-storage.ts";
 import { takeOwnership } from "../../src/storage/ownership.ts";
 import { MemoryTables, writeAll } from "../contracts/memory-tables.ts";
 import { memoryDirectory } from "../kit/temporary-directory.ts";
-import { stateHash } from "../machine/state-hash.ts";
-import { optionsFor } from "../storage/storage-options.ts";
+import { stateHash } from "../src/machine/state-hash.ts";
+import { optionsFor } from "../src/storage/storage-options.ts";
 import { itemsIn, masterKey, unpackFixture } from "./fixture.ts";
 
 const masterKeys = keyringOf([Buffer.from(masterKey, "hex")]);

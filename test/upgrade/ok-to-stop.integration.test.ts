@@ -1,9 +1,9 @@
 import { io } from "socket.io-client";
 import { expect, onTestFinished, test } from "vitest";
-import { keyhold, Running } from "../cli/command.ts";
 import { discoveringNodes } from "../cluster/discovering-nodes.ts";
 import { keyholdMain } from "../kit/test-node.ts";
 import { until } from "../kit/until.ts";
+import { keyhold, Running } from "../src/cli/command.ts";
 import { builtRelease } from "./releases.ts";
 
 test("ok-to-stop of 0.3.0 and of this release guide a rolling upgrade, and permit no other name", async () => {

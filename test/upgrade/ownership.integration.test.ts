@@ -1,11 +1,11 @@
 /** A backup location and data directories that release 0.4.0 has written, or still uses. */
 import { readdirSync, renameSync, rmSync } from "node:fs";
 import { expect, test } from "vitest";
-import { keyhold } from "../cli/command.ts";
 import { call } from "../cluster/rest.ts";
 import { temporaryDirectory } from "../kit/temporary-directory.ts";
 import { TestCluster } from "../kit/test-cluster.ts";
 import { keyholdMain } from "../kit/test-node.ts";
+import { keyhold } from "../src/cli/command.ts";
 import { builtRelease } from "./releases.ts";
 
 const timeout = 60_000;

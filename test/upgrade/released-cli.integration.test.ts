@@ -1,6 +1,6 @@
 /** The latest release. `released-cli.long.test.ts` has the earlier ones. */
 import { beforeAll, describe, test } from "vitest";
-import { hasRedisServer } from "../redis/redis-server.ts";
+import { hasRedisServer } from "../kit/redis-server.ts";
 import { runEveryCommand } from "./released-cli.ts";
 import { builtRelease, releases } from "./releases.ts";
 

@@ -2,14 +2,14 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, vi } from "vitest";
-import { endAll, Running } from "../cli/command.ts";
-import { secret, startReceiver, summaries } from "../cli/notify/receiver.ts";
 import { freeBasePort, freePorts } from "../kit/ports.ts";
+import { startRedisServer } from "../kit/redis-server.ts";
 import { testPeerSecret } from "../kit/test-cluster.ts";
 import { get } from "../kit/tls-files.ts";
 import { until } from "../kit/until.ts";
-import { startRedisServer } from "../redis/redis-server.ts";
-import { startOpenIdProvider } from "../security/jwt/openid-provider.ts";
+import { endAll, Running } from "../src/cli/command.ts";
+import { secret, startReceiver, summaries } from "../src/cli/notify/receiver.ts";
+import { startOpenIdProvider } from "../src/security/jwt/openid-provider.ts";
 import { startNewestCluster } from "./newest-cluster.ts";
 import { builtRelease, hasNewestClusterVersion } from "./releases.ts";
 import { helpCommands } from "./surface.ts";

@@ -9,10 +9,10 @@ import { StagedTables } from "../../src/machine/state/staged-tables.ts";
 import { tableNames } from "../../src/machine/state/tables.ts";
 import { MemoryTables, writeAll } from "../contracts/memory-tables.ts";
 import { temporaryDirectory } from "../kit/temporary-directory.ts";
-import { layouts } from "../machine/bounded-work/stores.ts";
-import { ruledSteps, stepModel, steps } from "../machine/histories.ts";
-import { MachineFixture, make } from "../machine/machine-fixture.ts";
-import { NaiveModel } from "../machine/naive-model.ts";
+import { layouts } from "../src/machine/bounded-work/stores.ts";
+import { ruledSteps, stepModel, steps } from "../src/machine/histories.ts";
+import { MachineFixture, make } from "../src/machine/machine-fixture.ts";
+import { NaiveModel } from "../src/machine/naive-model.ts";
 import { builtRelease } from "./releases.ts";
 
 // Small enough that short runs slide the window and clean chunks.

@@ -9,9 +9,9 @@ import { tableNames } from "../../src/machine/state/tables.ts";
 import { requestOrderWrite } from "../../src/storage/rows.ts";
 import { MemoryTables } from "../contracts/memory-tables.ts";
 import { temporaryDirectory } from "../kit/temporary-directory.ts";
-import { stepModel, steps } from "../machine/histories.ts";
-import { make } from "../machine/machine-fixture.ts";
-import { NaiveModel } from "../machine/naive-model.ts";
+import { stepModel, steps } from "../src/machine/histories.ts";
+import { make } from "../src/machine/machine-fixture.ts";
+import { NaiveModel } from "../src/machine/naive-model.ts";
 import { builtRelease } from "./releases.ts";
 
 // Small enough that short runs slide the window and forget requests.

@@ -2,8 +2,8 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { expect, onTestFinished, test } from "vitest";
 import { createClient } from "../../openapi/client/index.ts";
-import { must, waitersOf } from "../client/test-cluster-clients.ts";
 import { TestCluster } from "../kit/test-cluster.ts";
+import { must, waitersOf } from "../openapi/client/test-cluster-clients.ts";
 import { builtRelease, releases } from "./releases.ts";
 
 test("the SDK of each release keeps its queue position while its node restarts", async () => {

@@ -5,10 +5,10 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { clusterVersionSupported } from "../../src/machine/versions.ts";
-import { keyhold } from "../cli/command.ts";
 import { temporaryDirectory } from "../kit/temporary-directory.ts";
 import { keyholdMain, type TestNode } from "../kit/test-node.ts";
 import { until } from "../kit/until.ts";
+import { keyhold } from "../src/cli/command.ts";
 import {
   type Fixture,
   firstWaiter,

@@ -2,9 +2,9 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { reviewSinceVersion } from "../../src/machine/versions.ts";
-import { keyhold, startDev } from "../cli/command.ts";
 import { temporaryDirectory } from "../kit/temporary-directory.ts";
 import { until } from "../kit/until.ts";
+import { keyhold, startDev } from "../src/cli/command.ts";
 import { send } from "./fixture.ts";
 import { builtRelease } from "./releases.ts";
 

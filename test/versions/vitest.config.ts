@@ -6,9 +6,9 @@ import { defineConfig } from "vitest/config";
 export default defineConfig({
   test: {
     include: [
-      "test/{flow,security,server,storage,transport}/**/*.test.ts",
-      "test/api/{etcd-watch,library-internals,refusals,rest,server,tls,watch}.test.ts",
-      "test/client/{cluster,host-fetch,transport,watch}.test.ts",
+      "test/src/{flow,security,server,storage,transport}/**/*.test.ts",
+      "test/api/{etcd/watch,http/tls,library-internals,rest/rest,server,watch/watch}.test.ts",
+      "test/openapi/client/{cluster,host-fetch,transport,watch}.test.ts",
       "test/cluster/kill.test.ts",
       "test/contracts/schema-*.test.ts",
     ],

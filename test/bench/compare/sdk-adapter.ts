@@ -2,7 +2,7 @@
 
 import { createClient, type KeyholdClient } from "../../../openapi/client/index.ts";
 import { unreachable } from "../../../src/base/assert.ts";
-import { lab } from "../../security/tls/lab.ts";
+import { lab } from "../../src/security/tls/lab.ts";
 import type { Operation } from "../closed-loop.ts";
 import { keyNames } from "../key-names.ts";
 import type { Adapter, AdapterPlan } from "./adapters.ts";

@@ -6,7 +6,7 @@ import { testPeerSecret } from "../../kit/test-cluster.ts";
 import { keyholdMain } from "../../kit/test-node.ts";
 import { get } from "../../kit/tls-files.ts";
 import { until } from "../../kit/until.ts";
-import { certificateOf } from "../../security/tls/lab.ts";
+import { certificateOf } from "../../src/security/tls/lab.ts";
 import { NativeNode } from "../compare/native-node.ts";
 import {
   etcdArguments,

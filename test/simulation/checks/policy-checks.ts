@@ -2,8 +2,8 @@ import type { Command, Outcome } from "../../../src/machine/command.ts";
 import { compactionWorkMax, transactionWritesMax } from "../../../src/machine/limits.ts";
 import { readMeta } from "../../../src/machine/state/meta.ts";
 import type { TableReader } from "../../../src/machine/state/tables.ts";
-import type { Key } from "../../machine/naive-records.ts";
-import { breachOf, NaiveRetention, protectedBy } from "../../machine/naive-rules.ts";
+import type { Key } from "../../src/machine/naive-records.ts";
+import { breachOf, NaiveRetention, protectedBy } from "../../src/machine/naive-rules.ts";
 import type { Finding } from "./finding.ts";
 import type { ReplayedEntry } from "./semantics-checks.ts";
 

@@ -12,7 +12,7 @@ import {
   toTerm,
 } from "../../../src/raft/types.ts";
 import { MemoryTables } from "../../contracts/memory-tables.ts";
-import { make } from "../../machine/machine-fixture.ts";
+import { make } from "../../src/machine/machine-fixture.ts";
 import { findingText } from "./finding.ts";
 import { QuotaAudit } from "./quota-checks.ts";
 import { checkSnapshots, type SnapshotRecord } from "./snapshot-checks.ts";

@@ -16,7 +16,7 @@ import { toRevision } from "../../../src/machine/types.ts";
 import { compactionWorkSinceVersion } from "../../../src/machine/versions.ts";
 import { membersOf } from "../../../src/raft/members.ts";
 import type { Entry, NodeId } from "../../../src/raft/types.ts";
-import { countState, storedVersions } from "../../machine/questions.ts";
+import { countState, storedVersions } from "../../src/machine/questions.ts";
 import type { SimNode } from "../world/sim-node.ts";
 import type { Finding } from "./finding.ts";
 

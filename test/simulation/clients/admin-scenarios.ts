@@ -6,7 +6,7 @@ import type { RangeDelete } from "../../../src/machine/command.ts";
 import { rangeDeleteKeysMax, transactionWritesMax } from "../../../src/machine/limits.ts";
 import { deletionType, policyRoot } from "../../../src/machine/rule-keys.ts";
 import type { Revision } from "../../../src/machine/types.ts";
-import { bytes, make } from "../../machine/machine-fixture.ts";
+import { bytes, make } from "../../src/machine/machine-fixture.ts";
 import { openPrefix, reviewedPrefix } from "../checks/bulk-change-checks.ts";
 import { incidentPrefix, overrider } from "../checks/incident-checks.ts";
 import type { RandomStream } from "../world/random.ts";

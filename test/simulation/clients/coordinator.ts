@@ -10,7 +10,7 @@ import { anyone } from "../../../src/machine/caller.ts";
 import type { CommandBody, Guard } from "../../../src/machine/command.ts";
 import { deletionType, policyRoot, stagedRoot } from "../../../src/machine/rule-keys.ts";
 import { type LeaseId, toFence, toRevision } from "../../../src/machine/types.ts";
-import { bytes, make } from "../../machine/machine-fixture.ts";
+import { bytes, make } from "../../src/machine/machine-fixture.ts";
 import { policyPrefix } from "../checks/policy-checks.ts";
 import type { ScenarioName } from "../faults/admin-work.ts";
 import type { RandomStream } from "../world/random.ts";

@@ -1,6 +1,6 @@
 import type { CommandBody } from "../../../src/machine/command.ts";
 import { toRevision } from "../../../src/machine/types.ts";
-import { make } from "../../machine/machine-fixture.ts";
+import { make } from "../../src/machine/machine-fixture.ts";
 import type { Report } from "../checks/finding.ts";
 import type { Cluster } from "../world/cluster.ts";
 

@@ -12,7 +12,7 @@ import type { AnyValues, Hold, LiveConfig } from "../../../openapi/client/index.
 import { renewalIntervalMs, safetyMarginMs } from "../../../openapi/client/locks/renewer.ts";
 import { anyone } from "../../../src/machine/caller.ts";
 import type { CommandBody } from "../../../src/machine/command.ts";
-import { make } from "../../machine/machine-fixture.ts";
+import { make } from "../../src/machine/machine-fixture.ts";
 import { type ProbeRound, renewalPossibleInMs } from "../checks/availability.ts";
 import type { Report } from "../checks/finding.ts";
 import type { WitnessOptions } from "../faults/half-broken.ts";

@@ -11,7 +11,7 @@
  */
 import { at } from "../../../src/base/assert.ts";
 import type { RaftOptions } from "../../../src/raft/options.ts";
-import { formatMessage } from "../../raft/format.ts";
+import { formatMessage } from "../../src/raft/format.ts";
 import { Invariants } from "../checks/invariants.ts";
 import type { NodeView } from "../world/node-view.ts";
 import {

@@ -11,9 +11,9 @@ import {
   lastIndexOf,
   type MemoryDisk,
   readerOf,
-} from "../../raft/memory-disk.ts";
-import { membershipWith, n1, n2, n3 } from "../../raft/node-fixture.ts";
-import { defaultOptions } from "../../raft/scripted-cluster.ts";
+} from "../../src/raft/memory-disk.ts";
+import { membershipWith, n1, n2, n3 } from "../../src/raft/node-fixture.ts";
+import { defaultOptions } from "../../src/raft/scripted-cluster.ts";
 import type { Invariants } from "../checks/invariants.ts";
 import type { NodeView } from "../world/node-view.ts";
 

@@ -4,7 +4,7 @@ export const authorizationMutants: readonly Mutant[] = [
   {
     name: "break-needs-no-permission",
     why: "Any principal can break a lock.",
-    caughtBy: "test/machine/access/oracle.test.ts",
+    caughtBy: "test/src/machine/access/oracle.test.ts",
     edits: [
       {
         file: "src/machine/commands/lock-commands.ts",
@@ -16,7 +16,7 @@ export const authorizationMutants: readonly Mutant[] = [
   {
     name: "otherwise-branch-needs-no-permission",
     why: "The writes in a transaction's `otherwise` branch are not authorized.",
-    caughtBy: "test/machine/access/oracle.test.ts",
+    caughtBy: "test/src/machine/access/oracle.test.ts",
     edits: [
       {
         file: "src/machine/commands/transaction.ts",
@@ -28,7 +28,7 @@ export const authorizationMutants: readonly Mutant[] = [
   {
     name: "exact-permission-opens-a-prefix",
     why: "Permission for one key lists every key with that prefix.",
-    caughtBy: "test/machine/access/oracle.test.ts",
+    caughtBy: "test/src/machine/access/oracle.test.ts",
     edits: [
       {
         file: "src/machine/identity/authorize.ts",
@@ -40,7 +40,7 @@ export const authorizationMutants: readonly Mutant[] = [
   {
     name: "apply-does-not-authorize",
     why: "A permission that is revoked while the command is in flight still applies.",
-    caughtBy: "test/machine/access/oracle.test.ts",
+    caughtBy: "test/src/machine/access/oracle.test.ts",
     edits: [
       {
         file: "src/machine/apply.ts",
@@ -52,7 +52,7 @@ export const authorizationMutants: readonly Mutant[] = [
   {
     name: "history-needs-no-permission",
     why: "Any principal can read a key's history.",
-    caughtBy: "test/machine/access/oracle.test.ts",
+    caughtBy: "test/src/machine/access/oracle.test.ts",
     edits: [
       {
         file: "src/machine/identity/permissions.ts",
@@ -64,7 +64,7 @@ export const authorizationMutants: readonly Mutant[] = [
   {
     name: "any-principal-owns-a-lease",
     why: "Any principal that knows a lease id can revoke the lease.",
-    caughtBy: "test/machine/access/oracle.test.ts",
+    caughtBy: "test/src/machine/access/oracle.test.ts",
     edits: [
       {
         file: "src/machine/identity/authorize.ts",
@@ -76,7 +76,7 @@ export const authorizationMutants: readonly Mutant[] = [
   {
     name: "lease-deletes-without-permission",
     why: "A principal without delete permission deletes a key by attaching a lease.",
-    caughtBy: "test/machine/access/oracle.test.ts",
+    caughtBy: "test/src/machine/access/oracle.test.ts",
     edits: [
       {
         file: "src/machine/commands/config-commands.ts",
@@ -88,7 +88,7 @@ export const authorizationMutants: readonly Mutant[] = [
   {
     name: "guard-needs-no-permission",
     why: "A guarded write reveals the fencing token of a lock that the caller cannot read.",
-    caughtBy: "test/machine/access/oracle.test.ts",
+    caughtBy: "test/src/machine/access/oracle.test.ts",
     edits: [
       {
         file: "src/machine/identity/permissions.ts",
@@ -100,7 +100,7 @@ export const authorizationMutants: readonly Mutant[] = [
   {
     name: "challenge-redeemed-twice",
     why: "A recorded peer request can be replayed.",
-    caughtBy: "test/transport/authentication.test.ts",
+    caughtBy: "test/src/transport/authentication.test.ts",
     edits: [
       {
         file: "src/transport/authentication.ts",
@@ -112,7 +112,7 @@ export const authorizationMutants: readonly Mutant[] = [
   {
     name: "approved-by-its-author",
     why: "The author of a change can approve it.",
-    caughtBy: "test/machine/approvals.test.ts",
+    caughtBy: "test/src/machine/approvals.test.ts",
     edits: [
       {
         file: "src/machine/config/reviews.ts",

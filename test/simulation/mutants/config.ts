@@ -109,7 +109,7 @@ export const configMutants: readonly Mutant[] = [
     name: "tick-runs-again",
     why: "A scheduled job runs twice for one tick.",
     // In the simulator, `client.jobs` shares the job, so the cluster rejects the second claim.
-    caughtBy: "test/client/once.test.ts",
+    caughtBy: "test/openapi/client/once.test.ts",
     edits: [
       {
         file: "openapi/client/jobs/once.ts",
@@ -121,7 +121,7 @@ export const configMutants: readonly Mutant[] = [
   {
     name: "purge-stays-in-follower-watch-cache",
     why: "A watch on a follower receives a purged value.",
-    caughtBy: "test/service/purged-watches.test.ts",
+    caughtBy: "test/src/service/purged-watches.test.ts",
     edits: [
       {
         file: "src/service/node.ts",
@@ -133,7 +133,7 @@ export const configMutants: readonly Mutant[] = [
   {
     name: "delete-part-claims-to-be-last",
     why: "A delete in parts reports success after its first part, and leaves keys.",
-    caughtBy: "test/api/purge.test.ts",
+    caughtBy: "test/api/rest/config/purge.test.ts",
     edits: [
       {
         file: "src/machine/commands/range-delete.ts",
@@ -145,7 +145,7 @@ export const configMutants: readonly Mutant[] = [
   {
     name: "sdk-deletes-only-first-part",
     why: "The SDK and the CLI report a delete in parts as complete, and leave keys.",
-    caughtBy: "test/api/purge.test.ts",
+    caughtBy: "test/api/rest/config/purge.test.ts",
     edits: [
       {
         file: "openapi/client/config/keys.ts",
@@ -157,7 +157,7 @@ export const configMutants: readonly Mutant[] = [
   {
     name: "short-delete-part-claims-to-be-last",
     why: "A delete in parts leaves keys if a limit on bytes ends a part.",
-    caughtBy: "test/api/purge.test.ts",
+    caughtBy: "test/api/rest/config/purge.test.ts",
     edits: [
       {
         file: "src/machine/commands/range-delete.ts",

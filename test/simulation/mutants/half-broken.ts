@@ -32,7 +32,7 @@ export const halfBrokenMutants: readonly Mutant[] = [
   {
     name: "live-until-the-node-is-left",
     why: "A client of a silent node stays live for a second beyond the bound.",
-    caughtBy: "test/client/watch-confirmations.test.ts",
+    caughtBy: "test/openapi/client/watch-confirmations.test.ts",
     edits: [
       {
         file: "openapi/client/watches/session.ts",
@@ -56,7 +56,7 @@ export const halfBrokenMutants: readonly Mutant[] = [
   {
     name: "current-from-the-response",
     why: "A confirmation that was delayed keeps a watch live beyond its bound.",
-    caughtBy: "test/client/watch-confirmations.test.ts",
+    caughtBy: "test/openapi/client/watch-confirmations.test.ts",
     edits: [
       {
         file: "openapi/client/watches/confirmations.ts",
@@ -68,7 +68,7 @@ export const halfBrokenMutants: readonly Mutant[] = [
   {
     name: "renewed-from-the-response",
     why: "A hold that a watch renews outlives its lease.",
-    caughtBy: "test/client/watch-confirmations.test.ts",
+    caughtBy: "test/openapi/client/watch-confirmations.test.ts",
     edits: [
       {
         file: "openapi/client/watches/confirmations.ts",

@@ -62,7 +62,7 @@ export const lockMutants: readonly Mutant[] = [
   {
     name: "expired-lease-renewed",
     why: "A late renewal revives an expired lease.",
-    caughtBy: "test/machine/leases.test.ts",
+    caughtBy: "test/src/machine/leases.test.ts",
     edits: [
       {
         file: "src/machine/apply.ts",
@@ -102,7 +102,7 @@ export const lockMutants: readonly Mutant[] = [
   {
     name: "lock-granted-to-expired-lease",
     why: "A waiter stays in the queue after its lease has expired.",
-    caughtBy: "test/machine/locks.test.ts",
+    caughtBy: "test/src/machine/locks.test.ts",
     edits: [
       {
         file: "src/machine/leases/endings.ts",
@@ -155,7 +155,7 @@ export const lockMutants: readonly Mutant[] = [
   {
     name: "fence-outlives-its-lease",
     why: "A transaction accepts the fencing token of an expired lease.",
-    caughtBy: "test/machine/portions.test.ts",
+    caughtBy: "test/src/machine/portions.test.ts",
     edits: [
       {
         file: "src/machine/commands/transaction.ts",
@@ -167,7 +167,7 @@ export const lockMutants: readonly Mutant[] = [
   {
     name: "writer-joins-readers",
     why: "An exclusive waiter is granted a lock that is still shared.",
-    caughtBy: "test/machine/model.test.ts",
+    caughtBy: "test/src/machine/model.test.ts",
     edits: [
       {
         file: "src/machine/locks/queue.ts",
@@ -179,7 +179,7 @@ export const lockMutants: readonly Mutant[] = [
   {
     name: "put-unguarded",
     why: "A put ignores its fencing token.",
-    caughtBy: "test/machine/model.test.ts",
+    caughtBy: "test/src/machine/model.test.ts",
     edits: [
       {
         file: "src/machine/commands/config-commands.ts",
@@ -191,7 +191,7 @@ export const lockMutants: readonly Mutant[] = [
   {
     name: "delete-unguarded",
     why: "A delete ignores its fencing token.",
-    caughtBy: "test/machine/model.test.ts",
+    caughtBy: "test/src/machine/model.test.ts",
     edits: [
       {
         file: "src/machine/commands/config-commands.ts",
@@ -214,7 +214,7 @@ export const lockMutants: readonly Mutant[] = [
   {
     name: "half-a-transaction",
     why: "A rejected transaction keeps some of its writes.",
-    caughtBy: "test/machine/model.test.ts",
+    caughtBy: "test/src/machine/model.test.ts",
     edits: [
       {
         file: "src/machine/commands/transaction.ts",
@@ -237,7 +237,7 @@ export const lockMutants: readonly Mutant[] = [
   {
     name: "forgotten-request-runs-again",
     why: "A retry runs twice when its request id has been forgotten.",
-    caughtBy: "test/machine/forgotten-requests.test.ts",
+    caughtBy: "test/src/machine/forgotten-requests.test.ts",
     edits: [
       {
         file: "src/machine/state/requests.ts",
@@ -249,7 +249,7 @@ export const lockMutants: readonly Mutant[] = [
   {
     name: "hold-counts-from-last-attempt",
     why: "The SDK counts the TTL from its last attempt, although an earlier one may have been granted.",
-    caughtBy: "test/client/locks.test.ts",
+    caughtBy: "test/openapi/client/locks.test.ts",
     edits: [
       {
         file: "openapi/client/locks/acquire.ts",
@@ -261,7 +261,7 @@ export const lockMutants: readonly Mutant[] = [
   {
     name: "hold-trusts-the-wall-clock",
     why: "The SDK keeps a lock too long when the wall clock is set back.",
-    caughtBy: "test/client/hold.test.ts",
+    caughtBy: "test/openapi/client/hold.test.ts",
     edits: [
       {
         file: "openapi/client/environment.ts",
@@ -273,7 +273,7 @@ export const lockMutants: readonly Mutant[] = [
   {
     name: "hold-trusts-the-monotonic-clock",
     why: "The SDK keeps a lock too long after a suspend.",
-    caughtBy: "test/client/hold.test.ts",
+    caughtBy: "test/openapi/client/hold.test.ts",
     edits: [
       {
         file: "openapi/client/environment.ts",
@@ -285,7 +285,7 @@ export const lockMutants: readonly Mutant[] = [
   {
     name: "resumed-with-a-later-deadline",
     why: "A resumed hold outlives its lease.",
-    caughtBy: "test/client/hand-over.test.ts",
+    caughtBy: "test/openapi/client/hand-over.test.ts",
     edits: [
       {
         file: "openapi/client/locks/renewer.ts",
@@ -298,7 +298,7 @@ export const lockMutants: readonly Mutant[] = [
   {
     name: "hold-of-any-store",
     why: "A hold is accepted by a re-created cluster, which has reused its fencing token.",
-    caughtBy: "test/client/hold.test.ts",
+    caughtBy: "test/openapi/client/hold.test.ts",
     edits: [
       {
         file: "openapi/client/connection/attempt.ts",

@@ -83,7 +83,7 @@ export const membershipMutants: readonly Mutant[] = [
   {
     name: "unreachable-voter-counts",
     why: "A leader that was paused counts a voter that has stopped meanwhile, and permits a second stop.",
-    caughtBy: "test/service/stop-permits.test.ts",
+    caughtBy: "test/src/service/stop-permits.test.ts",
     edits: [{ file: autopilot, find: '] === "running"', replace: '] !== "stopping"' }],
   },
   {

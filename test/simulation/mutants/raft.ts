@@ -4,7 +4,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "vote-not-persisted",
     why: "A vote that is not on disk can be cast again after a restart (§3.8).",
-    caughtBy: "test/raft/random-cluster.test.ts",
+    caughtBy: "test/src/raft/random-cluster.test.ts",
     edits: [
       {
         file: "src/raft/election.ts",
@@ -16,7 +16,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "vote-sent-before-sync",
     why: "The vote response leaves before the vote is durable (§3.8).",
-    caughtBy: "test/raft/random-cluster.test.ts",
+    caughtBy: "test/src/raft/random-cluster.test.ts",
     edits: [
       {
         file: "src/raft/election.ts",
@@ -28,7 +28,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "vote-forgotten-at-restart",
     why: "A restarted node ignores its stored vote.",
-    caughtBy: "test/raft/vote-granting.test.ts",
+    caughtBy: "test/src/raft/vote-granting.test.ts",
     edits: [
       {
         file: "src/raft/raft.ts",
@@ -40,7 +40,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "repair-drops-log",
     why: "The snapshot that repairs a diverged node also removes the entries after it, which the node has acknowledged.",
-    caughtBy: "test/raft/divergence.test.ts",
+    caughtBy: "test/src/raft/divergence.test.ts",
     edits: [
       {
         file: "src/raft/divergence.ts",
@@ -52,7 +52,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "diverged-never-campaigns",
     why: "A diverged node never campaigns, so no leader is elected when it has the longest log of a bare quorum.",
-    caughtBy: "test/service/state-check.test.ts",
+    caughtBy: "test/src/service/state-check.test.ts",
     edits: [
       {
         file: "src/raft/divergence.ts",
@@ -64,7 +64,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "votes-twice",
     why: "A node votes for two candidates in one term.",
-    caughtBy: "test/raft/random-cluster.test.ts",
+    caughtBy: "test/src/raft/random-cluster.test.ts",
     edits: [
       {
         file: "src/raft/election.ts",
@@ -76,7 +76,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "log-compared-by-index",
     why: "The longer log wins an election, whatever its last term (§3.6.1).",
-    caughtBy: "test/raft/chapter-4.test.ts",
+    caughtBy: "test/src/raft/chapter-4.test.ts",
     edits: [
       {
         file: "src/raft/election.ts",
@@ -88,7 +88,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "log-compared-by-term",
     why: "A shorter log with the same last term wins an election (§3.6.1).",
-    caughtBy: "test/raft/random-cluster.test.ts",
+    caughtBy: "test/src/raft/random-cluster.test.ts",
     edits: [
       {
         file: "src/raft/election.ts",
@@ -100,7 +100,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "quarantined-node-votes",
     why: "A node that lost acknowledged entries helps to elect a leader that lacks them.",
-    caughtBy: "test/raft/quarantine.test.ts",
+    caughtBy: "test/src/raft/quarantine.test.ts",
     edits: [
       {
         file: "src/raft/election.ts",
@@ -112,7 +112,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "quarantine-forgotten-at-restart",
     why: "A restart ends the quarantine of a node that lost its log.",
-    caughtBy: "test/raft/quarantine.test.ts",
+    caughtBy: "test/src/raft/quarantine.test.ts",
     edits: [
       { file: "src/raft/raft.ts", find: "lostLog: hardState.lostLog,", replace: "lostLog: null," },
     ],
@@ -131,7 +131,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "follower-commits-unverified-entries",
     why: "A follower commits entries that follow the leader's, and may be another leader's.",
-    caughtBy: "test/raft/append-check.test.ts",
+    caughtBy: "test/src/raft/append-check.test.ts",
     edits: [
       {
         file: "src/raft/follower.ts",
@@ -189,7 +189,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "leader-counts-itself-before-sync",
     why: "The leader counts its own entry toward the quorum before it is durable (§10.2.1).",
-    caughtBy: "test/raft/random-cluster.test.ts",
+    caughtBy: "test/src/raft/random-cluster.test.ts",
     edits: [
       {
         file: "src/raft/leader.ts",
@@ -222,7 +222,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "even-quorum-is-half",
     why: "Half of an even number of voters counts as a quorum.",
-    caughtBy: "test/raft/quorum.test.ts",
+    caughtBy: "test/src/raft/quorum.test.ts",
     edits: [
       {
         file: "src/raft/quorum.ts",
@@ -239,7 +239,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "joint-ignores-outgoing",
     why: "A joint configuration does not need a quorum of the old voters (§4.3).",
-    caughtBy: "test/raft/quorum.test.ts",
+    caughtBy: "test/src/raft/quorum.test.ts",
     edits: [
       {
         file: "src/raft/quorum.ts",
@@ -256,7 +256,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "membership-not-rolled-back",
     why: "A membership stays in force after its entry is truncated (§4.1).",
-    caughtBy: "test/raft/chapter-4.test.ts",
+    caughtBy: "test/src/raft/chapter-4.test.ts",
     edits: [
       {
         file: "src/raft/log.ts",
@@ -268,7 +268,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "second-change-in-flight",
     why: "Two membership changes overlap, so their quorums may not.",
-    caughtBy: "test/raft/chapter-4.test.ts",
+    caughtBy: "test/src/raft/chapter-4.test.ts",
     edits: [
       {
         file: "src/raft/membership.ts",
@@ -281,7 +281,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "read-without-quorum",
     why: "A deposed leader serves a stale read (§6.4).",
-    caughtBy: "test/raft/chapter-6.test.ts",
+    caughtBy: "test/src/raft/chapter-6.test.ts",
     edits: [
       {
         file: "src/raft/reads.ts",
@@ -293,7 +293,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "read-before-own-commit",
     why: "A new leader serves reads before it has committed in its term (§6.4).",
-    caughtBy: "test/raft/transcripts.test.ts",
+    caughtBy: "test/src/raft/transcripts.test.ts",
     edits: [
       {
         file: "src/raft/reads.ts",
@@ -305,7 +305,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "read-lease-counts-from-response",
     why: "The read lease counts from the heartbeat's response, not from its sending (§6.4.1).",
-    caughtBy: "test/raft/read-lease.test.ts",
+    caughtBy: "test/src/raft/read-lease.test.ts",
     edits: [
       {
         file: "src/raft/read-lease.ts",
@@ -317,7 +317,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "read-lease-outlives-transfer",
     why: "The read lease stays valid during a leadership transfer (§6.4.1).",
-    caughtBy: "test/raft/read-lease.test.ts",
+    caughtBy: "test/src/raft/read-lease.test.ts",
     edits: [{ file: "src/raft/step.ts", find: "raft.role.lease.void = true;", replace: "" }],
   },
   {
@@ -350,7 +350,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "conflict-acknowledged",
     why: "A follower acknowledges entries that contradict committed ones.",
-    caughtBy: "test/raft/validation.test.ts",
+    caughtBy: "test/src/raft/validation.test.ts",
     edits: [
       {
         file: "src/raft/validation.ts",
@@ -373,7 +373,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "cluster-forms-without-all-members",
     why: "A cluster forms without all initial members, so a second one can form too.",
-    caughtBy: "test/bootstrap/formation.test.ts",
+    caughtBy: "test/src/bootstrap/formation.test.ts",
     edits: [
       {
         file: "src/bootstrap/formation.ts",

@@ -92,7 +92,7 @@ export const recoveryMutants: readonly Mutant[] = [
   {
     name: "diverged-leader-serves-requests",
     why: "A diverged leader repairs another replica with its own wrong state.",
-    caughtBy: "test/replica/driver-snapshot.test.ts",
+    caughtBy: "test/src/replica/driver-snapshot.test.ts",
     edits: [
       {
         file: "src/replica/driver.ts",
@@ -104,7 +104,7 @@ export const recoveryMutants: readonly Mutant[] = [
   {
     name: "recovery-drops-last-entry",
     why: "A recovery loses the last acknowledged write.",
-    caughtBy: "test/backup/replay-log.test.ts",
+    caughtBy: "test/src/backup/replay-log.test.ts",
     edits: [
       {
         file: "src/backup/recover-cluster.ts",

@@ -25,19 +25,19 @@ export const stallMutants: readonly Mutant[] = [
   {
     name: "seeks-read-deleted-rows",
     why: "The cost of a read grows with the rows that were deleted since the last checkpoint.",
-    caughtBy: "test/machine/bounded-work",
+    caughtBy: "test/src/machine/bounded-work",
     edits: [seeksReadDeletedRows],
   },
   {
     name: "compaction-without-a-limit-on-work",
     why: "One entry forgets thousands of deletions.",
-    caughtBy: "test/machine/bounded-work",
+    caughtBy: "test/src/machine/bounded-work",
     edits: [compactionIsUnlimited],
   },
   {
     name: "compaction-falls-behind-puts",
     why: "Transactions that rewrite keys make history outgrow the quota, and then the disk.",
-    caughtBy: "test/machine/range-delete.test.ts",
+    caughtBy: "test/src/machine/range-delete.test.ts",
     edits: [
       {
         file: "src/machine/limits.ts",
@@ -49,7 +49,7 @@ export const stallMutants: readonly Mutant[] = [
   {
     name: "review-never-ends",
     why: "An idle leader appends empty entries for ever.",
-    caughtBy: "test/machine/idle-store.test.ts",
+    caughtBy: "test/src/machine/idle-store.test.ts",
     edits: [
       {
         file: "src/machine/config/kept-versions.ts",

@@ -38,7 +38,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     name: "log-compacted-too-far",
     why: "The log no longer covers the loss of the newest LMDB transaction.",
-    caughtBy: "test/replica/log-writer.test.ts",
+    caughtBy: "test/src/replica/log-writer.test.ts",
     edits: [
       {
         file: "src/replica/checkpointer.ts",
@@ -80,7 +80,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     name: "snapshot-mixes-two-transfers",
     why: "A snapshot is assembled from the chunks of two transfers.",
-    caughtBy: "test/replica/snapshot-transfer.test.ts",
+    caughtBy: "test/src/replica/snapshot-transfer.test.ts",
     edits: [
       {
         file: "src/replica/snapshots/snapshot-transfer.ts",
@@ -92,7 +92,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     name: "new-segment-is-not-marked",
     why: "A log that lost its newest segment opens as if it were complete.",
-    caughtBy: "test/storage/high-water.test.ts",
+    caughtBy: "test/src/storage/high-water.test.ts",
     edits: [
       {
         file: "src/storage/high-water.ts",
@@ -104,7 +104,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     name: "quarantine-with-an-old-vote",
     why: "A truncated and damaged log restarts with an outdated vote.",
-    caughtBy: "test/storage/high-water.test.ts",
+    caughtBy: "test/src/storage/high-water.test.ts",
     edits: [
       {
         file: "src/storage/quarantine.ts",
@@ -116,7 +116,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     name: "checksum-without-the-format",
     why: "One flipped bit makes a damaged file look like another format version.",
-    caughtBy: "test/storage/identity-file.test.ts",
+    caughtBy: "test/src/storage/identity-file.test.ts",
     edits: [
       {
         file: "src/storage/checksummed-file.ts",
@@ -128,7 +128,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     name: "gaps-survive-a-snapshot",
     why: "Range reads skip the rows of an installed snapshot where the earlier state had deletions.",
-    caughtBy: "test/machine/staged-tables.test.ts",
+    caughtBy: "test/src/machine/staged-tables.test.ts",
     edits: [
       {
         file: "src/machine/state/staged-tables.ts",

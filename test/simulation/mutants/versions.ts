@@ -52,7 +52,7 @@ export const versionMutants: readonly Mutant[] = [
   {
     name: "proposal-before-its-version",
     why: "A node of an earlier release receives a change request that it cannot decode.",
-    caughtBy: "test/service/version-check.test.ts",
+    caughtBy: "test/src/service/version-check.test.ts",
     edits: [
       {
         file: "src/machine/commands/review-commands.ts",
@@ -64,7 +64,7 @@ export const versionMutants: readonly Mutant[] = [
   {
     name: "decision-before-its-version",
     why: "A node of an earlier release receives a decision that it cannot decode.",
-    caughtBy: "test/service/version-check.test.ts",
+    caughtBy: "test/src/service/version-check.test.ts",
     edits: [
       {
         file: "src/machine/commands/review-commands.ts",

@@ -7,7 +7,7 @@ import { type WatchClients, watchClientsOf } from "../../../api/watch/watch-clie
 import { document } from "../../../openapi/generated/document.ts";
 import { ByteBudget } from "../../../src/flow/limits.ts";
 import type { KeyholdService } from "../../../src/service/service.ts";
-import { testLimits } from "../../api/limits.ts";
+import { testLimits } from "../../kit/api/limits.ts";
 import { ClientWork } from "./client-work.ts";
 import { exchange, resetConnection } from "./memory-exchange.ts";
 import { silentLog } from "./silent-log.ts";

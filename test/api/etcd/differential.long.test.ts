@@ -1,0 +1,10 @@
+import { test } from "vitest";
+import { hasEtcd } from "./differential/etcd-server.ts";
+import { expectSameAsEtcd } from "./differential/run.ts";
+
+test.skipIf(!hasEtcd)(
+  "10,000 random requests get etcd's response or a documented difference (needs etcd)",
+  async () => {
+    await expectSameAsEtcd(10_000);
+  },
+);

@@ -1,0 +1,96 @@
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { type GuardedApi, startGuardedApi } from "../../kit/api/guarded-api.ts";
+import { callEtcd } from "./etcd-calls.ts";
+
+describe("with authentication", () => {
+  let guarded: GuardedApi;
+  let token: string;
+  beforeAll(async () => {
+    guarded = await startGuardedApi({ etcdFace: true });
+    token = await guarded.principal(
+      [{ kind: "config", verbs: ["read", "write"], prefix: "mine/" }],
+      "worker",
+    );
+  });
+  afterAll(() => guarded.on.stop());
+  const ask = (path: string, request: object, by: string | undefined = token) =>
+    callEtcd(guarded.on, path, request, by);
+
+  test("a client logs in with its principal and a token, and sends that token afterwards", async () => {
+    expect(await ask("/auth/authenticate", { name: "worker", password: token }, "")).toMatchObject({
+      status: 200,
+      body: { token },
+    });
+    for (const name of ["worker", "first"]) {
+      const refused = await ask(
+        "/auth/authenticate",
+        { name, password: name === "worker" ? "x" : token },
+        "",
+      );
+      expect(refused).toMatchObject({
+        status: 400,
+        body: { code: 3, error: "etcdserver: authentication failed, invalid user ID or password" },
+      });
+    }
+  });
+
+  test("every call without a token is rejected", async () => {
+    const calls = {
+      kv: [
+        "range",
+        "put",
+        "deleterange",
+        "txn",
+        "compaction",
+        "lease/revoke",
+        "lease/timetolive",
+        "lease/leases",
+      ],
+      lease: ["grant", "keepalive", "revoke", "timetolive", "leases"],
+      lock: ["lock", "unlock"],
+      election: ["campaign", "leader", "observe", "proclaim", "resign"],
+      maintenance: ["status"],
+      cluster: ["member/list"],
+      watch: [""],
+    };
+    const paths = Object.entries(calls).flatMap(([service, names]) =>
+      names.map((name) => `/${service}${name && "/"}${name}`),
+    );
+    expect(paths).toHaveLength(23);
+    const refused = { status: 401, body: { code: 16, error: "etcdserver: invalid auth token" } };
+    for (const path of paths)
+      expect(await ask(path, { key: "<mine/a>" }, ""), path).toMatchObject(refused);
+  });
+
+  test("reads, comparisons, writes and deletes each need their permission", async () => {
+    const [mine, other] = ["<mine/a>", "<other/a>"];
+    const put = (key: string) => ({ request_put: { key } });
+    const denied: readonly (readonly [string, object])[] = [
+      ["/kv/range", { key: other }],
+      ["/kv/range", { key: other, range_end: "<other/b>" }],
+      ["/kv/put", { key: other }],
+      ["/kv/deleterange", { key: mine }],
+      ["/kv/txn", { compare: [{ key: other }] }],
+      [
+        "/kv/txn",
+        {
+          success: [put(mine), { request_range: { key: other } }],
+          compare: [{ key: mine, version: 9 }],
+          failure: [{ request_range: { key: other } }],
+        },
+      ],
+      ["/kv/txn", { compare: [{ key: mine }], success: [put(mine)], failure: [put(other)] }],
+      ["/maintenance/status", {}],
+    ];
+    for (const [path, request] of denied)
+      expect(await ask(path, request), JSON.stringify(request)).toMatchObject({
+        status: 403,
+        body: { code: 7, error: "etcdserver: permission denied" },
+      });
+    expect((await ask("/kv/put", { key: mine })).status).toBe(200);
+    await ask("/kv/put", { key: other }, guarded.admin);
+    expect((await ask("/kv/range", { key: "AA==", range_end: "AA==" })).body).toMatchObject({
+      count: "1",
+    });
+  });
+});

@@ -1,0 +1,159 @@
+import { expect, onTestFinished, test } from "vitest";
+import { callsOf, outcomeOf } from "../../../kit/api/calls.ts";
+import { startGuardedApi } from "../../../kit/api/guarded-api.ts";
+import { send, type TestApi } from "../../../kit/api/harness.ts";
+
+export function describeRollouts(api: () => TestApi): void {
+  const { get, post, put, remove, written } = callsOf(api);
+
+  const start = (key: string, more = {}) =>
+    post(`rollouts/${key}/start`, { value: 2, steps: [{ percent: 10 }], ...more });
+
+  test("a rollout is stored beside the value until it is promoted or aborted", async () => {
+    expect(await outcomeOf(start("rolled/a"))).toBe("key_not_found");
+    await put("rolled/a", 1);
+    for (const [end, value] of [
+      ["abort", 1],
+      ["promote", 2],
+    ] as const) {
+      await start("rolled/a", { labels: { ring: "0" } });
+      expect((await get("config/rolled/a")).body).toMatchObject({
+        value: 1,
+        rollout: { value: 2, percent: 10, labels: { ring: "0" } },
+      });
+      await post(`rollouts/rolled/a/${end}`);
+      const { body } = await get("config/rolled/a");
+      expect([body["value"], body["rollout"]]).toEqual([value, undefined]);
+      expect(await outcomeOf(post(`rollouts/rolled/a/${end}`))).toBe("rollout_not_found");
+    }
+  });
+
+  test("a rollout is checked against its health key, schemas and policies, and a new schema against rollouts", async () => {
+    await put("rolled/b", 1);
+    expect(await outcomeOf(start("rolled/b", { healthKey: "rolled/none" }))).toBe(
+      "rollout_unhealthy",
+    );
+    expect(await outcomeOf(start("rolled/b", { steps: [{ percent: 1 }, { percent: 2 }] }))).toBe(
+      "invalid_request",
+    );
+    await start("rolled/b");
+    expect(await outcomeOf(put("_schemas/rolled/b", { type: "integer", maximum: 1 }))).toBe(
+      "schema_violation",
+    );
+    await put("_schemas/rolled/b", { type: "integer", maximum: 500 });
+    expect(await outcomeOf(start("_schemas/rolled/b"))).toBe("invalid_request");
+    expect(await outcomeOf(start("rolled/b", { value: 501 }))).toBe("schema_violation");
+    await put("_policies/rolled/b", { bytesMax: 3 });
+    expect(await outcomeOf(start("rolled/b", { value: 500 }))).toBe("prefix_full");
+    await put("_policies/rolled/b", { preconditionRequired: true });
+    expect(await outcomeOf(start("rolled/b"))).toBe("precondition_required");
+    expect(await outcomeOf(post("rollouts/rolled/b/promote"))).toBe("precondition_required");
+  });
+
+  test("a no-op patch ends a rollout", async () => {
+    await put("rolled/c", { size: 1 });
+    await start("rolled/c");
+    await send(api(), "PATCH", "/v1/config/rolled/c", { body: { size: 1 } });
+    expect((await get("config/rolled/c")).body).not.toHaveProperty("rollout");
+  });
+
+  test("a rule for all keys does not apply to reserved keys", async () => {
+    const toRevision = await written("spared", 1);
+    await put("_schemas/_", { type: "object" });
+    expect(await outcomeOf(put("_staged/spared", 2))).toBe(201);
+    const deleted = async (prefix: string) =>
+      (await post("rollback", { prefix, toRevision })).body["deleted"];
+    expect([await deleted("_"), await deleted("_schemas/")]).toEqual([[], ["_schemas/_"]]);
+  });
+
+  test("no operation changes a protected key without an approval", async () => {
+    const toRevision = await written("two/k", 1);
+    await start("two/k");
+    await put("_policies/two/", { approvalRequired: true });
+    const ways = [
+      ...[
+        put("two/k", 5),
+        remove("config/two/k"),
+        send(api(), "PATCH", "/v1/config/two/k", { body: {} }),
+      ],
+      ...[
+        post("add/two/k"),
+        post("barriers/two/k", { parties: 1 }),
+        post("txn", { writes: [{ key: "two/k", value: 5 }] }),
+      ],
+      ...[
+        post("rollback/two/k", { toRevision }),
+        post("rollback", { prefix: "two/", toRevision }),
+        start("two/k"),
+        post("rollouts/two/k/promote"),
+      ],
+      // Without authentication there is no second principal.
+      post("approve/two/k", { revision: await written("_staged/two/k", 5) }),
+    ];
+    expect(new Set(await Promise.all(ways.map(outcomeOf)))).toEqual(new Set(["approval_required"]));
+    expect(await outcomeOf(post("rollouts/two/k/abort"))).toBe(200);
+  });
+
+  test("without authentication, a change request for unprotected keys can end in each way", async () => {
+    for (const verb of ["approve", "reject", "withdraw"]) {
+      const changes = [{ key: `decided/${verb}`, value: 1 }];
+      const { id, revision } = (await post("change-requests", { changes })).body;
+      const listed = await send(api(), "GET", `/v1/change-requests?id=${id}`);
+      expect(listed.body["items"]).toMatchObject([{ proposer: null, changes }]);
+      const refreshed = await post(`change-requests/${id}/refresh`, { revision });
+      const decision = { revision: refreshed.body["revision"] };
+      expect(await outcomeOf(post(`change-requests/${id}/${verb}`, decision))).toBe(200);
+      const record = await send(api(), "GET", `/v1/change-requests/${id}`);
+      expect(record.body["state"]).toContain(verb);
+    }
+    const written = await send(api(), "GET", "/v1/config?prefix=decided/");
+    expect(written.body["items"]).toMatchObject([{ key: "decided/approve" }]);
+  });
+
+  test("another principal approves exactly what was staged", async () => {
+    const guarded = await startGuardedApi();
+    onTestFinished(() => guarded.on.stop());
+    const ann = callsOf(() => guarded.on, guarded.admin);
+    const bob = callsOf(
+      () => guarded.on,
+      await guarded.principal(
+        [{ kind: "config", verbs: ["read", "write", "delete"], prefix: "" }],
+        "bob",
+      ),
+    );
+    await ann.put("_policies/k", { approvalRequired: true, preconditionRequired: true });
+    expect(await outcomeOf(ann.post("approve/k", { revision: 1 }))).toBe("key_not_found");
+    const [outdated, revision] = [
+      await bob.written("_staged/k", 1),
+      await bob.written("_staged/k", 2),
+    ];
+    expect(await outcomeOf(bob.post("approve/k", { revision }))).toBe("approval_required");
+    expect(await outcomeOf(ann.post("approve/k", { revision: outdated }))).toBe(
+      "revision_mismatch",
+    );
+    const { leaseId } = (await ann.post("leases", { ttlMs: 60_000 })).body;
+    for (const other of [
+      { value: 3 },
+      { value: 2, leaseId },
+      { value: "2", contentType: "text/plain" },
+    ]) {
+      const writes = [
+        { key: "k", ...other },
+        { key: "_staged/k", delete: true },
+      ];
+      expect(
+        await outcomeOf(ann.post("txn", { conditions: [{ key: "k", version: 0 }], writes })),
+      ).toBe("approval_required");
+    }
+    expect((await ann.post("approve/k", { revision })).body["stagedBy"]).toBe("bob");
+    expect([
+      (await ann.get("config/k")).body["value"],
+      (await ann.get("config/_staged/k")).status,
+    ]).toEqual([2, 404]);
+    const deletion = await ann.written("_staged/k", null, {
+      "content-type": "application/vnd.keyhold.deletion+json",
+    });
+    await bob.post("approve/k", { revision: deletion });
+    expect((await ann.get("config/k")).status).toBe(404);
+  });
+}

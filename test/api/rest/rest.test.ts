@@ -1,0 +1,158 @@
+// Runs all REST suites against one node, and then checks that the recorded responses are exactly
+// those in the OpenAPI spec.
+
+import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
+import {
+  membershipErrors,
+  type ProblemCode,
+  serviceErrors,
+} from "../../../api/contract/problem.ts";
+import { problems } from "../../../openapi/generated/problems.ts";
+import { callsOf } from "../../kit/api/calls.ts";
+import {
+  forgetAnswers,
+  responsesDocumented,
+  responsesSeen,
+} from "../../kit/api/contract-recorder.ts";
+import { startApi, type TestApi } from "../../kit/api/harness.ts";
+import { transcript } from "../../kit/transcript.ts";
+import { describeAccess } from "../auth/access-suite.ts";
+import { describeHostile } from "../http/hostile-suite.ts";
+import { describeBatches } from "./batches/batch-suite.ts";
+import { describeIdentity } from "./cluster/identity-suite.ts";
+import { describeMembers } from "./cluster/member-suite.ts";
+import { describeOps } from "./cluster/ops-suite.ts";
+import { describeSignOn } from "./cluster/sign-on-suite.ts";
+import { describeSnapshots } from "./cluster/snapshot-suite.ts";
+import { describeAdditions } from "./config/add-suite.ts";
+import { describeConfig } from "./config/config-suite.ts";
+import { describePast } from "./config/past-suite.ts";
+import { describePatches } from "./config/patch-suite.ts";
+import { describePolicies } from "./config/policy-suite.ts";
+import { describeReferences } from "./config/resolve-suite.ts";
+import { describeRollouts } from "./config/rollout-suite.ts";
+import { describeSchemas } from "./config/schema-suite.ts";
+import { describeTransactions } from "./config/transaction-suite.ts";
+import { describeAudit } from "./events/audit-suite.ts";
+import { describeChanges } from "./events/changes-suite.ts";
+import { describeFailures } from "./failure-suite.ts";
+import { describeCoordination } from "./locks/coordination-suite.ts";
+import { describeJobs } from "./locks/job-suite.ts";
+import { describeLeases } from "./locks/lease-suite.ts";
+import { describeLocks } from "./locks/lock-suite.ts";
+
+/** The codes that the API returns without calling the service. */
+const edgeCodes = [
+  "invalid_request",
+  "not_found",
+  "method_not_allowed",
+  "too_large",
+  "unsupported_media_type",
+  "origin_not_allowed",
+  "request_timeout",
+  "rate_limited",
+  "expectation_failed",
+  "store_changed",
+  "misdirected_request",
+  "header_too_large",
+  "internal",
+  "not_ready",
+  "reference_broken",
+  "change_request_not_found",
+  "forward_loop",
+] as const satisfies readonly ProblemCode[];
+
+/** The codes that only a leadership transfer returns. */
+const transferCodes = [
+  "no_transfer_target",
+  "transfer_timed_out",
+] as const satisfies readonly ProblemCode[];
+
+let api: TestApi | undefined;
+const running = (): TestApi => {
+  if (api === undefined) throw new Error("not started");
+  return api;
+};
+
+beforeAll(async () => {
+  forgetAnswers();
+  api = await startApi();
+});
+afterEach(() => {
+  expect(running().service.pendingFaults).toBe(0);
+});
+afterAll(async () => {
+  await api?.stop();
+});
+
+/** A lease that expired during a later suite would take a revision that no test there expects. */
+function suite(name: string, describeTests: (api: () => TestApi) => void): void {
+  describe(name, () => {
+    describeTests(running);
+    afterAll(async () => {
+      const { get, remove } = callsOf(running);
+      const { items, cursor } = (await get("leases?limit=1000")).body;
+      expect(cursor).toBe(null);
+      for (const { leaseId } of items) await remove(`leases/${leaseId}`);
+    });
+  });
+}
+
+function describeSuites(): void {
+  suite("config", describeConfig);
+  suite("patches", describePatches);
+  suite("additions", describeAdditions);
+  suite("leases", describeLeases);
+  suite("locks", describeLocks);
+  suite("jobs", describeJobs);
+  suite("ops", describeOps);
+  suite("snapshots", describeSnapshots);
+  suite("members", describeMembers);
+  suite("hostile", describeHostile);
+  suite("failures", describeFailures);
+  suite("batches", describeBatches);
+  suite("server-sent events", describeChanges);
+  suite("schemas", describeSchemas);
+  suite("policies", describePolicies);
+  suite("references", describeReferences);
+  suite("transactions", describeTransactions);
+  suite("coordination", describeCoordination);
+  suite("history", describePast);
+  suite("rollout", describeRollouts);
+  describe("access", describeAccess);
+  describe("audit", describeAudit);
+  suite("sign-on", describeSignOn);
+  suite("identity", describeIdentity);
+}
+
+function describeContract(): void {
+  test("every documented response occurred at least once", () => {
+    // Errors that are sent before routing are covered by connection-errors.test.ts.
+    const missing = [...responsesDocumented()].filter(
+      (name) => !responsesSeen().has(name) && !name.startsWith("refused "),
+    );
+    expect(missing).toEqual([]);
+  });
+
+  test("no undocumented response occurred", () => {
+    const documented = responsesDocumented();
+    const extra = [...responsesSeen()].filter((name) => !documented.has(name));
+    expect(extra).toEqual([]);
+  });
+
+  test("the spec and the API have the same error codes", () => {
+    const given = [
+      ...[...Object.values(serviceErrors), ...Object.values(membershipErrors)].map(
+        ({ code }) => code,
+      ),
+      ...transferCodes,
+      ...edgeCodes,
+    ];
+    expect([...new Set(given)].sort()).toEqual(Object.keys(problems).sort());
+  });
+}
+
+describe("REST", transcript, () => {
+  describe("routes", { shuffle: true }, describeSuites);
+  describe("the contract", describeContract);
+});

@@ -1,0 +1,387 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { gunzipSync } from "node:zlib";
+import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
+import { projectRoot } from "../../kit/test-node.ts";
+import { hasBrowser } from "./browser.ts";
+import { checkLooks, hostile, startConsole, type TestConsole } from "./console.ts";
+
+test.each([
+  "home",
+  "keys",
+  "compare",
+  "review",
+  "rollouts",
+  "activity",
+  "jobs",
+  "cluster",
+  "admin",
+])("opening the %s view loads at most 100 kB compressed", (view) => {
+  const read = (name: string) => readFileSync(join(projectRoot(), "dist/ui", `${name}.gz`));
+  const loaded = new Set(["ui.html", "style.css", "icon.svg", "main.js"]);
+  for (const name of loaded) {
+    const text = String(gunzipSync(read(name)));
+    for (const [, isDynamic, imported] of text.matchAll(/(\()?"\.\/([\w-]+\.js)"/g)) {
+      // `esm` is Socket.IO, which a view loads as soon as it watches. A link to a key also loads
+      // `entry-view`.
+      if (
+        !isDynamic ||
+        [`${view}-view-`, "entry-view-", "esm-"].some((start) => imported.startsWith(start))
+      )
+        loaded.add(imported);
+    }
+  }
+  expect([...loaded].filter((name) => name.startsWith(`${view}-view-`))).toHaveLength(1);
+  expect([...loaded].reduce((sum, name) => sum + read(name).length, 0)).toBeLessThanOrEqual(
+    100_000,
+  );
+});
+
+describe.skipIf(!hasBrowser)("the console", () => {
+  let site: TestConsole;
+  beforeAll(async () => {
+    site = await startConsole();
+  });
+  afterEach(async () => expect(await site.closePages()).toEqual([]));
+  afterAll(() => site?.stop());
+
+  const button = (scope, name: string) => scope.getByRole("button", { name, exact: true });
+  const value = (page) => page.getByRole("textbox", { name: /^Value/ });
+  const confirm = (page, name: string) => button(page.getByRole("dialog"), name).click();
+  const post = async (path: string, json: object) => {
+    const headers = {
+      authorization: `Bearer ${site.api.admin}`,
+      "content-type": "application/json",
+    };
+    const response = await fetch(`${site.api.on.url}/v1/${path}`, {
+      method: "POST",
+      headers,
+      body: JSON.stringify(json),
+    });
+    expect(response.ok, path).toBe(true);
+    return response.json();
+  };
+  const entry = async (key: string) =>
+    (
+      await fetch(`${site.api.on.url}/v1/config/${key}`, {
+        headers: { authorization: `Bearer ${site.api.admin}` },
+      })
+    ).json();
+  /** Holds back the writes that `submit` causes until the page shows that it is waiting. */
+  const expectBusy = async (page, submit: () => Promise<void>) => {
+    const shown = page.getByText("Waiting for the cluster").waitFor();
+    await page.route("**/v1/**", async (route) => {
+      if (route.request().method() !== "GET") await shown;
+      await route.continue();
+    });
+    await Promise.all([submit(), shown]);
+    await page.unrouteAll({ behavior: "wait" });
+  };
+
+  test("lists a folder with values and marks, and searches names and values", async () => {
+    await site.put("shop/db/host", '"db-77"');
+    await site.put("shop/db/pool", '{"size":20,"idle":5}');
+    await site.put("shop/banner", JSON.stringify(hostile));
+    await site.put("shop/<i>?q=#%", "12345678901234567890");
+    await site.put("_schemas/shop/db/pool", '{"properties":{"size":{"type":"integer"}}}');
+    await site.put("_staged/shop/db/host", '"db-78"');
+    const page = await site.open("ann", "config");
+    await page.getByTestId("key-shop/").waitFor();
+    expect(await page.getByTestId("key-_schemas/").count()).toBe(0);
+    await page.getByTestId("key-shop/").click();
+    for (const text of [hostile, "12345678901234567890", "pending"])
+      await page.getByText(text).waitFor();
+    await checkLooks(page, "folder");
+    await site.put("shop/late/key", "1");
+    await page.getByTestId("key-shop/late/").waitFor();
+    await site.remove("shop/late/key");
+    await page.getByTestId("key-shop/late/").waitFor({ state: "detached" });
+    await page.getByLabel("Search names and values").fill("DB-77");
+    await page.getByTestId("key-shop/db/host").waitFor();
+    await page.getByText("1 key", { exact: true }).waitFor();
+    expect(page.url()).toContain("#config/shop/?q=DB-77");
+    await page.goto(page.url().replace("?q=DB-77", ""));
+    await page.getByTestId("key-shop/<i>?q=#%").click();
+    expect(await page.getByTestId("value").innerText()).toBe("12345678901234567890");
+  });
+
+  test("shows schema errors while typing, and saves a draft atomically once its conflicts are resolved", async () => {
+    await site.put("draft/name", '"old"');
+    await site.put("draft/dropped", "1");
+    await site.put("draft/pool", '{"size":1}');
+    await site.put("_schemas/draft/pool", '{"properties":{"size":{"type":"integer"}}}');
+    const page = await site.open("ann", "config/draft/pool");
+    const edit = async (key: string, text: string) => {
+      await page.evaluate(`location.hash = "config/${key}"`);
+      await page.getByRole("heading", { name: key }).waitFor();
+      await button(page, "Edit").click();
+      await value(page).fill(text);
+    };
+    await edit("draft/pool", '{"size":"many"}');
+    await page.getByText("must be integer").waitFor();
+    await checkLooks(page, "editor");
+    await value(page).fill('{"size":2,"id":12345678901234567890}');
+    await page.getByLabel("Comment (optional)").fill("more load");
+    await button(page, "Add to draft").click();
+    await button(page, "Edit").click();
+    expect(await value(page).innerText()).toBe('{ "size": 2, "id": 12345678901234567890 }');
+    expect(await page.getByLabel("Comment").inputValue()).toBe("more load");
+    await button(page, "Add to draft").click();
+    for (const [key, text] of [
+      ["draft/name", hostile],
+      ["draft/dropped", "2"],
+    ]) {
+      await edit(key, text);
+      await button(page, "Add to draft").click();
+    }
+    await button(page, "Discard draft").click();
+    await confirm(page, "Cancel");
+
+    // Editing a drafted key again must not hide that it changed.
+    await site.put("draft/dropped", "77");
+    await page.getByTestId("value").getByText("77").waitFor();
+    await edit("draft/dropped", "3");
+    await button(page, "Add to draft").click();
+    await button(page, "Review draft").click();
+    const dialog = page.getByRole("dialog");
+    await dialog.locator("del").getByText("77").waitFor();
+    expect(await button(dialog, "Save").isDisabled()).toBe(true);
+    await checkLooks(page, "draft");
+    await confirm(page, "Drop my change");
+    await page.getByText("2 unsaved changes").waitFor();
+    await site.put("draft/name", '"meanwhile"');
+    await page.getByLabel("Comment").fill("the rest");
+    await confirm(page, "Save");
+    await dialog.locator("del").getByText("meanwhile").waitFor();
+    await page.locator(":focus").getByText("This key was changed").waitFor();
+    expect(await site.get("draft/pool")).toBe('{"size":1}');
+    await confirm(page, "Keep my change");
+    await expectBusy(page, () => confirm(page, "Save"));
+    await page.getByText("Saved.", { exact: true }).waitFor();
+    expect(await site.get("draft/pool")).toBe('{"size":2,"id":12345678901234567890}');
+    expect(await site.get("draft/name")).toBe(JSON.stringify(hostile));
+    expect(
+      await Promise.all(["draft/pool", "draft/name", "draft/dropped"].map(entry)),
+    ).toMatchObject([{ comment: "more load" }, { comment: "the rest" }, { value: 77 }]);
+    expect(await page.getByRole("region", { name: "Draft" }).count()).toBe(0);
+  });
+
+  test("edits JSON as YAML by keyboard, creates a string, and checks YAML text and keeps its line endings", async () => {
+    await site.put("edit/pool", '{"id":12345678901234567890,"ratio":1.10}');
+    const page = await site.open("ann", "config/edit/pool");
+    await button(page, "Edit").press("Enter");
+    await page.getByLabel("Type").selectOption("yaml");
+    await page.getByText("ratio: 1.10").waitFor();
+    await page.getByLabel("Type").press("Tab");
+    await page.keyboard.press("Control+End");
+    // Digits and the slash are also the page's shortcuts.
+    await page.keyboard.type("path: /1");
+    await page.keyboard.press("Escape");
+    await checkLooks(page, "yaml");
+    await page.keyboard.press("Control+Enter");
+    await page.getByText("Saved.", { exact: true }).waitFor();
+    expect(await site.get("edit/pool")).toBe(
+      '{"id":12345678901234567890,"ratio":1.10,"path":"/1"}',
+    );
+
+    await page.getByRole("link", { name: "edit/", exact: true }).click();
+    await button(page, "New key").click();
+    await page.getByLabel("Key", { exact: true }).fill("edit/greeting");
+    await value(page).fill(hostile);
+    await page.getByText("choose the type String").waitFor();
+    await page.getByLabel("Type").selectOption("string");
+    await button(page, "Save").click();
+    await page.getByTestId("value").waitFor();
+    expect(await site.get("edit/greeting")).toBe(JSON.stringify(hostile));
+
+    await site.put("edit/notes", "a: !Ref 1\r\nb: 2\r\n", "text/yaml");
+    await page.evaluate('location.hash = "config/edit/notes"');
+    await page.getByRole("heading", { name: "edit/notes" }).waitFor();
+    await button(page, "Edit").click();
+    await value(page).press("Control+End");
+    await page.keyboard.type("c: [");
+    const warning = page.getByText(/edit\/notes is not valid YAML: .* line 3/);
+    await warning.waitFor();
+    await page.keyboard.type("]");
+    await warning.waitFor({ state: "detached" });
+
+    await page.goBack();
+    await confirm(page, "Keep editing");
+    await page.waitForURL(/#config\/edit\/notes$/);
+    const asked = page
+      .waitForEvent("dialog")
+      .then(async (prompt) => prompt.dismiss().then(() => prompt.type()));
+    await page.evaluate("setTimeout(() => location.reload())");
+    expect(await asked).toBe("beforeunload");
+    await expectBusy(page, () => button(page, "Save").click());
+    await expect.poll(() => site.get("edit/notes")).toBe("a: !Ref 1\r\nb: 2\r\nc: []");
+  });
+
+  test("imports files after a preview, and imports its own export into another folder", async () => {
+    const page = await site.open("ann", "config/from/");
+    const preview = async (name: string, text: string) => {
+      await page
+        .getByLabel("File", { exact: true })
+        .setInputFiles({ name, mimeType: "text/plain", buffer: Buffer.from(text) });
+      await confirm(page, "Preview");
+    };
+    await button(page, "Import").click();
+    await preview("app.yaml", "a: 1\na: 2\n");
+    await page.getByText("app.yaml repeats a in line 2").waitFor();
+    await checkLooks(page, "import");
+    const many = Array.from({ length: 38 }, (_, n) => `k${n}: ${n}\n`).join("");
+    await preview(
+      "app.yaml",
+      `\uFEFFid: 12345678901234567890\r\nnote: ${JSON.stringify(hostile)}\r\n${many}`,
+    );
+    await page.getByRole("heading", { name: "Save 40 changes?" }).waitFor();
+    await page.locator("dialog :focus").waitFor();
+    expect(await page.locator(".dialog-body").evaluate(({ scrollTop }) => scrollTop)).toBe(0);
+    expect(await site.get("from/id")).toBeUndefined();
+    await confirm(page, "Save");
+    await page.getByText("40 keys", { exact: true }).waitFor();
+    for (const [name, text] of [
+      ["a.env", "A=1"],
+      ["a.toml", "b = 1"],
+      ["a.properties", "c=1"],
+      ["a.json", '{"d":1, // note\n}'],
+    ]) {
+      await button(page, "Import").click();
+      await preview(name, text);
+      await page.getByRole("heading", { name: "Save 1 change?" }).waitFor();
+      await confirm(page, "Cancel");
+    }
+
+    for (const keepsNames of [false, true]) {
+      await button(page, "Import").click();
+      await page.getByLabel("Make a key of each nested value").check();
+      await page.getByLabel("Keep a map whole").setChecked(keepsNames);
+      await preview("pod.yaml", "notes: {example.org/scrape: a, team: b}");
+      const name = keepsNames ? "Save 1 change?" : "Save 2 changes?";
+      await page.getByRole("heading", { name }).waitFor();
+      expect(await page.getByText("has the name example.org/scrape").count()).toBe(
+        keepsNames ? 0 : 1,
+      );
+      await confirm(page, "Cancel");
+    }
+
+    await site.put("from/bytes", "\u0001é", "application/octet-stream");
+    await button(page, "Export").click();
+    const [download] = await Promise.all([
+      page.waitForEvent("download"),
+      confirm(page, "Download"),
+    ]);
+    expect(download.suggestedFilename()).toBe("from.yaml");
+    await confirm(page, "Close");
+    await page.evaluate('location.hash = "config/to/"');
+    await page.getByRole("heading", { name: "to/" }).waitFor();
+    await button(page, "Import").click();
+    await preview("from.yaml", readFileSync(await download.path(), "utf8"));
+    await confirm(page, "Save");
+    await page.getByText("41 keys", { exact: true }).waitFor();
+    const copied = await Promise.all(["to/id", "to/note", "to/k37", "to/bytes"].map(site.get));
+    expect(copied).toEqual(["12345678901234567890", JSON.stringify(hostile), "37", "\u0001é"]);
+  });
+
+  test("copies only the chosen differences between two prefixes, and warns of a rollout that this cancels", async () => {
+    const values = {
+      "a/same": "1",
+      "b/same": "1",
+      "a/id": "12345678901234567891",
+      "b/id": "12345678901234567890",
+    };
+    for (const [key, json] of Object.entries({
+      ...values,
+      "a/new": JSON.stringify(hostile),
+      "b/extra": "2",
+      "b/kept": "3",
+    }))
+      await site.put(key, json);
+    await post("rollouts/b/id/start", { value: 1, steps: [{ percent: 10 }] });
+    await site.put("_policies/b/", '{"commentRequired":true}');
+    const page = await site.open("ann", "compare");
+    await page.getByLabel("Source prefix").fill("a/");
+    await page.getByLabel("Target prefix").fill("b/");
+    await page.keyboard.press("Enter");
+    await page.getByText("4 differences, 1 equal key").waitFor();
+    for (const name of ["id", "new", "extra"])
+      await page.getByRole("checkbox", { name }).press("Space");
+    await checkLooks(page, "compare");
+    await button(page, "Copy 3 selected").click();
+    await page.getByText("Saving cancels the rollout of b/id, which is at 10%").waitFor();
+    await page.getByLabel("Comment (required)").fill("promote");
+    await checkLooks(page, "copy");
+    await confirm(page, "Save");
+    await page.getByText("1 difference, 3 equal keys").waitFor();
+    const copied = await Promise.all(["b/id", "b/new", "b/extra", "b/kept"].map(site.get));
+    expect(copied).toEqual([values["a/id"], JSON.stringify(hostile), undefined, "3"]);
+  });
+
+  test("proposes changes to protected keys, which only another principal can approve", async () => {
+    const { leaseId } = await post("leases", { ttlMs: 600_000 });
+    await post("txn", { writes: [{ key: "prod/pool", value: { size: 2077 }, leaseId }] });
+    await site.put("prod/flag", "true");
+    await site.put("_policies/prod/", '{"approvalRequired":true,"commentRequired":true}');
+
+    // This caller may not read the policy, so only the refusal can ask for the comment.
+    const narrow = await site.api.principal(
+      [
+        { kind: "config", verbs: ["read", "write"], prefix: "prod/flag" },
+        { kind: "config", verbs: ["write"], prefix: "_staged/prod/flag" },
+      ],
+      "narrow",
+    );
+    const limited = await site.openWith(narrow, "config/prod/flag");
+    await button(limited, "Edit").click();
+    await button(limited, "Propose").click();
+    await limited
+      .getByText("requires a comment on every write. Enter one in the Comment field.")
+      .waitFor();
+
+    const ann = await site.open("ann", "config/prod/pool");
+    const propose = async (text: string) => {
+      await button(ann, "Edit").click();
+      await value(ann).fill(text);
+      await ann.getByLabel("Comment (required)").fill(hostile);
+      await ann.getByText("Approving detaches prod/pool").first().waitFor();
+      await button(ann, "Propose").click();
+    };
+    await propose('{"size":3599}');
+    await ann.getByText("Another principal must approve your request").waitFor();
+    expect(await button(ann, "Approve").count()).toBe(0);
+    await propose('{"size":1}');
+    await ann.getByText("already has a pending change").waitFor();
+    await ann.evaluate('location.hash = "config/prod/flag"');
+    await confirm(ann, "Discard");
+    await button(ann, "Delete").click();
+    await ann.getByLabel("Comment (optional)").fill("unused");
+    await confirm(ann, "Propose");
+    await ann.getByText("Nothing changes until").waitFor();
+
+    const reader = await site.open("reader", "review/prod/pool");
+    await reader.getByText("You need delete permission on _staged/prod/pool").first().waitFor();
+    expect(await button(reader, "Reject").isDisabled()).toBe(true);
+
+    const bob = await site.open("bob", "review/prod/");
+    const [pool, flag] = ["pool", "flag"].map((name) =>
+      bob.getByRole("region", { name: /^Change request/ }).filter({ hasText: `prod/${name}` }),
+    );
+    for (const text of ["2077", "3599", "by ann", hostile]) await pool.getByText(text).waitFor();
+    await checkLooks(bob, "review");
+    await button(pool, "Approve").click();
+    await bob
+      .getByRole("dialog")
+      .getByText(`Approving detaches prod/pool from the lease ${leaseId}`)
+      .waitFor();
+    await expectBusy(bob, () => confirm(bob, "Approve"));
+    await flag.getByText("unused").waitFor();
+    await button(flag, "Reject").click();
+    await confirm(bob, "Reject");
+    await bob.getByText("No changes are waiting").waitFor();
+    expect([await site.get("prod/pool"), await site.get("prod/flag")]).toEqual([
+      '{"size":3599}',
+      "true",
+    ]);
+    expect(await entry("prod/pool")).toMatchObject({ leaseId: null });
+  });
+});

@@ -1,0 +1,382 @@
+// Which links a client opens, keeps and uses, against scripted nodes in virtual time.
+import { context, propagation, ROOT_CONTEXT } from "@opentelemetry/api";
+import { describe, expect, onTestFinished, test } from "vitest";
+import { createClient } from "../../../openapi/client/index.ts";
+import { startSocketNodes } from "./socket-nodes.ts";
+import { must } from "./test-cluster-clients.ts";
+
+/** An application that has had a live config and a lock for a while. */
+async function startApplication(nodes, options) {
+  const world = startSocketNodes(nodes, options);
+  const live = world.client.config.live("");
+  const hold = await must(world.finish(world.client.locks.acquire("x", { ttlMs: 15_000 })));
+  await world.pass(3_000);
+  world.calls.length = 0;
+  return { ...world, live, hold };
+}
+
+const ways = (calls) => [...new Set(calls.map(({ via }) => via))];
+
+describe("a client opens", () => {
+  test("no socket for a short script", async () => {
+    const { client, finish, pass, opened } = startSocketNodes();
+    await must(finish(client.locks.using("x", { ttlMs: 15_000 }, () => client.config.get("k"))));
+    await pass(5_000);
+    expect(opened()).toEqual([]);
+  });
+
+  test("one socket for frequent calls, and closes it after a minute without any", async () => {
+    const { client, finish, pass, opened, open, calls, clock } = startSocketNodes();
+    for (let i = 0; i < 40; i++) await must(finish(client.config.get("k")));
+    expect([ways(calls), open()]).toEqual([["rest", "a"], ["a"]]);
+    await pass(62_000);
+    expect([opened(), open(), clock.dueInMs()]).toEqual([["a"], [], []]);
+  });
+
+  test("a standby only while it holds a lock", async () => {
+    const { hold, finish, pass, open } = await startApplication();
+    expect(open()).toEqual(["a", "b"]);
+    await must(finish(hold.release()));
+    await pass(72_000);
+    expect(open()).toEqual(["a"]);
+  });
+
+  test.each([
+    [100, {}, 1],
+    [250, {}, 3],
+    [3, { isOld: true }, 3],
+  ])("for %i watches on the node %o %i sockets", async (count, a, sockets) => {
+    const { client, pass, opened } = startSocketNodes({ a });
+    const configs = Array.from({ length: count }, () => client.config.live(""));
+    await pass(8_000);
+    expect(configs.filter(({ status }) => status.state !== "live")).toEqual([]);
+    expect(opened()).toHaveLength(sockets);
+  });
+
+  test("no more sockets to a node that is down for many watches than for one", async () => {
+    const attempts = [];
+    for (const count of [1, 50]) {
+      const { client, pass, sockets } = startSocketNodes(
+        { a: { isDown: true } },
+        { retry: { delayMsMin: 10_000, delayMsMax: 10_000 } },
+      );
+      for (let i = 0; i < 50; i++) {
+        if (i < count) client.config.live("");
+        await pass(150);
+      }
+      attempts.push(sockets.length);
+    }
+    expect(attempts[1]).toBeLessThanOrEqual(attempts[0]);
+  });
+});
+
+test.each([
+  ["the option", {}, { callsOver: "rest" }],
+  ["its own fetch", {}, { callsOver: undefined }],
+  ["an older node", { isOld: true }, {}],
+])("a long-lived client with %s calls over REST", async (_, a, options) => {
+  const { client, finish, calls } = await startApplication({ a }, options);
+  await must(finish(client.config.get("k")));
+  expect(ways(calls)).toEqual(["rest"]);
+});
+
+test("an unknown value of callsOver is a TypeError", () => {
+  expect(() => createClient({ endpoints: ["http://a"], callsOver: "http" })).toThrow(
+    'callsOver is "http": it must be "socket" or "rest"',
+  );
+});
+
+describe("slowness", () => {
+  test.each([0, 700, 1_400, 2_100, 2_800])(
+    "of all nodes for 4 s, %i ms into a round, opens and closes no connection",
+    async (afterMs) => {
+      const { client, pause, pass, finish, opened, open, calls, hold, live } =
+        await startApplication();
+      await pass(afterMs);
+      pause(4_000);
+      await must(finish(client.config.get("k")));
+      await pass(60_000);
+      expect([opened(), open(), hold.state, live.status.state]).toEqual([
+        ["a", "b"],
+        ["a", "b"],
+        "held",
+        "live",
+      ]);
+      expect(ways(calls)).not.toContain("rest");
+    },
+  );
+
+  test("of commits ends calls, and not the link of a node that answers pings", async () => {
+    const { client, nodes, finish, opened, open } = await startApplication({ a: {} });
+    nodes.a.commitMs = 1e9;
+    const result = await finish(client.config.get("k", { timeoutMs: 30_000 }));
+    expect([result.error.code, opened(), open()]).toEqual(["unreachable", ["a"], ["a"]]);
+  });
+
+  test("of commits on all nodes opens no link beyond those to a majority", async () => {
+    const { client, nodes, finish, opened, calls } = await startApplication();
+    for (const node of Object.values(nodes)) node.commitMs = 1e9;
+    await finish(client.config.get("k", { timeoutMs: 20_000 }));
+    expect(opened()).toEqual(["a", "b"]);
+    expect(calls.filter(({ operation }) => operation === "/v1/config/k")).toEqual([]);
+  });
+
+  test("of commits sends no renewal over REST while a link has not had its try", async () => {
+    const { client, nodes, finish, pass, calls } = startSocketNodes();
+    const hold = await must(finish(client.locks.acquire("x", { ttlMs: 15_000 })));
+    await pass(3_000);
+    calls.length = 0;
+    for (const node of Object.values(nodes)) node.commitMs = 4_000;
+    void client.config.get("k");
+    await pass(30_000);
+    expect([hold.state, ways(calls)]).toEqual(["held", ["a", "b"]]);
+  });
+
+  test("that has ended leaves no long timeout", async () => {
+    const { client, pause, finish, pass, sockets } = startSocketNodes({ a: {} });
+    await must(finish(client.locks.acquire("x", { ttlMs: 15_000 })));
+    await pass(4_000);
+    pause(8_000);
+    await pass(16_000);
+    sockets[0].isForgotten = true;
+    expect(sockets[0].isOpen).toBe(true);
+    void client.config.get("k");
+    await pass(16_000);
+    expect(sockets[0].isOpen).toBe(false);
+  });
+
+  test("that lasts costs a node at most two handshakes in 15 s", async () => {
+    const { client, pause, pass, sockets, live } = await startApplication({ a: {} });
+    pause(60_000);
+    for (let i = 0; i < 120; i++) {
+      void client.config.get("k");
+      await pass(500);
+    }
+    await pass(1_000);
+    expect(sockets.length).toBeLessThanOrEqual(1 + 8);
+    expect(live.status.state).toBe("live");
+  });
+
+  test("leaves at most a window of calls at the node, and a renewal passes it", async () => {
+    const { client, nodes, pass, calls } = await startApplication({ a: {} });
+    nodes.a.commitMs = 1e9;
+    for (let i = 0; i < 600; i++) void client.config.get("k");
+    await pass(50);
+    void client.leases.keepAlive("l1");
+    await pass(50);
+    expect(calls.slice(511)).toMatchObject([
+      { operation: "getConfig" },
+      { operation: "keepAliveLease", via: "a" },
+    ]);
+    await pass(9_000);
+    expect(calls.filter(({ operation }) => operation === "getConfig")).toHaveLength(512);
+  });
+
+  test("leaves at most 64 requests at a node over REST, and all are served", async () => {
+    const { client, finish, rest } = startSocketNodes({ a: { commitMs: 100 } });
+    await finish(Promise.all(Array.from({ length: 200 }, () => must(client.leases.list()))));
+    expect(rest.inFlightMax).toBe(64);
+  });
+});
+
+describe("a holder", () => {
+  test("whose node goes silent continues on its standby", async () => {
+    const { pause, pass, calls, hold, live, opened } = await startApplication();
+    pause(1e9, ["a"]);
+    await pass(12_000);
+    expect([hold.state, live.status.state, opened()]).toEqual(["held", "live", ["a", "b"]]);
+    expect(ways(calls)).not.toContain("rest");
+  });
+
+  test("keeps its lock when both of its links are silent", async () => {
+    const { pause, pass, hold, live } = await startApplication();
+    pause(1e9, ["a", "b"]);
+    await pass(30_000);
+    expect([hold.state, live.status.state]).toEqual(["held", "live"]);
+  });
+
+  test("keeps its lock when the nodes of both links answer only pings", async () => {
+    const { client, nodes, finish, pass } = startSocketNodes();
+    const hold = await must(finish(client.locks.acquire("x", { ttlMs: 15_000 })));
+    await pass(3_000);
+    for (const node of [nodes.a, nodes.b]) node.commitMs = 1e9;
+    await pass(60_000);
+    expect(hold.state).toBe("held");
+  });
+
+  test("keeps its lock when a load balancer forgets its only link", async () => {
+    const { client, finish, sockets, pass, hold, open } = await startApplication({ a: {} });
+    sockets[0].isForgotten = true;
+    await must(finish(client.config.get("k")));
+    await pass(30_000);
+    expect([hold.state, open(), sockets[0].isOpen]).toEqual(["held", ["a"], false]);
+  });
+
+  test("whose watch has failed finds out within one timeout that both links are broken", async () => {
+    const { sockets, pass, opened, live } = await startApplication({ a: {}, b: {} });
+    sockets[0].send("watch:error", { watchId: "w", code: "recovering", detail: "" });
+    for (const socket of sockets) socket.isForgotten = true;
+    await pass(3_500);
+    expect([live.status.state, opened().length]).toEqual(["live", 3]);
+  });
+
+  test("whose new watch waits on a broken link also finds a standby that breaks later", async () => {
+    const { client, finish, pass, sockets } = startSocketNodes();
+    await must(finish(client.locks.acquire("x", { ttlMs: 15_000 })));
+    await pass(6_000);
+    sockets[0].isForgotten = true;
+    const live = client.config.live("");
+    await pass(500);
+    sockets[1].isForgotten = true;
+    await pass(4_200);
+    expect(live.status.state).toBe("live");
+  });
+
+  test("whose link has broken tests its standby at once", async () => {
+    const { client, finish, pass, sockets } = startSocketNodes();
+    await must(finish(client.locks.acquire("x", { ttlMs: 15_000 })));
+    await pass(4_000);
+    const before = sockets[1].pings;
+    sockets[0].send("close", "transport close");
+    expect(sockets[1].pings).toBe(before + 1);
+  });
+
+  test("that waits for a leader spends no backoff on the nodes that are down", async () => {
+    const nodes = { a: {}, b: { isDown: true }, c: { isDown: true }, d: { isDown: true } };
+    const retry = { delayMsMin: 10_000, delayMsMax: 10_000 };
+    const { client, pass } = await startApplication(nodes, { retry });
+    nodes.a.rejects = "no_leader";
+    const live = client.config.live("");
+    await pass(200);
+    nodes.a.rejects = undefined;
+    await pass(1_500);
+    expect(live.status.state).toBe("live");
+  });
+
+  test("renews on its standby while a watch receives a backlog", async () => {
+    const { client, sockets, finish, calls } = await startApplication();
+    sockets[0].send("watch:events", { watchId: "w", batches: [], ack: true });
+    await must(finish(client.leases.keepAlive("l1")));
+    expect(ways(calls)).toEqual(["b"]);
+  });
+
+  test("subscribes to notices again when its link closes", async () => {
+    const { sockets, pass, calls } = await startApplication();
+    sockets[0].send("close", "transport close");
+    await pass(100);
+    expect(calls).toMatchObject([{ via: "b", operation: "keepAliveLease" }]);
+  });
+
+  test("renews again if a notice arrives while a renewal is in flight", async () => {
+    const { sockets, nodes, pass, calls } = await startApplication();
+    nodes.a.commitMs = 200;
+    for (const _ of [1, 2]) {
+      sockets[0].send("lock:lost", { leaseId: "l1" });
+      await pass(100);
+    }
+    await pass(500);
+    expect(calls).toHaveLength(2);
+  });
+});
+
+describe("behind a load balancer", () => {
+  test("a client leaves a node that is cut off and keeps its socket open", async () => {
+    const { client, nodes, sockets, pass, finish, hold, live, open } = await startApplication({
+      a: {},
+    });
+    nodes.a.rejects = "no_leader";
+    nodes.a = {};
+    sockets[0].send("watch:error", { watchId: "w", code: "recovering", detail: "" });
+    await must(finish(client.config.get("k")));
+    await pass(20_000);
+    expect([hold.state, live.status.state, sockets[0].isOpen, open()]).toEqual([
+      "held",
+      "live",
+      false,
+      ["a"],
+    ]);
+  });
+
+  test("that breaks each socket, calls succeed and open ever fewer sockets", async () => {
+    const { client, finish, sockets, clock } = startSocketNodes({ a: { breaksSockets: true } });
+    while (clock.monotonicMs() < 20_000) await must(finish(client.config.get("k")));
+    expect(sockets.length).toBeGreaterThan(1);
+    expect(sockets.length).toBeLessThan(8);
+  });
+});
+
+describe("the retry budget", () => {
+  test("limits the retries of many calls, and not those of a renewal", async () => {
+    const attempts = [];
+    const hooks = { retry: ({ operation }) => attempts.push(operation) };
+    const { client, nodes, pass } = await startApplication({ a: {} }, { hooks });
+    const count = (name) => attempts.filter((operation) => operation === name).length;
+    nodes.a.rejects = "no_leader";
+    for (let i = 0; i < 300; i++) void client.config.get("k");
+    void client.leases.keepAlive("l1");
+    await pass(5_000);
+    expect(count("getConfig")).toBeLessThanOrEqual(300 + 100 + 5 * 20);
+    expect(count("keepAliveLease")).toBeGreaterThan(25);
+  });
+
+  test("lets every call succeed after a short outage", async () => {
+    const { client, nodes, pass, finish } = await startApplication({ a: {} });
+    nodes.a.rejects = "no_leader";
+    const reads = Array.from({ length: 1_000 }, () => client.config.get("k"));
+    await pass(2_000);
+    nodes.a.rejects = undefined;
+    expect((await finish(Promise.all(reads))).filter(({ ok }) => !ok)).toEqual([]);
+  });
+});
+
+test("a rotated token goes with the calls on the open link, and a new watch gets a link with it", async () => {
+  let token = "first";
+  const { client, finish, calls, opened } = await startApplication(
+    { a: {} },
+    { token: () => token },
+  );
+  await must(finish(client.config.get("k")));
+  token = "second";
+  await must(finish(client.config.get("k")));
+  expect([calls.map((call) => call.token), opened()]).toEqual([[undefined, "second"], ["a"]]);
+  await must(finish(client.config.live("").ready()));
+  expect(opened()).toEqual(["a", "a"]);
+});
+
+test("a call on a link carries the trace that OpenTelemetry has active", async () => {
+  const { client, finish, calls } = await startApplication();
+  const [key, traceparent] = [Symbol(), `00-${"a".repeat(32)}-${"b".repeat(16)}-01`];
+  context.setGlobalContextManager({
+    active: () => ROOT_CONTEXT.setValue(key, traceparent),
+    disable() {},
+  });
+  propagation.setGlobalPropagator({
+    inject: (active, carrier, setter) => setter.set(carrier, "traceparent", active.getValue(key)),
+  });
+  onTestFinished(() => {
+    context.disable();
+    propagation.disable();
+  });
+  await must(finish(client.config.get("k")));
+  expect(calls).toMatchObject([{ via: "a", traceparent }]);
+});
+
+test("a release that is in flight when the client closes finishes, and then nothing is left", async () => {
+  const { client, hold, finish, open, pass, clock } = await startApplication();
+  const released = hold.release();
+  client.close();
+  await must(finish(released));
+  await pass(50);
+  expect([open(), clock.dueInMs()]).toEqual([[], []]);
+});
+
+test("closing the client does not prolong an acquire beyond its timeout", async () => {
+  const { client, pause, pass, finish, clock } = await startApplication();
+  pause(1e9);
+  const beganMs = clock.monotonicMs();
+  const acquired = client.locks.acquire("y", { ttlMs: 15_000 });
+  await pass(9_000);
+  client.close();
+  expect((await finish(acquired)).error.code).toBe("aborted");
+  expect(clock.monotonicMs() - beganMs).toBeLessThanOrEqual(10_100);
+});

@@ -1,0 +1,99 @@
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { createClient } from "../../../openapi/client/index.ts";
+import { send, startApi, type TestApi } from "../../kit/api/harness.ts";
+import { awkwardNames, expectExactName } from "./awkward-names.ts";
+import { must } from "./test-cluster-clients.ts";
+
+let api: TestApi;
+beforeAll(async () => {
+  api = await startApi();
+});
+afterAll(() => api.stop());
+
+/** Every rewrite that some proxy applies, all at once. */
+function normalize(path: string): string {
+  const decoded = decodeURIComponent(path).replaceAll(/%(2f|2e|25)/gi, decodeURIComponent);
+  const cleaned = decoded
+    .normalize()
+    .replaceAll("\\", "/")
+    .replaceAll(/[?#].*|;[^/]*/g, "");
+  const segments = cleaned
+    .split("/")
+    .map((segment) => (segment === ".." ? segment : segment.trim().replace(/\.+$/, "")));
+  return `/${segments.filter(Boolean).map(encodeURIComponent).join("/")}`;
+}
+
+function clientOf({ rewrite = (path: string) => path, isOldNode = false, node = api } = {}) {
+  const proxy = async (request: Request): Promise<Response> => {
+    const url = new URL(request.url);
+    const unknown = ["key", "name"].find((name) => isOldNode && url.searchParams.has(name));
+    if (unknown !== undefined)
+      return Response.json(
+        { code: "invalid_request", errors: [{ path: `query/${unknown}` }] },
+        { status: 400 },
+      );
+    url.pathname = rewrite(url.pathname);
+    const { method, headers, signal } = request;
+    return fetch(url, {
+      method,
+      headers,
+      signal,
+      ...(request.body === null ? {} : { body: await request.arrayBuffer() }),
+    });
+  };
+  const client = createClient({ endpoints: [node.url], environment: { fetch: proxy } });
+  onTestFinished(() => client.shutdown());
+  return client;
+}
+
+test.each(awkwardNames)(
+  "behind a proxy that normalizes paths, every call acts on exactly %j",
+  (name) => expectExactName(name, clientOf({ rewrite: normalize }), clientOf()),
+);
+
+test("an older node that receives the path intact still serves an awkward name", () =>
+  expectExactName("a//b/", clientOf({ isOldNode: true }), clientOf()));
+
+test("an older node behind a normalizing proxy gives an error, and nothing is written under another name", async () => {
+  const client = clientOf({
+    isOldNode: true,
+    rewrite: (path) => decodeURIComponent(path).replaceAll(/\/+/g, "/"),
+  });
+  expect(await client.config.put("a//b", 1)).toMatchObject({ error: { code: "invalid_request" } });
+  expect(await client.locks.acquire("trail/", { ttlMs: 60_000 })).toMatchObject({
+    error: { code: "invalid_request" },
+  });
+  expect([
+    (await must(client.config.list())).items,
+    (await must(client.locks.list())).items,
+  ]).toEqual([[], []]);
+});
+
+test.each([
+  "/v1/config/a?key=b",
+  "/v1/config/a?exactKey=b",
+  "/v1/config/-?exactKey=a/../b",
+  "/v1/config/-?key=",
+  "/v1/config/-?key=a/../b",
+  `/v1/config/-?key=${"%C3%A9".repeat(241)}`,
+])("a name in the query is validated, and needs a dash in the path (case %#)", async (path) => {
+  expect((await send(api, "PUT", path, { body: {} })).body).toMatchObject({
+    errors: [{ path: "path/key" }],
+  });
+});
+
+test("a name cannot be sent under both of its spellings", async () => {
+  const { body } = await send(api, "PUT", "/v1/config/-?exactKey=a&key=b", { body: {} });
+  expect(body).toMatchObject({ errors: [{ message: "must be given at most once" }] });
+});
+
+test("groups and elections take their name from the query too", async () => {
+  const node = await startApi();
+  onTestFinished(() => node.stop());
+  await send(node, "POST", "/v1/groups/-/join?name=g//1", { body: { member: "m", ttlMs: 60_000 } });
+  await send(node, "POST", "/v1/elections/-/campaign?exactName=/e", { body: { ttlMs: 60_000 } });
+  expect((await must(clientOf({ node }).locks.list())).items.map(({ name }) => name)).toEqual([
+    "/e",
+    "g//1/m",
+  ]);
+});

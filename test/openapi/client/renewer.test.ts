@@ -1,0 +1,245 @@
+// Holds against scripted nodes in virtual time: slow responses, silent nodes, a second store, and
+// shutdown.
+import { afterEach, describe, expect, test } from "vitest";
+import { createClient, type Hold } from "../../../openapi/client/index.ts";
+import { ManualClock } from "./manual-clock.ts";
+import { must } from "./test-cluster-clients.ts";
+
+const clients = [];
+afterEach(() => {
+  for (const client of clients.splice(0)) client.close();
+});
+
+type Node = { delayMs?: number; storeId?: string; isDown?: boolean };
+
+/** Each node responds after its `delayMs`, unless the client's own timeout header is shorter. */
+function connect(ttlMs: number, nodes: Record<string, Node> = { a: {} }) {
+  const clock = new ManualClock();
+  const [executed, warnings] = [[], []];
+  let leases = 0;
+  const execute = (action: string) => {
+    executed.push(action);
+    if (action.startsWith("acquire"))
+      return { name: "x", fence: 7, storeId: "s1", leaseId: `l${++leases}`, ttlMs, ticket: null };
+    return { ttlMs, fence: 7 };
+  };
+  const fetch = async (request: Request) => {
+    const { hostname, pathname } = new URL(request.url);
+    const { delayMs = 0, storeId = "s1", isDown } = nodes[hostname];
+    const headers = { "keyhold-position": `${storeId}.7` };
+    const fail = (status: number, code: string) =>
+      Response.json({ code, status, detail: code }, { status, headers });
+    if (pathname === "/livez") return Response.json({}, { headers });
+    if (isDown) return fail(503, "no_leader");
+    if ((request.headers.get("keyhold-store") ?? storeId) !== storeId)
+      return fail(412, "store_changed");
+    const body =
+      pathname === "/v1/batch"
+        ? {
+            answers: (await request.json()).operations.map(({ operation }) => ({
+              status: 200,
+              body: execute(operation),
+            })),
+          }
+        : execute(pathname.split("/").at(-1));
+    const timeoutMs = Number(request.headers.get("keyhold-timeout-ms"));
+    if (delayMs > 0)
+      await new Promise((resolve, reject) => {
+        if (Number.isFinite(delayMs)) clock.setTimer(Math.min(delayMs, timeoutMs), resolve);
+        request.signal.addEventListener("abort", reject);
+      });
+    return delayMs > timeoutMs ? fail(504, "outcome_unknown") : Response.json(body, { headers });
+  };
+  const client = createClient({
+    endpoints: Object.keys(nodes).map((name) => `http://${name}`),
+    environment: {
+      clock,
+      fetch,
+      random: () => 0.999 / Object.keys(nodes).length,
+      warn: (text) => warnings.push(text),
+    },
+  });
+  clients.push(client);
+  /** Lets every response that is due reach the client before the next timer runs. */
+  const run = async (forMs: number) => {
+    for (const endMs = clock.monotonicMs() + forMs; ; ) {
+      for (let round = 0; round < 4; round++) await new Promise((resolve) => setImmediate(resolve));
+      const leftMs = endMs - clock.monotonicMs();
+      if (leftMs <= 0) return;
+      clock.advance(Math.max(0.01, Math.min(leftMs, clock.dueInMs()[0] ?? leftMs)));
+    }
+  };
+  return { client, run, nodes, executed, warnings };
+}
+
+describe("a hold is kept", () => {
+  test.each([500, 2_000, 10_000, 60_000])(
+    "when each renewal takes half of a TTL of %i ms",
+    async (ttlMs) => {
+      const { client, run, nodes } = connect(ttlMs);
+      const hold = await must(client.locks.acquire("x", { ttlMs }));
+      nodes.a.delayMs = ttlMs / 2;
+      await run(4 * ttlMs);
+      expect(hold.signal.aborted).toBe(false);
+    },
+  );
+
+  test("when its grant was as slow as its renewals", async () => {
+    const { client, run } = connect(4_000, { a: { delayMs: 2_000 } });
+    const acquired = must(client.locks.acquire("x", { ttlMs: 4_000 }));
+    await run(16_000);
+    expect((await acquired).signal.aborted).toBe(false);
+  });
+
+  test("when many slow renewals of one client share batches", async () => {
+    const { client, run, nodes } = connect(10_000);
+    const holds: Hold[] = [];
+    for (let index = 0; index < 30; index++) {
+      holds.push(await must(client.locks.acquire(`x${index}`, { ttlMs: 10_000 })));
+      await run(7);
+    }
+    nodes.a.delayMs = 5_000;
+    await run(25_000);
+    expect(holds.filter(({ signal }) => signal.aborted)).toEqual([]);
+  });
+
+  test("when two of five nodes are silent", async () => {
+    const { client, run, nodes } = connect(2_000, { a: {}, b: {}, c: {}, d: {}, e: {} });
+    const hold = await must(client.locks.acquire("x", { ttlMs: 2_000 }));
+    nodes.a.delayMs = nodes.b.delayMs = Number.POSITIVE_INFINITY;
+    await run(6_000);
+    expect(hold.signal.aborted).toBe(false);
+  });
+
+  test("through an election that takes nearly half of the TTL, however far the backoff has grown", async () => {
+    const { client, run, nodes } = connect(2_000);
+    const hold = await must(client.locks.acquire("x", { ttlMs: 2_000 }));
+    nodes.a.isDown = true;
+    await run(1_350);
+    nodes.a.isDown = false;
+    await run(2_000);
+    expect(hold.signal.aborted).toBe(false);
+  });
+});
+
+test("a hold is lost when renewals take longer than the time that is left", async () => {
+  const { client, run, nodes } = connect(10_000);
+  const hold = await must(client.locks.acquire("x", { ttlMs: 10_000 }));
+  nodes.a.delayMs = 6_000;
+  await run(8_999);
+  expect(hold.signal.aborted).toBe(false);
+  await run(20_000);
+  expect(hold.state).toBe("lost");
+});
+
+describe("a client that fails over to another store", () => {
+  test("with a lock executes nothing there, loses the lock at once, and warns", async () => {
+    const { client, run, nodes, executed, warnings } = connect(60_000, {
+      a: {},
+      b: { storeId: "s2" },
+    });
+    const hold = await must(client.locks.acquire("x", { ttlMs: 60_000 }));
+    nodes.a.isDown = true;
+    const written = client.config.put("key", 1);
+    await run(1_000);
+    expect(await written).toMatchObject({ error: { code: "store_changed" } });
+    expect([executed, hold.signal.reason.reason]).toEqual([["acquire"], "leaseGone"]);
+    expect(warnings).toEqual([
+      expect.stringMatching(/store "s2", and its locks are from store "s1"/),
+    ]);
+  });
+
+  test("without a lock continues there, as after a restore", async () => {
+    const { client, run, nodes, warnings } = connect(60_000, { a: {}, b: { storeId: "s2" } });
+    await (await must(client.locks.acquire("x", { ttlMs: 60_000 }))).release();
+    nodes.a.isDown = true;
+    const written = client.config.put("key", 1);
+    await run(1_000);
+    expect([(await written).ok, warnings]).toEqual([true, []]);
+  });
+});
+
+describe("shutdown", () => {
+  const renewalsIn = (executed: string[]) =>
+    executed.filter((action) => action === "keepalive").length;
+
+  /** Starts work that ignores the hold, and writes a key when it is told to finish. */
+  async function working() {
+    const connected = connect(6_000);
+    const { client, run } = connected;
+    let finish = () => {};
+    const done = client.locks.using("x", { ttlMs: 6_000 }, async (hold) => {
+      await new Promise<void>((resolve) => (finish = resolve));
+      return (await client.config.put("key", 1, { guard: hold })).ok;
+    });
+    await run(0);
+    return { ...connected, done, finish: () => finish() };
+  }
+
+  test("refuses new locks, and renews and writes until the work returns", async () => {
+    const { client, run, executed, done, finish } = await working();
+    const stopped = client.shutdown();
+    expect(await client.locks.acquire("y", { ttlMs: 6_000 })).toMatchObject({
+      error: { code: "aborted" },
+    });
+    await run(9_000);
+    finish();
+    await stopped;
+    expect(await done).toEqual({ ok: true, value: true });
+    expect(executed).toEqual([
+      "acquire",
+      "keepalive",
+      "keepalive",
+      "keepalive",
+      "keepalive",
+      "key",
+      "release",
+    ]);
+    expect(await client.config.put("key", 2)).toMatchObject({ error: { code: "aborted" } });
+  });
+
+  test("stops renewing and writing when its time is up", async () => {
+    const { client, run, executed, done, finish } = await working();
+    const stopped = client.shutdown({ timeoutMs: 3_000 });
+    await run(9_000);
+    await stopped;
+    finish();
+    expect(await done).toMatchObject({ error: { code: "lock_lost" } });
+    expect([renewalsIn(executed), executed.includes("key")]).toEqual([1, false]);
+  });
+
+  test.each([
+    [4_000, "held"],
+    [12_000, "lock_lost"],
+  ])(
+    "without an interrupt leaves the hold alone until its time is up: work of %i ms ends as %s",
+    async (workMs, outcome) => {
+      const { client, run } = connect(6_000);
+      let finish = () => {};
+      const done = client.locks.using("x", { ttlMs: 6_000 }, async (hold) => {
+        await new Promise<void>((resolve) => (finish = resolve));
+        await client.config.put("key", 1, { guard: hold, signal: hold.signal });
+        return hold.state;
+      });
+      await run(0);
+      const stopped = client.shutdown({ interrupt: false });
+      await run(workMs);
+      finish();
+      await stopped;
+      const result = await done;
+      expect(result.ok ? result.value : result.error.code).toBe(outcome);
+    },
+  );
+
+  test("aborts the signal at once, and reports work that saw it as interrupted", async () => {
+    const { client, run, executed } = connect(6_000);
+    const done = client.locks.using("x", { ttlMs: 6_000 }, async ({ signal }) => {
+      await new Promise((resolve) => signal.addEventListener("abort", resolve));
+      await must(client.config.put("progress", 1));
+    });
+    await run(0);
+    await client.shutdown();
+    expect(await done).toMatchObject({ error: { code: "lock_lost" } });
+    expect(executed).toEqual(["acquire", "progress", "release"]);
+  });
+});

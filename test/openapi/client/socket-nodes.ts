@@ -1,0 +1,148 @@
+import { setImmediate as settled } from "node:timers/promises";
+import { onTestFinished } from "vitest";
+import { createClient } from "../../../openapi/client/index.ts";
+import { ManualClock } from "./manual-clock.ts";
+
+type Node = {
+  /** It handles nothing until then, as if its process were stopped. */
+  pausedUntilMs?: number;
+  isDown?: boolean;
+  /** A socket breaks at its first call. */
+  breaksSockets?: boolean;
+  /** Its `hello` offers no calls. */
+  isOld?: boolean;
+  /** It rejects every call with this code. */
+  rejects?: string;
+  /** Calls take this long, and pings do not. */
+  commitMs?: number;
+};
+
+/** A client of scripted nodes that take calls on sockets, in virtual time. Its home is the first. */
+export function startSocketNodes(
+  nodes: Record<string, Node> = { a: {}, b: {}, c: {} },
+  options = {},
+) {
+  const clock = new ManualClock();
+  /** Every socket that was opened, and every call with the way that it took. */
+  const [sockets, calls] = [[], []];
+  const when = (node, act, delayMs = 0) =>
+    clock.setTimer(Math.max(delayMs, (node.pausedUntilMs ?? 0) - clock.monotonicMs()), act);
+  const grant = { name: "x", fence: 7, storeId: "s1", leaseId: "l1", ttlMs: 15_000, ticket: null };
+  const answerOf = ({ rejects }) =>
+    rejects
+      ? {
+          status: 503,
+          body: {
+            type: `urn:keyhold:problem:${rejects}`,
+            status: 503,
+            code: rejects,
+            detail: rejects,
+          },
+        }
+      : { status: 200, body: grant };
+
+  const openSocket = ({ endpoint }) => {
+    const name = new URL(endpoint).hostname;
+    const node = nodes[name];
+    const handlers = new Map();
+    const send = (event, message) => handlers.get(event)?.(message);
+    const socket = { name, send, isOpen: true, isForgotten: false, pings: 0 };
+    const later = (act, delayMs) =>
+      when(node, () => socket.isOpen && !socket.isForgotten && act(), delayMs);
+    const hello = {
+      storeId: "s1",
+      limits: { watchesMax: 100, confirmMs: 3_000 },
+      calls: node.isOld ? undefined : { connectionId: "c", position: "s1.7", inFlightMax: 512 },
+    };
+    const current = { revision: 1, currentForMs: 4_900 };
+    const receive = {
+      ping: (_, ack) => {
+        socket.pings += 1;
+        later(ack);
+      },
+      "watch:open": ({ watchId }, ack) =>
+        later(() => {
+          if (node.rejects)
+            return ack({ ok: false, error: { watchId, code: "recovering", detail: "" } });
+          ack({ ok: true, startRevision: 1 });
+          send("watch:synced", { watchId, ...current });
+        }),
+      "watch:confirm": ({ watchId, leaseIds }) => {
+        const renewals = leaseIds?.map((leaseId) => ({ leaseId, ttlMs: grant.ttlMs }));
+        later(() => send("watch:confirmed", { watchId, renewals, ...current }));
+      },
+      calls: (text) => {
+        if (node.breaksSockets) return later(() => send("close", "transport close"));
+        const message = JSON.parse(text);
+        for (const { id, operation, traceparent } of message.calls) {
+          calls.push({
+            via: name,
+            operation: operation.operation,
+            token: message.token,
+            traceparent,
+          });
+          const answers = [{ id, notifies: true, ...answerOf(node) }];
+          later(() => send("answers", { position: "s1.7", answers }), node.commitMs);
+        }
+      },
+    };
+    sockets.push(socket);
+    later(() => (node.isDown ? send("close", "refused") : send("hello", hello)));
+    return {
+      emit: (event, message, ack) => receive[event]?.(message, ack),
+      on: (event, handler) => void handlers.set(event, handler),
+      onClose: (handler) => void handlers.set("close", handler),
+      close() {
+        socket.isOpen = false;
+      },
+    };
+  };
+
+  const rest = { inFlight: 0, inFlightMax: 0 };
+  const fetch = async (request: Request) => {
+    const { hostname, pathname } = new URL(request.url);
+    const node = nodes[hostname];
+    if (pathname !== "/livez") calls.push({ via: "rest", operation: pathname });
+    rest.inFlightMax = Math.max(rest.inFlightMax, ++rest.inFlight);
+    await new Promise((resolve, reject) => {
+      request.signal.addEventListener("abort", () => reject(new Error(request.url)));
+      when(node, resolve, node.commitMs);
+    }).finally(() => rest.inFlight--);
+    const answer = answerOf(node);
+    const answers = pathname === "/v1/batch" && (await request.json()).operations.map(() => answer);
+    const { status, body } = answers ? { status: 200, body: { answers } } : answer;
+    return Response.json(body, { status, headers: { "keyhold-position": "s1.7" } });
+  };
+
+  const client = createClient({
+    endpoints: Object.keys(nodes).map((name) => `http://${name}`),
+    environment: { clock, fetch, openSocket, random: () => 0.1 },
+    callsOver: "socket",
+    ...options,
+  });
+  onTestFinished(() => client.close());
+  const pass = async (ms: number) => {
+    for (let passedMs = 0; passedMs < ms; passedMs += 50) {
+      await settled();
+      clock.advance(50);
+    }
+    await settled();
+  };
+  return {
+    ...{ client, clock, nodes, sockets, calls, rest, grant, pass },
+    opened: () => sockets.map(({ name }) => name),
+    open: () => sockets.filter(({ isOpen }) => isOpen).map(({ name }) => name),
+    pause(ms: number, names = Object.keys(nodes)) {
+      for (const name of names) nodes[name].pausedUntilMs = clock.monotonicMs() + ms;
+    },
+    /** Lets time pass until `promise` has settled. */
+    async finish(promise) {
+      let isDone = false;
+      const ended = promise.finally(() => {
+        isDone = true;
+      });
+      while (!isDone) await pass(50);
+      return ended;
+    },
+  };
+}

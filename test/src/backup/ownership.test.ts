@@ -1,0 +1,332 @@
+/**
+ * Random drills, disasters, restores, takeovers and outages in one backup location. The model knows
+ * only what happened, and never reads a file. The nodes know only the files.
+ */
+import { setImmediate as nextIteration } from "node:timers/promises";
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import { backupName, findBackup, readCatalog } from "../../../src/backup/catalog.ts";
+import { LocationUnavailable } from "../../../src/backup/location.ts";
+import { noVerdict, ReplacementCheck } from "../../../src/backup/replacement-check.ts";
+import { takeOver, takeOverAsFounder } from "../../../src/backup/takeover.ts";
+import { chooseProcedure } from "../../../src/doctor/procedure.ts";
+import { EarlierBackups } from "../../../src/server/earlier-backups.ts";
+
+class World {
+  files = new Set();
+  /** Oldest first. Each has the model's fields, and the `verdict` and `check` of its one node. */
+  stores = [];
+  nowMs = 0;
+
+  constructor(seen) {
+    this.seen = seen;
+  }
+
+  location({ isCutOff = () => false, writesMax = Number.POSITIVE_INFINITY } = {}) {
+    return {
+      url: "/b",
+      list: async (prefix) => {
+        if (isCutOff()) throw new LocationUnavailable("no route");
+        return [...this.files].filter((name) => name.startsWith(prefix)).map((name) => ({ name }));
+      },
+      write: async (name) => {
+        if (isCutOff() || writesMax-- <= 0) throw new LocationUnavailable("no route");
+        if (this.files.has(name)) throw new Error("EEXIST");
+        this.files.add(name);
+      },
+    };
+  }
+
+  /** The stores that clients may be using: not replaced, and not seen as a copy by the owner. */
+  get open() {
+    const open = [this.owner];
+    for (const store of this.stores)
+      if (store !== this.owner && !store.isReplaced && !this.owner.knows.has(store))
+        open.push(store);
+    return open;
+  }
+
+  /** Whether clients may have moved on from this store to a later one. */
+  isInDoubt(store) {
+    return this.open.some((other) => other.revision > store.revision && !store.knows.has(other));
+  }
+
+  modelTakeover(store) {
+    for (const other of this.open) other.isReplaced = true;
+    Object.assign(store, { isReplaced: false, knows: new Set(this.stores) });
+    this.owner = store;
+  }
+
+  /** An outage may interrupt a takeover after any write, and the operator then repeats it. */
+  async interrupted(writesMax, action) {
+    return action(this.location({ writesMax })).catch((error) => {
+      if (!(error instanceof LocationUnavailable)) throw error;
+      this.seen.add("interrupted takeover");
+      return action(this.location());
+    });
+  }
+
+  async found(source, { replaces, writesMax } = {}) {
+    const count = this.stores.length;
+    // The order of the ids says nothing about the order of the stores.
+    const storeId = `s${(count * 37 + 50) % 101}`;
+    const store = { storeId, from: source?.storeId, revision: count * 2e9 + 1, peerUrl: storeId };
+    Object.assign(store, { verdict: noVerdict, term: 0, knows: new Set(), isStopped: false });
+    this.owner ??= store;
+    if (replaces !== undefined) {
+      const options = { from: replaces.storeId, wallTimeMs: 0 };
+      const acts = await this.interrupted(writesMax, (at) => takeOverAsFounder(at, store, options));
+      expect(acts).toBe(!replaces.isReplaced);
+      this.seen.add(acts ? "restore with a takeover" : "setting left over");
+      if (acts) this.modelTakeover(store);
+    }
+    this.stores.push(store);
+    await this.restart(store);
+  }
+
+  async restart(store) {
+    Object.assign(store, { hasQuorum: true, hasServed: false });
+    store.check = new ReplacementCheck({
+      location: this.location({ isCutOff: () => store.isCutOff }),
+      intervalMs: 10_000,
+      quorumTimeoutMs: 10_000,
+      clocksMs: () => [store.pausedMs ?? 0],
+      store: () => store,
+      termBeforeStart: store.term++,
+      term: () => store.term,
+      hasQuorum: async () => store.hasQuorum,
+      verdict: store.verdict,
+      onVerdict: async (verdict) => void Object.assign(store, { verdict }),
+      logger: { info() {}, warn() {}, error() {} },
+      signal: new AbortController().signal,
+    });
+    await this.run(store);
+  }
+
+  /** Lets a node check and make a backup, and compares its verdict with the model's. */
+  async run(store) {
+    if (store.check === undefined) return;
+    await store.check.check();
+    await store.check.checkQuorum();
+
+    store.hasServed &&= store.hasQuorum;
+    if (!store.isCutOff) {
+      const later = this.stores.slice(this.stores.indexOf(store) + 1);
+      const unknown = later.filter((other) => !store.knows.has(other));
+      store.isStopped = store.isReplaced === true || (unknown.length > 0 && !store.hasServed);
+      if (store.isReplaced && store.hasServed) this.seen.add("stopped while serving");
+      else if (!store.isReplaced && unknown.length > 0)
+        this.seen.add(store.isStopped ? "stopped in doubt" : "outlived a copy");
+      if (!store.isStopped) for (const other of unknown) store.knows.add(other);
+      store.hasServed = store.hasQuorum && !store.isStopped;
+    }
+    expect(store.verdict.replacedBy !== null, `${store.storeId} is stopped`).toBe(store.isStopped);
+    if (store.isCutOff) return;
+    if (this.nowMs > 0) expect(store.check.status.owner).toBe(this.owner.storeId);
+    if (!store.hasServed) return;
+
+    store.revision++;
+    store.backup = backupName({ ...store, createdAtMs: ++this.nowMs });
+    this.files.add(store.backup).add(`${store.backup}.verified`);
+  }
+
+  async obstacleTo(origin, takeOverFrom, abandonStore = "") {
+    const earlier = new EarlierBackups(this.location(), { abandonStore, takeOverFrom });
+    earlier.obstacleTo(origin);
+    await nextIteration();
+    return earlier.obstacleTo(origin);
+  }
+
+  /** What a restore, a recovery, empty nodes and doctor would do if everything were lost now. */
+  async expectChoices() {
+    const { open, owner } = this;
+    const found = await findBackup(this.location(), "");
+    const listing = {
+      ok: true,
+      value: { location: "/b", ...(await readCatalog(this.location())) },
+    };
+    const procedure = chooseProcedure({ stores: [], waiting: [], failed: [], lost: [], listing });
+    const empty = await this.obstacleTo(undefined, "");
+    const listed = this.stores.filter(({ isReplaced }) => !isReplaced);
+    if (listed.length > 1) for (const { backup } of listed) expect(found.choice).toContain(backup);
+    if (open.length === 1) {
+      expect(found).toMatchObject({ name: owner.backup, rivals: undefined });
+      expect(procedure).toMatchObject({
+        backup: { name: owner.backup },
+        takeOverFrom: owner.storeId,
+      });
+      expect(empty.detail).toContain(`KEYHOLD_TAKE_OVER_FROM=${owner.storeId} `);
+      expect(await this.obstacleTo(owner, "")).toBeUndefined();
+    } else {
+      this.seen.add("open choice");
+      expect([found.name, ...found.rivals]).toEqual(open.map(({ backup }) => backup));
+      expect(new Set(procedure.storeIds)).toEqual(new Set(open.map(({ storeId }) => storeId)));
+      expect(empty.detail).toContain("KEYHOLD_TAKE_OVER_FROM=ID");
+    }
+    for (const store of open) {
+      const chosen = await findBackup(this.location(), store.storeId);
+      const isInDoubt = this.isInDoubt(store);
+      expect([chosen.name, chosen.rivals !== undefined]).toEqual([store.backup, isInDoubt]);
+      expect((await this.obstacleTo(store, store.storeId)) !== undefined).toBe(isInDoubt);
+    }
+    for (const store of listed) {
+      const startsEmpty = (await this.obstacleTo(undefined, "", store.storeId)) === undefined;
+      expect(startsEmpty).toBe(store === listed.at(-1));
+    }
+  }
+}
+
+const events = {
+  drill: (world, store) => world.found(store),
+  async restore(world, store, writesMax) {
+    const restoring = () => world.found(store, { replaces: store, writesMax });
+    if (store.isReplaced) await restoring();
+    else if (!world.open.includes(store))
+      await expect(restoring()).rejects.toThrow("which is a copy");
+    else if (world.isInDoubt(store)) {
+      world.seen.add("setting in doubt");
+      await expect(restoring()).rejects.toThrow("may have replaced it");
+    } else await restoring();
+  },
+  /** A store takes over and is lost before its first backup. The operator repeats the command. */
+  async rerun(world) {
+    const { owner, stores } = world;
+    if (world.isInDoubt(owner)) return;
+    const from = owner.storeId;
+    const lost = { storeId: `lost${stores.length}`, from, revision: stores.length * 2e9 };
+    await takeOverAsFounder(world.location(), lost, { from, wallTimeMs: 0 });
+    await expect(world.found(owner, { replaces: owner })).rejects.toThrow(
+      `KEYHOLD_TAKE_OVER_FROM=${lost.storeId}`,
+    );
+    expect((await findBackup(world.location(), lost.storeId)).name).toBe(owner.backup);
+    expect(await world.obstacleTo(owner, lost.storeId)).toBeUndefined();
+    await world.found(owner, { replaces: lost });
+    world.seen.add("rerun");
+  },
+  /** What the setting would do if every file that names its replaced store were deleted. */
+  async cleanUp(world, { storeId, isReplaced }) {
+    if (!isReplaced) return;
+    const cleaned = new World(world.seen);
+    cleaned.files = new Set([...world.files].filter((name) => !name.split("-").includes(storeId)));
+    expect(await cleaned.obstacleTo(world.owner, storeId)).toEqual(
+      await cleaned.obstacleTo(world.owner, ""),
+    );
+    const drill = { storeId: "drill", from: world.owner.storeId, revision: 1e12 };
+    expect(
+      await takeOverAsFounder(cleaned.location(), drill, { from: storeId, wallTimeMs: 0 }),
+    ).toBe(false);
+    world.seen.add("cleaned up");
+  },
+  async suspend(_, store) {
+    Object.assign(store, { pausedMs: (store.pausedMs ?? 0) + 60_000, hasServed: false });
+    await store.check?.checkQuorum();
+  },
+  async takeOver(world, store, writesMax) {
+    await world.interrupted(writesMax, (at) => takeOver(at, store.storeId, { wallTimeMs: 0 }));
+    world.modelTakeover(store);
+  },
+  crash: (_, store) => Object.assign(store, { check: undefined }),
+  restart: (world, store) => world.restart(store),
+  outage: (_, store) => Object.assign(store, { isCutOff: !store.isCutOff }),
+  quorum: (world, store) =>
+    world.run(Object.assign(store, { hasQuorum: !store.hasQuorum, term: store.term + 1 })),
+  runOne: (world, store) => world.run(store),
+  async runAll(world) {
+    for (const store of world.stores) await world.run(store);
+  },
+};
+
+test("nodes, restores and doctor follow the model of ownership", async () => {
+  const seen = new Set();
+  const step = fc.tuple(fc.constantFrom(...Object.keys(events)), fc.nat(20), fc.nat(6));
+  await fc.assert(
+    fc.asyncProperty(fc.array(step, { maxLength: 30, size: "max" }), async (steps) => {
+      const world = new World(seen);
+      await world.found();
+      for (const [event, i, writesMax] of steps) {
+        await events[event](world, world.stores[i % world.stores.length], writesMax);
+        await world.expectChoices();
+      }
+    }),
+    { numRuns: 200 },
+  );
+  expect([...seen].sort()).toEqual([
+    "cleaned up",
+    "interrupted takeover",
+    "open choice",
+    "outlived a copy",
+    "rerun",
+    "restore with a takeover",
+    "setting in doubt",
+    "setting left over",
+    "stopped in doubt",
+    "stopped while serving",
+  ]);
+}, 60_000);
+
+test("a script without a takeover restores a cluster in place again and again, and lists the stores", async () => {
+  const world = new World(new Set());
+  await world.found();
+  for (const _ of [1, 2, 3]) {
+    const lost = world.stores.at(-1);
+    await world.found(lost);
+    const next = Object.assign(world.stores.at(-1), { peerUrl: lost.peerUrl });
+    await world.run(next);
+    expect(await findBackup(world.location(), "")).toMatchObject({
+      name: next.backup,
+      rivals: undefined,
+      choice: expect.stringContaining(lost.backup),
+    });
+    expect(await world.obstacleTo(next, "")).toBeUndefined();
+    expect(await world.obstacleTo(lost, "")).toMatchObject({ reason: "other_store" });
+  }
+});
+
+/** The first store, and others that were restored from it unobserved. None records an address. */
+async function restoredUnder040(count) {
+  const world = new World(new Set());
+  for (let i = 0; i <= count; i++) await world.found(world.stores[0]);
+  world.files = new Set([...world.files].filter((name) => !name.includes("-at-")));
+  return [world, ...world.stores];
+}
+
+test("a setting that names the store before production neither stops production nor restores old data", async () => {
+  const [world, old, production] = await restoredUnder040(1);
+  expect((await findBackup(world.location(), old.storeId)).rivals).toEqual([production.backup]);
+  await expect(world.found(old, { replaces: old })).rejects.toThrow("may have replaced it");
+  await world.run(production);
+  await events.takeOver(world, production);
+  await world.found(production, { replaces: old });
+});
+
+test("a trial restore that sees the real one appear does not make it a copy", async () => {
+  const [world, , trial, real] = await restoredUnder040(2);
+  world.files.add(`keyhold-store-${trial.storeId}-outlives-${real.storeId}`);
+  expect(await findBackup(world.location(), "")).toMatchObject({
+    name: trial.backup,
+    rivals: [real.backup],
+  });
+  await world.found(real, { replaces: real });
+});
+
+test("a copy does not start empty beside its own backups, or obstruct the owner's empty start", async () => {
+  const [world, old, copy] = await restoredUnder040(1);
+  await world.run(old);
+  expect(await world.obstacleTo(undefined, "", old.storeId)).toMatchObject({
+    detail: expect.stringContaining(`KEYHOLD_ABANDON_STORE=${copy.storeId}`),
+  });
+  expect(await world.obstacleTo(undefined, old.storeId, old.storeId)).toBeUndefined();
+});
+
+test("a restore that is repeated before the first backup says how to take over", async () => {
+  const [world] = await restoredUnder040(0);
+  await events.rerun(world);
+  await world.expectChoices();
+});
+
+test("the setting can stay set after the files of its store are deleted", async () => {
+  const [world, old] = await restoredUnder040(0);
+  await events.restore(world, old);
+  await events.cleanUp(world, old);
+  expect(world.seen).toContain("cleaned up");
+});

@@ -1,0 +1,29 @@
+import { writeSnapshot } from "../../../src/backup/snapshot-writer.ts";
+import { MachineFixture } from "../machine/machine-fixture.ts";
+
+export const noS3 = {
+  endpoint: "",
+  region: "",
+  accessKeyId: "",
+  secretAccessKey: "",
+  sessionToken: "",
+};
+
+/** An empty store with the id `old`. */
+export function newStore(): MachineFixture {
+  const machine = new MachineFixture();
+  const membership = {
+    voters: ["n1"],
+    votersOutgoing: [],
+    learners: [],
+    learnersNext: [],
+    addresses: {},
+    removed: [],
+  };
+  machine.initialize({ storeId: "old", membership });
+  return machine;
+}
+
+export function snapshotOf(machine: MachineFixture): string[] {
+  return [...writeSnapshot(machine.tables, { clusterId: "c", nodeId: "n1" })];
+}

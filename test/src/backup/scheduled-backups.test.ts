@@ -1,0 +1,271 @@
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { backupName } from "../../../src/backup/catalog.ts";
+import { directoryLocation } from "../../../src/backup/directory-location.ts";
+import { ScheduledBackups } from "../../../src/backup/scheduled-backups.ts";
+import { backupFindings } from "../../../src/doctor/findings.ts";
+import { keyringOf, newKey } from "../../../src/security/encryption.ts";
+import { memoryDirectory } from "../../kit/temporary-directory.ts";
+import { eventually } from "../../kit/until.ts";
+import { make } from "../machine/machine-fixture.ts";
+import { newStore, snapshotOf } from "./saved-store.ts";
+
+const hourMs = 3_600_000;
+
+function schedule(directory, options = {}) {
+  const machine = newStore();
+  for (let i = 0; i < 10; i++) machine.do(make.put("a", "a private value"));
+  const stopping = new AbortController();
+  const seen = { opened: 0, closed: 0, checks: 0, logged: [] };
+  const log = (_, message) => seen.logged.push(message);
+  const backups = new ScheduledBackups({
+    location: directoryLocation(directory),
+    intervalMs: hourMs,
+    keep: 2,
+    storeId: "old",
+    confirmState: () => false,
+    masterKeys: () => undefined,
+    purgedAtMs: () => 0,
+    extraPauseMs: 0,
+    extraDelayMs: 0,
+    logger: { info: log, error: log },
+    signal: stopping.signal,
+    async openSnapshot() {
+      seen.opened += 1;
+      return { revision: machine.revision, text: snapshotOf(machine), close: () => seen.closed++ };
+    },
+    ...options,
+    isLeader() {
+      seen.checks += 1;
+      return options.isLeader ?? true;
+    },
+  });
+  const running = backups.run();
+  const stop = () => {
+    stopping.abort();
+    return running;
+  };
+  onTestFinished(stop);
+  return { backups, seen, stop };
+}
+
+function plant(
+  directory,
+  { revision, storeId = "old", day = "20200101", isVerified = true, isConfirmed = false },
+) {
+  const name = `keyhold-${day}T000000000Z-${storeId}-r${revision}.snapshot`;
+  const names = [
+    name,
+    ...(isVerified ? [`${name}.verified`] : []),
+    ...(isConfirmed ? [`${name}.confirmed`] : []),
+  ];
+  for (const each of names) writeFileSync(join(directory, each), "");
+  return names;
+}
+
+test("retention deletes only this store's old and incomplete backups", async () => {
+  const directory = memoryDirectory();
+  plant(directory, { revision: 1 });
+  plant(directory, { revision: 3, isVerified: false });
+  const kept = [
+    ...plant(directory, { revision: 2 }),
+    ...plant(directory, { revision: 1, storeId: "lost" }),
+    "keyhold-notes.txt",
+  ];
+  writeFileSync(join(directory, "keyhold-notes.txt"), "");
+  const { backups, seen } = schedule(directory);
+  await eventually(async () =>
+    expect((await backups.status()).backups.map(({ revision }) => revision)).toEqual([10, 2, 1]),
+  );
+  const { name } = (await backups.status()).backups[0];
+  await eventually(() =>
+    expect(readdirSync(directory).sort()).toEqual([...kept, name, `${name}.verified`].sort()),
+  );
+  expect(seen).toMatchObject({ opened: 1, closed: 1, logged: ["backup verified"] });
+});
+
+test.each([
+  ["confirmed", "deletes only what `keep` confirmed backups follow", [10, 3, 2]],
+  ["contradicted", "is withdrawn, and deletes nothing", [3, 2, 1]],
+])(
+  "a backup deletes nothing before its verdict, and if that is %s it %s",
+  async (verdict, _what, revisions) => {
+    const directory = memoryDirectory();
+    for (const revision of [1, 2, 3]) plant(directory, { revision, isConfirmed: revision < 3 });
+    const waiting = [];
+    const { backups, seen, stop } = schedule(directory, {
+      confirmState: (settle) => waiting.push(settle) > 0,
+    });
+    const verified = () =>
+      readdirSync(directory)
+        .flatMap((name) => /-r(\d+)\.snapshot\.verified$/.exec(name)?.[1] ?? [])
+        .map(Number)
+        .sort((a, b) => b - a);
+    await eventually(() => expect(backups.unconfirmed).toBe(1));
+    await eventually(async () => expect((await backups.status()).backups).toHaveLength(4));
+    expect([verified(), seen.opened]).toEqual([[10, 3, 2, 1], 1]);
+    waiting[0](verdict);
+    await eventually(() => expect(verified()).toEqual(revisions));
+    await stop();
+    expect([verified(), backups.unconfirmed]).toEqual([revisions, 0]);
+    expect(readdirSync(directory).filter((name) => name.endsWith(".confirmed"))).toHaveLength(2);
+  },
+);
+
+test("a backup that reads back wrong is removed and reported, and the last good one stays", async () => {
+  const directory = memoryDirectory();
+  const good = plant(directory, { revision: 1 });
+  const real = directoryLocation(directory);
+  const location = {
+    ...real,
+    async *read(name) {
+      for await (const chunk of real.read(name))
+        yield Buffer.from(chunk.toString().replace("private", "altered"));
+    },
+  };
+  const { backups, seen } = schedule(directory, { location, keep: 1 });
+  await eventually(() => expect(backups.failures).toBe(1));
+  const status = await backups.status();
+  expect(status).toMatchObject({
+    lastSuccessAtMs: Date.parse("2020-01-01"),
+    lastFailure: { message: expect.stringContaining("checksum") },
+  });
+  expect(readdirSync(directory).sort()).toEqual(good);
+  expect(seen).toMatchObject({ closed: 1, logged: ["backup failed"] });
+  expect(backupFindings(status, Date.parse("2020-01-02"))).toMatchObject([
+    {
+      level: "warning",
+      what: expect.stringContaining("the last backup is 24 h old; backup failed"),
+    },
+  ]);
+});
+
+test("a follower and a new leader report the last backup, and make no other before it is due", async () => {
+  const directory = memoryDirectory();
+  const first = schedule(directory);
+  await eventually(() => expect(first.backups.lastSuccessAtMs).toBeDefined());
+  await first.stop();
+  for (const later of [
+    schedule(directory),
+    schedule(directory, { isLeader: false, intervalMs: 1 }),
+  ]) {
+    await eventually(() => expect(later.seen.checks).toBeGreaterThan(2));
+    expect(later.backups.lastSuccessAtMs).toBe(first.backups.lastSuccessAtMs);
+    expect(later.seen.opened).toBe(0);
+  }
+});
+
+test("a backup with a date in the future does not suspend the schedule, and a key encrypts the next", async () => {
+  const directory = memoryDirectory();
+  plant(directory, { revision: 1, day: "21000101" });
+  const keys = keyringOf([newKey()]);
+  const { backups } = schedule(directory, { masterKeys: () => keys });
+  await eventually(async () => expect((await backups.status()).backups).toHaveLength(2));
+  const text = readFileSync(join(directory, (await backups.status()).backups[0].name), "latin1");
+  expect(text).toMatch(/^keyhold encrypted 1\n/);
+  expect(text).not.toContain("private");
+});
+
+const filesEndingIn = (directory, suffix) =>
+  readdirSync(directory)
+    .filter((name) => name.endsWith(suffix))
+    .sort();
+
+/** Resolves after the schedule has had several chances to make a backup. */
+async function someRounds({ seen }) {
+  const { checks } = seen;
+  await eventually(() => expect(seen.checks).toBeGreaterThan(checks + 5));
+}
+
+test("each purge is followed by a backup, which displaces only the previous extra one", async () => {
+  const directory = memoryDirectory();
+  plant(directory, { revision: 1 });
+  let purgedAtMs = 0;
+  const running = schedule(directory, { purgedAtMs: () => purgedAtMs });
+  await eventually(() => expect(filesEndingIn(directory, ".verified")).toHaveLength(2));
+  const regular = filesEndingIn(directory, ".snapshot");
+  for (const opened of [2, 3, 4]) {
+    purgedAtMs = Date.now() + 1;
+    await eventually(() => expect(running.seen.logged).toHaveLength(opened));
+  }
+  await someRounds(running);
+  const [newest] = (await running.backups.status()).backups;
+  expect(filesEndingIn(directory, ".snapshot")).toEqual([...regular, newest.name]);
+  expect(filesEndingIn(directory, ".extra")).toEqual([`${newest.name}.extra`]);
+  expect(running.seen.opened).toBe(4);
+});
+
+test("purges that keep coming cause one extra backup, and then wait for the pause", async () => {
+  const running = schedule(memoryDirectory(), {
+    purgedAtMs: () => Date.now() + 1,
+    extraPauseMs: hourMs,
+  });
+  await eventually(() => expect(running.seen.logged).toHaveLength(2));
+  await someRounds(running);
+  expect(running.seen.opened).toBe(2);
+});
+
+test("an extra backup does not put off the regular one, which then replaces it", async () => {
+  const directory = memoryDirectory();
+  const regular = plant(directory, { revision: 1 });
+  const extra = backupName({ storeId: "old", revision: 2, createdAtMs: Date.now() });
+  for (const suffix of ["", ".extra", ".verified"])
+    writeFileSync(join(directory, extra + suffix), "");
+  schedule(directory);
+  await eventually(() =>
+    expect(readdirSync(directory).sort()).toEqual([
+      ...regular,
+      expect.stringMatching(/-r10\.snapshot$/),
+      expect.stringMatching(/-r10\.snapshot\.verified$/),
+    ]),
+  );
+});
+
+const [oldKey, nextKey] = [newKey(), newKey()];
+
+test.each([
+  [
+    "a purge",
+    undefined,
+    () => ({
+      purgedAtMs: (
+        (atMs) => () =>
+          atMs
+      )(Date.now() + 1),
+    }),
+    1,
+  ],
+  ["a rotation", [oldKey], () => ({ masterKeys: () => keyringOf([nextKey, oldKey]) }), 1],
+  ["turning encryption on", undefined, () => ({ masterKeys: () => keyringOf([oldKey]) }), 1],
+  ["adding a second key", [oldKey], () => ({ masterKeys: () => keyringOf([oldKey, nextKey]) }), 0],
+  ["turning encryption off", [oldKey], () => ({}), 0],
+])("a new leader makes the backups that %s calls for", async (_, keys, changed, opened) => {
+  const directory = memoryDirectory();
+  const first = schedule(directory, { masterKeys: () => keys && keyringOf(keys) });
+  await eventually(() => expect(first.backups.lastSuccessAtMs).toBeDefined());
+  await first.stop();
+  const options = changed();
+  const follower = schedule(directory, { ...options, isLeader: false });
+  await someRounds(follower);
+  const leader = schedule(directory, options);
+  await eventually(() => expect(leader.seen.logged).toHaveLength(opened));
+  await someRounds(leader);
+  expect([follower.seen.opened, leader.seen.opened, leader.backups.failures]).toEqual([
+    0,
+    opened,
+    0,
+  ]);
+});
+
+test("doctor warns about a missing or late backup, and says nothing without a schedule", () => {
+  const levels = (status) =>
+    backupFindings({ enabled: true, intervalMs: hourMs, ...status }, 10 * hourMs).map(
+      ({ level }) => level,
+    );
+  expect(
+    [{ enabled: false }, {}, { lastSuccessAtMs: 7 * hourMs }, { lastSuccessAtMs: 9 * hourMs }].map(
+      levels,
+    ),
+  ).toEqual([[], ["warning"], ["warning"], ["ok"]]);
+});

@@ -1,0 +1,187 @@
+/** Runs `keyhold job`, and `doctor` on jobs, inside the test process. */
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { createClient, type KeyholdClient, unwrap } from "../../../openapi/client/index.ts";
+import { jobFindings } from "../../../src/doctor/jobs.ts";
+import { createTestCluster, type TestCluster } from "../../../src/server/test-cluster.ts";
+import { runInProcess } from "./in-process.ts";
+
+let cluster: TestCluster;
+let client: KeyholdClient;
+beforeAll(async () => {
+  cluster = await createTestCluster();
+  client = createClient({ endpoints: cluster.endpoints });
+});
+afterAll(async () => {
+  client.close();
+  await cluster.stop();
+});
+
+function keyhold(line: string, ...rest: string[]) {
+  const [name, ...args] = line.split(" ");
+  return runInProcess(cluster.endpoints, name, [...args, ...rest]);
+}
+const silent = { status: 0, stdout: "", stderr: "" };
+const hostile = "\u001b[2J\nforged";
+const escaped = "\\u001b[2J\\nforged";
+
+/** Starts a run, with `jobs.run` or `locks.once`, that lasts until the test ends. */
+function hang(run: (job: () => Promise<void>) => Promise<unknown>): Promise<void> {
+  return new Promise((started) => {
+    const ended = run(
+      () =>
+        new Promise((finish) => {
+          onTestFinished(async () => {
+            finish();
+            await ended;
+          });
+          started();
+        }),
+    );
+  });
+}
+
+test("a failed tick is no success for the next caller, and runs again only after a retry", async () => {
+  const call = (program: string) => keyhold("job once flaky --tick 2026-01-05 -- sh -c", program);
+  expect(await call("exit 3")).toMatchObject({
+    status: 3,
+    stderr: expect.stringContaining("sh exited with code 3"),
+  });
+  expect(await call("true")).toMatchObject({
+    status: 11,
+    stderr: expect.stringContaining("keyhold job retry flaky --tick 2026-01-05T00:00:00Z"),
+  });
+
+  expect(await keyhold("job retry flaky --wait 10ms")).toMatchObject({
+    status: 11,
+    stderr: expect.stringContaining("keyhold job once flaky --tick 2026-01-05T00:00:00Z --"),
+  });
+  expect((await keyhold("job show flaky")).stdout).toContain("waits for a scheduler");
+  expect(await call('test "$KEYHOLD_TICK $KEYHOLD_ATTEMPT" = "1767571200000 2"')).toEqual(silent);
+  expect(await call("exit 4")).toEqual(silent);
+  expect((await keyhold("job retry flaky")).status).toBe(4);
+});
+
+test("behind a hung run, only a call for that run's tick is silent", async () => {
+  await hang((job) => client.jobs.run("hung", { tick: 1, owner: hostile }, job));
+  expect(await keyhold("job once hung --tick 1 --wait 0s -- false")).toEqual(silent);
+  const blocked = await keyhold("job once hung --tick 2 --wait 0s -- true");
+  expect(blocked).toMatchObject({ status: 11, stderr: expect.stringContaining("hung") });
+  expect(blocked.stderr).not.toContain("\u001b");
+  expect((await keyhold("job rm hung")).status).toBe(4);
+});
+
+test("a call far from any tick says so, also without a terminal", async () => {
+  const cron = `0 ${(new Date().getUTCHours() + 12) % 24} * * *`;
+  for (const program of ["true", "false"])
+    expect(await keyhold("job once elsewhere --cron", cron, "--", program)).toMatchObject({
+      status: 0,
+      stderr: expect.stringContaining(`"${cron}" in UTC is not due`),
+    });
+});
+
+test("a tick below the job's newest is reported, and runs after the job is deleted", async () => {
+  await keyhold("job once units --tick 2026-01-05 -- true");
+  expect((await keyhold("job once units --tick 20260106 -- true")).status).toBe(11);
+  expect((await keyhold("job rm units")).status).toBe(0);
+  expect((await keyhold("job show units")).status).toBe(3);
+  expect((await keyhold("job once units --tick 20260106 -- sh -c", "exit 7")).status).toBe(7);
+});
+
+test.each([
+  ["", 0, ["succeeded", "interrupted"]],
+  [" --no-rerun", 11, ["interrupted"]],
+])("an interrupted tick, called with '%s', exits with %i", async (flag, status, outcomes) => {
+  const name = `interrupted${status}`;
+  const stop = new AbortController();
+  await client.jobs.run(name, { tick: 1, signal: stop.signal }, (_, { signal }) => {
+    stop.abort();
+    signal.throwIfAborted();
+  });
+  expect((await keyhold(`job once ${name} --tick 1${flag} -- true`)).status).toBe(status);
+  expect(unwrap(await client.jobs.get(name)).runs.map((run) => run.outcome)).toEqual(outcomes);
+});
+
+test.each([
+  [["once", "--", "true"], 2, "--cron"],
+  [["once", "--cron", "61 * * * *", "--", "true"], 2, "invalid cron expression"],
+  [["run", "--cron", "hourly", "--", "true"], 2, "invalid cron expression"],
+  [["run", "--cron", "0 3 * * *", "--time-zone", "Berlin", "--", "true"], 2, "unknown time zone"],
+  [["once", "--tick", "1", "--time-limit", "0s", "--", "true"], 2, "--time-limit"],
+  [["once", "--tick", "1", "--", "./missing"], 127, "command not found"],
+])("job %j takes no tick", async ([form, ...args], status, message) => {
+  expect(await keyhold(`job ${form} rejected`, ...args)).toMatchObject({
+    status,
+    stderr: expect.stringContaining(message),
+  });
+  expect(await client.jobs.get("rejected")).toMatchObject({ error: { code: "job_not_found" } });
+});
+
+test.each(["2026-02-30", "2026-01-05T03:00", "1.5", ""])(
+  "--tick '%s' is rejected",
+  async (tick) => {
+    await expect(keyhold("job once x --tick", tick, "--", "true")).rejects.toThrow("Expected an");
+  },
+);
+
+test("ls, show and doctor report a failing job, and its error stays text", async () => {
+  await client.jobs.run("shop/it's late", { tick: 5, owner: "web-1" }, () => {
+    throw new Error(hostile);
+  });
+  expect((await keyhold("job ls shop/")).stdout.split("\n")[1].split(/ {2,}/)).toEqual([
+    "shop/it's late",
+    "failing",
+    "-",
+    "5",
+    "failed",
+    "-",
+  ]);
+  const shown = await keyhold("job show", "shop/it's late");
+  expect(shown.stdout).toMatch(/^5 +1 +failed .* web-1 /m);
+  expect(shown.stdout).toContain(escaped);
+
+  const doctor = await keyhold("doctor");
+  expect(doctor.stdout).toMatch(
+    /the job shop\/it's late is failing .*job show 'shop\/it'\\''s late'/,
+  );
+  expect(shown.stdout + doctor.stdout).not.toContain("\u001b");
+});
+
+test("lock run --every still exits with 0 behind a hung run, but says so", async () => {
+  await hang((job) => client.locks.once("old", { tick: 1, ttlMs: 60_000, owner: "web-2" }, job));
+  expect(await keyhold("lock run old --tick 1 -- false")).toEqual(silent);
+  expect(await keyhold("lock run old --every 1h -- false")).toMatchObject({
+    status: 0,
+    stderr: expect.stringContaining("web-2"),
+  });
+});
+
+const findingsFor = (...pages: object[]) =>
+  jobFindings({ jobs: { list: async () => pages.shift() } }, (name) => `show ${name}`);
+const page = (cursor: string | null, ...healths: string[]) => ({
+  ok: true,
+  value: {
+    cursor,
+    items: healths.map((health) => ({ name: health, health, healthDetail: "Fix." })),
+  },
+});
+
+test("doctor reads every page, names hung jobs first, and counts those beyond ten", async () => {
+  const found = await findingsFor(
+    page("next", "ok", ...Array(11).fill("failing")),
+    page(null, "overdue", "hung"),
+  );
+  expect([found.length, found[0], found[1].what, found[10].what]).toEqual([
+    11,
+    { level: "warning", what: "the job hung is hung", help: "Fix. See `show hung`." },
+    "the job overdue is overdue",
+    "more jobs that are not healthy: 3",
+  ]);
+});
+
+test.each([
+  ["not_found", []],
+  ["permission_denied", [{ level: "ok", what: expect.stringContaining("not checked") }]],
+  ["no_leader", [{ level: "warning" }]],
+])("doctor calls no job healthy when listing them fails with %s", async (code, findings) => {
+  expect(await findingsFor({ ok: false, error: { code, detail: "" } })).toMatchObject(findings);
+});

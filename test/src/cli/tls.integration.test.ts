@@ -1,0 +1,83 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { loadConfig } from "../../../src/config/config.ts";
+import { endAll, keyhold as run, startDev } from "./command.ts";
+
+const directory = mkdtempSync(join(tmpdir(), "keyhold-tls-"));
+const ca = join(directory, "data", "certs", "ca.crt");
+let dev: readonly string[] = [];
+let env: Record<string, string> = {};
+
+beforeAll(async () => {
+  const node = await startDev(1, ["--tls", "--data-dir", join(directory, "data")]);
+  dev = ["dev", "--one", "--data-dir", join(directory, "data")];
+  dev = [...dev, "--base-port", String(Number(new URL(node.endpoints).port) - 1)];
+  env = { KEYHOLD_ENDPOINTS: node.endpoints, XDG_CONFIG_HOME: directory, NO_COLOR: "1" };
+  expect(node.stdout).toContain(
+    `export KEYHOLD_ENDPOINTS=${env["KEYHOLD_ENDPOINTS"]} KEYHOLD_CA_FILE=${ca}`,
+  );
+}, 90_000);
+
+afterAll(async () => {
+  await endAll();
+  rmSync(directory, { recursive: true });
+});
+
+const keyhold = (args: readonly string[], more: Readonly<Record<string, string>> = {}) =>
+  run(args, { env: { ...env, ...more }, cwd: directory });
+
+test("the CLI trusts only the CA from a flag, a variable or a context", async () => {
+  const unknown = await keyhold(["get", "a", "--timeout", "500ms"]);
+  expect([unknown.status, unknown.stderr]).toEqual([5, expect.stringContaining("--ca")]);
+  expect(await keyhold(["--ca", ca, "put", "a", "b"])).toMatchObject({ status: 0 });
+  expect(await keyhold(["get", "a"], { KEYHOLD_CA_FILE: ca })).toMatchObject({ stdout: "b\n" });
+  await keyhold([
+    "context",
+    "set",
+    "lab",
+    env["KEYHOLD_ENDPOINTS"] ?? "",
+    "--ca",
+    "data/certs/ca.crt",
+  ]);
+  expect(
+    await keyhold(["get", "a", "--context", "lab"], { KEYHOLD_CA_FILE: "not-there" }),
+  ).toMatchObject({ stdout: "b\n" });
+  expect(await keyhold(["get", "a", "--ca", "not-there"])).toMatchObject({
+    status: 2,
+    stderr: expect.stringContaining("not-there"),
+  });
+});
+
+test("a snapshot is downloaded over TLS, and doctor reports the certificate's expiry", async () => {
+  expect(await keyhold(["snapshot", "save", "all.keyhold", "--ca", ca])).toMatchObject({
+    status: 0,
+  });
+  const { stdout } = await keyhold(["status", "-o", "json", "--ca", ca]);
+  expect(JSON.parse(stdout).members[0].status.certificateDaysLeft).toBe(364);
+});
+
+test("a data directory created with TLS is not used without it", async () => {
+  const { status, stderr } = await keyhold(dev);
+  expect([status, stderr]).toEqual([2, expect.stringContaining(" --tls ")]);
+});
+
+test("certs prints settings that a node accepts", async () => {
+  const { stdout, stderr } = await keyhold(["certs", "node", "n7", "10.0.0.7"]);
+  expect(stderr).toContain(join(directory, "certs", "ca.crt"));
+  const settings = Object.fromEntries(
+    stdout
+      .trim()
+      .split("\n")
+      .map((line) => line.split("=", 2)),
+  );
+  const loaded = loadConfig({
+    flags: {},
+    env: { ...settings, KEYHOLD_NODE_ID: "n7" },
+    configFile: undefined,
+    readText: () => "",
+  });
+  expect(loaded.ok && loaded.value.members[0]?.peerUrl).toBe("https://127.0.0.1:7101");
+  expect((await keyhold(["certs", "node", "N7"])).status).toBe(2);
+});

@@ -1,0 +1,103 @@
+/** The cache must match the tables on disk, whatever was written, evicted or replaced. */
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import { StagedTables } from "../../../src/machine/state/staged-tables.ts";
+import type { TableReader, Tables } from "../../../src/machine/state/tables.ts";
+import { MemoryTables, writeAll } from "../../contracts/memory-tables.ts";
+
+/** So large that a few records fill a generation. */
+const value = new Uint8Array(1024 * 1024);
+const recordOf = (version: number) => ({ value, version }) as unknown as Tables["config"];
+
+const key = fc.constantFrom("a", "b", "c", "d", "e", "f", "g", "h", "i", "j");
+const step = fc.oneof(
+  { weight: 6, arbitrary: fc.record({ kind: fc.constant("put" as const), key }) },
+  { weight: 2, arbitrary: fc.record({ kind: fc.constant("delete" as const), key }) },
+  { weight: 9, arbitrary: fc.record({ kind: fc.constant("get" as const), key }) },
+  {
+    weight: 2,
+    arbitrary: fc.record({ kind: fc.constantFrom("freeze" as const, "settle" as const) }),
+  },
+  { weight: 1, arbitrary: fc.record({ kind: fc.constant("replace" as const) }) },
+);
+
+test("a read finds the last write, or the row of a state that replaced the current one", () => {
+  fc.assert(
+    fc.property(fc.array(step, { maxLength: 120 }), (steps) => {
+      const base = new MemoryTables();
+      const staged = new StagedTables(base);
+      const plain = new Map<string, number>();
+      for (const [version, one] of steps.entries()) {
+        if (one.kind === "put") {
+          staged.put("config", one.key, recordOf(version));
+          plain.set(one.key, version);
+        } else if (one.kind === "delete") {
+          staged.delete("config", one.key);
+          plain.delete(one.key);
+        } else if (one.kind === "get")
+          expect(staged.get("config", one.key)?.version).toBe(plain.get(one.key));
+        else if (one.kind === "freeze" && !staged.writing) writeAll(base, staged.freeze());
+        else if (one.kind === "settle" && staged.writing) staged.settle();
+        else if (one.kind === "replace") {
+          for (const name of "abcdefghij") base.delete("config", name);
+          base.put("config", "a", recordOf(version));
+          staged.reset();
+          plain.clear();
+          plain.set("a", version);
+        }
+      }
+    }),
+    { numRuns: 500 },
+  );
+});
+
+test("a row is read from disk once, even if it does not exist", () => {
+  const asked: string[] = [];
+  const base = new MemoryTables();
+  base.put("config", "there", recordOf(1));
+  const counted: TableReader = {
+    get: (table, name) => {
+      asked.push(name);
+      return base.get(table, name);
+    },
+    range: (table, range) => base.range(table, range),
+  };
+  const staged = new StagedTables(counted);
+  for (let i = 0; i < 3; i++)
+    expect([staged.get("config", "there")?.version, staged.get("config", "not")]).toEqual([
+      1,
+      undefined,
+    ]);
+  expect(asked).toEqual(["there", "not"]);
+});
+
+const small = new Uint8Array(1);
+const heavyRows = [
+  { name: "long keys", table: "config", keyLength: 480, record: undefined, rows: 60_000 },
+  {
+    name: "long comments",
+    table: "config",
+    keyLength: 8,
+    record: { value: small, comment: "c".repeat(1_024) },
+    rows: 40_000,
+  },
+  {
+    name: "many holders",
+    table: "locks",
+    keyLength: 8,
+    record: { holders: new Array(100).fill({}) },
+    rows: 2_000,
+  },
+] as const;
+for (const { name, table, keyLength, record, rows } of heavyRows) {
+  test(`rows with ${name} are forgotten before they take 40 MiB`, () => {
+    let reads = 0;
+    const get = () => {
+      reads += 1;
+      return record;
+    };
+    const staged = new StagedTables({ get, range: () => [] } as TableReader);
+    for (const i of [...Array(rows).keys(), 0]) staged.get(table, String(i).padEnd(keyLength));
+    expect(reads - rows).toBe(1);
+  });
+}

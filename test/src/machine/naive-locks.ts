@@ -1,0 +1,282 @@
+/** How the naive model's leases, holds and waits begin and end, whichever command causes it. */
+import { err, ok } from "../../../src/base/result.ts";
+import type { Outcome } from "../../../src/machine/command.ts";
+import {
+  type LeaseEnding,
+  type LeaseId,
+  leaseIdAt,
+  type Revision,
+  toFence,
+  toTicket,
+} from "../../../src/machine/types.ts";
+import type { Delay, EndReason, Hold, Lease, Wait, WaitEnd } from "./naive-records.ts";
+import { admits, byText, firstDue, optional, refusalOf } from "./naive-records.ts";
+import { NaiveStore } from "./naive-store.ts";
+
+/** The model without its commands. */
+export abstract class NaiveLocks extends NaiveStore {
+  protected readonly portions: {
+    readonly endedPerEntry: number;
+    readonly holdingsPerEnding: number;
+  };
+  delays: Delay[] = [];
+  waits: Wait[] = [];
+  /** Why the hold that ends now is broken. */
+  protected comment: string | undefined;
+  requests: { id: string; fingerprint: string; principal: string | undefined; outcome: Outcome }[] =
+    [];
+
+  constructor(
+    portions = {
+      endedPerEntry: Number.POSITIVE_INFINITY,
+      holdingsPerEnding: Number.POSITIVE_INFINITY,
+    },
+  ) {
+    super();
+    this.portions = portions;
+  }
+
+  /** The millisecond by which a deadline is late is no part of the TTL. */
+  remainingMs(lease: Lease): number {
+    return Math.min(lease.ttlMs, lease.deadlineMs - this.nowMs);
+  }
+
+  isDue(one: { readonly deadlineMs: number }): boolean {
+    return one.deadlineMs <= this.nowMs;
+  }
+
+  waitIsDue(wait: Wait): boolean {
+    return this.isDue(wait) || this.lease(wait.leaseId) === undefined;
+  }
+
+  /** Ends what is due first, or a part of it; returns how much that was, 0 when nothing is due. */
+  protected endDue(): number {
+    const due = firstDue(this);
+    if (due === undefined) return 0;
+    if ("hold" in due) this.endDelay(due);
+    if ("ticket" in due) this.endWait(due, "waitTimeout");
+    return "name" in due ? 1 : this.endLease(due, due.ending ?? "expired", "leaseEnded").ended;
+  }
+
+  /** The lock's holders. Holds with expired leases end before anything else happens to the lock. */
+  protected settle(name: string): readonly Hold[] {
+    const due = this.holdersOf(name).filter((holder) => this.lease(holder.leaseId) === undefined);
+    for (const [i, holder] of due.entries()) {
+      const lease = this.leases.find((one) => one.id === holder.leaseId);
+      // Only the first takes with it what else is on its lease.
+      if (i > 0 && lease?.ownedByLock === name)
+        this.endLease(lease, lease.ending ?? "expired", "leaseEnded", 0);
+      else this.endHold(holder, "leaseEnded");
+    }
+    for (const delay of this.delays)
+      if (delay.name === name && this.isDue(delay)) this.endDelay(delay);
+    return this.holdersOf(name);
+  }
+
+  protected endDelay(delay: Delay): void {
+    this.delays = this.delays.filter((one) => one !== delay);
+    this.handOver(delay.hold);
+  }
+
+  protected holdersOf(name: string): readonly Hold[] {
+    return this.holds.filter((hold) => hold.name === name);
+  }
+
+  protected waitOn(wait: Wait): void {
+    this.settle(wait.name);
+    if (!this.waits.includes(wait)) return;
+    if (this.waitIsDue(wait)) this.endDueWait(wait);
+    else if (wait.ownsLease) this.renew(wait.leaseId);
+  }
+
+  protected renew(leaseId: LeaseId): Lease | undefined {
+    const lease = this.lease(leaseId);
+    if (lease !== undefined) lease.deadlineMs = this.nowMs + lease.ttlMs + 1;
+    return lease;
+  }
+
+  protected grant(to: Omit<Hold, "fence" | "leaseId"> & { readonly lease: Lease }): Outcome {
+    const { name, owner, lease, limit } = to;
+    const fence = toFence(this.next());
+    const ticket = to.ticket === null ? null : toTicket(to.ticket);
+    this.holds.push({ name, fence, leaseId: lease.id, ticket, owner, limit, ...optional(to) });
+    const { id: leaseId, ttlMs } = lease;
+    this.open.push({ kind: "lockGranted", name, fence, leaseId, ttlMs, ticket, owner });
+    return ok({ kind: "granted", fence, leaseId, ttlMs, ticket });
+  }
+
+  protected startLease(
+    { ttlMs }: { readonly ttlMs: number },
+    owner: string | null,
+    ownedByLock: string | null,
+  ): Lease {
+    const number = this.next();
+    const principal = this.caller?.name ?? null;
+    const deadlineMs = this.nowMs + ttlMs + 1;
+    const lease: Lease = {
+      id: leaseIdAt(number),
+      number,
+      ttlMs,
+      deadlineMs,
+      owner,
+      principal,
+      ownedByLock,
+      ending: null,
+    };
+    this.leases.push(lease);
+    this.open.push({ kind: "leaseGranted", leaseId: lease.id, ttlMs, owner });
+    return lease;
+  }
+
+  /**
+   * What is attached to the lease ends with it, in a fixed order; the last of it and the lease
+   * itself together.
+   */
+  protected endLease(
+    lease: Lease,
+    reason: "expired" | LeaseEnding,
+    ownReason: EndReason,
+    holdingsMax = this.portions.holdingsPerEnding,
+  ): { readonly revision: Revision; readonly ended: number } {
+    const freed: (Hold | Wait)[] = [];
+    const leave = (wait: Wait, why: WaitEnd) => {
+      this.removeWait(wait, why);
+      freed.push(wait);
+    };
+    const end = (hold: Hold, why: EndReason) => {
+      this.removeHold(hold, why === "released" || why === "broken" ? why : "leaseEnded");
+      freed.push(hold);
+    };
+    const own = this.holds.find(
+      (hold) => hold.leaseId === lease.id && hold.name === lease.ownedByLock,
+    );
+    if (own !== undefined) end(own, ownReason);
+    const ownWait = this.waits.find((wait) => wait.ownsLease && wait.leaseId === lease.id);
+    if (ownWait !== undefined) {
+      leave(
+        ownWait,
+        ownReason === "cancelled" || ownReason === "waitTimeout" ? ownReason : "leaseEnded",
+      );
+    }
+    lease.ownedByLock = null;
+    const endings: (() => void)[] = [];
+    const keys = this.keys.filter((one) => one.record.leaseId === lease.id).map((one) => one.key);
+    for (const key of keys.sort(byText)) endings.push(() => this.removeKey(key, "leaseEnded"));
+    for (const name of ["a", "b", "c"]) {
+      const hold = this.holds.find((one) => one.leaseId === lease.id && one.name === name);
+      if (hold !== undefined) endings.push(() => end(hold, "leaseEnded"));
+      const wait = this.waits.find((one) => one.name === name && one.leaseId === lease.id);
+      if (wait !== undefined) endings.push(() => leave(wait, "leaseEnded"));
+    }
+    const portion = endings.slice(0, holdingsMax);
+    for (const one of portion) one();
+    if (portion.length === endings.length) {
+      this.leases = this.leases.filter((one) => one !== lease);
+      this.open.push({ kind: "leaseEnded", leaseId: lease.id, reason });
+    } else {
+      lease.deadlineMs = Math.min(lease.deadlineMs, this.nowMs);
+      lease.ending = reason === "expired" ? null : reason;
+    }
+    const revision = this.commit();
+    for (const one of freed) this.handOver(one);
+    return { revision, ended: 1 + portion.length };
+  }
+
+  protected endHold(
+    hold: Hold,
+    reason: "released" | "broken" | "leaseEnded",
+    comment?: string,
+  ): Revision {
+    this.comment = comment;
+    const lease = this.leases.find((one) => one.id === hold.leaseId) as Lease;
+    if (lease.ownedByLock === hold.name) {
+      return this.endLease(
+        lease,
+        reason === "leaseEnded" ? (lease.ending ?? "expired") : "holdEnded",
+        reason,
+      ).revision;
+    }
+    this.removeHold(hold, reason);
+    const revision = this.commit();
+    this.handOver(hold);
+    if (hold.together && !this.isDue(lease)) this.endLease(lease, "holdEnded", "leaseEnded");
+    return revision;
+  }
+
+  protected removeHold(hold: Hold, reason: "released" | "broken" | "leaseEnded"): void {
+    this.holds = this.holds.filter((one) => one !== hold);
+    const { name, leaseId } = hold;
+    const isExpired = reason === "leaseEnded" && this.hasExpired(leaseId);
+    const why =
+      reason === "broken" && this.comment !== undefined
+        ? { comment: this.comment }
+        : isExpired && { expired: true as const };
+    this.open.push({
+      kind: "lockReleased",
+      name,
+      fence: toFence(hold.fence),
+      leaseId,
+      reason,
+      ...why,
+    });
+    if (hold.lockDelayMs === undefined || reason === "released") return;
+    const deadlineMs = this.nowMs + hold.lockDelayMs;
+    if (this.delays.some((one) => one.name === name && one.deadlineMs >= deadlineMs)) return;
+    this.delays = [...this.delays.filter((one) => one.name !== name), { name, deadlineMs, hold }];
+  }
+
+  /**
+   * Grants the lock to as many waiters as fit. Nothing changes after a wait that was behind others,
+   * or ahead of one that is due.
+   */
+  protected handOver(ended: Hold | Wait): void {
+    const { name } = ended;
+    if (this.delays.some((one) => one.name === name)) return;
+    const isHold = "fence" in ended;
+    for (let after = ended.ticket ?? 0; ; ) {
+      const holders = this.holdersOf(name);
+      const newest = holders.at(-1);
+      const place = newest?.ticket ?? newest?.fence ?? 0;
+      const queue = this.waits.filter((one) => one.name === name && (isHold || one.ticket > place));
+      const wait = isHold ? queue.find((one) => !this.waitIsDue(one)) : queue[0];
+      if (wait === undefined || !admits(holders, wait.limit)) return;
+      if (!isHold && (newest === undefined || wait.ticket < after || this.waitIsDue(wait))) return;
+      after = wait.ticket;
+      this.waits = this.waits.filter((one) => one !== wait);
+      const lease = wait.ownsLease ? this.renew(wait.leaseId) : this.lease(wait.leaseId);
+      this.answer(wait, this.grant({ ...wait, lease: lease as Lease }));
+      this.commit();
+    }
+  }
+
+  protected endWait(wait: Wait, reason: WaitEnd): Revision {
+    if (wait.ownsLease) {
+      const lease = this.leases.find((one) => one.id === wait.leaseId) as Lease;
+      return this.endLease(
+        lease,
+        reason === "leaseEnded" ? (lease.ending ?? "expired") : "waitEnded",
+        reason,
+      ).revision;
+    }
+    this.removeWait(wait, reason);
+    const revision = this.commit();
+    this.handOver(wait);
+    return revision;
+  }
+
+  protected endDueWait(wait: Wait): void {
+    this.endWait(wait, this.isDue(wait) ? "waitTimeout" : "leaseEnded");
+  }
+
+  protected removeWait(wait: Wait, reason: WaitEnd): void {
+    const ticket = toTicket(wait.ticket);
+    this.waits = this.waits.filter((one) => one !== wait);
+    this.open.push({ kind: "lockDequeued", name: wait.name, ticket, reason });
+    this.answer(wait, err(refusalOf(reason, ticket, wait.leaseId)));
+  }
+
+  protected answer(wait: Wait, outcome: Outcome): void {
+    const request = this.requests.find((one) => one.id === wait.requestId);
+    if (request !== undefined) request.outcome = outcome;
+  }
+}

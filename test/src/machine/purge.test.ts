@@ -1,0 +1,126 @@
+import fc from "fast-check";
+import { expect, test, vi } from "vitest";
+import { readChanges } from "../../../src/machine/config/change-log.ts";
+import { endedVersions } from "../../../src/machine/config/history.ts";
+import { purgeableVersions } from "../../../src/machine/config/purge.ts";
+import { keptRows } from "../../../src/machine/state/keys.ts";
+import { readMeta } from "../../../src/machine/state/meta.ts";
+import { rowBytes } from "../../../src/machine/state/usage.ts";
+import { toRevision } from "../../../src/machine/types.ts";
+import { clusterVersionSupported } from "../../../src/machine/versions.ts";
+import { MachineFixture, make } from "./machine-fixture.ts";
+import { answer, countState, storedVersions } from "./questions.ts";
+
+// Small enough that short runs slide the window, clean chunks, and need many pages.
+vi.mock("../../../src/machine/limits.ts", async (original) => ({
+  ...(await original<typeof import("../../../src/machine/limits.ts")>()),
+  revisionsKeptMax: 12,
+  numbersPerRow: 4,
+  revisionsPerSpan: 8,
+  versionsPerRow: 4,
+  versionsKeptDefault: 5,
+  packedBytesMax: 6_000,
+  packedBytesPerKeptByte: 0,
+}));
+
+function machineAt(version: number): MachineFixture {
+  const machine = MachineFixture.at(version);
+  return machine;
+}
+
+const pastValues = ({ tables }: MachineFixture) =>
+  storedVersions(tables).map(({ record }) => new TextDecoder().decode(record.value));
+
+function expectExactCounts({ tables }: MachineFixture): void {
+  const meta = readMeta(tables);
+  expect({ used: meta.usedBytes, past: meta.pastBytes }).toEqual(countState(tables));
+  expect(meta.packedBytes ?? 0).toBe(countState(tables, ["versions"]).used);
+  let kept = countState(tables, ["deletions"]).used;
+  for (const [row, record] of tables.range("history", keptRows))
+    kept += rowBytes("history", row, record);
+  expect(meta.keptBytes ?? 0).toBe(kept);
+  const limits = { after: meta.compactRevision, batchesMax: 100, bytesMax: 1e9 };
+  expect(readChanges(tables, limits).ok).toBe(true);
+}
+
+test("a purge leaves no stored version of the key, while compaction moves versions between its pages", () => {
+  const step = fc.record({
+    key: fc.constantFrom("k", "k", "k", "_staged/k", "kk"),
+    // A deletion, a packed version, or one that needs a row.
+    size: fc.constantFrom(null, 1, 1, 1, 1, 1, 2_000),
+  });
+  fc.assert(
+    fc.property(fc.array(step, { minLength: 20, maxLength: 120, size: "max" }), (steps) => {
+      const machine = machineAt(clusterVersionSupported);
+      for (const { key, size } of steps) {
+        const value = (key === "kk" ? "other" : "secret") + "x".repeat(size ?? 0);
+        machine.advance(1).run(size === null ? make.remove(key) : make.put(key, value));
+      }
+      for (const key of ["k", "_staged/k"]) machine.do(make.put(key, "rotated"));
+
+      let after: string | null = null;
+      do {
+        const query = { kind: "purgePlan", key: "k", values: null, after } as const;
+        // Only the first candidate is taken, as from the shortest possible page.
+        const [first] = purgeableVersions(machine.tables, query, readMeta(machine.tables));
+        after = first?.cursor ?? null;
+        machine.do(make.put("traffic", "1"));
+        machine.tick();
+        machine.do({ kind: "configPurge", key: "k", versions: first?.read() ?? [] });
+        expectExactCounts(machine);
+      } while (after !== null);
+
+      expect(pastValues(machine).filter((value) => value.startsWith("secret"))).toEqual([]);
+      for (const { record } of endedVersions(machine.tables, "kk", null))
+        expect(record.metadata).toBeUndefined();
+      for (let i = 0; i < 40; i++) machine.do(make.put("traffic", "1"));
+      expectExactCounts(machine);
+    }),
+    { numRuns: 8, seed: 40, endOnFailure: true },
+  );
+});
+
+test("a purge finds a packed version that the key's history no longer reaches", () => {
+  const machine = machineAt(clusterVersionSupported);
+  machine.do(make.put("k", "secret"));
+  for (let i = 0; i < 18; i++) machine.do(make.put("k", "1"));
+  const query = {
+    kind: "configHistory",
+    key: "k",
+    before: null,
+    limit: 99,
+    bytesMax: 1e6,
+  } as const;
+  expect(answer(machine.tables, query).value.items.at(-1).record.version).toBeGreaterThan(1);
+  expect(pastValues(machine)).toContain("secret");
+
+  const values = [new TextEncoder().encode("secret")];
+  const plan = answer(machine.tables, { kind: "purgePlan", key: "k", values, after: null });
+  const versions = plan.value.items.flat();
+  expect(machine.do({ kind: "configPurge", key: "k", versions })).toEqual({ purged: 1 });
+  expect(pastValues(machine)).not.toContain("secret");
+});
+
+test("a purge names the person who signed on", () => {
+  const machine = machineAt(clusterVersionSupported);
+  const grants = [{ kind: "config", verbs: ["read", "manage"], prefix: "" }] as const;
+  machine.do({ kind: "rolePut", name: "purger", grants });
+  machine.do({ kind: "principalPut", name: "group:ops", roles: ["purger"] });
+  machine.do(make.put("k", "secret"));
+  const { modRevision: endRevision } = machine.do(make.put("k", "rotated"));
+  const person = { groups: ["group:ops"], displayName: "ada@example.org" };
+  const credential = { kind: "signOn", ...person, expiresAtMs: 1_800_000_000_000 } as const;
+  machine.caller = { kind: "principal", name: "jwt:7", credential };
+  machine.do({ kind: "configPurge", key: "k", versions: [{ isStaged: false, endRevision }] });
+  const [stub] = endedVersions(machine.tables, "k", null);
+  expect(stub.record.metadata.purged.by).toBe("ada@example.org (jwt:7)");
+});
+
+test.each([
+  [6, []],
+  [7, ["historyCompacted"]],
+])("at cluster version %i, a requested compaction is audited as %j", (version, actions) => {
+  const machine = machineAt(version);
+  machine.do({ kind: "historyCompact", revision: toRevision(0) });
+  expect([...machine.tables.range("audit", {})].map(([, { action }]) => action)).toEqual(actions);
+});

@@ -1,0 +1,205 @@
+/** Compares the staged layers with a plain map. */
+
+import fc from "fast-check";
+import { describe, expect, test } from "vitest";
+import { rememberedRequest } from "../../../src/machine/state/requests.ts";
+import { StagedTables } from "../../../src/machine/state/staged-tables.ts";
+import { compareKeys, type KeyRange } from "../../../src/machine/state/tables.ts";
+import { MemoryTables, writeAll } from "../../contracts/memory-tables.ts";
+import { MachineFixture, make } from "./machine-fixture.ts";
+
+const table = "requestOrder";
+
+/** The rows of a plain map in a range, the obvious way. */
+function rowsOf(plain: ReadonlyMap<string, string>, range: KeyRange): [string, string][] {
+  const rows = [...plain].filter(
+    ([key]) =>
+      (range.from === undefined || compareKeys(key, range.from) >= 0) &&
+      (range.below === undefined || compareKeys(key, range.below) < 0),
+  );
+  rows.sort(([a], [b]) => (range.reverse === true ? compareKeys(b, a) : compareKeys(a, b)));
+  return rows.slice(0, range.limit ?? rows.length);
+}
+
+// "￿" is above "😀" by UTF-16 unit and below it by code point.
+const key = fc.constantFrom("a", "aa", "b", "c", "d", "e", "f", "g", "\uffff", "😀");
+const range: fc.Arbitrary<KeyRange> = fc.record(
+  { from: key, below: key, reverse: fc.boolean(), limit: fc.nat(5) },
+  { requiredKeys: [] },
+);
+const step = fc.oneof(
+  {
+    weight: 6,
+    arbitrary: fc.record({
+      kind: fc.constant("put" as const),
+      key,
+      value: fc.string({ maxLength: 2 }),
+    }),
+  },
+  {
+    weight: 4,
+    arbitrary: fc.record({
+      kind: fc.constant("insert" as const),
+      key,
+      value: fc.string({ maxLength: 2 }),
+    }),
+  },
+  { weight: 4, arbitrary: fc.record({ kind: fc.constant("delete" as const), key }) },
+  { weight: 2, arbitrary: fc.record({ kind: fc.constant("freeze" as const) }) },
+  { weight: 2, arbitrary: fc.record({ kind: fc.constant("settle" as const) }) },
+  {
+    weight: 1,
+    arbitrary: fc.record({ kind: fc.constant("install" as const), keys: fc.array(key) }),
+  },
+  { weight: 4, arbitrary: fc.record({ kind: fc.constant("range" as const), range }) },
+);
+
+describe("staged tables", () => {
+  test("read like a plain map, whatever of them is on disk", () => {
+    fc.assert(
+      fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
+        const base = new MemoryTables();
+        const staged = new StagedTables(base);
+        const plain = new Map<string, string>();
+        for (const one of steps) {
+          if (one.kind === "put") {
+            staged.put(table, one.key, one.value);
+            plain.set(one.key, one.value);
+          } else if (one.kind === "insert" && !plain.has(one.key)) {
+            staged.insert(table, one.key, one.value);
+            plain.set(one.key, one.value);
+          } else if (one.kind === "delete") {
+            staged.delete(table, one.key);
+            plain.delete(one.key);
+          } else if (one.kind === "install") {
+            for (const [name] of [...base.range(table, {})]) base.delete(table, name);
+            plain.clear();
+            for (const name of one.keys) {
+              base.put(table, name, "installed");
+              plain.set(name, "installed");
+            }
+            staged.reset();
+          } else if (one.kind === "range") {
+            expect([...staged.range(table, one.range)]).toEqual(rowsOf(plain, one.range));
+          } else if (one.kind === "settle" && staged.writing) {
+            staged.settle();
+          } else if (one.kind === "freeze" && !staged.writing) {
+            // The disk may show a write at any moment between freeze and settle.
+            writeAll(base, staged.freeze());
+          }
+          for (const name of ["a", "b", "😀"])
+            expect(staged.get(table, name)).toBe(plain.get(name));
+        }
+        expect([...staged.range(table, {})]).toEqual(rowsOf(plain, {}));
+        expect([...staged.range(table, { reverse: true, limit: 3 })]).toEqual(
+          rowsOf(plain, { reverse: true, limit: 3 }),
+        );
+      }),
+      { numRuns: 500 },
+    );
+  });
+
+  test("show a frozen write before it is on disk", () => {
+    const base = new MemoryTables();
+    base.put(table, "gone", "old");
+    const staged = new StagedTables(base);
+    staged.put(table, "new", "1");
+    staged.delete(table, "gone");
+    staged.freeze();
+    expect([...staged.range(table, {})]).toEqual([["new", "1"]]);
+    expect(staged.get(table, "gone")).toBeUndefined();
+  });
+
+  for (const reverse of [false, true]) {
+    test(`find the first row after many that are deleted and still on disk${reverse ? ", backwards" : ""}`, () => {
+      const base = new MemoryTables();
+      for (let i = 0; i < 30; i++) base.put(table, String(100 + i), "row");
+      const staged = new StagedTables(base);
+      const nth = (i: number) => String(reverse ? 129 - i : 100 + i);
+      for (let i = 0; i < 10; i++) staged.delete(table, nth(i));
+      staged.freeze();
+      for (let i = 10; i < 25; i++) staged.delete(table, nth(i));
+      const first = [...staged.range(table, { reverse, limit: 2 })].map(([name]) => name);
+      expect(first).toEqual(reverse ? ["104", "103"] : ["125", "126"]);
+    });
+  }
+
+  test("freeze returns the last write of each key only", () => {
+    const staged = new StagedTables(new MemoryTables());
+    staged.put(table, "k", "1");
+    staged.put(table, "k", "2");
+    staged.put(table, "l", "1");
+    staged.delete(table, "l");
+    expect(staged.freeze()).toEqual([
+      { table, key: "k", record: "2" },
+      { table, key: "l", record: undefined },
+    ]);
+    expect(staged.dirty).toBe(false);
+  });
+
+  test("a row that comes and goes between two writes is in neither of them", () => {
+    const staged = new StagedTables(new MemoryTables());
+    staged.insert(table, "short", "1");
+    staged.put(table, "short", "2");
+    staged.delete(table, "short");
+    expect(staged.accumulatedRows).toBe(0);
+    expect(staged.freeze()).toEqual([]);
+  });
+
+  test("a second write cannot start before the first has settled", () => {
+    const staged = new StagedTables(new MemoryTables());
+    staged.freeze();
+    expect(() => staged.freeze()).toThrow("in flight");
+    staged.settle();
+    expect(() => staged.settle()).toThrow("without a layer");
+  });
+
+  test("an iteration sees the state of the moment it began", () => {
+    const staged = new StagedTables(new MemoryTables());
+    staged.put(table, "a", "1");
+    staged.put(table, "b", "1");
+    const seen: string[] = [];
+    for (const [name] of staged.range(table, {})) {
+      seen.push(name);
+      staged.delete(table, "b");
+      staged.put(table, "c", "1");
+    }
+    expect(seen).toEqual(["a", "b"]);
+  });
+
+  test("many new keys come in order, also between old ones", () => {
+    const tables = new MemoryTables();
+    for (let i = 0; i < 100; i += 2) tables.put(table, String(100 + i), "even");
+    expect([...tables.range(table, { limit: 2 })].map(([name]) => name)).toEqual(["100", "102"]);
+    for (let i = 99; i > 0; i -= 2) tables.put(table, String(100 + i), "odd");
+    const names = [...tables.copy().range(table, {})].map(([name]) => name);
+    expect(names).toEqual(Array.from({ length: 100 }, (_, i) => String(100 + i)));
+  });
+
+  test("a table of many chunks is walked across them, both ways", () => {
+    const tables = new MemoryTables();
+    for (let i = 0; i < 1000; i++) tables.put(table, String(1000 + ((i * 7) % 1000)), "row");
+    const names = (range: KeyRange) => [...tables.range(table, range)].map(([name]) => name);
+    const up = Array.from({ length: 800 }, (_, i) => String(1100 + i));
+    expect(names({ from: "1100", below: "1900" })).toEqual(up);
+    expect(names({ from: "1100", below: "1900", limit: 500 })).toEqual(up.slice(0, 500));
+    expect(names({ from: "1100", below: "1900", reverse: true })).toEqual(up.toReversed());
+    expect(names({ from: "1100", below: "1900", reverse: true, limit: 500 })).toEqual(
+      up.toReversed().slice(0, 500),
+    );
+    expect(names({ reverse: true, limit: 1 })).toEqual(["1999"]);
+    expect(names({ limit: 0 })).toEqual([]);
+  });
+});
+
+test("after a reset, only the requests of the new state are found", () => {
+  const base = new MemoryTables();
+  const staged = new StagedTables(base);
+  const found = () =>
+    ["before", "after"].filter((id) => rememberedRequest(staged, id) !== undefined);
+  new MachineFixture(staged).request("before", make.put("k", "1"));
+  expect(found()).toEqual(["before"]);
+  new MachineFixture(base).request("after", make.put("k", "1"));
+  staged.reset();
+  expect(found()).toEqual(["after"]);
+});

@@ -1,0 +1,101 @@
+import { describe, expect, test } from "vitest";
+import { toLogIndex, toNodeId } from "../../../src/raft/types.ts";
+import { ReadIndexQueue } from "../../../src/replica/read-index.ts";
+
+function setUp(readTicksMax = 5) {
+  const reads = new ReadIndexQueue({ firstReadId: 100, readTicksMax });
+  const ends: string[] = [];
+  const add = (name: string, deadlineMs = 1000) =>
+    reads.add({ deadlineMs, settle: (end) => ends.push(`${name}: ${end.kind}`) });
+  return { reads, ends, add };
+}
+
+describe("a linearizable read", () => {
+  test("is served immediately if its index is already applied", () => {
+    const { reads, ends, add } = setUp();
+    add("a");
+    expect(reads.nextRequest()).toBe(100);
+    reads.ready(100, toLogIndex(5), toLogIndex(5));
+    expect(ends).toEqual(["a: ready"]);
+  });
+
+  test("waits until its index is applied", () => {
+    const { reads, ends, add } = setUp();
+    add("a");
+    reads.nextRequest();
+    reads.ready(100, toLogIndex(5), toLogIndex(4));
+    reads.applied(toLogIndex(4));
+    expect(ends).toEqual([]);
+    reads.applied(toLogIndex(6));
+    expect(ends).toEqual(["a: ready"]);
+  });
+
+  test("that arrives during a request shares the next request, not the current one", () => {
+    const { reads, ends, add } = setUp();
+    add("a");
+    expect(reads.nextRequest()).toBe(100);
+    add("b");
+    expect(reads.nextRequest()).toBeUndefined();
+    reads.ready(100, toLogIndex(1), toLogIndex(1));
+    expect(ends).toEqual(["a: ready"]);
+    expect(reads.nextRequest()).toBe(101);
+  });
+
+  test("is retried if its request is dropped or times out, and ignores a late response", () => {
+    const { reads, ends, add } = setUp(2);
+    add("a");
+    reads.nextRequest();
+    reads.dropped(100);
+    reads.roleChanged({ leaderId: toNodeId("n2") });
+    expect(reads.nextRequest()).toBe(101);
+    reads.expire(0);
+    expect(reads.nextRequest()).toBeUndefined();
+    reads.expire(0);
+    expect(reads.nextRequest()).toBe(102);
+    reads.ready(101, toLogIndex(1), toLogIndex(9));
+    expect(ends).toEqual([]);
+    reads.ready(102, toLogIndex(1), toLogIndex(9));
+    expect(ends).toEqual(["a: ready"]);
+  });
+
+  test("that was rejected is retried only at a tick or when a leader becomes known", () => {
+    const { reads, ends, add } = setUp();
+    add("a");
+    reads.nextRequest();
+    reads.dropped(100);
+    reads.roleChanged({ leaderId: null });
+    expect([reads.nextRequest(), reads.count]).toEqual([undefined, 1]);
+    reads.expire(0);
+    expect(reads.nextRequest()).toBe(101);
+    reads.dropped(101);
+    add("b");
+    expect(reads.count).toBe(2);
+    reads.close();
+    expect(ends).toEqual(["a: shuttingDown", "b: shuttingDown"]);
+  });
+
+  test("times out while it waits for a response or for apply", () => {
+    const { reads, ends, add } = setUp();
+    add("indexed", 10);
+    reads.nextRequest();
+    reads.ready(100, toLogIndex(9), toLogIndex(1));
+    add("asked", 20);
+    reads.nextRequest();
+    reads.expire(10);
+    expect(ends).toEqual(["indexed: noLeader"]);
+    reads.expire(20);
+    expect(ends).toEqual(["indexed: noLeader", "asked: noLeader"]);
+    expect(reads.count).toBe(0);
+  });
+
+  test("fails as noLeader at its deadline, and as shuttingDown at shutdown", () => {
+    const { reads, ends, add } = setUp();
+    add("a", 10);
+    add("b", 20);
+    reads.expire(10);
+    expect(ends).toEqual(["a: noLeader"]);
+    reads.close();
+    expect(ends).toEqual(["a: noLeader", "b: shuttingDown"]);
+    expect(reads.count).toBe(0);
+  });
+});

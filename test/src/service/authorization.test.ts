@@ -1,0 +1,129 @@
+import { expect, test } from "vitest";
+import { readMeta } from "../../../src/machine/state/meta.ts";
+import { StagedTables } from "../../../src/machine/state/staged-tables.ts";
+import type { Driver } from "../../../src/replica/driver.ts";
+import { Authorizer } from "../../../src/service/authorization.ts";
+import { digestOf, tokenText } from "../../../src/service/tokens.ts";
+import { MemoryTables } from "../../contracts/memory-tables.ts";
+import { MachineFixture, make } from "../machine/machine-fixture.ts";
+
+const [first, second] = ["a".repeat(43), "b".repeat(43)];
+const none = { label: null, expiresAtMs: null };
+
+function start() {
+  const tables = new StagedTables(new MemoryTables());
+  const machine = new MachineFixture(tables);
+  let wallTimeMs = 1_000;
+  const clock = { monotonicMs: () => wallTimeMs, wallTimeMs: () => wallTimeMs };
+  const asked: Parameters<Driver["readIndex"]>[0][] = [];
+  const access = new Authorizer({ tables, readIndex: (read) => void asked.push(read) }, clock);
+  machine.do({
+    kind: "rolePut",
+    name: "reader",
+    grants: [{ kind: "config", verbs: ["read"], prefix: "" }],
+  });
+  machine.do({ kind: "principalPut", name: "ada", roles: ["reader"] });
+  const setTime = (ms: number) => {
+    wallTimeMs = ms;
+  };
+  return {
+    tables,
+    machine,
+    access,
+    asked,
+    setTime,
+    isKnown: (token: string) => access.callerOf(token).ok,
+  };
+}
+
+test("a revoked token stays invalid even if its ID is reused with another secret", () => {
+  const { machine, isKnown } = start();
+  machine.do({ kind: "tokenCreate", id: "t", principal: "ada", digest: digestOf(first), ...none });
+  expect([
+    isKnown(tokenText("t", first)),
+    isKnown(tokenText("t", first)),
+    isKnown(tokenText("t", second)),
+  ]).toEqual([true, true, false]);
+  machine.do({ kind: "tokenRevoke", id: "t" });
+  expect(isKnown(tokenText("t", first))).toBe(false);
+  machine.do({ kind: "tokenCreate", id: "t", principal: "ada", digest: digestOf(second), ...none });
+  expect([isKnown(tokenText("t", first)), isKnown(tokenText("t", second))]).toEqual([false, true]);
+});
+
+test("a token expires between two requests", () => {
+  const { machine, isKnown, setTime } = start();
+  machine.do({
+    kind: "tokenCreate",
+    id: "t",
+    principal: "ada",
+    digest: digestOf(first),
+    label: null,
+    expiresAtMs: 2_000,
+  });
+  setTime(1_999);
+  expect(isKnown(tokenText("t", first))).toBe(true);
+  setTime(2_000);
+  expect(isKnown(tokenText("t", first))).toBe(false);
+});
+
+test("a revoked permission is denied to a cached caller", () => {
+  const { machine, access } = start();
+  machine.do({ kind: "tokenCreate", id: "t", principal: "ada", digest: digestOf(first), ...none });
+  const caller = access.callerOf(tokenText("t", first));
+  if (!caller.ok) return expect.unreachable();
+  const touches = [{ kind: "config", verb: "read", exact: "k" }] as const;
+  expect(access.granted(caller.value, touches).ok).toBe(true);
+  machine.do({ kind: "rolePut", name: "reader", grants: [] });
+  expect(access.granted(caller.value, touches)).toMatchObject({
+    ok: false,
+    error: { kind: "permissionDenied" },
+  });
+  machine.do({ kind: "principalDelete", name: "ada" });
+  expect(access.granted(caller.value, [])).toMatchObject({
+    ok: false,
+    error: { kind: "unauthenticated" },
+  });
+});
+
+test("unknown tokens cause only a limited number of concurrent ReadIndex requests", async () => {
+  const { access, asked } = start();
+  const answers = Array.from({ length: 300 }, (_, i) =>
+    access.identify(tokenText(`t${i}`, first), { timeoutMs: 1_000 }),
+  );
+  expect(asked).toHaveLength(256);
+  expect(await answers.at(-1)).toMatchObject({
+    ok: false,
+    error: { kind: "overloaded", max: 256 },
+  });
+});
+
+test.each([
+  [1_300, { ok: true, value: { principal: "new" } }],
+  [1_500, { ok: false, error: { kind: "noLeader" } }],
+])(
+  "a write at 1000 with a 500 ms timeout, whose permission arrives at %i, keeps its deadline",
+  async (knownAtMs, end) => {
+    const { machine, access, asked, setTime } = start();
+    const caller = { kind: "principal", name: "new", credential: { kind: "certificate" } } as const;
+    const answer = access.authorize(make.put("k", "1"), { caller, timeoutMs: 500 });
+    machine.do({ kind: "principalPut", name: "new", roles: ["admin"] });
+    setTime(knownAtMs);
+    asked[0]?.settle({ kind: "ready" });
+    expect(await answer).toMatchObject(end);
+  },
+);
+
+test.each([
+  [6, { kind: "jwt" }],
+  [7, { kind: "signOn", groups: ["group:web"], displayName: "Ada" }],
+])("at cluster version %i, a person's credential is %j", async (clusterVersion, credential) => {
+  const { tables, machine, access } = start();
+  machine.do({ kind: "principalPut", name: "group:web", roles: ["reader"] });
+  tables.put("meta", "state", { ...readMeta(tables), clusterVersion });
+  const person = { groups: ["group:unknown", "group:web"], displayName: "Ada" };
+  const proof = { jwtPrincipal: "ada", expiresAtMs: 2_000, person };
+  expect(await access.identify(proof, { timeoutMs: 1 })).toEqual({
+    ok: true,
+    value: { kind: "principal", name: "ada", credential: { ...credential, expiresAtMs: 2_000 } },
+  });
+});

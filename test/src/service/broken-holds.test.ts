@@ -1,0 +1,33 @@
+import { expect, test } from "vitest";
+import { allPermissions } from "../../../src/machine/caller.ts";
+import { BrokenHolds } from "../../../src/service/reads/broken-holds.ts";
+import { MachineFixture } from "../machine/machine-fixture.ts";
+
+function breakOne(machine: MachineFixture) {
+  const lease = { kind: "own", ttlMs: 60_000 };
+  const acquire = { kind: "lockAcquire", name: "l", lease, waitMs: 0, owner: null, limit: 1 };
+  const { leaseId } = machine.run(acquire).value;
+  machine.run({ kind: "lockBreak", name: "l" });
+  return { leaseId };
+}
+
+test("the newest 1,000 breaks are found, also by a node that has just started", () => {
+  const machine = new MachineFixture();
+  const running = new BrokenHolds();
+  const holds = Array.from({ length: 1_001 }, () => {
+    const hold = breakOne(machine);
+    running.find(machine.tables, hold, allPermissions);
+    return hold;
+  });
+  for (const index of [running, new BrokenHolds()]) {
+    const isFound = (at: number) => index.find(machine.tables, holds[at], allPermissions) !== null;
+    expect([0, 1, 1_000].map(isFound)).toEqual([false, true, true]);
+  }
+});
+
+test("at cluster version 7, the audit record of a break is that of the release", () => {
+  const machine = MachineFixture.at(7);
+  breakOne(machine);
+  const [[, record]] = [...machine.tables.range("audit", { reverse: true })];
+  expect([record.action, "hold" in record]).toEqual(["lockBroken", false]);
+});

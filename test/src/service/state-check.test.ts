@@ -1,0 +1,325 @@
+import { describe, expect, test } from "vitest";
+import { anyone } from "../../../src/machine/caller.ts";
+import { readinessOf } from "../../../src/service/cluster/readiness.ts";
+import { StateCheck } from "../../../src/service/cluster/state-check.ts";
+import { firstSlice, hashSlice } from "../../../src/service/cluster/state-hash.ts";
+import { softwareVersion } from "../../../src/service/version-check.ts";
+import { decodeRow, encodeRow } from "../../../src/storage/rows.ts";
+import { make } from "../machine/machine-fixture.ts";
+import { NodeCluster } from "./node-cluster.ts";
+
+const encode = (text: string) => new TextEncoder().encode(text);
+
+async function started(limits = {}) {
+  const cluster = new NodeCluster({ stateCheckIntervalMs: 100, ...limits });
+  await cluster.tick(50);
+  const nodes = [0, 1, 2].map((index) => cluster.member(index).node);
+  const run = async (command, ticks = 2, node = nodes[0]) => {
+    const result = node.execute(command, { caller: anyone, requestId: null, timeoutMs: 5_000 });
+    await cluster.tick(ticks);
+    expect(await result).toMatchObject({ ok: true });
+  };
+  const put = (key: string, value = "good", node = nodes[0]) => run(make.put(key, value), 2, node);
+  /** Runs until a pass that began after the call has ended on the given nodes. */
+  const pass = async (among = nodes) => {
+    const wanted = among.map((node) => node.completedStateChecks + 2);
+    for (
+      let ticks = 0;
+      among.some((node, i) => node.completedStateChecks < wanted[i]);
+      ticks += 10
+    ) {
+      expect(ticks).toBeLessThan(2_000);
+      await cluster.tick(10);
+    }
+  };
+  const mismatches = () => nodes.map((node) => node.status().stateMismatch?.leaderId ?? null);
+  const runUntil = async (holds: () => boolean) => {
+    for (let ticks = 0; !holds(); ticks++) {
+      expect(ticks).toBeLessThan(2_000);
+      await cluster.tick(1);
+    }
+  };
+  return {
+    cluster,
+    nodes,
+    runUntil,
+    run,
+    put,
+    pass,
+    mismatches,
+    [Symbol.dispose]: () => cluster.stop(),
+  };
+}
+
+const corrupt = (tables, key: string) =>
+  tables.put("config", key, { ...tables.get("config", key), value: encode("evil") });
+const valueAt = (node, key: string) =>
+  new TextDecoder().decode(node.inside.tables.get("config", key)?.value);
+/**
+ * At cluster version 6, as during a rolling upgrade, replicas compare their state but report no
+ * hashes.
+ */
+const beforeReports = { software: { ...softwareVersion, supported: 6 } };
+const large = "x".repeat(200_000);
+
+describe("comparing replicas", () => {
+  test("equal replicas report nothing, while writes continue between the slices", async () => {
+    using test = await started();
+    for (let i = 0; i < 50; i++) await test.put(`k${i % 10}`, i < 4 ? large : `${i}`);
+    await test.pass();
+    expect(test.mismatches()).toEqual([null, null, null]);
+  });
+
+  test.each([
+    ["a changed value in the first slice", (tables) => corrupt(tables, "z")],
+    ["a changed value in a later slice", (tables) => corrupt(tables, "a")],
+    ["a missing key", (tables) => tables.delete("config", "a")],
+    ["an extra key", (tables) => tables.put("config", "0", tables.get("config", "a"))],
+    ["an extra role", (tables) => tables.put("roles", "r", { grants: [] })],
+    [
+      "a changed counter",
+      (tables) => tables.put("meta", "state", { ...tables.get("meta", "state"), leaseCount: 1 }),
+    ],
+  ])("a follower reports %s", async (_name, change) => {
+    using test = await started(beforeReports);
+    for (const key of ["a", "z"]) await test.put(key);
+    for (let i = 0; i < 6; i++) await test.put(`k${i}`, large);
+    change(test.nodes[2].inside.tables);
+    await test.pass();
+    expect(test.mismatches()).toEqual([null, null, "n1"]);
+  });
+
+  test("all followers report a corrupt leader, and stop after a pass without a difference", async () => {
+    using test = await started(beforeReports);
+    await test.put("a");
+    const { tables } = test.nodes[0].inside;
+    const good = tables.get("config", "a");
+    corrupt(tables, "a");
+    await test.pass();
+    expect(test.mismatches()).toEqual([null, "n1", "n1"]);
+    tables.put("config", "a", good);
+    await test.pass();
+    expect(test.mismatches()).toEqual([null, null, null]);
+  });
+
+  test("a follower that applies many entries in one step hashes at the index of each check", async () => {
+    using test = await started({ logEntriesMax: 1_000, logEntriesKept: 500 });
+    test.cluster.member(2).away = true;
+    const before = test.nodes[2].completedStateChecks;
+    for (let i = 0; i < 40; i++) await test.put("a", `${i}`);
+    test.cluster.member(2).away = false;
+    const seen = new Set();
+    for (let i = 0; i < 10; i++) {
+      await test.cluster.tick(1);
+      seen.add(test.mismatches()[2]);
+    }
+    expect(test.nodes[2].completedStateChecks).toBeGreaterThan(before + 1);
+    expect([...seen, test.cluster.member(2).snapshots]).toEqual([null, 0]);
+  });
+
+  test("a snapshot replaces a corrupt state, and ends the report", async () => {
+    using test = await started(beforeReports);
+    await test.put("a");
+    corrupt(test.nodes[2].inside.tables, "a");
+    await test.pass();
+    expect(test.mismatches()[2]).toBe("n1");
+    test.cluster.member(2).away = true;
+    for (let i = 0; i < 100; i++) await test.put("b", `${i}`);
+    test.cluster.member(2).away = false;
+    await test.pass();
+    expect(test.cluster.member(2).snapshots).toBeGreaterThan(0);
+    expect(test.mismatches()).toEqual([null, null, null]);
+  });
+
+  test("an interval of 0 adds nothing to the log", async () => {
+    using test = await started({ stateCheckIntervalMs: 0 });
+    const { lastIndex } = test.nodes[0].status();
+    await test.cluster.tick(100);
+    expect(test.nodes[0].status().lastIndex).toBe(lastIndex);
+  });
+});
+
+describe("a replica that a majority contradicts", () => {
+  const recovering = { ok: false, error: { kind: "recovering" } };
+  const call = { caller: anyone, requestId: null, minRevision: null, timeoutMs: 5_000 };
+
+  /** The node at `index` has diverged, and gets no snapshot yet. */
+  async function diverged(index = 2) {
+    const test = await started();
+    await test.put("a");
+    test.cluster.member(index).losesSnapshots = true;
+    corrupt(test.nodes[index].inside.tables, "a");
+    await test.runUntil(() => test.nodes[index].status().diverged);
+    return test;
+  }
+
+  test.each([0, 2])("is repaired under writes, and no other is: node %i", async (index) => {
+    using test = await diverged(index);
+    test.cluster.member(index).losesSnapshots = false;
+    let written = 0;
+    for (; test.nodes[index].status().diverged; written++) {
+      expect(written).toBeLessThan(1_000);
+      await test.run(make.put(`k${written}`, "v"), 3, test.nodes[1]);
+    }
+    await test.pass();
+    expect(
+      test.nodes.map((node) => [valueAt(node, "a"), valueAt(node, `k${written - 1}`)]),
+    ).toEqual(Array(3).fill(["good", "v"]));
+    expect(test.nodes.map((node) => node.inside.repairs)).toEqual(
+      [0, 1, 2].map((i) => Number(i === index)),
+    );
+    expect(test.mismatches()).toEqual([null, null, null]);
+  });
+
+  test("serves no read, write or watch, and is not ready, also after a restart", async () => {
+    using test = await diverged();
+    for (const restarts of [false, true]) {
+      if (restarts) test.cluster.member(2).restart();
+      const { node } = test.cluster.member(2);
+      for (const consistency of ["stale", "linearizable"] as const)
+        expect(
+          await node.read({ kind: "config", key: "a", revision: null }, { ...call, consistency }),
+        ).toEqual(recovering);
+      expect(await node.execute(make.put("b", "v"), call)).toEqual(recovering);
+      expect(node.openSnapshot([], call)).toEqual(recovering);
+      expect(
+        node.openWatch({ ...call, targets: [], afterRevision: null, onReady: () => undefined }),
+      ).toEqual(recovering);
+      await test.cluster.tick(30);
+      const checks = readinessOf(node.status(), {
+        closing: false,
+        noLeaderAdvice: () => undefined,
+      });
+      expect(checks.filter(({ ok }) => !ok).map(({ name }) => name)).toEqual(["state"]);
+      expect(node.activity.proposalFailures.recovering).toBeGreaterThan(0);
+    }
+    test.cluster.member(2).losesSnapshots = false;
+    const { node } = test.cluster.member(2);
+    await test.runUntil(() => !node.status().diverged);
+    expect(valueAt(node, "a")).toBe("good");
+  });
+
+  test("hands over its leadership, and declines to take it back", async () => {
+    using test = await diverged(0);
+    await test.cluster.tick(5);
+    const leader = test.nodes.slice(1).find((node) => node.status().role === "leader");
+    const transfer = leader?.transferLeadership(test.nodes[0].status().nodeId, call);
+    await test.cluster.tick(40);
+    expect(await transfer).toEqual({ kind: "timedOut" });
+  });
+
+  test("keeps the quorum when the leader dies, even if it alone has the last acknowledged writes", async () => {
+    using test = await diverged();
+    test.cluster.member(1).away = true;
+    // More than the other logs keep.
+    for (let i = 0; i < 60; i++) await test.put("b", `${i}`);
+    test.cluster.member(0).away = true;
+    test.cluster.member(1).away = false;
+    await test.runUntil(() => test.nodes[1].status().role === "leader");
+    await test.put("c", "later", test.nodes[1]);
+    expect(test.cluster.member(1).snapshots).toBe(0);
+    test.cluster.member(2).losesSnapshots = false;
+    await test.runUntil(() => !test.nodes[2].status().diverged);
+    await test.cluster.tick(5);
+    for (const node of test.nodes.slice(1))
+      expect(["a", "b", "c"].map((key) => valueAt(node, key))).toEqual(["good", "59", "later"]);
+  });
+
+  test("is left alone, and confirms nothing, while no majority agrees", async () => {
+    using test = await started();
+    await test.put("a");
+    test.cluster.member(1).away = true;
+    corrupt(test.nodes[2].inside.tables, "a");
+    const verdicts: string[] = [];
+    for (const i of [0, 2])
+      test.nodes[i].confirmState((verdict) => verdicts.push(`${i} ${verdict}`));
+    await test.pass([test.nodes[0], test.nodes[2]]);
+    expect([
+      verdicts,
+      test.mismatches()[2],
+      test.nodes.some((node) => node.status().diverged),
+    ]).toEqual([[], "n1", false]);
+    test.cluster.member(1).away = false;
+    await test.runUntil(() => verdicts.length === 2);
+    expect(verdicts.sort()).toEqual(["0 confirmed", "2 contradicted"]);
+  });
+});
+
+test.each([
+  { applied: 6, checkpointed: 6, diverges: false },
+  { applied: 7, checkpointed: 6, diverges: false },
+  { applied: 7, checkpointed: 7, diverges: true },
+])(
+  "a read replica diverges only if it can request a snapshot after a restart: %o",
+  ({ applied, checkpointed, diverges }) => {
+    const tablesAt = (clusterVersion: number) => ({
+      get: () => ({ clusterVersion, appliedIndex: 5 }),
+      range: () => [],
+    });
+    const membership = { voters: ["n1"], votersOutgoing: [], learners: ["n2"], learnersNext: [] };
+    let hasDiverged = false;
+    const replica = {
+      tables: tablesAt(applied),
+      checkpoint: () => tablesAt(checkpointed),
+      clock: { monotonicMs: () => 0 },
+      status: () => ({ id: "n2", membership }),
+      propose() {},
+      diverge() {
+        hasDiverged = true;
+      },
+    };
+    const check = new StateCheck(replica, 100);
+    check.applied({ kind: "stateCheck", member: "n1", previous: null, slice: firstSlice });
+    check.applied({
+      kind: "stateCheck",
+      member: "n1",
+      previous: { index: 5, hash: "another" },
+      slice: null,
+    });
+    expect([check.mismatch?.leaderId, hasDiverged]).toEqual(["n1", diverges]);
+  },
+);
+
+test("a request for confirmation starts a pass at once, and a pass that began earlier does not answer it", async () => {
+  using test = await started({ stateCheckIntervalMs: 3_600_000 });
+  const [leader] = test.nodes;
+  const passesAtVerdict: number[] = [];
+  const confirm = () =>
+    leader.confirmState(() => passesAtVerdict.push(leader.completedStateChecks));
+  const { lastIndex } = leader.status();
+  confirm();
+  await test.runUntil(() => leader.status().appliedIndex > lastIndex);
+  confirm();
+  await test.runUntil(() => passesAtVerdict.length === 2);
+  expect(passesAtVerdict).toEqual([1, 2]);
+});
+
+describe("the hash of a slice", () => {
+  const mapped = (tables, map) => ({
+    range: (table, range) =>
+      [...tables.range(table, range)].map(([key, row]) => [key, map(table, row)]),
+  });
+  const reversed = (row) =>
+    row.constructor === Object ? Object.fromEntries(Object.entries(row).reverse()) : row;
+
+  test("does not depend on the storage format or the order of fields", async () => {
+    using test = await started();
+    for (const value of ["1", "2"]) await test.put("a", value);
+    await test.run(make.acquire("n", { ttlMs: 60_000, owner: "é" }));
+    const { tables } = test.nodes[0].inside;
+    const stored = (format) =>
+      mapped(tables, (table, row) => decodeRow(table, encodeRow(table, row, format)));
+    const expected = hashSlice(tables, firstSlice);
+    expect(expected.next).toBeNull();
+    for (const other of [stored(9), stored(10), mapped(tables, (_, row) => reversed(row))])
+      expect(hashSlice(other, firstSlice)).toEqual(expected);
+  });
+
+  test("reads a limited number of rows from an endless table", () => {
+    let read = 0;
+    const range = (table, { limit }) =>
+      table === "config" ? Array.from({ length: limit }, () => [`k${read++}`, {}]) : [];
+    expect(hashSlice({ range }, firstSlice).next?.table).toBe("config");
+    expect(read).toBeLessThan(1_100);
+  });
+});

@@ -1,0 +1,46 @@
+import { statSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { ensureDirectory } from "../../../src/storage/directory.ts";
+import { DiskFull } from "../../../src/storage/errors.ts";
+import { Reserve } from "../../../src/storage/reserve.ts";
+import { temporaryDirectory } from "../../kit/temporary-directory.ts";
+
+test("a directory is created with its parents and mode 0700, and an existing one is left unchanged", () => {
+  const folder = join(temporaryDirectory(), "a", "b");
+  for (let i = 0; i < 2; i++) ensureDirectory(folder);
+  expect(statSync(folder).mode & 0o777).toBe(0o700);
+});
+
+/** A file where a directory should be. */
+function file(): string {
+  const path = join(temporaryDirectory(), "file");
+  writeFileSync(path, "");
+  return path;
+}
+
+test.each([
+  { name: "below /proc", path: () => "/proc/keyhold/n1" },
+  { name: "in the place of a file", path: () => file() },
+  { name: "below a file", path: () => join(file(), "n1") },
+  {
+    name: "with a name that no file system takes",
+    path: () => join(temporaryDirectory(), "x".repeat(300)),
+  },
+])("a folder $name is refused within a moment, by name", ({ path }) => {
+  const folder = path();
+  expect(() => ensureDirectory(folder)).toThrow(`the data directory ${folder} cannot be used`);
+});
+
+test("a reserve appends zeros to the file, and reports a full disk", async () => {
+  const path = join(temporaryDirectory(), "data");
+  writeFileSync(path, "data");
+  const reserve = new Reserve(path);
+  await reserve.upTo(100_000);
+  expect(statSync(path).size).toBeGreaterThanOrEqual(100_000);
+  reserve.close();
+  // A device that is always full.
+  const full = new Reserve("/dev/full");
+  await expect(full.upTo(1)).rejects.toThrow(DiskFull);
+  full.close();
+});

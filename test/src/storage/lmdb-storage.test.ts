@@ -1,0 +1,113 @@
+/**
+ * Runs the storage contract on LMDB with all entries cached, with almost none, and with encryption.
+ */
+
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, test, vi } from "vitest";
+import { toLogIndex } from "../../../src/raft/types.ts";
+import { keyringOf, newKey } from "../../../src/security/encryption.ts";
+import { Environment } from "../../../src/storage/environment.ts";
+import { LmdbStorage } from "../../../src/storage/lmdb-storage.ts";
+import { appliedAt, baseAt, command } from "../../contracts/entries.ts";
+import { describeStorage, written } from "../../contracts/storage-contract.ts";
+import { temporaryDirectory } from "../../kit/temporary-directory.ts";
+import { optionsFor } from "./storage-options.ts";
+
+const variants = [
+  { logCacheBytesMax: 1024 * 1024 },
+  { logCacheBytesMax: 200 },
+  { logCacheBytesMax: 200, cipher: keyringOf([newKey()]) },
+];
+for (const { logCacheBytesMax, cipher } of variants) {
+  describeStorage(
+    `the storage on LMDB, caching ${logCacheBytesMax} bytes of log${cipher ? ", encrypted" : ""}`,
+    async () => {
+      const directory = mkdtempSync(join(tmpdir(), "keyhold-storage-"));
+      let storage: LmdbStorage | undefined;
+      return {
+        open: async () => {
+          storage = await LmdbStorage.open({ ...optionsFor(directory), logCacheBytesMax, cipher });
+          return storage;
+        },
+        receiveSnapshot: async ({ meta, rows }) => {
+          const folder = mkdtempSync(join(tmpdir(), "keyhold-sender-"));
+          {
+            await using sender = await LmdbStorage.open(optionsFor(folder));
+            await written(sender, { tableWrites: [appliedAt(meta), ...rows] });
+            const source = sender.openSnapshot({ meta, chunkBytesMax: 1000 });
+            const sink = storage?.beginSnapshot();
+            for (
+              let bytes = source.read(0);
+              bytes !== null;
+              bytes = source.read(sink?.nextSequence ?? 0)
+            )
+              await sink?.write(bytes);
+          }
+          rmSync(folder, { recursive: true });
+        },
+        close: async () => storage?.close(),
+        dispose: async () => {
+          await storage?.close();
+          rmSync(directory, { recursive: true });
+        },
+      };
+    },
+  );
+}
+
+test("cached and uncached entries are read as one log", async () => {
+  const directory = temporaryDirectory();
+  await using storage = await LmdbStorage.open({ ...optionsFor(directory), logCacheBytesMax: 300 });
+  await written(storage, { entries: [1, 2, 3, 4, 5, 6].map((index) => command(index, 1, 36)) });
+  const range = { from: toLogIndex(2), to: toLogIndex(5), bytesMax: 10_000 };
+  expect(storage.log.entries(range)).toEqual([2, 3, 4, 5].map((index) => command(index, 1, 36)));
+  // Entry 2 is below the cache, 4 and 5 are in it.
+  await written(storage, {
+    entries: [command(3, 2, 36), command(4, 2, 36), command(5, 2, 36)],
+    compactTo: baseAt(1, 1),
+  });
+  expect(storage.log.entries(range)).toEqual([
+    command(2, 1, 36),
+    ...[3, 4, 5].map((index) => command(index, 2, 36)),
+  ]);
+});
+
+test("a commit that LMDB has made and not yet reported is not seen by reads", async () => {
+  await using storage = await LmdbStorage.open(optionsFor(temporaryDirectory()));
+  const row = (record: string) => ({ table: "requestOrder", key: "k", record }) as const;
+  const read = () => [
+    storage.tables.get("requestOrder", "k"),
+    ...storage.tables.range("requestOrder", {}),
+  ];
+  await written(storage, { tableWrites: [row("old")] });
+  const { commit } = Environment.prototype;
+  let readBeforeReport: unknown;
+  using _ = vi.spyOn(Environment.prototype, "commit").mockImplementation(async function (
+    this: Environment,
+    write,
+  ) {
+    await commit.call(this, write);
+    // As a timer of lmdb does at any moment: a read without the pin would now begin a transaction
+    // that sees the commit.
+    this.root.resetReadTxn();
+    readBeforeReport = read();
+  });
+  await written(storage, { tableWrites: [row("new")] });
+  expect(readBeforeReport).toEqual(["old", ["k", "old"]]);
+  expect(read()).toEqual(["new", ["k", "new"]]);
+});
+
+test("usage says how many bytes the file of the tables holds and grows with it", async () => {
+  await using storage = await LmdbStorage.open(optionsFor(temporaryDirectory()));
+  const before = storage.usage();
+  expect(before.bytes).toBeLessThan(100_000);
+  expect(before.mapBytes).toBeGreaterThanOrEqual(64 * 1024 * 1024);
+  await written(storage, { entries: [command(1, 1, 1_000_000)] });
+  expect(storage.usage().bytes).toBe(before.bytes);
+  await written(storage, {
+    tableWrites: [{ table: "requestOrder", key: "k", record: "x".repeat(1_000_000) }],
+  });
+  expect(storage.usage().bytes).toBeGreaterThan(1_000_000);
+});

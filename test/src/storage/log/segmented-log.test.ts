@@ -1,0 +1,124 @@
+import { readdirSync, statSync, truncateSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
+import { expect, test } from "vitest";
+import { type Entry, toLogIndex } from "../../../../src/raft/types.ts";
+import { CorruptRecord } from "../../../../src/storage/errors.ts";
+import { salvageLog } from "../../../../src/storage/quarantine.ts";
+import { baseAt, command, noop } from "../../../contracts/entries.ts";
+import { contentIn, contentOf, newLog, openLog, segmentBytes, vote, write } from "./log-rig.ts";
+
+const MIB = 1024 * 1024;
+const numbers = (from: number, to: number) =>
+  Array.from({ length: to - from + 1 }, (_, i) => from + i);
+
+test("a log spans many segments, is read from them, and removes them when it is compacted", async () => {
+  const folder = await newLog();
+  const log = openLog(folder);
+  for (const index of numbers(1, 60)) await write(log, { entries: [command(index, 1, 300)] });
+  expect(readdirSync(folder).length).toBeGreaterThan(3);
+  expect(contentOf(log).entries).toEqual(numbers(1, 60).map((index) => command(index, 1, 300)));
+  await write(log, { compactTo: baseAt(58, 1) });
+  await log.close();
+  expect(readdirSync(folder).length).toBeLessThanOrEqual(3);
+  expect(await contentIn(folder)).toEqual({
+    hardState: vote(0),
+    base: baseAt(58, 1),
+    entries: [command(59, 1, 300), command(60, 1, 300)],
+  });
+});
+
+test("entries that were replaced are not read again, wherever their records are", async () => {
+  const folder = await newLog();
+  const log = openLog(folder);
+  await write(log, { entries: numbers(1, 9).map((index) => command(index, 1, 100)) });
+  await write(log, { entries: numbers(4, 6).map((index) => command(index, 2, 100)) });
+  await write(log, { entries: [noop(7, 3)] });
+  const expected = [
+    ...numbers(1, 3).map((index) => command(index, 1, 100)),
+    ...numbers(4, 6).map((index) => command(index, 2, 100)),
+    noop(7, 3),
+  ];
+  for (const _ of [1, 2]) expect(contentOf(log).entries).toEqual(expected);
+  expect(log.entries({ from: toLogIndex(3), to: toLogIndex(4), bytesMax: 1000 })).toEqual(
+    expected.slice(2, 4),
+  );
+  await log.close();
+  expect((await contentIn(folder)).entries).toEqual(expected);
+});
+
+test("a write that is larger than a segment gets one of its own size", async () => {
+  const folder = await newLog();
+  const log = openLog(folder);
+  const large = command(1, 1, 5 * segmentBytes);
+  await write(log, { entries: [large] });
+  await write(log, { entries: [noop(2, 1)] });
+  await log.close();
+  expect((await contentIn(folder)).entries).toEqual([large, noop(2, 1)]);
+});
+
+test("a write that comes before the next segment is ready waits for a part of it only", async () => {
+  const folder = await newLog();
+  const log = openLog(folder, { segmentBytes: 16 * MIB });
+  for (const index of [1, 2, 3]) await write(log, { entries: [command(index, 1, 2 * MIB)] });
+  // The second segment was made for the first write. The third was begun when that one was full,
+  // and the next write came at once.
+  expect(statSync(join(folder, "00000003.log")).size).toBeLessThan(3 * MIB);
+  await log.close();
+  expect((await contentIn(folder)).entries.map(({ index }) => index)).toEqual([1, 2, 3]);
+});
+
+test.each([
+  { bytes: 140_000, isSparse: true },
+  { bytes: 20_000, isSparse: false },
+])("after writes of $bytes bytes, the next segment is sparse: $isSparse", async (each) => {
+  const folder = await newLog();
+  const log = openLog(folder, { segmentBytes: 4 * MIB });
+  const entries: Entry[] = [];
+  while (entries.length < 20) {
+    entries.push(command(entries.length + 1, 1, each.bytes));
+    await write(log, { entries: entries.slice(-1) });
+  }
+  await log.close();
+  const { blocks, size } = statSync(
+    join(folder, `${String(log.end.segment).padStart(8, "0")}.log`),
+  );
+  expect(blocks * 512 < size).toBe(each.isSparse);
+  expect(isDeepStrictEqual((await contentIn(folder)).entries, entries)).toBe(true);
+});
+
+test("a segment has all its bytes before the first write, and no write changes its length", async () => {
+  const folder = await newLog();
+  const log = openLog(folder);
+  const file = join(folder, "00000001.log");
+  const before = statSync(file);
+  await write(log, { entries: [command(1, 1, 1000)] });
+  const after = statSync(file);
+  expect([after.size, after.blocks]).toEqual([before.size, before.blocks]);
+  expect(before.blocks * 512).toBeGreaterThanOrEqual(before.size);
+  await log.close();
+});
+
+test("a segment that was not finished is removed, and one that is empty is used", async () => {
+  const folder = await newLog();
+  const log = openLog(folder);
+  await write(log, { entries: [command(1, 1, segmentBytes / 2)] });
+  await log.close();
+  writeFileSync(join(folder, "00000003.log.new"), "x");
+  expect((await contentIn(folder)).entries.length).toBe(1);
+  expect(readdirSync(folder).filter((name) => name.endsWith(".new"))).toEqual([]);
+});
+
+test("a segment that is truncated at any point is damaged, and no older vote is mistaken for the newest", async () => {
+  const folder = await newLog();
+  const log = openLog(folder);
+  for (const index of numbers(1, 4))
+    await write(log, { hardState: vote(index), entries: [noop(index, 1)] });
+  await log.close();
+  const file = join(folder, "00000001.log");
+  for (let sectors = statSync(file).size / 512 - 1; sectors >= 0; sectors--) {
+    truncateSync(file, sectors * 512);
+    expect(() => openLog(folder), `${sectors} sectors`).toThrow(CorruptRecord);
+    expect(() => salvageLog(folder, () => undefined), `${sectors} sectors`).toThrow(CorruptRecord);
+  }
+});

@@ -1,0 +1,42 @@
+import { isNativeAccelerationEnabled, Packr } from "msgpackr";
+import { expect, test } from "vitest";
+import { unpackExactly } from "../../../src/storage/message-pack.ts";
+import { decodeChecked, RecordEncoder } from "../../../src/storage/records.ts";
+
+const marked = (bytes: number) => `\uFEFF${"k".repeat(bytes - 3)}`;
+
+test.runIf(process.env["MSGPACKR_NATIVE_ACCELERATION_DISABLED"] === "true")(
+  "the run without the native addon does not load it",
+  () => expect(isNativeAccelerationEnabled).toBe(false),
+);
+
+test.each([3, 31, 32, 64, 65, 253, 255, 256, 65_535, 65_536])(
+  "a stored string of %i bytes keeps its leading U+FEFF",
+  (bytes) => {
+    const key = marked(bytes);
+    const record = { key, twice: `\uFEFF${key}`, inner: { [key]: [key, `a${key}`] } };
+    const stored = new RecordEncoder().encode(record, "locks", key);
+    expect(decodeChecked(stored, "locks", key)).toEqual(record);
+  },
+);
+
+test("no other type hides a string or is taken for one", () => {
+  const packr = new Packr({ useRecords: false, copyBuffers: true });
+  const lookalike = [...packr.pack(marked(70))];
+  const binary = (size: number) =>
+    Uint8Array.from({ length: size }, (_, i) => lookalike[i % 72] ?? 0);
+  const numbers = [1, 0xd9, 0xd9d9, 0x39d9d9d9, 2 ** 40, 0.1].flatMap((n) => [n, -n]);
+  const others = [null, undefined, true, false, -39, 2n ** 60n, "", "é", "x".repeat(300)];
+  const dates = [new Date(1000), new Date(1001), new Date(-1)];
+  const lists = [0, 0xd9, 0x100d9].map((size) => Array(size).fill(0));
+  for (const value of [
+    ...numbers,
+    ...others,
+    ...dates,
+    ...lists,
+    ...[72, 300, 70_000].map(binary),
+  ]) {
+    const record = { value, key: marked(70) };
+    expect(unpackExactly(packr, new Uint8Array(packr.pack(record)))).toStrictEqual(record);
+  }
+});
