@@ -1,5 +1,5 @@
-import type { OptionSpec } from "../../src/config/options.ts";
-import { commandVariables, options } from "../../src/config/options.ts";
+import type { OptionSpec } from "../../src/settings/options.ts";
+import { commandVariables, options } from "../../src/settings/options.ts";
 import { bytes, code, count, table } from "./markdown.ts";
 
 const specs = Object.values<OptionSpec>(options);

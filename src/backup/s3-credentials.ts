@@ -7,7 +7,7 @@ import {
   configuredEndpoint,
   credentialSourceOf,
   credentialsAdvice,
-} from "../config/aws.ts";
+} from "../settings/aws.ts";
 import { readText } from "../system/files.ts";
 import type { HttpRequest } from "../system/http-client.ts";
 import { LocationUnavailable } from "./location.ts";

@@ -2,7 +2,7 @@
 import { getFips, hash } from "node:crypto";
 import { isIP } from "node:net";
 import { messageOf } from "../base/assert.ts";
-import { configuredEndpoint } from "../config/aws.ts";
+import { configuredEndpoint } from "../settings/aws.ts";
 import type { HttpResponse } from "../system/http-client.ts";
 import { FileRetained, type Location, LocationUnavailable } from "./location.ts";
 import {

@@ -1,4 +1,4 @@
-import type { Config } from "../config/config.ts";
+import type { Config } from "../settings/settings.ts";
 import { ensureDirectory } from "../storage/directory.ts";
 import { type Ownership, takeOwnership } from "../storage/ownership.ts";
 import { ensurePrivate } from "../storage/private-directory.ts";

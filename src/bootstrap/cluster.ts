@@ -1,5 +1,5 @@
-import type { Member } from "../config/config.ts";
 import { type Membership, toNodeId } from "../raft/types.ts";
+import type { Member } from "../settings/settings.ts";
 import type { Genesis, InstanceSet } from "../transport/genesis.ts";
 import { clusterIdOf } from "./formation.ts";
 

@@ -1,4 +1,4 @@
-import type { ConfigError } from "../config/config.ts";
+import type { ConfigError } from "../settings/settings.ts";
 
 /** This node must not take part in the cluster. A restart does not help. */
 export class NotAdmitted extends Error {

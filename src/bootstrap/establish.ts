@@ -1,7 +1,7 @@
 import { memberName } from "../base/member-name.ts";
 import { own } from "../base/objects.ts";
-import { lacksSecret, leasePromiseMsOf, noSecret } from "../config/config.ts";
 import { type NodeId, toNodeId } from "../raft/types.ts";
+import { lacksSecret, leasePromiseMsOf, noSecret } from "../settings/settings.ts";
 import { StorageError } from "../storage/errors.ts";
 import type { IdentityRecord, IdentityStanding } from "../storage/identity-file.ts";
 import {

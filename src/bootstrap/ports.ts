@@ -4,9 +4,9 @@
  */
 import type { Result } from "../base/result.ts";
 import type { Wait } from "../base/waiting.ts";
-import type { Config } from "../config/config.ts";
-import type { ProtectionSettings } from "../config/protections.ts";
 import type { NodeId } from "../raft/types.ts";
+import type { ProtectionSettings } from "../settings/protections.ts";
+import type { Config } from "../settings/settings.ts";
 import type { BackgroundWriter } from "../storage/checksummed-file.ts";
 import { type IdentityRecord, readIdentity, writeIdentity } from "../storage/identity-file.ts";
 import { type PeerRecord, readPeersFile, writePeersFile } from "../storage/peers-file.ts";

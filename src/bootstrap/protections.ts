@@ -12,7 +12,7 @@ import {
   protectionsOf,
   settingFor,
   turnedOff,
-} from "../config/protections.ts";
+} from "../settings/protections.ts";
 import type { IdentityRecord } from "../storage/identity-file.ts";
 import type { GenesisFailure, GenesisResponse } from "../transport/genesis.ts";
 import { SettingContradicted } from "./errors.ts";

@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
-import { options } from "../config/options.ts";
 import { type CertificateFiles, certify } from "../security/ca/directory.ts";
 import { clientUri, nodeUri } from "../security/tls/certificate-names.ts";
+import { options } from "../settings/options.ts";
 
 /** A certificate's files, and the environment variables that configure their use. */
 export type CertificateSettings = CertificateFiles & {

@@ -1,8 +1,8 @@
 import type { ApiTls } from "../../api/http/listen.ts";
 import { type ApiLimits, defaultApiLimits } from "../../api/limits/defaults.ts";
 import type { Logger } from "../../api/ports.ts";
-import type { Config } from "../config/config.ts";
-import { urlHost } from "../config/discovery.ts";
+import { urlHost } from "../settings/discovery.ts";
+import type { Config } from "../settings/settings.ts";
 import type { NodeCertificates } from "./certificates.ts";
 import { assertLimitsFit } from "./limit-relations.ts";
 import { clientConnections, openFilesMax } from "./open-files.ts";

@@ -6,10 +6,10 @@
 import { memberName } from "../base/member-name.ts";
 import type { BootstrapPorts } from "../bootstrap/ports.ts";
 import { membersIn, survey } from "../bootstrap/survey.ts";
-import type { Config } from "../config/config.ts";
-import { type Discovery, urlHost } from "../config/discovery.ts";
 import type { AutopilotOptions } from "../service/cluster/autopilot.ts";
 import { describeRefusal } from "../service/cluster/stop-permits.ts";
+import { type Discovery, urlHost } from "../settings/discovery.ts";
+import type { Config } from "../settings/settings.ts";
 import type { DiscoveryRequest, Roster } from "../transport/genesis.ts";
 
 type Settings = Pick<

@@ -5,7 +5,6 @@
 import { createSecureContext, rootCertificates, type SecureContext } from "node:tls";
 import type { CallTls } from "../../api/http/node-call.ts";
 import { err, ok, type Result } from "../base/result.ts";
-import type { Config } from "../config/config.ts";
 import {
   type Credentials,
   certificatesIn,
@@ -13,6 +12,7 @@ import {
   validityError,
 } from "../security/tls/credentials.ts";
 import { WatchedFiles, type WatchedOptions } from "../security/watched-files.ts";
+import type { Config } from "../settings/settings.ts";
 import { type NodeLogger, type Reloadable, UnusableKeys } from "./host.ts";
 import type { NodeGauge } from "./node-gauges.ts";
 

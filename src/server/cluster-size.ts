@@ -1,7 +1,7 @@
 import { messageOf } from "../base/assert.ts";
 import { err } from "../base/result.ts";
-import type { Config } from "../config/config.ts";
-import { parseClusterSize } from "../config/discovery.ts";
+import { parseClusterSize } from "../settings/discovery.ts";
+import type { Config } from "../settings/settings.ts";
 import { readText } from "../system/files.ts";
 import type { NodeLogger } from "./host.ts";
 

@@ -18,7 +18,7 @@ import { messageOf } from "../base/assert.ts";
 import { err, ok, type Result } from "../base/result.ts";
 import type { Wait } from "../base/waiting.ts";
 import { bestSurvivor, restoringFounder } from "../bootstrap/restoring-founder.ts";
-import type { Config } from "../config/config.ts";
+import type { Config } from "../settings/settings.ts";
 import type { InstanceSet } from "../transport/genesis.ts";
 
 /** The state that a new cluster would start from. */

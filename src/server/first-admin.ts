@@ -10,7 +10,6 @@ import { readFile, rename, rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { messageOf } from "../base/assert.ts";
-import type { Config } from "../config/config.ts";
 import {
   digestOf,
   type KeyholdService,
@@ -19,6 +18,7 @@ import {
   thisNode,
   tokenText,
 } from "../service/service.ts";
+import type { Config } from "../settings/settings.ts";
 import { syncPath, writePrivateAsync } from "../storage/durable-writes.ts";
 import { UnusableKeys } from "./host.ts";
 import { newSecret } from "./real-ports.ts";

@@ -6,12 +6,12 @@
 import { readFile } from "node:fs/promises";
 import { dialectOf } from "../access/sign-on-settings.ts";
 import { messageOf } from "../base/assert.ts";
-import type { Config } from "../config/config.ts";
 import { LogThrottle } from "../flow/log-throttle.ts";
 import type { Issuer } from "../security/jwt/issuer.ts";
 import { FetchedKeys, fileOrigin, parseKeySet, urlOrigin } from "../security/jwt/key-set.ts";
 import { readSecret, SignOnRelay } from "../security/jwt/provider-client.ts";
 import { JwtVerifier } from "../security/jwt/verifier.ts";
+import type { Config } from "../settings/settings.ts";
 import { type NodeLogger, type Reloadable, UnusableKeys } from "./host.ts";
 import { realTime } from "./real-ports.ts";
 

@@ -16,8 +16,8 @@ import {
 import { dirname } from "node:path";
 import type { Logger } from "../../api/ports.ts";
 import { messageOf } from "../base/assert.ts";
-import type { Config } from "../config/config.ts";
-import { options } from "../config/options.ts";
+import { options } from "../settings/options.ts";
+import type { Config } from "../settings/settings.ts";
 import { UnusableKeys } from "./host.ts";
 
 /**

@@ -1,9 +1,9 @@
 /** Finds out whether another member is stopping. Its Raft messages do not show that. */
 import { connect } from "node:net";
 import { discoveryTimeoutMs } from "../bootstrap/real-ports.ts";
-import type { Config } from "../config/config.ts";
 import { toNodeId } from "../raft/types.ts";
 import type { MemberState } from "../service/cluster/stop-permits.ts";
+import type { Config } from "../settings/settings.ts";
 import { lookup } from "../system/lookup.ts";
 import { accessOf } from "../transport/authentication.ts";
 import { type FirstMember, type GenesisResponse, requestGenesis } from "../transport/genesis.ts";

@@ -1,4 +1,4 @@
-import type { Config } from "../config/config.ts";
+import type { Config } from "../settings/settings.ts";
 import { type NodeCertificates, openCertificates } from "./certificates.ts";
 import type { NodeLogger, Reloadable } from "./host.ts";
 import type { IdentityProvider } from "./identity-provider.ts";

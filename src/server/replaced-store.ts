@@ -9,12 +9,12 @@ import {
 } from "../backup/replacement-check.ts";
 import { messageOf } from "../base/assert.ts";
 import { own } from "../base/objects.ts";
-import type { Config } from "../config/config.ts";
 import { ringOf } from "../machine/audit.ts";
 import { auditRange } from "../machine/state/keys.ts";
 import type { TableReader } from "../machine/state/tables.ts";
 import type { KeyholdNode } from "../service/node.ts";
 import { thisNode } from "../service/service.ts";
+import type { Config } from "../settings/settings.ts";
 import { readChecksummed, writeChecksummedAsync } from "../storage/checksummed-file.ts";
 import type { NodeLogger } from "./host.ts";
 

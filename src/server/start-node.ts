@@ -17,12 +17,6 @@ import { type IncarnationErrorCode, rejectedIncarnationAdvice } from "../bootstr
 import { createPeerChecker } from "../bootstrap/peer-checker.ts";
 import { recordsIn } from "../bootstrap/ports.ts";
 import { realPorts } from "../bootstrap/real-ports.ts";
-import {
-  addressChecker,
-  membershipWarning,
-  reachabilityWarning,
-} from "../config/address-warnings.ts";
-import type { Config } from "../config/config.ts";
 import { migrateDataDirectory } from "../migration/migrate.ts";
 import type { Network } from "../replica/ports.ts";
 import { type SnapshotChannel, SnapshotTransfer } from "../replica/snapshots/snapshot-transfer.ts";
@@ -30,6 +24,12 @@ import { SchemaProcess } from "../schemas/schema-process.ts";
 import { obstacleToEarlierRelease } from "../service/cluster/instances.ts";
 import { unrecoverableLogAdvice } from "../service/cluster/readiness.ts";
 import { KeyholdNode } from "../service/node.ts";
+import {
+  addressChecker,
+  membershipWarning,
+  reachabilityWarning,
+} from "../settings/address-warnings.ts";
+import type { Config } from "../settings/settings.ts";
 import { BackgroundWriter } from "../storage/checksummed-file.ts";
 import { LmdbStorage } from "../storage/lmdb-storage.ts";
 import { accessOf } from "../transport/authentication.ts";

@@ -8,7 +8,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { loadConfig } from "../config/config.ts";
+import { loadConfig } from "../settings/settings.ts";
 import { requestText } from "../system/http-client.ts";
 import type { RunningNode } from "./host.ts";
 import { startNode } from "./start-node.ts";

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { parse, parseAllDocuments } from "yaml";
-import { loadConfig } from "../../src/config/config.ts";
+import { loadConfig } from "../../src/settings/settings.ts";
 import { freePorts } from "../kit/ports.ts";
 import { lacks } from "../programs.ts";
 import { allFeatures, chart, type Helm, helmFor, image, writeKubeconfig } from "./helm.ts";

@@ -6,9 +6,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { parse } from "yaml";
-import { loadConfig } from "../../src/config/config.ts";
-import { commandVariables, configFileEnv, options } from "../../src/config/options.ts";
 import { checkCredentials } from "../../src/security/tls/credentials.ts";
+import { commandVariables, configFileEnv, options } from "../../src/settings/options.ts";
+import { loadConfig } from "../../src/settings/settings.ts";
 import { temporaryDirectory } from "../kit/temporary-directory.ts";
 import { lacks, program } from "../programs.ts";
 

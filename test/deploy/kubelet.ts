@@ -18,7 +18,7 @@ import {
 import { basename, join } from "node:path";
 import { text } from "node:stream/consumers";
 import { setTimeout as delay } from "node:timers/promises";
-import { urlHost } from "../../src/config/discovery.ts";
+import { urlHost } from "../../src/settings/discovery.ts";
 import { type Containers, entrypoint, type Sandbox } from "./containers.ts";
 import type { ControlPlane } from "./control-plane.ts";
 

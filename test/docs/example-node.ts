@@ -1,6 +1,6 @@
 import { onTestFinished } from "vitest";
-import { loadConfig } from "../../src/config/config.ts";
 import { startNode } from "../../src/server/start-node.ts";
+import { loadConfig } from "../../src/settings/settings.ts";
 import { freePorts } from "../kit/ports.ts";
 import { memoryDirectory } from "../kit/temporary-directory.ts";
 

@@ -17,7 +17,7 @@ const cases = [
   ["src/base", 'import "../raft/types.ts"', imports],
   ["src/raft", 'import "node:fs"', imports],
   ["src/raft", 'export type { Command } from "../machine/command.ts"', imports],
-  ["src/machine", 'import "../config/options.ts"', imports],
+  ["src/machine", 'import "../settings/options.ts"', imports],
   ["src/machine", 'import "../codec/command-codec.ts"', imports],
   ["src/machine/state", 'export type { Format9Tables } from "../../codec/format-9.ts"', imports],
   ["src/bytes", 'export type { Revision } from "../machine/types.ts"', imports],

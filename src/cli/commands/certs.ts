@@ -2,7 +2,7 @@
 
 import { type Command, InvalidArgumentError } from "commander";
 import { messageOf } from "../../base/assert.ts";
-import { options } from "../../config/options.ts";
+import { options } from "../../settings/options.ts";
 import { type CertificateSettings, certifyClient, certifyNode } from "../certificate-settings.ts";
 import { exitCodes } from "../terminal/exit-codes.ts";
 import { integer, principalName } from "../terminal/flag-values.ts";

@@ -1,5 +1,5 @@
 import { type Command, Option } from "commander";
-import { options } from "../../config/options.ts";
+import { options } from "../../settings/options.ts";
 import { integer } from "../terminal/flag-values.ts";
 import { examples } from "../terminal/messages.ts";
 

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import type { Command } from "commander";
-import { readSettings } from "../../config/config.ts";
-import { urlHost } from "../../config/discovery.ts";
+import { urlHost } from "../../settings/discovery.ts";
+import { readSettings } from "../../settings/settings.ts";
 import { requestText } from "../../system/http-client.ts";
 import { exitCodes } from "../terminal/exit-codes.ts";
 import { examples, fail, reasonOf } from "../terminal/messages.ts";

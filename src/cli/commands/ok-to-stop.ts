@@ -30,7 +30,7 @@ export function defineOkToStop(command: Command): void {
 }
 
 async function okToStop({ config: path, shutdown = false }: Flags): Promise<Exit> {
-  const { configOf } = await import("../node/config.ts");
+  const { configOf } = await import("../node/settings.ts");
   const env = path === undefined ? undefined : environmentFrom(path);
   const loaded = env === undefined ? configOf({ config: path }) : configOf({}, env);
   if (!loaded.ok) return fail("usage", loaded.error.message);

@@ -1,5 +1,5 @@
 import { type Command, Option } from "commander";
-import { type OptionSpec, options } from "../../config/options.ts";
+import { type OptionSpec, options } from "../../settings/options.ts";
 import { examples } from "../terminal/messages.ts";
 
 export function defineServer(command: Command): void {
@@ -48,7 +48,7 @@ export function defineConfig(command: Command): void {
       .description(description)
       .addHelpText("after", examples(`keyhold config ${name} --config n1.yaml`))
       .action(async (flags: Record<string, unknown>) => {
-        const { checkConfig, printConfig } = await import("../node/config.ts");
+        const { checkConfig, printConfig } = await import("../node/settings.ts");
         process.exitCode = await (name === "check" ? checkConfig(flags) : printConfig(flags));
       });
   }

@@ -1,5 +1,5 @@
 import pino, { type Logger } from "pino";
-import type { Config } from "../../config/config.ts";
+import type { Config } from "../../settings/settings.ts";
 import { printable } from "../terminal/text.ts";
 import { LogOutput } from "./log-output.ts";
 

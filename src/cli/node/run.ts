@@ -1,9 +1,9 @@
 import type { NodeRetired, RunningNode } from "../../server/host.ts";
 import { exitCodes } from "../terminal/exit-codes.ts";
 import { fail, reasonOf, say } from "../terminal/messages.ts";
-import { configOf } from "./config.ts";
 import { createLogger, type NodeLog } from "./logger.ts";
 import { describeTakenPort } from "./ports.ts";
+import { configOf } from "./settings.ts";
 
 /** Starts a node and returns. The process exits on a signal or a failure. */
 export async function runServer(flags: Record<string, unknown>): Promise<void> {

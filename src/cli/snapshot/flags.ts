@@ -4,8 +4,8 @@ import { firstRevisionMax } from "../../backup/first-revision.ts";
 import { takeOverCommand } from "../../backup/ownership.ts";
 import type { S3Settings } from "../../backup/s3-location.ts";
 import { err, ok, type Result } from "../../base/result.ts";
-import { awsVariablesOf } from "../../config/aws.ts";
 import { type Keyring, parseKeyFile } from "../../security/encryption.ts";
+import { awsVariablesOf } from "../../settings/aws.ts";
 import { reasonOf } from "../terminal/messages.ts";
 
 export type KeyFlags = { readonly encryptionKeyFile?: string };

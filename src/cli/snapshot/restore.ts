@@ -8,7 +8,7 @@ import {
 import { DirectoryExists, restoreCluster } from "../../backup/restore.ts";
 import { checkSnapshot, InvalidSnapshot } from "../../backup/snapshot-reader.ts";
 import { verifyByRestoring } from "../../backup/verify.ts";
-import { parseMembers } from "../../config/config.ts";
+import { parseMembers } from "../../settings/settings.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { fail, reasonOf, say } from "../terminal/messages.ts";
 import { writeLines } from "../terminal/output.ts";

@@ -7,12 +7,12 @@ import { batchBytesMax } from "../../../api/limits/work-queues.ts";
 import { batchOperationsMax } from "../../../api/rest/batches/batch-routes.ts";
 import { targetsMax, watchIdLengthMax } from "../../../api/watch/watch-opening.ts";
 import { document } from "../../../openapi/generated/document.ts";
-import { options } from "../../../src/config/options.ts";
 import * as machine from "../../../src/machine/limits.ts";
 import { rowsPerPageMax } from "../../../src/machine/reads/pages.ts";
 import { waitersShownMax } from "../../../src/machine/reads/views.ts";
 import { addressLengthMax } from "../../../src/raft/limits.ts";
 import { nodeIdPattern } from "../../../src/raft/types.ts";
+import { options } from "../../../src/settings/options.ts";
 import { testLimits } from "../../kit/api/limits.ts";
 
 const text = readFileSync(new URL("../../../openapi/keyhold.yaml", import.meta.url), "utf8");

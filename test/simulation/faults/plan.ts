@@ -6,7 +6,7 @@
 
 import type { ApiLimits } from "../../../api/limits/defaults.ts";
 import { unreachable } from "../../../src/base/assert.ts";
-import type { ProtectionSettings } from "../../../src/config/protections.ts";
+import type { ProtectionSettings } from "../../../src/settings/protections.ts";
 import type { MassDeletion } from "../clients/mass-deletion.ts";
 import { type ClockRegime, drawRate } from "../world/clock-model.ts";
 import type { DiskRates } from "../world/disk-model.ts";

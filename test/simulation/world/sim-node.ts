@@ -1,10 +1,10 @@
 import { assert } from "../../../src/base/assert.ts";
 import type { Established } from "../../../src/bootstrap/establish.ts";
-import { options as settings } from "../../../src/config/options.ts";
 import { readMeta } from "../../../src/machine/state/meta.ts";
 import type { Membership, Message, NodeId, Role } from "../../../src/raft/types.ts";
 import type { KeyholdNode } from "../../../src/service/node.ts";
 import { UnsupportedClusterVersion } from "../../../src/service/version-check.ts";
+import { options as settings } from "../../../src/settings/options.ts";
 import { CorruptRecord } from "../../../src/storage/errors.ts";
 import type { DiscoveryRequest, GenesisResponse } from "../../../src/transport/genesis.ts";
 import { addressOf } from "../faults/operators.ts";

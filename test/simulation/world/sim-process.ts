@@ -4,13 +4,13 @@
  */
 
 import type { Established } from "../../../src/bootstrap/establish.ts";
-import { type ProtectionSettings, protectionsOf } from "../../../src/config/protections.ts";
 import { Scheduler as WorkScheduler } from "../../../src/flow/scheduler.ts";
 import type { RaftStatus, RaftView } from "../../../src/raft/node.ts";
 import { type Membership, type Message, toLogIndex, toNodeId } from "../../../src/raft/types.ts";
 import type { Disk } from "../../../src/replica/ports.ts";
 import { stopServing } from "../../../src/server/stop-serving.ts";
 import { KeyholdNode, type NodeEvents, type NodePorts } from "../../../src/service/node.ts";
+import { type ProtectionSettings, protectionsOf } from "../../../src/settings/protections.ts";
 import { CorruptRecord } from "../../../src/storage/errors.ts";
 import { findMismatch } from "../../../src/storage/state-checks.ts";
 import type { GenesisResponse } from "../../../src/transport/genesis.ts";

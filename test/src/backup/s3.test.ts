@@ -6,8 +6,12 @@ import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { findSnapshot, removeBackup, reserveFirstRevision } from "../../../src/backup/catalog.ts";
 import { LocationUnavailable } from "../../../src/backup/location.ts";
 import { bucketUrlOf, s3Location } from "../../../src/backup/s3-location.ts";
-import { awsVariablesOf, configuredEndpoint, credentialSourceOf } from "../../../src/config/aws.ts";
-import { loadConfig } from "../../../src/config/config.ts";
+import {
+  awsVariablesOf,
+  configuredEndpoint,
+  credentialSourceOf,
+} from "../../../src/settings/aws.ts";
+import { loadConfig } from "../../../src/settings/settings.ts";
 import { temporaryDirectory } from "../../kit/temporary-directory.ts";
 import { type Exchange, failure, reset, standIn, strictStore } from "./s3-stand-in.ts";
 

@@ -1,7 +1,7 @@
 import { afterEach, expect, test } from "vitest";
 import { findCluster } from "../../../src/bootstrap/join.ts";
 import { realPorts } from "../../../src/bootstrap/real-ports.ts";
-import type { Config } from "../../../src/config/config.ts";
+import type { Config } from "../../../src/settings/settings.ts";
 import type { Genesis } from "../../../src/transport/genesis.ts";
 import { openRecorded, type Recorded } from "../transport/http-harness.ts";
 

@@ -5,7 +5,7 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { options } from "../../../src/config/options.ts";
+import { options } from "../../../src/settings/options.ts";
 import { call } from "../../cluster/rest.ts";
 import { freeBasePort, freePorts } from "../../kit/ports.ts";
 import { keyholdMain } from "../../kit/test-node.ts";

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { loadConfig } from "../../../src/config/config.ts";
+import { loadConfig } from "../../../src/settings/settings.ts";
 import { endAll, keyhold as run, startDev } from "./command.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "keyhold-tls-"));

@@ -4,9 +4,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { assert, at } from "../../../src/base/assert.ts";
-import { type Config, loadConfig } from "../../../src/config/config.ts";
 import type { RunningNode } from "../../../src/server/host.ts";
 import { startNode } from "../../../src/server/start-node.ts";
+import { type Config, loadConfig } from "../../../src/settings/settings.ts";
 import { freePorts } from "../../kit/ports.ts";
 
 const silent = {

@@ -1,10 +1,10 @@
 /** When a node processes ticks one by one, and when it batches them. */
 import { expect, test } from "vitest";
-import { options as settings } from "../../../src/config/options.ts";
 import type { RaftOptions, RaftStatus } from "../../../src/raft/index.ts";
 import { toClusterTimeMs } from "../../../src/raft/types.ts";
 import { LockWaits, type Wait } from "../../../src/service/lock-waits.ts";
 import { idleTicks, startTicks } from "../../../src/service/ticker.ts";
+import { options as settings } from "../../../src/settings/options.ts";
 import { MemoryTables } from "../../contracts/memory-tables.ts";
 import { MachineFixture, make } from "../machine/machine-fixture.ts";
 

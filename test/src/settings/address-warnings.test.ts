@@ -4,7 +4,7 @@ import {
   addressMismatch,
   isUnreachable,
   reachabilityWarning,
-} from "../../../src/config/address-warnings.ts";
+} from "../../../src/settings/address-warnings.ts";
 
 const member = (port: number) => ({
   id: "n1",

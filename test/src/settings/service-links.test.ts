@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { loadConfig } from "../../../src/config/config.ts";
+import { loadConfig } from "../../../src/settings/settings.ts";
 
 const load = (env: Record<string, string>) =>
   loadConfig({ flags: {}, env, configFile: undefined, readText: () => "" });

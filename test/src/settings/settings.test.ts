@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { type ConfigSources, loadConfig, spellingsOf } from "../../../src/config/config.ts";
-import { type OptionName, options } from "../../../src/config/options.ts";
+import { type OptionName, options } from "../../../src/settings/options.ts";
+import { type ConfigSources, loadConfig, spellingsOf } from "../../../src/settings/settings.ts";
 
 const nothing: ConfigSources = {
   flags: {},

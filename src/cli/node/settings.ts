@@ -1,10 +1,10 @@
 import { readFileSync } from "node:fs";
 import { homedir, hostname } from "node:os";
 import type { Result } from "../../base/result.ts";
-import { reachabilityWarning } from "../../config/address-warnings.ts";
-import type { ConfigError } from "../../config/config.ts";
-import { type Config, loadConfig } from "../../config/config.ts";
-import { type OptionName, options } from "../../config/options.ts";
+import { reachabilityWarning } from "../../settings/address-warnings.ts";
+import { type OptionName, options } from "../../settings/options.ts";
+import type { ConfigError } from "../../settings/settings.ts";
+import { type Config, loadConfig } from "../../settings/settings.ts";
 import { fail, reasonOf, say } from "../terminal/messages.ts";
 import { writeLines } from "../terminal/output.ts";
 

@@ -5,7 +5,7 @@
 import { isIP } from "node:net";
 import { own } from "../base/objects.ts";
 import type { MemberAddress, Membership } from "../raft/types.ts";
-import { type Config, isLoopback, plaintextWarning } from "./config.ts";
+import { type Config, isLoopback, plaintextWarning } from "./settings.ts";
 
 type Settings = Pick<
   Config,
