@@ -32,6 +32,21 @@ export type {
   PermissionQuery,
 } from "./admin/identity.ts";
 export { createClient, type KeyholdClient } from "./client.ts";
+export type {
+  AmendOptions,
+  ChangeRecord,
+  ChangeRequest,
+  ChangeRequestClient,
+  ChangeRequestPage,
+  DecisionOptions,
+  ProposedChange,
+  ProposeOptions,
+  RecordedChange,
+  RecordedVersion,
+  RequestVersion,
+  SeenOptions,
+} from "./config/change-requests.ts";
+export { movedKeys } from "./config/change-requests.ts";
 export type { ConfigClient } from "./config/config.ts";
 export type {
   ChangesOptions,
@@ -60,21 +75,6 @@ export type {
   Resolve,
   TypedEntry,
 } from "./config/keys.ts";
-export type {
-  AmendOptions,
-  ChangeRecord,
-  ChangeRequest,
-  ChangeRequestClient,
-  ChangeRequestPage,
-  DecisionOptions,
-  ProposedChange,
-  ProposeOptions,
-  RecordedChange,
-  RecordedVersion,
-  RequestVersion,
-  SeenOptions,
-} from "./config/requests.ts";
-export { movedKeys } from "./config/requests.ts";
 export {
   type RolloutClient,
   type RolloutEndOptions,

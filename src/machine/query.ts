@@ -8,8 +8,8 @@ import type { CommandError, PurgeTarget, RangeDelete } from "./command.ts";
 import type { PastVersion } from "./config/history.ts";
 import type { JobView } from "./jobs/types.ts";
 import type { PolicyRecord } from "./policies.ts";
+import type { ReviewView } from "./state/change-request-rows.ts";
 import type { Ending } from "./state/records.ts";
-import type { ReviewView } from "./state/review-rows.ts";
 import type {
   ConfigRecord,
   Fence,

@@ -103,6 +103,11 @@ export {
   readChangeRecord,
 } from "./config/change-records.ts";
 export {
+  isRequestOutdated,
+  overridesAmong,
+  type RecordedVersion,
+} from "./config/change-request-targets.ts";
+export {
   approveChange,
   type ChangeRequest,
   changesOfRequest,
@@ -117,11 +122,6 @@ export {
   updateValue,
 } from "./config/compound-call.ts";
 export { purgeVersions } from "./config/purge.ts";
-export {
-  isRequestOutdated,
-  overridesAmong,
-  type RecordedVersion,
-} from "./config/request-targets.ts";
 export { revisionAtTime, rollbackPrefix, versionToRestore } from "./config/rollback.ts";
 export type { Break, HoldName } from "./reads/broken-holds.ts";
 export { digestOf, partsOfToken, tokenText } from "./tokens.ts";

@@ -23,7 +23,7 @@ import {
   readHeaders,
 } from "../../operations/handler.ts";
 import type { Exchange, Router } from "../router.ts";
-import { requestWarnings } from "./request-warnings.ts";
+import { requestWarnings } from "./change-request-warnings.ts";
 
 export function bindRecordRoutes(router: Router, context: RouteContext): void {
   const options = { backpressure: "beforeHandler" } as const;

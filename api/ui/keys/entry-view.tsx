@@ -20,7 +20,7 @@ import { count, keyUrl, moment, quoted, size } from "../words.ts";
 import { History } from "./history.tsx";
 import { notFound, readStored, type Stored } from "./stored.ts";
 
-const Proposals = lazy(async () => (await import("../review/proposal.tsx")).Proposals);
+const Proposals = lazy(async () => (await import("../change-requests/card.tsx")).Proposals);
 const Editor = lazy(async () => (await import("../editor/editor.tsx")).Editor);
 const DeleteDialog = lazy(async () => (await import("./erase-dialogs.tsx")).DeleteDialog);
 

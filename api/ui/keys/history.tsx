@@ -3,6 +3,7 @@ import { ChangeLine, OverrideNote } from "../activity/change-line.tsx";
 import type { Rollback } from "../activity/rollback.ts";
 import type { RolledBack } from "../activity/rollback-dialog.tsx";
 import { changesOfKey, withBefore } from "../activity/versions.ts";
+import { ReviewByline } from "../change-requests/byline.tsx";
 import { stagedRoot } from "../changes/changes.ts";
 import { useResponse } from "../design/hooks.ts";
 import { ResultNotice } from "../design/labels.tsx";
@@ -11,7 +12,6 @@ import { Action, Denial, useDenial } from "../design/permitted.tsx";
 import { Person } from "../design/person.tsx";
 import { Text } from "../design/text.tsx";
 import { Problem } from "../parts.tsx";
-import { ReviewByline } from "../review/byline.tsx";
 import { count, counted, moment } from "../words.ts";
 
 const PurgeDialog = lazy(async () => (await import("./erase-dialogs.tsx")).PurgeDialog);

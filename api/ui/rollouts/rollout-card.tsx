@@ -1,4 +1,5 @@
 import { useId, useState } from "preact/hooks";
+import { ReviewByline } from "../change-requests/byline.tsx";
 import { type Change, failureOf, propose } from "../changes/changes.ts";
 import { ContentDiff } from "../changes/diff.tsx";
 import { actionOf, CommentField, useRoute } from "../changes/protection.tsx";
@@ -8,7 +9,6 @@ import { Action, Denial, useDenial } from "../design/permitted.tsx";
 import { Person } from "../design/person.tsx";
 import { KeyLink } from "../keys/key-link.tsx";
 import { Confirm, Problem } from "../parts.tsx";
-import { ReviewByline } from "../review/byline.tsx";
 import { moment } from "../words.ts";
 import type { Running } from "./running.tsx";
 import { NextStep, Steps } from "./steps.tsx";

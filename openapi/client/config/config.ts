@@ -2,6 +2,7 @@ import type * as wire from "../../generated/types.ts";
 import type { Transport } from "../connection/transport.ts";
 import { type AnyValues, type LiveConfig, type LiveOptions, openLive } from "../live/live.ts";
 import type { Result } from "../result.ts";
+import { type ChangeRequestClient, createRequests } from "./change-requests.ts";
 import {
   createChanges,
   createHistory,
@@ -32,7 +33,6 @@ import {
   type Resolve,
   type TypedEntry,
 } from "./keys.ts";
-import { type ChangeRequestClient, createRequests } from "./requests.ts";
 import { createRollouts, type RolloutClient } from "./rollouts.ts";
 import {
   type Check,

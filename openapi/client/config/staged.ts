@@ -3,8 +3,8 @@ import type { Transport } from "../connection/transport.ts";
 import type { ClientError, ProblemOf } from "../errors.ts";
 import type { WriteOptions } from "../options.ts";
 import { ok, type Result } from "../result.ts";
+import { deletionType } from "./change-requests.ts";
 import type { ConfigPage, Delete, Keys, ListOptions, Put, PutOptions } from "./keys.ts";
-import { deletionType } from "./requests.ts";
 import type { ConfigItem } from "./value.ts";
 
 const root = "_staged/";

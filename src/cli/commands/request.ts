@@ -1,6 +1,15 @@
 import { type Command, InvalidArgumentError, Option } from "commander";
 import type { ChangeRecord, ProposedChange } from "../../../openapi/client/index.ts";
 import { defined } from "../../../openapi/client/options.ts";
+import {
+  type Action,
+  actions,
+  type DecideFlags,
+  decide,
+  type Seen,
+} from "../change-requests/decide.ts";
+import { linesOf, nextSteps } from "../change-requests/display.ts";
+import { findRecord, lacksRoute } from "../change-requests/record.ts";
 import { maskingFor, revealOption } from "../cluster/masking.ts";
 import { allItems, onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
 import {
@@ -10,9 +19,6 @@ import {
   propose,
 } from "../documents/propose.ts";
 import { forSending, typedArgument } from "../documents/values.ts";
-import { type Action, actions, type DecideFlags, decide, type Seen } from "../requests/decide.ts";
-import { linesOf, nextSteps } from "../requests/display.ts";
-import { findRecord, lacksRoute } from "../requests/record.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { revision } from "../terminal/flag-values.ts";
 import { examples, fail, failWith, say } from "../terminal/messages.ts";

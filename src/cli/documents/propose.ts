@@ -8,8 +8,8 @@ import type {
 } from "../../../openapi/client/index.ts";
 import { defined } from "../../../openapi/client/options.ts";
 import { transactionWritesMax } from "../../machine/limits.ts";
+import { findPending } from "../change-requests/record.ts";
 import type { Session } from "../cluster/session.ts";
-import { findPending } from "../requests/record.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { revision } from "../terminal/flag-values.ts";
 import { fail, failWith, say } from "../terminal/messages.ts";

@@ -7,7 +7,7 @@
 import { mask } from "../../access/sensitive.ts";
 import { at } from "../../base/assert.ts";
 import { differenceText } from "../../machine/activity.ts";
-import { rolloutLines } from "../requests/rollout-lines.ts";
+import { rolloutLines } from "../change-requests/rollout-lines.ts";
 import { formatValue } from "../terminal/output.ts";
 import { plural, truncateLine } from "../terminal/text.ts";
 import {

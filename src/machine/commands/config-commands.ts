@@ -9,12 +9,12 @@ import type {
   OutcomeOf,
   Precondition,
 } from "../command.ts";
+import { reviewOfDeletion } from "../config/change-requests.ts";
 import { numberValue, sumOf } from "../config/counters.ts";
 import { type ConfigVersion, deleteKey, putKey } from "../config/entries.ts";
 import type { KeyChange } from "../config/key-change.ts";
 import { taggedOverride, withOverride } from "../config/overrides.ts";
 import { policyError } from "../config/policies.ts";
-import { reviewOfDeletion } from "../config/reviews.ts";
 import { covers, denied } from "../identity/authorize.ts";
 import { guarded, one, putPermissions } from "../identity/permissions.ts";
 import { checkLegacyClaim, noteLegacyPut } from "../jobs/legacy-key.ts";

@@ -1,10 +1,10 @@
 import { err, ok, type Result } from "../../base/result.ts";
 import type { Permissions } from "../caller.ts";
 import type { CommandError, OutcomeOf, RangeDelete } from "../command.ts";
+import { hasMoved } from "../config/change-request-records.ts";
+import { withApprovals } from "../config/change-requests.ts";
 import { taggedOverride, withOverrides } from "../config/overrides.ts";
 import { policyError } from "../config/policies.ts";
-import { hasMoved } from "../config/review-records.ts";
-import { withApprovals } from "../config/reviews.ts";
 import { rangeDeletePermissions } from "../identity/permissions.ts";
 import { liveLease } from "../leases/due.ts";
 import {

@@ -4,11 +4,11 @@
 import { err, ok, type Result } from "../../base/result.ts";
 import { authorOf } from "../caller.ts";
 import type { BodyOf, CommandError, OutcomeOf } from "../command.ts";
+import { approvalError } from "../config/change-requests.ts";
 import type { ConfigVersion } from "../config/entries.ts";
 import type { KeyChange } from "../config/key-change.ts";
 import { taggedOverride, withOverride } from "../config/overrides.ts";
 import { policyError } from "../config/policies.ts";
-import { approvalError } from "../config/reviews.ts";
 import { isHealthy } from "../config/rollouts.ts";
 import { one } from "../identity/permissions.ts";
 import {

@@ -15,10 +15,10 @@ import type { Ending, Superseded } from "../state/records.ts";
 import { rowBytes, versionBytes } from "../state/usage.ts";
 import { type ConfigRecord, type Review, type Revision, valueBytesOf } from "../types.ts";
 import { overridesSinceVersion, schemasSinceVersion } from "../versions.ts";
+import { noteStaged } from "./change-request-records.ts";
 import { packReplaced } from "./history.ts";
 import type { KeyChange } from "./key-change.ts";
 import { notePolicies } from "./policies.ts";
-import { noteStaged } from "./review-records.ts";
 import { noteRollouts } from "./rollouts.ts";
 
 /** What a writer decides about a version. */

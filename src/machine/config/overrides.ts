@@ -8,8 +8,8 @@ import { covers, denied } from "../identity/authorize.ts";
 import { overrideReasonBytesMax } from "../limits.ts";
 import { allowedMetadata } from "../metadata.ts";
 import { overridesSinceVersion } from "../versions.ts";
+import { approvalError, type Writer } from "./change-requests.ts";
 import type { KeyChange } from "./key-change.ts";
-import { approvalError, type Writer } from "./reviews.ts";
 
 /** The reason, as a field of a command. */
 export const taggedOverride = {

@@ -13,8 +13,8 @@ import { scanSelected } from "../state/scans.ts";
 import { compareKeys } from "../state/tables.ts";
 import { valueBytesOf } from "../types.ts";
 import { schemasSinceVersion } from "../versions.ts";
+import { approvalError, type Writer } from "./change-requests.ts";
 import type { KeyChange } from "./key-change.ts";
-import { approvalError, type Writer } from "./reviews.ts";
 
 /**
  * Returns an error if a policy rejects the changes of a command. `isConditional` says whether a key

@@ -8,13 +8,13 @@ import { involves } from "../activity.ts";
 import type { Caller, Permissions } from "../caller.ts";
 import { planRangeDelete } from "../commands/range-delete.ts";
 import { readOldestChanges } from "../config/change-log.ts";
+import { reviewViews } from "../config/change-request-records.ts";
 import { changedScopes } from "../config/change-summary.ts";
 import { discardedUpTo, endedVersions, type PastVersion } from "../config/history.ts";
 import { historyHorizon } from "../config/horizons.ts";
 import { parseChangesCursor, prefixChanges } from "../config/prefix-changes.ts";
 import { purgeableVersions } from "../config/purge.ts";
 import { configAt, configKeysAt, keysSince, retainedAt } from "../config/reads.ts";
-import { reviewViews } from "../config/review-records.ts";
 import { isRestorable, isRolledBack } from "../config/rollbacks.ts";
 import {
   authorize,

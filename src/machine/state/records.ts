@@ -8,7 +8,7 @@ import type { Change, Expiry } from "../change.ts";
 import type { Outcome, RecoveryApproval } from "../command.ts";
 import type { PolicyRecord } from "../policies.ts";
 import type { ConfigRecord, Override, Review, Revision } from "../types.ts";
-import type { ReviewCounters } from "./review-rows.ts";
+import type { ReviewCounters } from "./change-request-rows.ts";
 
 /** The one row of `meta` (key `state`), rewritten by every applied batch. */
 export type MetaRecord = {

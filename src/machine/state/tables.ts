@@ -17,6 +17,7 @@ import type {
   LockRecord,
   WaiterRecord,
 } from "../types.ts";
+import type { ReviewRow } from "./change-request-rows.ts";
 import type {
   HistoryRecord,
   Mark,
@@ -26,7 +27,6 @@ import type {
   RequestRecord,
   ShareRecord,
 } from "./records.ts";
-import type { ReviewRow } from "./review-rows.ts";
 
 /** Every table with the shape of its records. `keys.ts` composes their keys. */
 export type Tables = {
@@ -53,7 +53,7 @@ export type Tables = {
   readonly waiters: WaiterRecord;
   /** Scheduled jobs, by the name of their lock. */
   readonly jobs: JobRecord;
-  /** The records of change requests (`review-records.ts`). */
+  /** The records of change requests (`change-request-records.ts`). */
   readonly reviews: ReviewRow;
   /** The deadlines of leases, waits and lock-delays, in the order in which they fall due. */
   readonly deadlines: true;

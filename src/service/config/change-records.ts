@@ -2,14 +2,12 @@
 // this node reads them itself, and the functions here decide what the caller learns.
 import { ok, type Result } from "../../base/result.ts";
 import { isNamed, type Permissions } from "../../machine/caller.ts";
-import { emptyHead, stepOf } from "../../machine/config/review-records.ts";
-import { reviewOf } from "../../machine/config/reviews.ts";
+import { emptyHead, stepOf } from "../../machine/config/change-request-records.ts";
+import { reviewOf } from "../../machine/config/change-requests.ts";
 import { deletionType, stagedRoot } from "../../machine/rule-keys.ts";
-import type { ReviewOutcome, ReviewView } from "../../machine/state/review-rows.ts";
+import type { ReviewOutcome, ReviewView } from "../../machine/state/change-request-rows.ts";
 import { type Revision, toRevision, valueBytesOf } from "../../machine/types.ts";
 import type { ServiceError } from "../types.ts";
-import { forEachStaged, maySee } from "./change-requests.ts";
-import type { CompoundCall } from "./compound-call.ts";
 import {
   isOutdated,
   mayRead,
@@ -17,7 +15,9 @@ import {
   readViews,
   replacedBy,
   versionWrittenAt,
-} from "./request-targets.ts";
+} from "./change-request-targets.ts";
+import { forEachStaged, maySee } from "./change-requests.ts";
+import type { CompoundCall } from "./compound-call.ts";
 
 export type RecordedChange = {
   readonly key: string;

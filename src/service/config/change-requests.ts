@@ -3,8 +3,8 @@
 import { err, ok, type Result } from "../../base/result.ts";
 import { type Permissions, principalOf, thisNode } from "../../machine/caller.ts";
 import type { BodyOf, CommandResults, SeenKey, Write } from "../../machine/command.ts";
-import { planOf } from "../../machine/commands/review-commands.ts";
-import { needsWholeRequest, reviewOf } from "../../machine/config/reviews.ts";
+import { planOf } from "../../machine/commands/change-request-commands.ts";
+import { needsWholeRequest, reviewOf } from "../../machine/config/change-requests.ts";
 import { covers, denied, mayKnow } from "../../machine/identity/authorize.ts";
 import type { ChangesCursor, ConfigEntry, QueryResults } from "../../machine/query.ts";
 import { deletionType, isProposal, stagedRoot } from "../../machine/rule-keys.ts";

@@ -26,12 +26,12 @@ import { MemoryTables } from "../../contracts/memory-tables.ts";
 import type { CommittedWrite } from "../clients/history.ts";
 import { hashValue, StateHash } from "../world/state-hash.ts";
 import { BulkChangeAudit } from "./bulk-change-checks.ts";
+import { ReviewAudit } from "./change-request-checks.ts";
 import type { Finding } from "./finding.ts";
 import { IncidentAudit } from "./incident-checks.ts";
 import { JobAudit } from "./job-checks.ts";
 import { PolicyAudit } from "./policy-checks.ts";
 import { QuotaAudit } from "./quota-checks.ts";
-import { ReviewAudit } from "./review-checks.ts";
 import { SemanticsAudit } from "./semantics-checks.ts";
 import { checkSnapshots, type SnapshotRecord } from "./snapshot-checks.ts";
 

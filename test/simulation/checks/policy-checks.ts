@@ -58,7 +58,7 @@ export class PolicyAudit {
       return;
     const refusal =
       outcome.ok || outcome.error.kind === "quotaExceeded" ? undefined : outcome.error.kind;
-    // `review-checks.ts` checks approvals of keys that have moved.
+    // `change-request-checks.ts` checks approvals of keys that have moved.
     if (refusal === "unauthenticated" || refusal === "keysMoved") return;
     const wanted = body.writes
       .filter((write) => write.kind === "put" || this.#keys.some(({ key }) => key === write.key))

@@ -115,7 +115,7 @@ export const authorizationMutants: readonly Mutant[] = [
     caughtBy: "test/src/machine/approvals.test.ts",
     edits: [
       {
-        file: "src/machine/config/reviews.ts",
+        file: "src/machine/config/change-requests.ts",
         find: "return principalOf(review.proposer) !== principalOf(review.decidedBy);",
         replace: "return true;",
       },

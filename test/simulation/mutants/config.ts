@@ -22,7 +22,7 @@ export const configMutants: readonly Mutant[] = [
     why: "An approval applies a part of a change request.",
     edits: [
       {
-        file: "src/machine/commands/review-commands.ts",
+        file: "src/machine/commands/change-request-commands.ts",
         find: "|| proposedSize !== size",
         replace: "",
       },
@@ -33,7 +33,7 @@ export const configMutants: readonly Mutant[] = [
     why: "An approval undoes a write that was made after the review.",
     edits: [
       {
-        file: "src/machine/config/review-records.ts",
+        file: "src/machine/config/change-request-records.ts",
         find: "return (current?.modRevision ?? null) !== base;",
         replace: "return false;",
       },
@@ -44,7 +44,7 @@ export const configMutants: readonly Mutant[] = [
     why: "The record of a decided change request lacks its decision.",
     edits: [
       {
-        file: "src/machine/config/review-records.ts",
+        file: "src/machine/config/change-request-records.ts",
         find: "waiting: head.waiting - 1",
         replace: "waiting: head.waiting",
       },
@@ -55,7 +55,7 @@ export const configMutants: readonly Mutant[] = [
     why: "One principal alone changes a key that requires approval.",
     edits: [
       {
-        file: "src/machine/config/reviews.ts",
+        file: "src/machine/config/change-requests.ts",
         find: "principalOf(review.proposer) !== principalOf(review.decidedBy)",
         replace: "true",
       },

@@ -55,7 +55,7 @@ export const versionMutants: readonly Mutant[] = [
     caughtBy: "test/src/service/version-check.test.ts",
     edits: [
       {
-        file: "src/machine/commands/review-commands.ts",
+        file: "src/machine/commands/change-request-commands.ts",
         find: "tag: 32, sinceVersion: reviewSinceVersion",
         replace: "tag: 32, sinceVersion: 1",
       },
@@ -67,7 +67,7 @@ export const versionMutants: readonly Mutant[] = [
     caughtBy: "test/src/service/version-check.test.ts",
     edits: [
       {
-        file: "src/machine/commands/review-commands.ts",
+        file: "src/machine/commands/change-request-commands.ts",
         find: "tag: 33, sinceVersion: reviewSinceVersion",
         replace: "tag: 33, sinceVersion: 1",
       },

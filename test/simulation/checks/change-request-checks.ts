@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Change, ChangeBatch } from "../../../src/machine/change.ts";
 import type { CommandBody } from "../../../src/machine/command.ts";
-import { reviewViews } from "../../../src/machine/config/review-records.ts";
+import { reviewViews } from "../../../src/machine/config/change-request-records.ts";
 import { stagedRoot } from "../../../src/machine/rule-keys.ts";
 import { readMeta } from "../../../src/machine/state/meta.ts";
 import type { TableReader } from "../../../src/machine/state/tables.ts";

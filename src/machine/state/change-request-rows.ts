@@ -1,4 +1,4 @@
-/** The rows of `reviews`. `config/review-records.ts` writes them. */
+/** The rows of `reviews`. `config/change-request-records.ts` writes them. */
 import type { ClusterTimeMs } from "../../raft/types.ts";
 import type { ProposedRollout, Revision } from "../types.ts";
 

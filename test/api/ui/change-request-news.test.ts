@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { commandsFor } from "../../../api/ui/activity/commands.ts";
-import { moveText, newsOf } from "../../../api/ui/review/news.ts";
+import { moveText, newsOf } from "../../../api/ui/change-requests/news.ts";
 import { asRollout } from "../../../api/ui/words.ts";
 
 const version = (revision: number, value: unknown, contentType = "application/json") => ({

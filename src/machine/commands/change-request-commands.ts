@@ -1,5 +1,5 @@
 // Each step of a change request is one revision, in which all of its staged keys are written or
-// deleted. `config/reviews.ts` has the rule that an approval must meet.
+// deleted. `config/change-requests.ts` has the rule that an approval must meet.
 
 import { err, ok, type Result } from "../../base/result.ts";
 import { authorOf, type Permission, principalOf } from "../caller.ts";
@@ -11,9 +11,9 @@ import type {
   SeenKey,
   Staged,
 } from "../command.ts";
+import { hasMoved, noteOverwritten, noteRefreshed } from "../config/change-request-records.ts";
+import { decided, keysMoved, reviewed, reviewOf, type Target } from "../config/change-requests.ts";
 import { isSameBytes } from "../config/key-change.ts";
-import { hasMoved, noteOverwritten, noteRefreshed } from "../config/review-records.ts";
-import { decided, keysMoved, reviewed, reviewOf, type Target } from "../config/reviews.ts";
 import { checkPermissions } from "../identity/authorize.ts";
 import { one, putPermissions } from "../identity/permissions.ts";
 import { nameBytesMax, rolloutBytesMax, transactionWritesMax } from "../limits.ts";

@@ -17,21 +17,21 @@ import {
 } from "../limits.ts";
 import type { Candidate } from "../reads/pages.ts";
 import { deletionType, isProposal, stagedRoot } from "../rule-keys.ts";
-import { type Draft, valueBytesPerRow } from "../state/draft.ts";
-import { reviewKeys } from "../state/keys.ts";
-import type { Ending, MetaRecord } from "../state/records.ts";
 import type {
   ReviewedKey,
   ReviewHead,
   ReviewRow,
   ReviewStep,
   ReviewView,
-} from "../state/review-rows.ts";
+} from "../state/change-request-rows.ts";
+import { type Draft, valueBytesPerRow } from "../state/draft.ts";
+import { reviewKeys } from "../state/keys.ts";
+import type { Ending, MetaRecord } from "../state/records.ts";
 import type { KeyRange, TableReader } from "../state/tables.ts";
 import { type ConfigRecord, type Revision, toRevision, valueBytesOf } from "../types.ts";
 import { reviewRecordsSinceVersion } from "../versions.ts";
+import { reviewOf, type Target } from "./change-requests.ts";
 import { retainedAt } from "./reads.ts";
-import { reviewOf, type Target } from "./reviews.ts";
 
 type StagedChange = {
   readonly key: string;

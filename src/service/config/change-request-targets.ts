@@ -4,7 +4,7 @@ import { err, ok, type Result } from "../../base/result.ts";
 import type { Permissions } from "../../machine/caller.ts";
 import { covers } from "../../machine/identity/authorize.ts";
 import type { Page } from "../../machine/query.ts";
-import type { ReviewView } from "../../machine/state/review-rows.ts";
+import type { ReviewView } from "../../machine/state/change-request-rows.ts";
 import { type ConfigRecord, type Revision, toRevision } from "../../machine/types.ts";
 import type { ServiceError } from "../types.ts";
 import { type ChangeRequest, ownReads } from "./change-requests.ts";

@@ -7,7 +7,7 @@ import { Pager } from "../paging.tsx";
 import { Empty, Problem } from "../parts.tsx";
 import { currentUrl, goTo, linkTo } from "../routing.ts";
 import { ReviewByline } from "./byline.tsx";
-import { Proposal, Proposals } from "./proposal.tsx";
+import { Proposal, Proposals } from "./card.tsx";
 import { StateBadge } from "./state-badge.tsx";
 
 const limit = 25;

@@ -46,8 +46,8 @@ import {
 } from "../../operations/handler.ts";
 import { preconditionOf } from "../preconditions.ts";
 import { checkJsonType, type Exchange, type Router, type RouterContext } from "../router.ts";
+import { requestWarnings } from "./change-request-warnings.ts";
 import { bindRecordRoutes } from "./record-routes.ts";
-import { requestWarnings } from "./request-warnings.ts";
 import { planOf } from "./rollout-routes.ts";
 import { canBeStaged, versionOf } from "./values.ts";
 
