@@ -1,6 +1,6 @@
 import { type Membership, toNodeId } from "../raft/types.ts";
 import type { Member } from "../settings/settings.ts";
-import type { Genesis, InstanceSet } from "../transport/genesis.ts";
+import type { Genesis, InstanceSet } from "../transport/cluster-info.ts";
 import { clusterIdOf } from "./formation.ts";
 
 /** What every member of a cluster starts from. */

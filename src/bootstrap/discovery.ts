@@ -17,7 +17,7 @@ import { registeredId } from "../raft/registered-ids.ts";
 import type { Discovery } from "../settings/discovery.ts";
 import { formerStorePath } from "../storage/former-member.ts";
 import type { IdentityRecord, IdentityStanding } from "../storage/identity-file.ts";
-import type { FirstMember, Genesis, GenesisResponse } from "../transport/genesis.ts";
+import type { FirstMember, Genesis, GenesisResponse } from "../transport/cluster-info.ts";
 import { type Cluster, foundedCluster, joinedCluster } from "./cluster.ts";
 import { SettingContradicted } from "./errors.ts";
 import {

@@ -5,7 +5,7 @@
 import { unreachable } from "../base/assert.ts";
 import { type NodeId, toNodeId } from "../raft/types.ts";
 import type { IdentityRecord } from "../storage/identity-file.ts";
-import type { GenesisFailure, InstanceSet } from "../transport/genesis.ts";
+import type { GenesisFailure, InstanceSet } from "../transport/cluster-info.ts";
 import type { ForeignCaller } from "../transport/handshake.ts";
 import { NotAdmitted } from "./errors.ts";
 import {

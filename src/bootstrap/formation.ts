@@ -37,7 +37,12 @@ import { createHash } from "node:crypto";
 import { unreachable } from "../base/assert.ts";
 import { own } from "../base/objects.ts";
 import type { NodeId } from "../raft/types.ts";
-import type { FirstMember, Genesis, GenesisResponse, InstanceSet } from "../transport/genesis.ts";
+import type {
+  FirstMember,
+  Genesis,
+  GenesisResponse,
+  InstanceSet,
+} from "../transport/cluster-info.ts";
 
 export type FormationPlan = {
   readonly self: NodeId;

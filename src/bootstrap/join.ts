@@ -1,4 +1,4 @@
-import type { Genesis } from "../transport/genesis.ts";
+import type { Genesis } from "../transport/cluster-info.ts";
 import { NotAdmitted } from "./errors.ts";
 import type { BootstrapConfig, BootstrapOptions } from "./ports.ts";
 

@@ -15,7 +15,7 @@ import type {
   GenesisFailure,
   GenesisResponse,
   InstanceSet,
-} from "../transport/genesis.ts";
+} from "../transport/cluster-info.ts";
 import type { ForeignCaller } from "../transport/handshake.ts";
 
 export type BootstrapConfig = Pick<

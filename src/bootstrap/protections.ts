@@ -14,7 +14,7 @@ import {
   turnedOff,
 } from "../settings/protections.ts";
 import type { IdentityRecord } from "../storage/identity-file.ts";
-import type { GenesisFailure, GenesisResponse } from "../transport/genesis.ts";
+import type { GenesisFailure, GenesisResponse } from "../transport/cluster-info.ts";
 import { SettingContradicted } from "./errors.ts";
 import type { BootstrapConfig, BootstrapPorts } from "./ports.ts";
 

@@ -9,7 +9,7 @@ import { tracesOfState } from "../storage/directory.ts";
 import { setMemberAside } from "../storage/former-member.ts";
 import { lookups } from "../system/lookup.ts";
 import { accessOf } from "../transport/authentication.ts";
-import { type GenesisResponse, requestGenesis } from "../transport/genesis.ts";
+import { type GenesisResponse, requestGenesis } from "../transport/cluster-info.ts";
 import { type ForeignCaller, formingClusterId } from "../transport/handshake.ts";
 import { PeerAgents, type PeerCredentials } from "../transport/peer-connection.ts";
 import { PeerServer } from "../transport/peer-server.ts";

@@ -8,7 +8,7 @@
  * anyway, decides.
  */
 import type { Membership } from "../raft/types.ts";
-import type { InstanceSet } from "../transport/genesis.ts";
+import type { InstanceSet } from "../transport/cluster-info.ts";
 
 export const restoringMark = "-restoring";
 

@@ -1,4 +1,4 @@
-import type { DiscoveryRequest, Genesis, GenesisResponse } from "../transport/genesis.ts";
+import type { DiscoveryRequest, Genesis, GenesisResponse } from "../transport/cluster-info.ts";
 import type { BootstrapPorts } from "./ports.ts";
 
 /** The responses of all nodes that one round of queries reached, this node included. */

@@ -10,7 +10,7 @@ import type { AutopilotOptions } from "../service/cluster/autopilot.ts";
 import { describeRefusal } from "../service/cluster/stop-permits.ts";
 import { type Discovery, urlHost } from "../settings/discovery.ts";
 import type { Config } from "../settings/settings.ts";
-import type { DiscoveryRequest, Roster } from "../transport/genesis.ts";
+import type { DiscoveryRequest, Roster } from "../transport/cluster-info.ts";
 
 type Settings = Pick<
   Config,

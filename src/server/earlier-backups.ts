@@ -19,7 +19,7 @@ import { err, ok, type Result } from "../base/result.ts";
 import type { Wait } from "../base/waiting.ts";
 import { bestSurvivor, restoringFounder } from "../bootstrap/restoring-founder.ts";
 import type { Config } from "../settings/settings.ts";
-import type { InstanceSet } from "../transport/genesis.ts";
+import type { InstanceSet } from "../transport/cluster-info.ts";
 
 /** The state that a new cluster would start from. */
 export type Origin = { readonly storeId: string; readonly revision: number };

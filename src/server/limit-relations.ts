@@ -13,8 +13,8 @@ import { addressLengthMax, memberIdsMax, membersMax, receivedMembersMax } from "
 import { proposalsPerMessageMax } from "../service/writes/commands.ts";
 import { historyLengthMax } from "../storage/incarnation-history.ts";
 import { keyBytesMax } from "../storage/lmdb-tables.ts";
+import { genesisBytesMax } from "../transport/cluster-info.ts";
 import { frameBytesMax } from "../transport/frame.ts";
-import { genesisBytesMax } from "../transport/genesis.ts";
 import { ancestorsLengthMax, ancestorsMax } from "../transport/incarnation.ts";
 import { reportedMax } from "../transport/incarnation-report.ts";
 import { chunkBytesMax } from "../transport/snapshot-chunks.ts";

@@ -6,7 +6,11 @@ import type { MemberState } from "../service/cluster/stop-permits.ts";
 import type { Config } from "../settings/settings.ts";
 import { lookup } from "../system/lookup.ts";
 import { accessOf } from "../transport/authentication.ts";
-import { type FirstMember, type GenesisResponse, requestGenesis } from "../transport/genesis.ts";
+import {
+  type FirstMember,
+  type GenesisResponse,
+  requestGenesis,
+} from "../transport/cluster-info.ts";
 import { PeerAgents, type PeerCredentials } from "../transport/peer-connection.ts";
 
 type Ports = {

@@ -27,7 +27,7 @@ import {
   type GenesisResponse,
   genesisPath,
   joinsUnchecked,
-} from "./genesis.ts";
+} from "./cluster-info.ts";
 import {
   callerUrl,
   checkCaller,

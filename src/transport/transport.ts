@@ -10,7 +10,7 @@ import { onCaWithdrawn } from "../security/tls/withdrawal.ts";
 import type { PeerAccess } from "./authentication.ts";
 import { ChunkClient } from "./chunk-client.ts";
 import type { OnSnapshotChunk } from "./chunk-route.ts";
-import type { DiscoveryRequest, GenesisResponse } from "./genesis.ts";
+import type { DiscoveryRequest, GenesisResponse } from "./cluster-info.ts";
 import { type ForeignCaller, formingClusterId, type Identity } from "./handshake.ts";
 import {
   acceptAll,

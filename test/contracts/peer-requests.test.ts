@@ -6,7 +6,7 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { responseBytesMax } from "../../api/http/node-call.ts";
 import { toNodeId } from "../../src/raft/types.ts";
 import { realApiPorts } from "../../src/server/real-ports.ts";
-import { requestGenesis } from "../../src/transport/genesis.ts";
+import { requestGenesis } from "../../src/transport/cluster-info.ts";
 import { addressOf } from "../simulation/faults/operators.ts";
 import { Startup } from "../simulation/world/startup.ts";
 import { openRecorded, testAccess } from "../src/transport/http-harness.ts";

@@ -16,9 +16,9 @@ import {
 import { type LiveKeys, liveKeys } from "../cluster/live-keys.ts";
 import { onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
 import { environmentOf } from "../documents/environment.ts";
-import { Job, startObstacle, type Variables } from "../programs/job.ts";
 import { Latest } from "../programs/latest.ts";
 import { SignalRelay } from "../programs/signals.ts";
+import { Job, startObstacle, type Variables } from "../programs/supervisor.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { timeOption } from "../terminal/flag-values.ts";
 import { examples, type Failure, fail, failWith, say } from "../terminal/messages.ts";

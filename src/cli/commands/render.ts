@@ -13,8 +13,8 @@ import { interruptSignal, onCluster, type Session, withClusterFlags } from "../c
 import { readFileWithin } from "../documents/read-file.ts";
 import { replaceFile } from "../documents/replace-file.ts";
 import { parseTemplate, render } from "../documents/template.ts";
-import { Job } from "../programs/job.ts";
 import { Latest } from "../programs/latest.ts";
+import { Job } from "../programs/supervisor.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { timeOption } from "../terminal/flag-values.ts";
 import { examples, fail, failWith, reasonOf, say } from "../terminal/messages.ts";

@@ -14,8 +14,8 @@ import type { Session } from "../cluster/session.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { type Failure, fail, failWith, say } from "../terminal/messages.ts";
 import { formatDuration } from "../terminal/text.ts";
-import { Job, type Variables } from "./job.ts";
 import { SignalRelay, signalOf } from "./signals.ts";
+import { Job, type Variables } from "./supervisor.ts";
 
 /** The flags of `lock run`; times in ms. */
 export type LockRunFlags = {

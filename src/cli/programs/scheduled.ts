@@ -9,9 +9,9 @@ import type { Session } from "../cluster/session.ts";
 import { type Exit, exitOf } from "../terminal/exit-codes.ts";
 import { fail, failWith, say } from "../terminal/messages.ts";
 import { commandLine, formatDuration } from "../terminal/text.ts";
-import { findProgram, type Job } from "./job.ts";
 import { runHeld } from "./lock-run.ts";
 import { SignalRelay, signalOf } from "./signals.ts";
+import { findProgram, type Job } from "./supervisor.ts";
 
 /** The flags that `job run` and `job once` share; times in ms. */
 type RunnerFlags = {

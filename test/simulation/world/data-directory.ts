@@ -3,7 +3,7 @@ import type { NodeId } from "../../../src/raft/types.ts";
 import type { IdentityRecord, IdentityStanding } from "../../../src/storage/identity-file.ts";
 import { emptyHistory, type IncarnationHistory } from "../../../src/storage/incarnation-history.ts";
 import type { PeerRecord } from "../../../src/storage/peers-file.ts";
-import type { InstanceSet } from "../../../src/transport/genesis.ts";
+import type { InstanceSet } from "../../../src/transport/cluster-info.ts";
 import type { DiskImage, DiskModel } from "./disk-model.ts";
 import type { RandomStream } from "./random.ts";
 

@@ -6,7 +6,7 @@ import type { KeyholdNode } from "../../../src/service/node.ts";
 import { UnsupportedClusterVersion } from "../../../src/service/version-check.ts";
 import { options as settings } from "../../../src/settings/options.ts";
 import { CorruptRecord } from "../../../src/storage/errors.ts";
-import type { DiscoveryRequest, GenesisResponse } from "../../../src/transport/genesis.ts";
+import type { DiscoveryRequest, GenesisResponse } from "../../../src/transport/cluster-info.ts";
 import { addressOf } from "../faults/operators.ts";
 import { ClockModel } from "./clock-model.ts";
 import {

@@ -13,7 +13,7 @@ import { KeyholdNode, type NodeEvents, type NodePorts } from "../../../src/servi
 import { type ProtectionSettings, protectionsOf } from "../../../src/settings/protections.ts";
 import { CorruptRecord } from "../../../src/storage/errors.ts";
 import { findMismatch } from "../../../src/storage/state-checks.ts";
-import type { GenesisResponse } from "../../../src/transport/genesis.ts";
+import type { GenesisResponse } from "../../../src/transport/cluster-info.ts";
 import { memorySchemaChecks } from "../../contracts/memory-schema-checks.ts";
 import { addressOf } from "../faults/operators.ts";
 import type { DataDirectory } from "./data-directory.ts";

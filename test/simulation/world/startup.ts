@@ -4,7 +4,7 @@ import { type Established, establish } from "../../../src/bootstrap/establish.ts
 import type { BootstrapConfig, BootstrapPorts } from "../../../src/bootstrap/ports.ts";
 import type { NodeId } from "../../../src/raft/types.ts";
 import type { Discovery } from "../../../src/settings/discovery.ts";
-import type { FirstMember, GenesisResponse } from "../../../src/transport/genesis.ts";
+import type { FirstMember, GenesisResponse } from "../../../src/transport/cluster-info.ts";
 import type { ForeignCaller } from "../../../src/transport/handshake.ts";
 import type { ClockModel } from "./clock-model.ts";
 import { DiedAtWrite } from "./data-directory.ts";

@@ -17,7 +17,7 @@ import {
   withResponse,
 } from "../../../src/bootstrap/formation.ts";
 import { type NodeId, toNodeId } from "../../../src/raft/types.ts";
-import type { GenesisResponse, InstanceSet } from "../../../src/transport/genesis.ts";
+import type { GenesisResponse, InstanceSet } from "../../../src/transport/cluster-info.ts";
 
 /** The functions under test. A mutant replaces one. */
 export type Rules = {

@@ -2,7 +2,7 @@ import { afterEach, expect, test } from "vitest";
 import { findCluster } from "../../../src/bootstrap/join.ts";
 import { realPorts } from "../../../src/bootstrap/real-ports.ts";
 import type { Config } from "../../../src/settings/settings.ts";
-import type { Genesis } from "../../../src/transport/genesis.ts";
+import type { Genesis } from "../../../src/transport/cluster-info.ts";
 import { openRecorded, type Recorded } from "../transport/http-harness.ts";
 
 const secret = "known-to-all-nodes-of-the-test-cluster";

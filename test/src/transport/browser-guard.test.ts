@@ -1,7 +1,7 @@
 import { connect as connectTcp, type Socket } from "node:net";
 import { afterEach, describe, expect, test } from "vitest";
 import { toNodeId } from "../../../src/raft/types.ts";
-import { genesisPath } from "../../../src/transport/genesis.ts";
+import { genesisPath } from "../../../src/transport/cluster-info.ts";
 import { streamPath } from "../../../src/transport/handshake.ts";
 import { until } from "../../kit/until.ts";
 import { connect, openRecorded, type Recorded } from "./http-harness.ts";

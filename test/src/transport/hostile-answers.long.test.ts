@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, test } from "vitest";
 import { toNodeId, toTerm } from "../../../src/raft/types.ts";
 import { ChunkClient } from "../../../src/transport/chunk-client.ts";
-import { requestGenesis } from "../../../src/transport/genesis.ts";
+import { requestGenesis } from "../../../src/transport/cluster-info.ts";
 import type { ChunkHeader } from "../../../src/transport/snapshot-chunks.ts";
 import { awakeMsOf } from "../../kit/stopwatch.ts";
 import { until } from "../../kit/until.ts";

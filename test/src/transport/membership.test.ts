@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from "vitest";
 import { toNodeId } from "../../../src/raft/types.ts";
-import { type Genesis, genesisPath, requestGenesis } from "../../../src/transport/genesis.ts";
+import { type Genesis, genesisPath, requestGenesis } from "../../../src/transport/cluster-info.ts";
 import { until } from "../../kit/until.ts";
 import { connect, numbered, openRecorded, type Recorded, testAccess } from "./http-harness.ts";
 import { rawRequest } from "./raw-peer.ts";

@@ -3,7 +3,7 @@ import { connect as connectTls, createServer, type TLSSocket } from "node:tls";
 import { afterEach, expect, test } from "vitest";
 import { toNodeId, toTerm } from "../../../src/raft/types.ts";
 import { createAuthority, type Issued, issue } from "../../../src/security/ca/issuer.ts";
-import { requestGenesis } from "../../../src/transport/genesis.ts";
+import { requestGenesis } from "../../../src/transport/cluster-info.ts";
 import { PeerAgents } from "../../../src/transport/peer-connection.ts";
 import type { HttpTransportOptions } from "../../../src/transport/transport.ts";
 import { until } from "../../kit/until.ts";
