@@ -16,6 +16,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { basename, join } from "node:path";
+import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
 import { setTimeout as delay } from "node:timers/promises";
 import { urlHost } from "../../src/settings/discovery.ts";
@@ -54,6 +55,8 @@ export class Kubelet {
   readonly incidents: string[] = [];
   /** The output of all containers, each line prefixed with its pod's name. */
   log = "";
+  /** For each pod name, how far its latest termination has come, and its hook's last line. */
+  readonly terminations = new Map<string, { stage: string; line: string }>();
   private readonly base: string;
   private readonly running = new Map<string, Running>();
   private readonly tasks = new Map<string, Promise<unknown>>();
@@ -247,7 +250,8 @@ export class Kubelet {
 
   /**
    * Runs the preStop hook, and sends SIGTERM however it ends. The grace period is that of the first
-   * deletion: the real kubelet does not interrupt a running hook when a second one shortens it.
+   * deletion: the real kubelet does not interrupt a running hook when a second one shortens it. Nor
+   * does it update the volumes of a terminating pod.
    */
   private async terminate({ metadata: { name, uid }, spec }, child: ChildProcess) {
     if (this.isStopped) return;
@@ -258,13 +262,20 @@ export class Kubelet {
         .deletionGracePeriodSeconds ?? 0);
     const isInGrace = () => !this.isStopped && performance.now() < sinceMs + graceMs;
     const hook = this.start(name, spec.containers[0].lifecycle.preStop.exec.command);
+    const termination = { stage: "runs its hook", line: "" };
+    this.terminations.set(name, termination);
+    createInterface(hook.stderr).on("line", (line) => {
+      termination.line = line;
+    });
     while (isAlive(hook) && isAlive(child) && isInGrace()) await delay(pollMs);
+    termination.stage = "got SIGTERM";
     hook.kill("SIGKILL");
     child.kill("SIGTERM");
     // The kubelet allows two more seconds after a hook that used up the grace period.
     const lastMs = performance.now() + 2000;
     while (isAlive(child) && (isInGrace() || performance.now() < lastMs)) await delay(pollMs);
     if (child.kill("SIGKILL")) await once(child, "exit");
+    termination.stage = `ended with ${child.exitCode ?? child.signalCode}`;
     if (child.exitCode !== 0 && isInGrace() && graceMs > 1000 && !this.poweredOff.has(name))
       this.incidents.push(`${name} ended with ${child.exitCode ?? child.signalCode} after SIGTERM`);
   }

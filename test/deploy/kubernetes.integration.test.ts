@@ -6,6 +6,7 @@ import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { inspect } from "node:util";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { root } from "../docs/pages.ts";
 import { transcript } from "../kit/transcript.ts";
@@ -14,6 +15,7 @@ import { lacks } from "../programs.ts";
 import { containerPrograms } from "./containers.ts";
 import { type ControlPlane, controlPlanePrograms, startControlPlane } from "./control-plane.ts";
 import { allFeatures, chart, image } from "./helm.ts";
+import type { Kubelet } from "./kubelet.ts";
 import { Release, waitMs } from "./release.ts";
 
 function lacksRoot() {
@@ -22,6 +24,17 @@ function lacksRoot() {
     "Skipping the tests that run the chart's pods, because namespaces need root.\n",
   );
   return true;
+}
+
+/** A few lines without a stack trace, so that they fit into the tail of a truncated log. */
+function summaryOf(error: Error, { log, incidents, terminations }: Kubelet) {
+  const leader = [...log.matchAll(/^(\S+) .*"role":"leader"/gm)].at(-1)?.[1];
+  const lines = [
+    error.message,
+    `last leader: ${leader}; last incident: ${incidents.at(-1)?.split("\n")[0] ?? "none"}`,
+    ...[...terminations].map(([pod, { stage, line }]) => `${pod} ${stage}: ${line}`),
+  ];
+  return Object.assign(new Error(lines.join("\n")), { stack: "" });
 }
 
 describe.skipIf(lacks(...controlPlanePrograms))("on Kubernetes", transcript, () => {
@@ -191,8 +204,15 @@ describe.skipIf(lacks(...controlPlanePrograms))("on Kubernetes", transcript, () 
     return (name: string, run: () => Promise<void>) =>
       test(name, { timeout: 3 * waitMs }, async ({ skip }) => {
         skip(hasFailed);
-        await run();
-        expect(release().kubelet.incidents).toEqual([]);
+        const { kubelet } = release();
+        kubelet.terminations.clear();
+        try {
+          await run();
+          expect(kubelet.incidents).toEqual([]);
+        } catch (error) {
+          process.stderr.write(`${inspect(error)}\n`);
+          throw summaryOf(error, kubelet);
+        }
       });
   }
 
@@ -380,6 +400,7 @@ describe.skipIf(lacks(...controlPlanePrograms))("on Kubernetes", transcript, () 
       async function crash(lost: readonly string[] = []) {
         await release.kubelet.powerOff(...pods);
         await release.stopWriter("SIGKILL");
+        await release.noneReady();
         for (const pod of lost)
           await cluster.api("DELETE", `${release.base}/persistentvolumeclaims/data-${pod}`);
         await release.deletePods(lost);

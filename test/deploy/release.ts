@@ -129,11 +129,24 @@ export class Release {
     });
   }
 
-  rolledOut() {
+  private statefulSet() {
     const path = `/apis/apps/v1/namespaces/${this.options.namespace}/statefulsets/keyhold`;
+    return this.cluster.api("GET", path);
+  }
+
+  /** Until then, `rolledOut`, kubectl and the chart's checks take killed pods for ready. */
+  noneReady() {
+    return until(
+      "no pod is ready",
+      waitMs,
+      async () => !(await this.statefulSet()).status.readyReplicas,
+    );
+  }
+
+  rolledOut() {
     return until("the StatefulSet is rolled out", waitMs, async () => {
       expect(this.kubelet.incidents).toEqual([]);
-      const { metadata, spec, status } = await this.cluster.api("GET", path);
+      const { metadata, spec, status } = await this.statefulSet();
       const counts = [status.replicas, status.updatedReplicas, status.availableReplicas];
       return (
         (status.observedGeneration === metadata.generation &&
