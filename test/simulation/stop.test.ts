@@ -48,6 +48,41 @@ test.each([
   },
 );
 
+test.each(
+  ["n0", "n1", "n2", "n3", "n4"].flatMap((leads) => [
+    { leads, order: ["n3", "n4"], gap: 0 },
+    { leads, order: ["n3", "n4"], gap: 30 },
+    { leads, order: ["n4", "n3"], gap: 30 },
+  ]),
+)(
+  "a scale-down ends while n1 is dead, if $leads led and $order ask $gap election timeouts apart",
+  async ({ leads, order, gap }) => {
+    const { set, cluster, leader, outcomes, pass, runUntil, settle, okToStop } = await calm(5);
+    const options = { caller: anyone, timeoutMs: 1000 };
+    void leader.process.service.transferLeadership(set.nodeOf(leads).id, options);
+    await pass(2);
+    expect(cluster.leader().id).toBe(leads);
+
+    set.nodeOf("n1").crash({ downMs: null });
+    for (const name of order) set.markTerminating(name);
+    set.clusterSize = 3;
+    for (const name of order) {
+      void okToStop(name).then(({ kind }) => {
+        outcomes.push(kind);
+        set.nodeOf(name).stop({ downMs: null });
+      });
+      await pass(gap);
+    }
+    await runUntil(() => order.every((name) => !set.nodeOf(name).up), 120);
+    expect(outcomes).toEqual(["permitted", "permitted"]);
+    expect(await runUntil(new ProbeWrites().write(cluster, new Set([0, 2])), 10)).toBe(true);
+
+    set.scale(3);
+    set.nodeOf("n1").start();
+    await settle();
+  },
+);
+
 test("a name that is no member's gets no permit", async () => {
   const { pass, okToStop } = await calm(3);
   const outcome = okToStop("n0", "n4");

@@ -36,6 +36,7 @@ export type AutopilotOptions = {
   readonly onChanged: (change: MembershipChange) => void;
 };
 
+type OwnDriver = Pick<Driver, "raft" | "tables" | "changeMembership" | "transferLeadership">;
 type OwnNode = Pick<Clock, "monotonicMs"> & { readonly isStopping: () => boolean };
 
 /** Each field is the name of the node that asks. */
@@ -104,7 +105,7 @@ function isNamesake(a: NodeId, b: NodeId): boolean {
 
 export class Autopilot {
   readonly #options: AutopilotOptions;
-  readonly #driver: Pick<Driver, "raft" | "tables" | "changeMembership">;
+  readonly #driver: OwnDriver;
   readonly #node: OwnNode;
   /**
    * Counted in ticks, which stop while this process is paused, so that its own pause makes no
@@ -119,11 +120,7 @@ export class Autopilot {
   #stops: { readonly term: number; readonly permits: StopPermits } | undefined;
   #shutdownUntilMs = Number.NEGATIVE_INFINITY;
 
-  constructor(
-    options: AutopilotOptions,
-    driver: Pick<Driver, "raft" | "tables" | "changeMembership">,
-    node: OwnNode,
-  ) {
+  constructor(options: AutopilotOptions, driver: OwnDriver, node: OwnNode) {
     this.#options = options;
     this.#driver = driver;
     this.#node = node;
@@ -240,13 +237,29 @@ export class Autopilot {
     const permits = this.#stopPermits();
     if (permits === undefined) return "the leader has just stepped down";
     const healthy = this.#caughtUpVoters().filter((id) => states[others.indexOf(id)] === "running");
-    const { membership } = this.#driver.raft.status;
+    const { id: self, membership } = this.#driver.raft.status;
     const health = { ...membership, healthy, queriedAtMs };
     const obstacle = permits.request(name, health, this.#node.monotonicMs());
+    if (obstacle !== undefined && name === memberName(self))
+      this.#handOverIfVoterIsDead(permits, healthy, queriedAtMs);
     const refusals = others
       .filter((_, i) => states[i] === "refusing")
       .map((id) => describeRefusal(id, own(membership.addresses, id)?.apiUrl));
     return obstacle && [obstacle, ...refusals].join("; ");
+  }
+
+  /**
+   * A leader that waits to stop lets a node that stays decide about dead voters, because its own
+   * cluster size may be stale: the kubelet does not update the files of a terminating pod. In a
+   * scale-down, it would wait forever for a removal that only the leader can make.
+   */
+  #handOverIfVoterIsDead(permits: StopPermits, healthy: readonly NodeId[], nowMs: number): void {
+    const { membership, transferTo } = this.#driver.raft.status;
+    const isDead = (id: NodeId) => (this.#silentMs.get(id) ?? 0) >= this.#options.deadMs;
+    if (transferTo !== null || !membership.voters.some(isDead)) return;
+    const to = permits.chooseSuccessor(healthy, nowMs);
+    if (to !== undefined)
+      this.#driver.transferLeadership({ to, deadlineMs: nowMs + changeTimeoutMs, settle() {} });
   }
 
   async #stateOf(id: NodeId): Promise<MemberState> {

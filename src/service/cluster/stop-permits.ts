@@ -42,6 +42,8 @@ export class StopPermits {
   readonly #sinceMs: number;
   /** By member name, so the limit on member IDs also limits this map. */
   readonly #expiriesMs = new Map<string, number>();
+  /** When each member last asked to stop or was offered the leadership, also by name. */
+  readonly #passedOverAtMs = new Map<string, number>();
 
   constructor(electionMs: number, nowMs: number) {
     // The election timeout allows for the response to reach the supervisor.
@@ -60,9 +62,23 @@ export class StopPermits {
 
   /** Grants a permit to a member, or returns why it must wait and ask again. */
   request(name: string, health: VoterHealth, nowMs: number): string | undefined {
+    this.#passedOverAtMs.set(name, nowMs);
     const obstacle = this.#obstacle(name, health);
     if (obstacle === undefined) this.#expiriesMs.set(name, nowMs + this.#permitMs);
     return obstacle;
+  }
+
+  /**
+   * Chooses a voter that has not asked to stop lately, so that voters that all wait do not pass the
+   * leadership around. A new leader does not know yet who asks. A voter may decline, so the next
+   * call chooses another.
+   */
+  chooseSuccessor(healthy: readonly NodeId[], nowMs: number): NodeId | undefined {
+    const successor = healthy.find(
+      (id) => nowMs >= (this.#passedOverAtMs.get(memberName(id)) ?? this.#sinceMs) + this.#permitMs,
+    );
+    if (successor !== undefined) this.#passedOverAtMs.set(memberName(successor), nowMs);
+    return successor;
   }
 
   #obstacle(

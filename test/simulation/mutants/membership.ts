@@ -87,6 +87,12 @@ export const membershipMutants: readonly Mutant[] = [
     edits: [{ file: autopilot, find: '] === "running"', replace: '] !== "stopping"' }],
   },
   {
+    name: "waiting-leader-keeps-leading",
+    why: "A leader with a stale cluster size removes no dead voter, and a scale-down never ends.",
+    caughtBy: stopRuns,
+    edits: [{ file: autopilot, find: "name === memberName(self)", replace: "false" }],
+  },
+  {
     name: "stop-outlasts-permit",
     why: "A node that still sends its clients away counts as healthy, and a second voter stops.",
     caughtBy: stopRuns,

@@ -43,6 +43,8 @@ export class StatefulSet {
   readonly #pods = new Set<string>();
   /** The data directory that each name has mounted, or kept while it has no pod. */
   readonly #volumes = new Map<string, SimNode>();
+  /** The cluster size that each terminating pod saw last. */
+  readonly #staleSizes = new Map<SimNode, number>();
   readonly #report: Report;
 
   constructor(options: RunOptions, report: Report, autopilot: Partial<AutopilotOptions> = {}) {
@@ -92,6 +94,11 @@ export class StatefulSet {
       if (this.#pods.delete(name)) this.nodeOf(name).crash({ downMs: null });
   }
 
+  /** The pod runs on, but the kubelet no longer updates its file with the cluster size. */
+  markTerminating(name: string): void {
+    this.#staleSizes.set(this.nodeOf(name), this.clusterSize);
+  }
+
   create(name: string): void {
     if (this.#pods.has(name)) return;
     this.#pods.add(name);
@@ -138,7 +145,8 @@ export class StatefulSet {
         });
       return this.portsOf(node, later).stateOf(member);
     };
-    return { ...this.autopilot, stateOf };
+    const clusterSize = () => this.#staleSizes.get(node) ?? this.autopilot.clusterSize();
+    return { ...this.autopilot, clusterSize, stateOf };
   }
 
   /** `later` runs a continuation in the node's process, unless that has exited. */

@@ -27,6 +27,7 @@ function leader(
     role: "leader",
     leaderId: "a",
     currentTerm: 1,
+    transferTo: null,
     membership,
     memberships: [],
     appliedIndex: 5000,
@@ -35,6 +36,7 @@ function leader(
   const troubles = {};
   const states = {};
   const started = [];
+  const successors = [];
   const driver = {
     raft: {
       options: { id: "a", tickMs: 50, electionTicks: 10, promoteLagEntriesMax: 1000 },
@@ -51,6 +53,7 @@ function leader(
     },
     tables: { get: () => ({ version: 6 }) },
     changeMembership: ({ change }) => started.push(change),
+    transferLeadership: ({ to }) => successors.push(to),
   };
   let size = voters.length;
   const autopilot = new Autopilot(
@@ -78,6 +81,7 @@ function leader(
     troubles,
     states,
     started,
+    successors,
     pass,
     respond: (request: object) => autopilot.respondToStop(request, nowMs),
     stop: async (name: string) => (await autopilot.respondToStop({ stop: name }, nowMs)).obstacle,
@@ -141,6 +145,33 @@ test("a new leader grants no permit until those of its predecessor have expired"
   expect(await stop("c")).toMatch(/^the leader is new/);
   await pass(10_500);
   expect(await stop("c")).toBe(undefined);
+});
+
+test("a leader that waits for a dead voter offers its role to one staying voter at a time", async () => {
+  const { status, troubles, successors, pass, stop } = leader("abcdefg");
+  Object.assign(troubles, { e: silent, f: silent, g: silent });
+  await pass(29_950);
+  await stop("a");
+  await pass(50);
+  await stop("b");
+  expect(successors).toEqual([]);
+
+  await stop("a");
+  status.transferTo = "c";
+  await stop("a");
+  expect(successors).toEqual(["c"]);
+  status.transferTo = null;
+  await stop("a");
+  await stop("a");
+  expect(successors).toEqual(["c", "d"]);
+});
+
+test("voters that all wait for a dead one do not pass the leadership around", async () => {
+  const cluster = leader("abc");
+  cluster.troubles["c"] = silent;
+  await cluster.pass(30_000);
+  cluster.status.currentTerm = 2;
+  expect([await askTogether(cluster, "ab"), cluster.successors]).toEqual(["ab", []]);
 });
 
 test("a joint membership needs both of its quorums", async () => {
