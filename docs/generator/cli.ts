@@ -27,10 +27,14 @@ function withSubcommands(command: Command): readonly Command[] {
 }
 
 const commands = withSubcommands(root).slice(1);
-const rowOf = (option: Option) => [code(option.flags), plain(help.optionDescription(option))];
+const rowOf = (option: Option) => [
+  code(option.flags),
+  plain([option.helpGroupHeading, help.optionDescription(option)].filter(Boolean).join(" ")),
+];
 
+const get = root.commands.find((command) => command.name() === "get");
 /** The flags of `get` that most commands have in exactly that form. They are listed once. */
-const commonRows = (commands[0]?.options ?? []).map(rowOf).filter((row) => {
+const commonRows = (get?.options ?? []).map(rowOf).filter((row) => {
   const has = ({ options }: Command) => options.some((option) => `${rowOf(option)}` === `${row}`);
   return commands.filter(has).length > commands.length / 3;
 });
@@ -76,29 +80,21 @@ function section(command: Command): string {
 }
 
 const index = [...new Set(subcommands.map(({ group }) => group))].map((group) => [
-  group.replace(":", ""),
+  group.replace(/:$/, ""),
   subcommands
     .filter((subcommand) => subcommand.group === group)
     .map(({ name }) => `[${name}](#keyhold-${name})`)
     .join(", "),
 ]);
 
-/** A hidden flag is an earlier name of the flag that is defined just before it. */
-const otherNames = new Map(
-  commands.flatMap((command) => [
-    ...command
-      .aliases()
-      .map((alias) => [pathOf(command).replace(/\S+$/, alias), pathOf(command)] as const),
-    ...command.options.flatMap(({ hidden, long }, at) =>
-      hidden ? [[`${long}`, `${command.options[at - 1]?.long}`] as const] : [],
-    ),
-  ]),
+const otherNames = commands.flatMap((command) =>
+  command.aliases().map((alias) => [pathOf(command).replace(/\S+$/, alias), pathOf(command)]),
 );
 
 export const cliPage: string = `# CLI reference
 
 Every command, with the text of its \`--help\`. The [CLI guide](../guides/cli.md) shows how to use them, and
-[exit codes](exit-codes.md) have their own page.
+[exit codes](exit-codes.md) and [deprecated forms](deprecated.md) have their own pages.
 
 ${table(["Group", "Commands"], index)}
 
@@ -110,11 +106,10 @@ ${commands.map(section).join("\n\n")}
 
 ## Other names
 
-These keep working, but the manual does not use them. Nor does it use \`keyhold staged\`, which does for one key what
-\`keyhold request\` does for several. A permission may also be written \`KIND:ACTION\`.
+The manual does not use these aliases. A permission may also be written \`KIND:ACTION\`.
 
 ${table(
   ["Name", "Same as"],
-  [...otherNames].map((names) => names.map(code)),
+  otherNames.map((names) => names.map(code)),
 )}
 `;

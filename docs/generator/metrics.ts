@@ -15,7 +15,7 @@ export const metricsPage: string = `# Metrics
 Every node serves \`GET /metrics\` in the Prometheus text format, together with the standard Node.js process metrics.
 [Monitoring](../operations/monitoring.md) has the alert rules and the dashboard.
 
-Counters marked † are also exported as gauges without \`_total\`, for existing dashboards. Every node counts the keys, locks and
+Counters marked † are also exported under a [deprecated name](deprecated.md#metrics). Every node counts the keys, locks and
 leases of the whole cluster, so aggregate those with \`max\`, not \`sum\`. A checkpoint follows a change within about three seconds,
 or within 48 seconds while thousands of leases are being renewed.
 

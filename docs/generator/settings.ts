@@ -53,16 +53,7 @@ An invalid or unknown setting stops the start with [exit code](exit-codes.md) 2,
 
 ${table(["Variable", "Default", "Values", "Description"], specs.map(row))}
 
-## Earlier names
-
-These names still work, also as flags and in files. \`keyhold config print\` lists the settings under them.
-
-${table(
-  ["Earlier name", "Setting"],
-  specs.flatMap(({ env, preferred }) =>
-    preferred === undefined ? [] : [[code(env), code(preferred.env)]],
-  ),
-)}
+Some settings also have a [deprecated name](deprecated.md#settings).
 
 ## CLI variables
 

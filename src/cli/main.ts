@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { Command } from "commander";
 import { addConnectionFlags, connectionFlags } from "./cluster/connection-flags.ts";
-import { subcommands } from "./subcommands.ts";
+import { setupGroup, subcommands } from "./subcommands.ts";
 import { exitCodes } from "./terminal/exit-codes.ts";
 import { rejectUnsupportedDashes } from "./terminal/file-arguments.ts";
 import { fail, reasonOf, supportsColor } from "./terminal/messages.ts";
@@ -29,7 +29,7 @@ async function program(args: readonly string[]): Promise<Command> {
     })
     .addHelpText(
       "after",
-      "\nGetting started:\n  keyhold dev --one\n  keyhold put app/theme dark\n  keyhold get app/theme",
+      "\nGetting started:\n  keyhold dev --one\n  keyhold put app/theme dark\n  keyhold get app/theme\n  keyhold lock run deploy -- printenv KEYHOLD_FENCE",
     );
   addConnectionFlags(root.enablePositionalOptions());
   const wanted = subcommandIn(args);
@@ -37,6 +37,8 @@ async function program(args: readonly string[]): Promise<Command> {
     const command = root.command(name).aliases(aliases).description(summary).helpGroup(group);
     if ([name, ...aliases].includes(wanted ?? "")) (await load())(command, subcommands);
   }
+  // Commander's own `help` would otherwise get a heading after the deprecated commands.
+  root.commandsGroup(setupGroup).helpCommand(true);
   // An unknown flag is a usage error. Commander would exit with 1, after which a supervisor would
   // restart the process.
   for (const command of withSubcommands(root)) {

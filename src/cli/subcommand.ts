@@ -4,8 +4,8 @@ export type Subcommand = {
   readonly name: string;
   readonly aliases?: readonly string[];
   readonly summary: string;
-  /** The heading in the help. */
-  readonly group: string;
+  /** The heading in the help, which starts with the tier. */
+  readonly group: `${"Core" | "Optional" | "Deprecated"}:${string}`;
   /**
    * Resolves with the function that adds the arguments, flags, examples and action to `command`.
    */

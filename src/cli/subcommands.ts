@@ -1,14 +1,38 @@
 import type { Subcommand } from "./subcommand.ts";
 
-const inGroup = (group: string, subcommands: readonly Omit<Subcommand, "group">[]) =>
+const inGroup = (group: Subcommand["group"], subcommands: readonly Omit<Subcommand, "group">[]) =>
   subcommands.map((subcommand) => ({ ...subcommand, group }));
 
+export const setupGroup = "Core: the CLI itself";
+
 /**
- * All subcommands, in the order of the help. Each is imported only when it is used, which keeps
- * startup fast.
+ * All subcommands, in the order of the help: the core, the optional features, and the deprecated
+ * forms. Each is imported only when it is used, which keeps startup fast.
  */
 export const subcommands: readonly Subcommand[] = [
-  ...inGroup("Config:", [
+  ...inGroup("Core: locks, leases, elections and jobs", [
+    {
+      name: "lock",
+      summary: "run a program under a lock, or inspect locks",
+      load: async () => (await import("./commands/lock.ts")).defineLock,
+    },
+    {
+      name: "lease",
+      summary: "grant, renew, list and revoke leases",
+      load: async () => (await import("./commands/coordination.ts")).defineLease,
+    },
+    {
+      name: "elect",
+      summary: "run a program as the elected leader, or show the leader",
+      load: async () => (await import("./commands/coordination.ts")).defineElect,
+    },
+    {
+      name: "job",
+      summary: "run a program on a schedule, on one host, or inspect jobs",
+      load: async () => (await import("./commands/job.ts")).defineJob,
+    },
+  ]),
+  ...inGroup("Core: versioned config and watches", [
     {
       name: "get",
       summary: "print the value of a key",
@@ -21,9 +45,20 @@ export const subcommands: readonly Subcommand[] = [
       load: async () => (await import("./commands/keys.ts")).definePut,
     },
     {
-      name: "patch",
-      summary: "update part of a JSON value",
-      load: async () => (await import("./commands/updates.ts")).definePatch,
+      name: "del",
+      aliases: ["rm"],
+      summary: "delete keys",
+      load: async () => (await import("./commands/keys.ts")).defineDel,
+    },
+    {
+      name: "ls",
+      summary: "list keys and their values",
+      load: async () => (await import("./commands/keys.ts")).defineLs,
+    },
+    {
+      name: "watch",
+      summary: "stream changes as they are committed",
+      load: async () => (await import("./commands/watch.ts")).defineWatch,
     },
     {
       name: "txn",
@@ -31,15 +66,19 @@ export const subcommands: readonly Subcommand[] = [
       load: async () => (await import("./commands/txn.ts")).defineTxn,
     },
     {
+      name: "patch",
+      summary: "update part of a JSON value",
+      load: async () => (await import("./commands/updates.ts")).definePatch,
+    },
+    {
       name: "add",
       summary: "add to a counter atomically",
       load: async () => (await import("./commands/updates.ts")).defineAdd,
     },
     {
-      name: "del",
-      aliases: ["rm"],
-      summary: "delete keys",
-      load: async () => (await import("./commands/keys.ts")).defineDel,
+      name: "edit",
+      summary: "edit a value in your editor",
+      load: async () => (await import("./commands/edit.ts")).defineEdit,
     },
     {
       name: "cp",
@@ -50,11 +89,6 @@ export const subcommands: readonly Subcommand[] = [
       name: "mv",
       summary: "rename a key or a prefix",
       load: async () => (await import("./commands/copy.ts")).defineCopy,
-    },
-    {
-      name: "ls",
-      summary: "list keys and their values",
-      load: async () => (await import("./commands/keys.ts")).defineLs,
     },
     {
       name: "history",
@@ -71,115 +105,23 @@ export const subcommands: readonly Subcommand[] = [
       summary: "erase past values of a key, such as a leaked secret",
       load: async () => (await import("./commands/history.ts")).definePurge,
     },
-    {
-      name: "rollout",
-      summary: "roll out a new value gradually",
-      load: async () => (await import("./commands/rollout.ts")).defineRollout,
-    },
-    {
-      name: "request",
-      summary: "propose, review and approve a set of changes",
-      load: async () => (await import("./commands/request.ts")).defineRequest,
-    },
-    {
-      name: "staged",
-      summary: "propose, approve or reject the change of one key",
-      load: async () => (await import("./commands/staged.ts")).defineStaged,
-    },
-    {
-      name: "watch",
-      summary: "stream changes as they are committed",
-      load: async () => (await import("./commands/watch.ts")).defineWatch,
-    },
-    {
-      name: "edit",
-      summary: "edit a value in your editor",
-      load: async () => (await import("./commands/edit.ts")).defineEdit,
-    },
-    {
-      name: "export",
-      summary: "export keys as YAML",
-      load: async () => (await import("./commands/export.ts")).defineExport,
-    },
-    {
-      name: "diff",
-      summary: "compare a file with the stored keys",
-      load: async () => (await import("./commands/apply.ts")).defineDiff,
-    },
-    {
-      name: "apply",
-      summary: "update keys to match a file",
-      load: async () => (await import("./commands/apply.ts")).defineApply,
-    },
-    {
-      name: "import",
-      summary: "create missing keys from a file or from Redis",
-      load: async () => (await import("./commands/import.ts")).defineImport,
-    },
-    {
-      name: "schema",
-      summary: "validate the values under a prefix with JSON Schema",
-      load: async () => (await import("./commands/schema.ts")).defineSchema,
-    },
-    {
-      name: "policy",
-      summary: "set write rules, quotas and retention for a prefix",
-      load: async () => (await import("./commands/policy.ts")).definePolicy,
-    },
-    {
-      name: "bridge",
-      summary: "mirror keys into Redis",
-      load: async () => (await import("./commands/bridge.ts")).defineBridge,
-    },
-    {
-      name: "notify",
-      summary: "post changes to a webhook or to Slack",
-      load: async () => (await import("./commands/notify.ts")).defineNotify,
-    },
   ]),
-  ...inGroup("Coordination:", [
+  ...inGroup("Core: running a cluster", [
     {
-      name: "lock",
-      summary: "run a program under a lock, or inspect locks",
-      load: async () => (await import("./commands/lock.ts")).defineLock,
+      name: "dev",
+      summary: "run a local cluster for development",
+      load: async () => (await import("./commands/dev.ts")).defineDev,
     },
     {
-      name: "job",
-      summary: "run a program on a schedule, on one host, or inspect jobs",
-      load: async () => (await import("./commands/job.ts")).defineJob,
+      name: "server",
+      summary: "run one node of a cluster",
+      load: async () => (await import("./commands/server.ts")).defineServer,
     },
     {
-      name: "elect",
-      summary: "run a program as the elected leader, or show the leader",
-      load: async () => (await import("./commands/coordination.ts")).defineElect,
+      name: "config",
+      summary: "validate or print a node's settings",
+      load: async () => (await import("./commands/server.ts")).defineConfig,
     },
-    {
-      name: "group",
-      summary: "run a program as a group member, or list members",
-      load: async () => (await import("./commands/coordination.ts")).defineGroup,
-    },
-    {
-      name: "barrier",
-      summary: "wait until all parties have arrived",
-      load: async () => (await import("./commands/coordination.ts")).defineBarrier,
-    },
-    {
-      name: "env",
-      summary: "run a program with keys as environment variables",
-      load: async () => (await import("./commands/env.ts")).defineEnv,
-    },
-    {
-      name: "render",
-      summary: "render a template to a file and keep it up to date",
-      load: async () => (await import("./commands/render.ts")).defineRender,
-    },
-    {
-      name: "lease",
-      summary: "grant, renew, list and revoke leases",
-      load: async () => (await import("./commands/coordination.ts")).defineLease,
-    },
-  ]),
-  ...inGroup("Cluster:", [
     {
       name: "status",
       summary: "show each node's role, term, lag and storage use",
@@ -189,6 +131,16 @@ export const subcommands: readonly Subcommand[] = [
       name: "doctor",
       summary: "diagnose the cluster, and choose a recovery procedure",
       load: async () => (await import("./commands/doctor.ts")).defineDoctor,
+    },
+    {
+      name: "healthcheck",
+      summary: "exit with 0 if the node on this machine is ready, and with 1 if not",
+      load: async () => (await import("./commands/healthcheck.ts")).defineHealthcheck,
+    },
+    {
+      name: "ok-to-stop",
+      summary: "wait until the cluster can spare this node",
+      load: async () => (await import("./commands/ok-to-stop.ts")).defineOkToStop,
     },
     {
       name: "member",
@@ -211,31 +163,21 @@ export const subcommands: readonly Subcommand[] = [
       load: async () => (await import("./commands/cluster.ts")).defineCompact,
     },
     {
-      name: "context",
-      summary: "save connection settings and switch between clusters",
-      load: async () => (await import("./commands/context.ts")).defineContext,
+      name: "recover",
+      summary: "regain administrator access after losing all tokens",
+      load: async () => (await import("./commands/recover.ts")).defineRecover,
+    },
+    {
+      name: "recover-cluster",
+      summary: "restart a cluster from one node after permanent quorum loss",
+      load: async () => (await import("./commands/recover-cluster.ts")).defineRecoverCluster,
     },
   ]),
-  ...inGroup("Access control:", [
+  ...inGroup("Core: securing a cluster", [
     {
-      name: "login",
-      summary: "sign in with single sign-on",
-      load: async () => (await import("./commands/login.ts")).defineLogin,
-    },
-    {
-      name: "logout",
-      summary: "end your login to a cluster",
-      load: async () => (await import("./commands/login.ts")).defineLogout,
-    },
-    {
-      name: "whoami",
-      summary: "show your principal, roles and permissions",
-      load: async () => (await import("./commands/identity.ts")).defineWhoami,
-    },
-    {
-      name: "can",
-      summary: "check whether you have a permission",
-      load: async () => (await import("./commands/identity.ts")).defineCan,
+      name: "certs",
+      summary: "create TLS certificates for nodes and clients",
+      load: async () => (await import("./commands/certs.ts")).defineCerts,
     },
     {
       name: "role",
@@ -253,56 +195,126 @@ export const subcommands: readonly Subcommand[] = [
       load: async () => (await import("./commands/identity.ts")).defineToken,
     },
     {
+      name: "whoami",
+      summary: "show your principal, roles and permissions",
+      load: async () => (await import("./commands/identity.ts")).defineWhoami,
+    },
+    {
+      name: "can",
+      summary: "check whether you have a permission",
+      load: async () => (await import("./commands/identity.ts")).defineCan,
+    },
+    {
       name: "audit",
       summary: "show the audit log",
       load: async () => (await import("./commands/audit.ts")).defineAudit,
     },
   ]),
-  ...inGroup("Nodes:", [
+  ...inGroup(setupGroup, [
     {
-      name: "dev",
-      summary: "run a local cluster for development",
-      load: async () => (await import("./commands/dev.ts")).defineDev,
-    },
-    {
-      name: "server",
-      summary: "run one node of a cluster",
-      load: async () => (await import("./commands/server.ts")).defineServer,
-    },
-    {
-      name: "ok-to-stop",
-      summary: "wait until the cluster can spare this node",
-      load: async () => (await import("./commands/ok-to-stop.ts")).defineOkToStop,
-    },
-    {
-      name: "healthcheck",
-      summary: "exit with 0 if the node on this machine is ready, and with 1 if not",
-      load: async () => (await import("./commands/healthcheck.ts")).defineHealthcheck,
-    },
-    {
-      name: "certs",
-      summary: "create TLS certificates for nodes and clients",
-      load: async () => (await import("./commands/certs.ts")).defineCerts,
-    },
-    {
-      name: "recover",
-      summary: "regain administrator access after losing all tokens",
-      load: async () => (await import("./commands/recover.ts")).defineRecover,
-    },
-    {
-      name: "recover-cluster",
-      summary: "restart a cluster from one node after permanent quorum loss",
-      load: async () => (await import("./commands/recover-cluster.ts")).defineRecoverCluster,
-    },
-    {
-      name: "config",
-      summary: "validate or print a node's settings",
-      load: async () => (await import("./commands/server.ts")).defineConfig,
+      name: "context",
+      summary: "save connection settings and switch between clusters",
+      load: async () => (await import("./commands/context.ts")).defineContext,
     },
     {
       name: "completion",
       summary: "print a shell completion script",
       load: async () => (await import("./commands/completion.ts")).defineCompletion,
+    },
+  ]),
+  ...inGroup("Optional: config files", [
+    {
+      name: "export",
+      summary: "export keys as YAML",
+      load: async () => (await import("./commands/export.ts")).defineExport,
+    },
+    {
+      name: "diff",
+      summary: "compare a file with the stored keys",
+      load: async () => (await import("./commands/apply.ts")).defineDiff,
+    },
+    {
+      name: "apply",
+      summary: "update keys to match a file",
+      load: async () => (await import("./commands/apply.ts")).defineApply,
+    },
+    {
+      name: "import",
+      summary: "create missing keys from a file or from Redis",
+      load: async () => (await import("./commands/import.ts")).defineImport,
+    },
+    {
+      name: "env",
+      summary: "run a program with keys as environment variables",
+      load: async () => (await import("./commands/env.ts")).defineEnv,
+    },
+    {
+      name: "render",
+      summary: "render a template to a file and keep it up to date",
+      load: async () => (await import("./commands/render.ts")).defineRender,
+    },
+  ]),
+  ...inGroup("Optional: schemas, policies, change requests and rollouts", [
+    {
+      name: "schema",
+      summary: "validate the values under a prefix with JSON Schema",
+      load: async () => (await import("./commands/schema.ts")).defineSchema,
+    },
+    {
+      name: "policy",
+      summary: "set write rules, quotas and retention for a prefix",
+      load: async () => (await import("./commands/policy.ts")).definePolicy,
+    },
+    {
+      name: "request",
+      summary: "propose, review and approve a set of changes",
+      load: async () => (await import("./commands/request.ts")).defineRequest,
+    },
+    {
+      name: "rollout",
+      summary: "roll out a new value gradually",
+      load: async () => (await import("./commands/rollout.ts")).defineRollout,
+    },
+  ]),
+  ...inGroup("Optional: groups and barriers", [
+    {
+      name: "group",
+      summary: "run a program as a group member, or list members",
+      load: async () => (await import("./commands/coordination.ts")).defineGroup,
+    },
+    {
+      name: "barrier",
+      summary: "wait until all parties have arrived",
+      load: async () => (await import("./commands/coordination.ts")).defineBarrier,
+    },
+  ]),
+  ...inGroup("Optional: single sign-on, notifications and Redis", [
+    {
+      name: "login",
+      summary: "sign in with single sign-on",
+      load: async () => (await import("./commands/login.ts")).defineLogin,
+    },
+    {
+      name: "logout",
+      summary: "end your login to a cluster",
+      load: async () => (await import("./commands/login.ts")).defineLogout,
+    },
+    {
+      name: "notify",
+      summary: "post changes to a webhook or to Slack",
+      load: async () => (await import("./commands/notify.ts")).defineNotify,
+    },
+    {
+      name: "bridge",
+      summary: "mirror keys into Redis",
+      load: async () => (await import("./commands/bridge.ts")).defineBridge,
+    },
+  ]),
+  ...inGroup("Deprecated:", [
+    {
+      name: "staged",
+      summary: "stage the change of one key (deprecated: use `keyhold request`)",
+      load: async () => (await import("./commands/staged.ts")).defineStaged,
     },
   ]),
 ];

@@ -18,9 +18,11 @@ the first lock. The lock is held until every process that the program started ha
 - outside Linux, a process that moves to its own process group, as timeout does;
 - on a terminal, a process that has cleared its environment and whose parent has exited.`;
 
+const deprecated = "Deprecated:";
 const scheduleNote = `
-For a scheduled job, use \`keyhold job\`. --every and --tick keep their record in the config key NAME/last-run, so a
-prune or a rollback can repeat a tick. They report a tick that no caller runs on standard error, but still exit with 0.`;
+--every, --tick and --rerun are deprecated: use \`keyhold job\`. They keep their record in the config key
+NAME/last-run, so a prune or a rollback can repeat a tick. They report a tick that no caller runs on standard error,
+but still exit with 0.`;
 
 export function defineLock(command: Command): void {
   withClusterFlags(command.command("run"))
@@ -34,23 +36,9 @@ export function defineLock(command: Command): void {
     )
     .option(
       "--wait <time>",
-      "how long to wait for the lock (default: 0s, which tries once; with --rerun, one period or 1h)",
+      "how long to wait for the lock (default: 0s, which tries once)",
       duration,
     )
-    .addOption(
-      new Option(
-        "--every <time>",
-        "run once per period, such as 1h, across all callers; the others exit with code 0 (prefer `keyhold job`)",
-      )
-        .argParser(lifetime)
-        .conflicts(["tick", ...sharing]),
-    )
-    .addOption(
-      new Option("--tick <number>", "like --every, but run once per number; numbers must rise")
-        .argParser(integer(0, Number.MAX_SAFE_INTEGER))
-        .conflicts(sharing),
-    )
-    .option("--rerun", "with --every or --tick: run the program again if its runner died")
     .option(
       "--grace <time>",
       "time between SIGTERM and SIGKILL when the lock cannot be renewed (default: a fifth of --ttl)",
@@ -78,9 +66,30 @@ export function defineLock(command: Command): void {
       "use the lock as a semaphore with this many holders; all must pass the same limit (default: 1)",
       integer(1, 100),
     )
+    .addOption(
+      new Option(
+        "--every <time>",
+        "run once per period, such as 1h, across all callers; the others exit with code 0",
+      )
+        .argParser(lifetime)
+        .conflicts(["tick", ...sharing])
+        .helpGroup(deprecated),
+    )
+    .addOption(
+      new Option("--tick <number>", "like --every, but run once per number; numbers must rise")
+        .argParser(integer(0, Number.MAX_SAFE_INTEGER))
+        .conflicts(sharing)
+        .helpGroup(deprecated),
+    )
+    .addOption(
+      new Option(
+        "--rerun",
+        "with --every or --tick: run the program again if its runner died; --wait then defaults to one period, or 1h",
+      ).helpGroup(deprecated),
+    )
     .addHelpText(
       "after",
-      `${supervisionNote}\n${scheduleNote}\n${examples(
+      `${scheduleNote}\n${supervisionNote}\n${examples(
         "keyhold lock run encoders --limit 3 --wait 1h -- ./encode.sh",
         "keyhold lock run deploy --wait 10m -- sh -c 'echo fence $KEYHOLD_FENCE'",
       )}`,

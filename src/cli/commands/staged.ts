@@ -13,7 +13,7 @@ import { commandLine } from "../terminal/text.ts";
 export function defineStaged(command: Command): void {
   definePut(command);
   withClusterFlags(command.command("ls"), "table")
-    .description("list changes that await approval")
+    .description("list changes that await approval (deprecated: use `keyhold request ls`)")
     .argument("[prefix]", "list only keys with this prefix", "")
     .addOption(revealOption())
     .addHelpText("after", examples("keyhold staged ls prod/"))
@@ -37,7 +37,9 @@ export function defineStaged(command: Command): void {
       }),
     );
   withClusterFlags(command.command("approve"), "table")
-    .description("approve and apply a change that another principal staged")
+    .description(
+      "approve and apply a change that another principal staged (deprecated: use `keyhold request approve`)",
+    )
     .argument("<key>", "key with a staged change")
     .argument("<revision>", "revision of the staged change that you reviewed", revision)
     .addHelpText("after", examples("keyhold staged approve prod/pool 51"))
@@ -61,7 +63,7 @@ export function defineStaged(command: Command): void {
       }),
     );
   withClusterFlags(command.command("reject"), "table")
-    .description("discard a staged change")
+    .description("discard a staged change (deprecated: use `keyhold request reject`)")
     .argument("<key>", "key with a staged change")
     .addHelpText("after", examples("keyhold staged reject prod/pool"))
     .action(
@@ -82,7 +84,9 @@ type PutFlags = { readonly delete?: true; readonly force?: true; readonly commen
 
 function definePut(command: Command): void {
   withClusterFlags(command.command("put"), "table")
-    .description("propose a new value for a key, or its deletion")
+    .description(
+      "propose a new value for a key, or its deletion (deprecated: use `keyhold put --propose`)",
+    )
     .argument("<key>", "key to change")
     .argument("[value]", "parsed as JSON if valid, otherwise stored as a string")
     .option("--delete", "propose deleting the key")
