@@ -22,7 +22,9 @@ export type KeyholdClient = {
   readonly locks: LockClient;
   readonly jobs: JobClient;
   readonly elections: ElectionClient;
+  /** @category Optional */
   readonly groups: GroupClient;
+  /** @category Optional */
   readonly barriers: BarrierClient;
   readonly cluster: ClusterClient;
   readonly identity: IdentityClient;

@@ -9,7 +9,11 @@ import { type ConfigEntry, decodeEntry } from "./value.ts";
 
 export const deletionType = "application/vnd.keyhold.deletion+json";
 
-/** One change in a change request: a value, as `config.put` takes it, or a delete. */
+/**
+ * One change in a change request: a value, as `config.put` takes it, or a delete.
+ *
+ * @category Optional
+ */
 export type ProposedChange = {
   readonly key: string;
   /** What the key must be when the change is proposed. It requires read permission on the key. */
@@ -18,7 +22,11 @@ export type ProposedChange = {
   readonly comment?: string;
 } & ({ readonly value: unknown; readonly contentType?: string } | { readonly delete: true });
 
-/** Options of `config.requests.propose` and `amend`. */
+/**
+ * Options of `config.requests.propose` and `amend`.
+ *
+ * @category Optional
+ */
 export type ProposeOptions = WriteOptions & {
   /** For the reviewer, and for the history of each key. */
   readonly comment?: string;
@@ -26,7 +34,11 @@ export type ProposeOptions = WriteOptions & {
   readonly rollout?: wire.ProposedRollout;
 };
 
-/** Options of `config.requests.amend`. */
+/**
+ * Options of `config.requests.amend`.
+ *
+ * @category Optional
+ */
 export type AmendOptions = ProposeOptions & {
   /**
    * Without `rollout`: true keeps the rollout that the request has, and false drops it. By default,
@@ -35,7 +47,11 @@ export type AmendOptions = ProposeOptions & {
   readonly keepRollout?: boolean;
 };
 
-/** A change request as the caller saw it: the result of `get` or `propose`, or an item of `list`. */
+/**
+ * A change request as the caller saw it: the result of `get` or `propose`, or an item of `list`.
+ *
+ * @category Optional
+ */
 export type RequestVersion = {
   readonly id: number;
   readonly revision: number;
@@ -43,21 +59,37 @@ export type RequestVersion = {
   readonly size?: number;
 };
 
-/** Options of a decision. `reason` is recorded beside the proposer's comment. */
+/**
+ * Options of a decision. `reason` is recorded beside the proposer's comment.
+ *
+ * @category Optional
+ */
 export type DecisionOptions = WriteOptions & { readonly reason?: string };
 
-/** Options of an approval or a refresh. */
+/**
+ * Options of an approval or a refresh.
+ *
+ * @category Optional
+ */
 export type SeenOptions = WriteOptions & {
   /** The keys that have moved since the proposal, as the caller reviewed them: see `movedKeys`. */
   readonly seen?: wire.SeenKeys;
 };
 
-/** A key at one moment. `revision` is null if it did not exist. */
+/**
+ * A key at one moment. `revision` is null if it did not exist.
+ *
+ * @category Optional
+ */
 export type RecordedVersion = Omit<wire.RecordedVersion, "entry"> & {
   readonly entry?: ConfigEntry;
 };
 
-/** The diff runs from `movedTo ?? base` to `proposed`. The first two need read permission. */
+/**
+ * The diff runs from `movedTo ?? base` to `proposed`. The first two need read permission.
+ *
+ * @category Optional
+ */
 export type RecordedChange = Pick<wire.RecordedChange, "key" | "deletes" | "state"> & {
   readonly proposed: RecordedVersion;
   /** The key when the change was proposed. */
@@ -66,7 +98,11 @@ export type RecordedChange = Pick<wire.RecordedChange, "key" | "deletes" | "stat
   readonly movedTo?: RecordedVersion;
 };
 
-/** A pending or decided request. `changes` has those that the caller may see. */
+/**
+ * A pending or decided request. `changes` has those that the caller may see.
+ *
+ * @category Optional
+ */
 export type ChangeRecord = Omit<wire.ChangeRecord, "changes"> & {
   readonly changes: readonly RecordedChange[];
 };
@@ -75,6 +111,7 @@ export type ChangeRecord = Omit<wire.ChangeRecord, "changes"> & {
  * The `seen` option for a request whose `movedTo` versions a person has reviewed. It is empty if no
  * key has moved.
  *
+ * @category Optional
  * @example
  * ```ts
  * const request = await unwrap(client.config.requests.get(51));
@@ -88,12 +125,20 @@ export function movedKeys({ changes }: Pick<ChangeRecord, "changes">): wire.Seen
   );
 }
 
-/** A pending request. `changes` has those that the caller may see. */
+/**
+ * A pending request. `changes` has those that the caller may see.
+ *
+ * @category Optional
+ */
 export type ChangeRequest = Omit<wire.ChangeRequest, "changes"> & {
   readonly changes: readonly (ConfigEntry & { readonly deletes: boolean })[];
 };
 
-/** One page of change requests. `total` counts those on all pages. */
+/**
+ * One page of change requests. `total` counts those on all pages.
+ *
+ * @category Optional
+ */
 export type ChangeRequestPage = Omit<wire.ChangeRequestPage, "items"> & {
   readonly items: readonly ChangeRequest[];
 };
@@ -102,6 +147,8 @@ export type ChangeRequestPage = Omit<wire.ChangeRequestPage, "items"> & {
  * Change requests: one principal proposes up to 64 changes, and another approves or rejects them as
  * a whole. Each call that takes a request fails with `revision_mismatch` if the request has been
  * amended, withdrawn or decided since.
+ *
+ * @category Optional
  */
 export type ChangeRequestClient = {
   /**

@@ -100,6 +100,7 @@ export type ConfigClient = {
    * key's value. All keys are read at one revision. Fails with `reference_broken` if a reference is
    * dangling, cyclic or nested too deeply.
    *
+   * @category Optional
    * @example
    * ```ts
    * await unwrap(client.config.put("payments/app", { host: { $ref: "keyhold:payments/host" }, size: 20 }));
@@ -112,6 +113,7 @@ export type ConfigClient = {
    * Validates a value against the key's schemas, without writing it. Fails with `schema_violation`,
    * which lists the errors.
    *
+   * @category Optional
    * @example
    * ```ts
    * const checked = await client.config.check("payments/pool", { size: "many" });
@@ -120,11 +122,17 @@ export type ConfigClient = {
    * ```
    */
   readonly check: Check;
-  /** Manages the JSON Schemas that validate the values under a prefix. */
+  /**
+   * Manages the JSON Schemas that validate the values under a prefix.
+   *
+   * @category Optional
+   */
   readonly schemas: SchemaClient;
   /**
    * Manages the policies that require preconditions or comments under a prefix, or limit its keys
    * and bytes.
+   *
+   * @category Optional
    */
   readonly policies: PolicyClient;
   /**
@@ -248,11 +256,25 @@ export type ConfigClient = {
    * ```
    */
   readonly purge: Purge;
-  /** Manages gradual rollouts, which give a new value to some clients first. */
+  /**
+   * Manages gradual rollouts, which give a new value to some clients first.
+   *
+   * @category Optional
+   */
   readonly rollouts: RolloutClient;
-  /** Manages change requests: sets of changes that a second principal approves as a whole. */
+  /**
+   * Manages change requests: sets of changes that a second principal approves as a whole.
+   *
+   * @category Optional
+   */
   readonly requests: ChangeRequestClient;
-  /** Stages and approves the change of a single key. */
+  /**
+   * Stages and approves the change of a single key.
+   *
+   * @deprecated Use `config.requests`, which covers several keys and never replaces a colleague's
+   * proposal.
+   * @category Deprecated
+   */
   readonly staged: StagedClient;
   /**
    * Updates a key with compare-and-set. Reads the key, calls `compute` with its entry (or null),

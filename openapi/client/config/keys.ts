@@ -340,7 +340,11 @@ export function createGetText(transport: Transport): GetText {
   };
 }
 
-/** The signature of `config.resolve`. Set `revision` to read all keys as of that revision. */
+/**
+ * The signature of `config.resolve`. Set `revision` to read all keys as of that revision.
+ *
+ * @category Optional
+ */
 export type Resolve = (
   key: string,
   options?: ReadOptions & { readonly revision?: number },

@@ -5,7 +5,11 @@ import { defined, type OverrideOptions, type WriteOptions } from "../options.ts"
 import { encodeExpectation } from "./transactions.ts";
 import type { ConfigEntry } from "./value.ts";
 
-/** The identity of a client, which decides the value that it gets during a rollout. */
+/**
+ * The identity of a client, which decides the value that it gets during a rollout.
+ *
+ * @category Optional
+ */
 export type RolloutSubject = {
   /** A stable id, such as a host name or a customer id. It determines the bucket. */
   readonly id: string;
@@ -15,10 +19,16 @@ export type RolloutSubject = {
 /**
  * Options of `config.rollouts.promote` and `abort`. `expect` is the modRevision that the key must
  * have.
+ *
+ * @category Optional
  */
 export type RolloutEndOptions = WriteOptions & { readonly expect?: { readonly revision: number } };
 
-/** Options of `config.rollouts.start`. */
+/**
+ * Options of `config.rollouts.start`.
+ *
+ * @category Optional
+ */
 export type RolloutOptions = RolloutEndOptions &
   OverrideOptions & {
     /**
@@ -35,6 +45,8 @@ export type RolloutOptions = RolloutEndOptions &
 
 /**
  * Gradual rollouts. The cluster runs the schedule, so the caller does not need to stay connected.
+ *
+ * @category Optional
  */
 export type RolloutClient = {
   /**
@@ -131,6 +143,7 @@ export function createRollouts(transport: Transport): RolloutClient {
  * subject, and otherwise the entry's own value. Without a subject, it returns the entry's own
  * value.
  *
+ * @category Optional
  * @example
  * ```ts
  * const flag = await unwrap(client.config.get("flags/checkout"));

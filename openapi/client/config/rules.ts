@@ -20,15 +20,27 @@ import type {
 import type { createUpdate } from "./update.ts";
 import { type ConfigItem, encodeValue } from "./value.ts";
 
-/** Options for setting a schema or a policy. */
+/**
+ * Options for setting a schema or a policy.
+ *
+ * @category Optional
+ */
 export type SetRuleOptions = Omit<PutOptions, "contentType" | "force" | "leaseId" | "override">;
 
-/** One page of schemas or policies. */
+/**
+ * One page of schemas or policies.
+ *
+ * @category Optional
+ */
 export type RulePage = Omit<ConfigPage, "items"> & {
   readonly items: readonly (ConfigItem & { readonly prefix: string })[];
 };
 
-/** The signature of `schemas.list` and `policies.list`. */
+/**
+ * The signature of `schemas.list` and `policies.list`.
+ *
+ * @category Optional
+ */
 export type ListRules = (
   options?: ListOptions,
 ) => Promise<Result<RulePage, ProblemOf<"listConfig"> | ClientError>>;
@@ -54,22 +66,36 @@ function createRules(root: string, config: Keys) {
   };
 }
 
-/** Options of `config.check`. */
+/**
+ * Options of `config.check`.
+ *
+ * @category Optional
+ */
 export type CheckOptions = CallOptions & Pick<PutOptions, "contentType">;
 
-/** The signature of `config.check`. */
+/**
+ * The signature of `config.check`.
+ *
+ * @category Optional
+ */
 export type Check = (
   key: string,
   value: unknown,
   options?: CheckOptions,
 ) => Promise<Result<wire.ConfigChecked, ProblemOf<"checkConfig"> | ClientError>>;
 
-/** Options of `config.schemas.set`. `force` sets the schema even if existing values violate it. */
+/**
+ * Options of `config.schemas.set`. `force` sets the schema even if existing values violate it.
+ *
+ * @category Optional
+ */
 export type SetSchemaOptions = SetRuleOptions & Pick<PutOptions, "force">;
 
 /**
  * JSON Schemas for the keys under a prefix. They use draft 2020-12 or 7, and cannot refer to other
  * documents.
+ *
+ * @category Optional
  */
 export type SchemaClient = {
   /**
@@ -159,12 +185,20 @@ export function createSchemas(config: Keys, check: Check): SchemaClient {
   };
 }
 
-/** The rules to set in a policy. Null removes a rule, and the rules that are not named stay. */
+/**
+ * The rules to set in a policy. Null removes a rule, and the rules that are not named stay.
+ *
+ * @category Optional
+ */
 export type PolicyChanges = {
   readonly [Rule in keyof wire.Policy]?: wire.Policy[Rule] | null | undefined;
 };
 
-/** Policies for the keys under a prefix. */
+/**
+ * Policies for the keys under a prefix.
+ *
+ * @category Optional
+ */
 export type PolicyClient = {
   /**
    * Replaces the whole policy for a prefix, so a rule that `policy` omits is removed. To keep the

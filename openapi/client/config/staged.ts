@@ -9,20 +9,30 @@ import type { ConfigItem } from "./value.ts";
 
 const root = "_staged/";
 
-/** Options for staging a change. Its comment becomes the comment of the approved version. */
+/**
+ * Options for staging a change. Its comment becomes the comment of the approved version.
+ *
+ * @deprecated Use `config.requests` and its types.
+ * @category Deprecated
+ */
 export type StageOptions = Omit<PutOptions, "force" | "leaseId" | "override">;
 
 /**
  * One page of staged changes. `key` is the key to be changed, and `modRevision` is the revision to
  * approve.
+ *
+ * @deprecated Use `config.requests` and its types.
+ * @category Deprecated
  */
 export type StagedPage = Omit<ConfigPage, "items"> & {
   readonly items: readonly (ConfigItem & { readonly deletes: boolean })[];
 };
 
 /**
- * Stages and approves one key at a time. To treat several changes as a whole, use
- * `config.requests`.
+ * Stages and approves one key at a time.
+ *
+ * @deprecated Use `config.requests` and its types.
+ * @category Deprecated
  */
 export type StagedClient = {
   /**

@@ -17,7 +17,12 @@ import { verifyFence } from "../locks/lock-request.ts";
 import { defined, timeMsMax } from "../options.ts";
 import { err, ok, type Result } from "../result.ts";
 
-/** Options of `locks.once`. Give either `everyMs` or `tick`. */
+/**
+ * Options of `locks.once`. Give either `everyMs` or `tick`.
+ *
+ * @deprecated Use `client.jobs` and its types.
+ * @category Deprecated
+ */
 export type OnceOptions = Omit<AcquireOptions, "limit" | "reentryKey" | "waitMs"> & {
   /**
    * The period. The tick is the Unix time at which the current period began on this machine's
@@ -38,7 +43,12 @@ export type OnceOptions = Omit<AcquireOptions, "limit" | "reentryKey" | "waitMs"
   readonly waitMs?: number;
 };
 
-/** The record of a job's last run, in the key `NAME/last-run`. Times are on the runner's clock. */
+/**
+ * The record of a job's last run, in the key `NAME/last-run`. Times are on the runner's clock.
+ *
+ * @deprecated Use `client.jobs` and its types.
+ * @category Deprecated
+ */
 export type JobRun = {
   readonly tick: number;
   /** 1, or more for a rerun. */
@@ -54,6 +64,9 @@ export type JobRun = {
 /**
  * Whether this call ran the job. `taken`: this tick or a later one was already started. `locked`:
  * another caller has the lock, to start this tick or to finish an earlier one.
+ *
+ * @deprecated Use `client.jobs` and its types.
+ * @category Deprecated
  */
 export type OnceResult<Value> =
   | { readonly ran: true; readonly value: Value; readonly last: JobRun }

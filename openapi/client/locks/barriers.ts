@@ -4,7 +4,11 @@ import type { Transport } from "../connection/transport.ts";
 import { checkedOption, defined, timeMsMax, type WriteOptions } from "../options.ts";
 import { ok } from "../result.ts";
 
-/** Options of `barriers.arrive`. */
+/**
+ * Options of `barriers.arrive`.
+ *
+ * @category Optional
+ */
 export type ArriveOptions = Omit<WriteOptions, "timeoutMs"> & {
   /**
    * The number of parties that pass together, from 1 to 1,000. Every party must give the same
@@ -20,7 +24,11 @@ export type ArriveOptions = Omit<WriteOptions, "timeoutMs"> & {
   readonly ticket?: string;
 };
 
-/** Barriers, at which processes wait for each other and then continue together. */
+/**
+ * Barriers, at which processes wait for each other and then continue together.
+ *
+ * @category Optional
+ */
 export type BarrierClient = {
   /**
    * Arrives at the barrier and waits until all `parties` have arrived. The barrier is a counter

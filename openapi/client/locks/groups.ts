@@ -9,7 +9,11 @@ import type { ElectionClient, LeadOptions } from "./elections.ts";
 import type { Hold } from "./hold.ts";
 import type { LockClient } from "./locks.ts";
 
-/** Options of `groups.join`. */
+/**
+ * Options of `groups.join`.
+ *
+ * @category Optional
+ */
 export type JoinOptions = Omit<LeadOptions, "candidate"> & {
   /**
    * This member's name, such as its host and process id. Only one member can have a name at a time.
@@ -19,7 +23,11 @@ export type JoinOptions = Omit<LeadOptions, "candidate"> & {
   readonly about?: string;
 };
 
-/** A current member. A member that rejoins gets a higher fencing token. */
+/**
+ * A current member. A member that rejoins gets a higher fencing token.
+ *
+ * @category Optional
+ */
 export type GroupMember = {
   readonly member: string;
   readonly about: string | null;
@@ -28,6 +36,8 @@ export type GroupMember = {
 
 /**
  * An item from `groups.observe`: all members, ordered by name. `failed` is always the last item.
+ *
+ * @category Optional
  */
 export type GroupItem =
   | {
@@ -40,6 +50,8 @@ export type GroupItem =
 /**
  * Group membership, for service discovery, sharing work, or waiting until enough processes have
  * started.
+ *
+ * @category Optional
  */
 export type GroupClient = {
   /**

@@ -115,13 +115,15 @@ export type LockClient = {
    * Runs `job` once per tick, however many replicas call it. Call it from your scheduler in each
    * of them. It holds the lock `name` while the job runs, and records the run in the key
    * `NAME/last-run`. A tick that finished, or that is older than the last run, is skipped, with
-   * a warning if no caller runs it. Prefer `client.jobs`: pruning or rolling back that config key
-   * makes a finished tick run again.
+   * a warning if no caller runs it.
    *
    * Fails with `lock_lost` if the hold ends before `job` does; after any other error, the job did
    * not start. An error thrown by `job` finishes the tick as `failed`, and is rethrown. Throws
    * TypeError unless exactly one of `everyMs` and `tick` is given.
    *
+   * @deprecated Use `jobs.run` or `jobs.schedule`. Pruning or rolling back `NAME/last-run` makes a
+   * finished tick run again.
+   * @category Deprecated
    * @example
    * ```ts
    * const options = { everyMs: 3_600_000, ttlMs: 15_000 };
