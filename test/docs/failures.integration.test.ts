@@ -193,9 +193,13 @@ test("every example that keeps running still works after a graceful restart of i
   await until(() =>
     runs.every((run) => run.isEvaluated || run.wire.received !== "" || run.failure),
   );
-  // This one ends by itself, which can take more than a second.
-  const finite = runs.find(({ place }) => place === "openapi/example.ts");
-  await until(() => finite.isEvaluated || finite.failure !== undefined);
+  // These end by themselves, which can take more than a second.
+  const finite = runs.filter(
+    ({ place, code }) =>
+      place === "openapi/example.ts" ||
+      (place.startsWith("README.md") && code.includes("client.close()")),
+  );
+  await until(() => finite.every((run) => run.isEvaluated || run.failure !== undefined));
   let before = await observe("first");
   let round = 0;
   await eventually(async () => {

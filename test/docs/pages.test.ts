@@ -4,7 +4,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join, normalize } from "node:path";
 import { expect, test } from "vitest";
-import { allPages, anchorsOf, blocksOf, linksOf, root } from "./pages.ts";
+import { allPages, anchorsOf, blocksOf, linksOf, readPage, root } from "./pages.ts";
 
 const pages = allPages();
 
@@ -69,4 +69,11 @@ test("every curl command of a page fails on an error response", () => {
 
 test("the SDK's README has no relative link, because it is shipped without the other pages", () => {
   expect(linksOf("openapi/README.md").filter((link) => !/^(https?:|#)/.test(link))).toEqual([]);
+});
+
+test("the files that the README tells the reader to run are the programs that it shows", () => {
+  const files = readPage("README.md").match(/(?<=^npx tsx ).*/gm) ?? [];
+  const programs = blocksOf("README.md").filter(({ language }) => language === "ts");
+  expect(files).not.toEqual([]);
+  expect(files.map(readPage)).toEqual(programs.map(({ text }) => text));
 });

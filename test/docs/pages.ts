@@ -38,7 +38,7 @@ export function allPages(): readonly string[] {
 }
 
 /** The text of a file of the checkout. */
-function readPage(path: string): string {
+export function readPage(path: string): string {
   return readFileSync(join(root, path), "utf8");
 }
 

@@ -1,0 +1,44 @@
+/** Checks that the pages and the CLI's help agree on what is core, optional and deprecated. */
+import { expect, test } from "vitest";
+import { subcommands } from "../../src/cli/subcommands.ts";
+import { options } from "../../src/config/options.ts";
+import { allPages, readPage } from "./pages.ts";
+
+const earlierSettings = Object.values(options).filter((spec) => "preferred" in spec);
+
+/** The first column of the table under a tier's heading, without links. */
+function featuresOf(page: string, tier: string): readonly string[] {
+  const section = readPage(page)
+    .split(/^#+ /m)
+    .find((text) => text.startsWith(`${tier}\n`));
+  return [...(section ?? "").matchAll(/^\| \[?([\w -]*\w)/gm)].slice(1).map(([, name]) => name);
+}
+
+test.each(["Core", "Optional"])("every page lists the same features as %s", (tier) => {
+  const features = featuresOf("docs/README.md", tier);
+  expect(features).not.toEqual([]);
+  expect(featuresOf("README.md", tier)).toEqual(features);
+
+  // Some features have no part in the SDK.
+  const inSdk = featuresOf("openapi/README.md", tier);
+  expect(inSdk).not.toEqual([]);
+  expect(features.filter((name) => inSdk.includes(name))).toEqual(inSdk);
+});
+
+test("the help lists the core, then the optional commands, then the deprecated ones", () => {
+  const tiers = subcommands.map(({ group }) => group.split(":")[0]);
+  const runs = tiers.filter((tier, at) => tier !== tiers[at - 1]);
+  expect(runs).toEqual(["Core", "Optional", "Deprecated"]);
+});
+
+test("the page of deprecated forms has every earlier name of a setting", () => {
+  expect(readPage("docs/reference/deprecated.md").match(/^\| `KEYHOLD_.*/gm)).toEqual(
+    earlierSettings.map(({ env, preferred }) => `| \`${env}\` | \`${preferred.env}\` |`),
+  );
+});
+
+test("no guide teaches a deprecated form", () => {
+  const forms = /locks\.once|lock run.* --(every|tick)|config\.staged|keyhold staged|v1\/approve/;
+  const guides = allPages().filter((page) => /^docs\/(guides|getting-started|concepts)/.test(page));
+  expect(guides.filter((page) => forms.test(readPage(page)))).toEqual([]);
+});
