@@ -1,7 +1,7 @@
 /** Checks that the pages and the CLI's help agree on what is core, optional and deprecated. */
 import { expect, test } from "vitest";
 import { subcommands } from "../../src/cli/subcommands.ts";
-import { options } from "../../src/config/options.ts";
+import { options } from "../../src/settings/options.ts";
 import { allPages, readPage } from "./pages.ts";
 
 const earlierSettings = Object.values(options).filter((spec) => "preferred" in spec);
