@@ -19,6 +19,9 @@ test.each(["Core", "Optional"])("every page lists the same features as %s", (tie
   expect(features).not.toEqual([]);
   expect(featuresOf("README.md", tier)).toEqual(features);
 
+  const inTable = new RegExp(`(?<=^\\| )[^|]+(?= \\| ${tier} \\|)`, "gm");
+  expect(readPage("docs/internals/architecture.md").match(inTable)).toEqual(features);
+
   // Some features have no part in the SDK.
   const inSdk = featuresOf("openapi/README.md", tier);
   expect(inSdk).not.toEqual([]);
