@@ -49,8 +49,8 @@ export class Side {
 }
 
 /**
- * Errors by which Keyhold says that it does not support a request. docs/guides/etcd.md lists each
- * one.
+ * Errors by which Keyhold says that it does not support a request. docs/reference/etcd.md lists
+ * each one.
  */
 const unsupported = [
   /^Range comparisons are not supported/,
