@@ -25,8 +25,7 @@ export const operationRequest = message({
 /** `isPreviousShown` is etcd's `prev_kv`. */
 export type Operation = WriteOperation | { readonly kind: "range"; readonly request: RangeRequest };
 export type WriteOperation =
-  | Put
-  | { readonly kind: "delete"; readonly key: string; readonly isPreviousShown: boolean };
+  Put | { readonly kind: "delete"; readonly key: string; readonly isPreviousShown: boolean };
 /** An undefined `value` or `lease` keeps the current one. */
 type Put = {
   readonly kind: "put";

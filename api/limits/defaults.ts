@@ -111,10 +111,7 @@ export type WatchLimits = {
 };
 
 type Configured =
-  | "requestTimeoutMs"
-  | "acquireHoldMsMax"
-  | "valueBytesMax"
-  | "addressConnectionsPercent";
+  "requestTimeoutMs" | "acquireHoldMsMax" | "valueBytesMax" | "addressConnectionsPercent";
 type ConfiguredOfWatches = "watchesMax" | "watchesPerSocketMax";
 
 /** The limits that are not settings. */

@@ -40,11 +40,7 @@ export type LockLost = {
  * that name a hold, or that start while the client holds a lock.
  */
 export type ClientError =
-  | Unreachable
-  | Aborted
-  | BadResponse
-  | wire.OutcomeUnknownProblem
-  | wire.StoreChangedProblem;
+  Unreachable | Aborted | BadResponse | wire.OutcomeUnknownProblem | wire.StoreChangedProblem;
 
 /** Every error code that this package can return. */
 export type KeyholdErrorCode =

@@ -28,10 +28,7 @@ export type PeerContext = OtherIncarnation & {
 
 /** Error codes, as the rejected peer and the log see them. */
 export type IncarnationErrorCode =
-  | "instance_mismatch"
-  | "start_outdated"
-  | "start_duplicate"
-  | "start_contested";
+  "instance_mismatch" | "start_outdated" | "start_duplicate" | "start_contested";
 
 export type IncarnationDecision =
   /**

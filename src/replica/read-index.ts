@@ -2,9 +2,7 @@ import type { LogIndex, NodeId } from "../raft/types.ts";
 
 /** After `ready`, a read of the applied state is linearizable. */
 export type ReadIndexResult =
-  | { readonly kind: "ready" }
-  | { readonly kind: "noLeader" }
-  | { readonly kind: "shuttingDown" };
+  { readonly kind: "ready" } | { readonly kind: "noLeader" } | { readonly kind: "shuttingDown" };
 
 export type PendingRead = {
   readonly deadlineMs: number;

@@ -30,8 +30,7 @@ export const encryptionBytes = idBytes + nonceBytes + tagBytes;
  * encrypted.
  */
 export type Undecryptable =
-  | { readonly kind: "unknownKey"; readonly keyId: string }
-  | { readonly kind: "altered" };
+  { readonly kind: "unknownKey"; readonly keyId: string } | { readonly kind: "altered" };
 
 /** `context` is the associated data. It is not stored, and decryption needs the same value. */
 export type Cipher = {

@@ -11,10 +11,7 @@ import { Renewer } from "./renewer.ts";
  * store. After any other error, the token may still be valid.
  */
 export type ResumeError =
-  | LockLost
-  | ProblemOf<"verifyLock">
-  | ProblemOf<"keepAliveLease">
-  | ClientError;
+  LockLost | ProblemOf<"verifyLock"> | ProblemOf<"keepAliveLease"> | ClientError;
 
 /**
  * Resumes a handed-over hold. The token is not trusted: its fence must hold the lock under the same

@@ -128,8 +128,7 @@ export type Change =
 
 type Fields = Readonly<Record<string, unknown>>;
 export type Outcome =
-  | { readonly ok: true; readonly value: Fields }
-  | { readonly ok: false; readonly error: Fields };
+  { readonly ok: true; readonly value: Fields } | { readonly ok: false; readonly error: Fields };
 
 export type Rows = {
   readonly meta: Readonly<Meta>;

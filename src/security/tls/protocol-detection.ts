@@ -5,8 +5,7 @@
 import type { Socket } from "node:net";
 
 export type Protocol =
-  | { readonly kind: "tls" | "http" }
-  | { readonly kind: "neither"; readonly why: string };
+  { readonly kind: "tls" | "http" } | { readonly kind: "neither"; readonly why: string };
 
 /**
  * The record type, which is the first byte of a TLS connection, and the type of the first handshake

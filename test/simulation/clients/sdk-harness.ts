@@ -186,8 +186,7 @@ export class SdkHarness {
 
 /** An SDK result. */
 export type Answered<Value, Failure> =
-  | { readonly ok: true; readonly value: Value }
-  | { readonly ok: false; readonly error: Failure };
+  { readonly ok: true; readonly value: Value } | { readonly ok: false; readonly error: Failure };
 
 /** A short description of a result. */
 function textOf(value: unknown): string {

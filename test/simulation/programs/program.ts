@@ -2,9 +2,7 @@
 import type { RandomStream } from "../world/random.ts";
 
 export type Step =
-  | { readonly kind: "sleep"; readonly forMs: number }
-  | { readonly kind: "update" }
-  | Block;
+  { readonly kind: "sleep"; readonly forMs: number } | { readonly kind: "update" } | Block;
 
 /** A call that runs `body` under its locks. */
 export type Block = {
