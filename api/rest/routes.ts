@@ -20,7 +20,7 @@ import { bindIdentityRoutes } from "./cluster/identity-routes.ts";
 import { bindOpsRoutes, type OpsInfo } from "./cluster/ops-routes.ts";
 import { bindSignOnRoutes } from "./cluster/sign-on-routes.ts";
 import { bindBarrierRoute } from "./config/barrier-route.ts";
-import { bindReviewRoutes } from "./config/change-request-routes.ts";
+import { bindChangeRequestRoutes } from "./config/change-request-routes.ts";
 import { bindConfigRoutes } from "./config/config-routes.ts";
 import { bindAddRoute } from "./config/counter-routes.ts";
 import { bindDumpRoute } from "./config/dump-route.ts";
@@ -63,7 +63,7 @@ export function bindRestRoutes(app: Express, context: Context, node: NodeFacts &
   bindJobRoutes(router, context);
   bindBarrierRoute(router, context);
   bindRolloutRoutes(router, context);
-  bindReviewRoutes(router, context);
+  bindChangeRequestRoutes(router, context);
   bindHistoryRoutes(router, context);
   bindPrefixRoutes(router, context);
   bindDumpRoute(router, context);

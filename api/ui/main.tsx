@@ -35,7 +35,9 @@ const parts: Readonly<Record<ViewName, preact.ComponentType>> = {
   home: lazy(async () => (await import("./home/home-view.tsx")).HomeView),
   config: lazy(async () => (await import("./keys/keys-view.tsx")).KeysView),
   compare: lazy(async () => (await import("./compare-view.tsx")).CompareView),
-  review: lazy(async () => (await import("./change-requests/change-requests-view.tsx")).ReviewView),
+  review: lazy(
+    async () => (await import("./change-requests/change-requests-view.tsx")).ChangeRequestsView,
+  ),
   rollouts: lazy(async () => (await import("./rollouts/rollouts-view.tsx")).RolloutsView),
   activity: lazy(async () => (await import("./activity/activity-view.tsx")).ActivityView),
   locks: lazy(async () => (await import("./locks/locks-view.tsx")).LocksView),

@@ -4,7 +4,7 @@ import { client, isReached, nodes } from "./cluster.ts";
 import { Badge } from "./design/labels.tsx";
 import { granted, mayRead, self, viewDenial } from "./design/permitted.tsx";
 import { healthOf } from "./health.ts";
-import { requestsToReview } from "./home/attention.ts";
+import { changeRequestsToReview } from "./home/attention.ts";
 import { currentUrl, linkTo, type ViewName, views } from "./routing.ts";
 import { token } from "./session.ts";
 import { endSession } from "./sign-in.tsx";
@@ -60,7 +60,7 @@ const waiting = signal(0);
 export async function refreshWaiting(): Promise<void> {
   if (viewDenial("review")) return;
   const page = await client.config.requests.records({ state: "pending", limit: 500 });
-  if (page.ok) waiting.value = requestsToReview(page.value.items, granted()).length;
+  if (page.ok) waiting.value = changeRequestsToReview(page.value.items, granted()).length;
 }
 
 /** A sidebar, which becomes a top bar with a menu on a narrow screen. */

@@ -41,7 +41,7 @@ const groups: Record<string, Record<string, string>> = {
   Cluster: {
     Members: count(membersMax),
     "History of each key": `${count(machine.versionsKeptDefault)} versions; ${machine.deletedKeptMs / 86_400_000} days after a delete`,
-    "Records of decided change requests": `${machine.reviewKeptMs / 86_400_000} days; at most ${count(machine.reviewsDecidedMax)}, and 1/${1 / machine.reviewQuotaShare} of the quota`,
+    "Records of decided change requests": `${machine.changeRequestKeptMs / 86_400_000} days; at most ${count(machine.changeRequestsDecidedMax)}, and 1/${1 / machine.changeRequestQuotaShare} of the quota`,
     "Window for watches and reads at a revision": `${count(machine.revisionsKeptMax)} revisions, ${bytes(machine.historyBytesMax)} of superseded values`,
     "Requests remembered for idempotency": `${count(machine.requestsMax)}, for ${duration(machine.requestAgeMsMax)}`,
     Schemas: `${machine.schemasMax}, ${bytes(machine.schemaBytesMax)} each`,

@@ -28,7 +28,7 @@ export async function pendingAmong(
   return ok(pending);
 }
 
-type Proposal = {
+type Proposed = {
   /** Undefined if every key was left out. */
   readonly request: (RequestVersion & { readonly warnings: readonly string[] }) | undefined;
   readonly leftOut: readonly LeftOut[];
@@ -42,7 +42,7 @@ export async function proposeRest(
   client: KeyholdClient,
   changes: readonly ProposedChange[],
   options: { readonly comment?: string; readonly leftOut?: readonly LeftOut[] },
-): Promise<Result<Proposal, Failure>> {
+): Promise<Result<Proposed, Failure>> {
   const known = await pendingAmong(
     client,
     changes.map(({ key }) => key),

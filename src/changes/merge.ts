@@ -58,11 +58,11 @@ function mergeChange(
 /** Proposes the merged values. Fails if the request or one of its keys has changed again. */
 export function sendMerge({ config: { requests } }: KeyholdClient, { request, differs }: Merge) {
   return differs
-    ? requests.amend(request, request.changes.map(proposalOf), { keepRollout: true })
+    ? requests.amend(request, request.changes.map(asProposedChange), { keepRollout: true })
     : requests.refresh(request, { seen: movedKeys(request) });
 }
 
-function proposalOf({
+function asProposedChange({
   key,
   deletes,
   proposed: { entry },

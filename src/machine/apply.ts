@@ -12,9 +12,9 @@ import { advanceRollouts } from "./commands/rollout-commands.ts";
 import { commandPermissions, definitionOf } from "./commands/table.ts";
 import { auditChanges } from "./config/audited-changes.ts";
 import { readChanges } from "./config/change-log.ts";
-import { expireReviewRecords } from "./config/change-request-records.ts";
+import { expireChangeRequestRecords } from "./config/change-request-records.ts";
 import { compact } from "./config/compaction.ts";
-import { beginLongHistory, beginProposalRetention } from "./config/kept-versions.ts";
+import { beginLongHistory, beginStagedKeyRetention } from "./config/kept-versions.ts";
 import { countForPolicies } from "./config/policies.ts";
 import { checkSchemas } from "./config/schema-check.ts";
 import { authorize } from "./identity/authorize.ts";
@@ -27,7 +27,7 @@ import { hasDeadlines, readMeta } from "./state/meta.ts";
 import { forgetRequests, recallRequest, rememberRequest, scopedRequest } from "./state/requests.ts";
 import type { TableWrite, TableWriter } from "./state/tables.ts";
 import { toRevision } from "./types.ts";
-import { idleExpirySinceVersion, proposalRetentionSinceVersion } from "./versions.ts";
+import { idleExpirySinceVersion, stagedKeyRetentionSinceVersion } from "./versions.ts";
 
 /** A committed entry with its commands decoded. */
 export type AppliedEntry = Omit<Entry, "payload"> & {
@@ -115,7 +115,7 @@ function applyPayload(draft: Draft, payload: SinglePayload): Outcome | undefined
   if (meta.rollouts !== undefined) advanceRollouts(draft);
   if (draft.audited.length > 0) auditChanges(draft);
   if (meta.policies !== undefined) countForPolicies(draft);
-  if (meta.reviews !== undefined) expireReviewRecords(draft);
+  if (meta.reviews !== undefined) expireChangeRequestRecords(draft);
   compact(draft, putsFrom(draft, firstBatch));
   forgetRequests(draft);
   if (draft.transaction !== undefined)
@@ -150,10 +150,11 @@ function execute(draft: Draft, payload: SinglePayload): Outcome | undefined {
 
 function raiseClusterVersion(draft: Draft, version: number): void {
   const hadLongHistory = hasLongHistory(draft);
-  const retainedProposals = draft.meta.clusterVersion >= proposalRetentionSinceVersion;
+  const retainedStagedKeys = draft.meta.clusterVersion >= stagedKeyRetentionSinceVersion;
   draft.meta.clusterVersion = version;
   if (!hadLongHistory && hasLongHistory(draft)) beginLongHistory(draft);
-  if (!retainedProposals && version >= proposalRetentionSinceVersion) beginProposalRetention(draft);
+  if (!retainedStagedKeys && version >= stagedKeyRetentionSinceVersion)
+    beginStagedKeyRetention(draft);
 }
 
 /**

@@ -64,7 +64,7 @@ export type ProposedChange = {
 };
 
 /** The keys for which changes were staged at `revision`. */
-export type Staged = { readonly revision: Revision; readonly keys: readonly string[] };
+export type ChangeRequestKeys = { readonly revision: Revision; readonly keys: readonly string[] };
 
 /** The modRevision at which the caller saw a key, or null if the key did not exist. */
 export type SeenKey = { readonly key: string; readonly revision: Revision | null };
@@ -143,7 +143,7 @@ export type CommandBody =
       readonly comment: string | null;
       /** Its value is unused: an approval rolls out the value of the only change. */
       readonly rollout: RolloutPlan | null;
-      readonly amends: Staged | null;
+      readonly amends: ChangeRequestKeys | null;
       /** Makes the amendment a refresh, which fails like an approval if another key has moved. */
       readonly seen?: readonly SeenKey[];
     }

@@ -211,16 +211,16 @@ export const versionsKeptDefault = 20;
 /** Milliseconds of cluster time for which a deleted key keeps them: thirty days. */
 export const deletedKeptMs = 30 * 24 * 60 * 60 * 1000;
 /** How long a decided change request keeps its record: as long as its deleted staged keys stay. */
-export const reviewKeptMs = deletedKeptMs;
+export const changeRequestKeptMs = deletedKeptMs;
 /**
  * Past this number of decided requests, or this share of the quota, the oldest record goes early.
  */
-export const reviewsDecidedMax = 10_000;
-export const reviewQuotaShare = 1 / 16;
+export const changeRequestsDecidedMax = 10_000;
+export const changeRequestQuotaShare = 1 / 16;
 /** Steps in the record of a change request: the first, and the latest ones. */
-export const reviewStepsMax = 32;
+export const changeRequestStepsMax = 32;
 /** An entry drops expired records until it has removed this many rows. */
-export const reviewRowsPerEntry = 64;
+export const changeRequestRowsPerEntry = 64;
 /** Keys that the error of an outdated approval names. The error is remembered for retries. */
 export const movedKeysNamedMax = 8;
 /**

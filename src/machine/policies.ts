@@ -4,7 +4,7 @@
  * write reads no value to enforce it.
  */
 import { governs } from "./rule-keys.ts";
-import { proposalRetentionSinceVersion } from "./versions.ts";
+import { stagedKeyRetentionSinceVersion } from "./versions.ts";
 
 /** A policy as it is written. An absent field requires nothing. */
 export type Policy = {
@@ -69,7 +69,7 @@ type Rules = { readonly policies?: readonly PolicyRecord[]; readonly clusterVers
 
 /** Whether the policy sets how many versions `key` keeps, or for how long. */
 export function retains({ clusterVersion }: Rules, policy: PolicyRecord, key: string): boolean {
-  const rule = clusterVersion < proposalRetentionSinceVersion ? "writes" : "retention";
+  const rule = clusterVersion < stagedKeyRetentionSinceVersion ? "writes" : "retention";
   return setsRetention(policy) && governs(rule, policy.prefix, key);
 }
 

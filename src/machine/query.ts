@@ -8,7 +8,7 @@ import type { CommandError, PurgeTarget, RangeDelete } from "./command.ts";
 import type { PastVersion } from "./config/history.ts";
 import type { JobView } from "./jobs/types.ts";
 import type { PolicyRecord } from "./policies.ts";
-import type { ReviewView } from "./state/change-request-rows.ts";
+import type { ChangeRequestView } from "./state/change-request-rows.ts";
 import type { Ending } from "./state/records.ts";
 import type {
   ConfigRecord,
@@ -132,7 +132,7 @@ export type Query =
   | { readonly kind: "job"; readonly name: string }
   /** The record of the change request `id`, or those below `before`, the newest first. */
   | {
-      readonly kind: "reviewList";
+      readonly kind: "changeRequestList";
       readonly id: Revision | null;
       readonly before: Revision | null;
       readonly limit: number;
@@ -340,7 +340,7 @@ export type QueryResults = {
   readonly fence: FenceView;
   readonly lockList: Page<LockView>;
   readonly job: JobView | null;
-  readonly reviewList: Page<ReviewView>;
+  readonly changeRequestList: Page<ChangeRequestView>;
   readonly jobList: Page<JobView>;
   readonly roleList: Page<RoleView>;
   readonly principalList: Page<PrincipalView>;

@@ -17,7 +17,7 @@ export function isReserved(key: string): boolean {
 }
 
 /** Whether `key` is the staged key of a key that can be staged. */
-export function isProposal(key: string): boolean {
+export function isStagedKey(key: string): boolean {
   return (
     key.startsWith(stagedRoot) && key !== stagedRoot && !key.startsWith(stagedRoot + stagedRoot)
   );
@@ -50,7 +50,7 @@ export function governs(rule: RuleKind, prefix: string, key: string): boolean {
   if (rule === "writes") return isUnder;
   if (rule === "approval") return isUnder && !isReserved(key);
   if (rule === "schema") return isUnder && isReserved(key) === isReserved(prefix);
-  return isUnder || (isProposal(key) && governs(rule, prefix, key.slice(stagedRoot.length)));
+  return isUnder || (isStagedKey(key) && governs(rule, prefix, key.slice(stagedRoot.length)));
 }
 
 /** A value that a command writes; null when it deletes the key. */

@@ -64,7 +64,7 @@ export const stateReportSinceVersion = 7;
  */
 export const prefixHistorySinceVersion = 7;
 /** Change requests are decided as a whole, and a version or a deletion records its review. */
-export const reviewSinceVersion = 7;
+export const changeRequestsSinceVersion = 7;
 /** A command's credential may carry the groups and the display name of a person. */
 export const signOnSinceVersion = 7;
 /** Past versions can be purged, a compaction is audited, and a range can be deleted in parts. */
@@ -79,7 +79,7 @@ export const compactionWorkSinceVersion = 8;
  * Change requests have records, in the table `reviews`, and an approval fails if a key has changed
  * since it was staged.
  */
-export const reviewRecordsSinceVersion = 8;
+export const changeRequestRecordsSinceVersion = 8;
 /** An addition and a transaction may have a guard. */
 export const taggedGuardSinceVersion = 8;
 /** A member publishes whether it encrypts its data and authenticates its clients. */
@@ -99,6 +99,6 @@ export const runEndingsSinceVersion = 9;
 /** An acquire of several locks takes in those that its lease has got from their queues. */
 export const joinedLocksSinceVersion = 9;
 /** A retention policy also governs the values that were proposed for its keys. */
-export const proposalRetentionSinceVersion = 9;
+export const stagedKeyRetentionSinceVersion = 9;
 /** The audit record of an override names the lease that a key was put on. */
 export const overrideLeaseSinceVersion = 9;

@@ -103,18 +103,18 @@ export {
   readChangeRecord,
 } from "./config/change-records.ts";
 export {
-  isRequestOutdated,
+  isChangeRequestOutdated,
   overridesAmong,
   type RecordedVersion,
 } from "./config/change-request-targets.ts";
 export {
   approveChange,
   type ChangeRequest,
-  changesOfRequest,
-  decideRequest,
-  listRequests,
-  refreshRequest,
-  rolloutOfRequest,
+  decideChangeRequest,
+  listPendingChangeRequests,
+  refreshChangeRequest,
+  rolloutOfChangeRequest,
+  stagedEntriesOf,
 } from "./config/change-requests.ts";
 export {
   type CompoundCall,

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { reviewSinceVersion } from "../../src/machine/versions.ts";
+import { changeRequestsSinceVersion } from "../../src/machine/versions.ts";
 import { temporaryDirectory } from "../kit/temporary-directory.ts";
 import { until } from "../kit/until.ts";
 import { keyhold, startDev } from "../src/cli/command.ts";
@@ -19,7 +19,7 @@ test("against 0.3.0, the CLI reviews and proposes, and says which features need 
   await until(
     "the cluster version has risen",
     60_000,
-    async () => (await api("GET /v1/cluster")).clusterVersion === reviewSinceVersion,
+    async () => (await api("GET /v1/cluster")).clusterVersion === changeRequestsSinceVersion,
   );
   const env = { KEYHOLD_ENDPOINTS: dev.endpoints, KEYHOLD_TOKEN: token };
   const run = (line: string) => keyhold(line.split(" "), { env });

@@ -140,7 +140,7 @@ async function rules({ run, write }) {
   await run("policy rm more/");
 }
 
-async function identityAndReviews({ run, has, entry, asAdmin }) {
+async function identityAndChangeRequests({ run, has, entry, asAdmin }) {
   await run("whoami", "admin");
   await run("can write config app/name");
   await run("role set editor read,write,delete:config:*");
@@ -365,7 +365,7 @@ export async function runEveryCommand(commit: string): Promise<void> {
     stopPermit,
     keys,
     rules,
-    identityAndReviews,
+    identityAndChangeRequests,
     coordination,
     jobs,
     neighbours,

@@ -173,7 +173,7 @@ async function jobs({ call, shows, start, has }) {
   await schedule.stop();
 }
 
-async function identityAndReviews({ call, shows, has, connect, asAdmin }) {
+async function identityAndChangeRequests({ call, shows, has, connect, asAdmin }) {
   if (!has("identity.whoami")) return;
   await shows("admin", "identity.whoami");
   await shows("true", "identity.can", { verb: "write", kind: "config", name: "a" });
@@ -242,7 +242,7 @@ describe.each(releases)("the SDK of %s", (commit) => {
 
   test("runs every method against the newest cluster", { timeout: 300_000 }, async () => {
     const site = await siteOf(commit);
-    for (const part of [config, coordination, jobs, identityAndReviews, membership])
+    for (const part of [config, coordination, jobs, identityAndChangeRequests, membership])
       await part(site);
     await site.call("shutdown", { interrupt: true, timeoutMs: 1_000 });
     site.start("close");

@@ -3,19 +3,19 @@ import {
   approveChange,
   type ChangeRequest,
   type CommandBody,
-  changesOfRequest,
-  decideRequest,
+  decideChangeRequest,
   deletionType,
-  isRequestOutdated,
+  isChangeRequestOutdated,
   isReserved,
   isSpecialProperty,
-  listRequests,
+  listPendingChangeRequests,
   nameBytesMax,
   type ProposedChange,
-  refreshRequest,
+  refreshChangeRequest,
   rolloutBytesMax,
-  rolloutOfRequest,
+  rolloutOfChangeRequest,
   type SeenKey,
+  stagedEntriesOf,
   stagedRoot,
   toRevision,
   transactionWritesMax,
@@ -46,13 +46,13 @@ import {
 } from "../../operations/handler.ts";
 import { preconditionOf } from "../preconditions.ts";
 import { checkJsonType, type Exchange, type Router, type RouterContext } from "../router.ts";
-import { requestWarnings } from "./change-request-warnings.ts";
+import { changeRequestWarnings } from "./change-request-warnings.ts";
 import { bindRecordRoutes } from "./record-routes.ts";
 import { planOf } from "./rollout-routes.ts";
 import { canBeStaged, versionOf } from "./values.ts";
 
 type Context = RouteContext & Pick<RouterContext, "contract">;
-type Proposal = Extract<CommandBody, { readonly kind: "reviewPropose" }>;
+type ProposeCommand = Extract<CommandBody, { readonly kind: "reviewPropose" }>;
 
 /** The levels of JSON around each value. They do not count toward the value's depth limit. */
 const nestingAroundValues = 3;
@@ -65,7 +65,7 @@ const size = {
 const rolloutDropped =
   "The amendment has dropped the proposed rollout, so an approval writes the value at once. Amend again with the rollout to restore it.";
 
-export function bindReviewRoutes(router: Router, context: Context): void {
+export function bindChangeRequestRoutes(router: Router, context: Context): void {
   router.bind("listChangeRequests", limitConcurrency(list, context), {
     backpressure: "beforeHandler",
   });
@@ -96,16 +96,21 @@ async function list(
   const after = Number(cursor.value?.after ?? 0);
   if (!Number.isSafeInteger(after)) return err(badCursor);
   const call = compoundCallOf({ ...exchange, headers: {} }, context);
-  const page = await listRequests(call, { prefix, id, after, limit: pageLimitOf(exchange.query) });
+  const page = await listPendingChangeRequests(call, {
+    prefix,
+    id,
+    after,
+    limit: pageLimitOf(exchange.query),
+  });
   if (!page.ok) return fail(page.error, context);
 
   const { items, total, hasMore, revision } = page.value;
   const texts: string[] = [];
   for (const request of items) {
     const values = request.changes.map(({ key, record }) => ({ key, ...record }));
-    const warnings = await requestWarnings(call, values);
+    const warnings = await changeRequestWarnings(call, values);
     if (!warnings.ok) return fail(warnings.error, context);
-    const outdated = await isRequestOutdated(call, request);
+    const outdated = await isChangeRequestOutdated(call, request);
     if (!outdated.ok) return fail(outdated.error, context);
     texts.push(requestJson({ ...request, outdated: outdated.value }, warnings.value));
   }
@@ -142,7 +147,7 @@ async function propose(
   const body = context.contract.part("Proposal")(parsed.value);
   if (!body.ok) return err(validationProblem(body.error));
   noteSpelling(body.value, exchange.bytes, nestingAroundValues);
-  const proposal = proposalOf(body.value, context);
+  const proposal = proposeCommandOf(body.value, context);
   if (!proposal.ok) return proposal;
 
   const call = compoundCallOf(exchange, context);
@@ -150,11 +155,11 @@ async function propose(
   const notes: string[] = [];
   if (body.value.amends !== undefined) {
     const name = nameOf(body.value.amends);
-    const earlier = await changesOfRequest(call, name);
+    const earlier = await stagedEntriesOf(call, name);
     if (!earlier.ok) return fail(earlier.error, context);
     const keys = earlier.value.map(({ key }) => key);
     command = { ...command, amends: { revision: name.revision, keys } };
-    const rollout = command.rollout === null ? rolloutOfRequest(earlier.value) : null;
+    const rollout = command.rollout === null ? rolloutOfChangeRequest(earlier.value) : null;
     if (rollout !== null && body.value.keepRollout === true) {
       if (!canRollOut(command.changes))
         return err(
@@ -169,7 +174,7 @@ async function propose(
   const proposed = await context.service.execute<"reviewPropose">(command, call.writes());
   if (!proposed.ok) return fail(proposed.error, context);
   // The request is stored, so this read must not fail the call. Reviewers get the warnings anyway.
-  const warnings = await requestWarnings(call, command.changes);
+  const warnings = await changeRequestWarnings(call, command.changes);
   return json({ ...proposed.value, warnings: [...notes, ...(warnings.ok ? warnings.value : [])] });
 }
 
@@ -189,7 +194,7 @@ async function refresh(
   const seen = seenOf(exchange.body);
   if (!seen.ok) return seen;
   const name = nameOf({ id: exchange.path.id, revision: exchange.body.revision });
-  const done = await refreshRequest(compoundCallOf(exchange, context), name, seen.value);
+  const done = await refreshChangeRequest(compoundCallOf(exchange, context), name, seen.value);
   return done.ok ? json(done.value) : fail(done.error, context);
 }
 
@@ -206,7 +211,10 @@ function nameOf({ id, revision }: { readonly id: number; readonly revision: numb
   return { id: toRevision(id), revision: toRevision(revision) };
 }
 
-function proposalOf(body: Schemas["Proposal"], context: RouteContext): Result<Proposal, Problem> {
+function proposeCommandOf(
+  body: Schemas["Proposal"],
+  context: RouteContext,
+): Result<ProposeCommand, Problem> {
   if (body.changes.length > transactionWritesMax) {
     const detail = `A change request can have at most ${transactionWritesMax} keys, but this one has ${body.changes.length}. ${size.hint}`;
     return err({ ...tooLarge(size), detail });
@@ -269,7 +277,7 @@ function rolloutOf(
   { rollout }: Schemas["Proposal"],
   [change, ...others]: readonly ProposedChange[],
   context: RouteContext,
-): Result<Proposal["rollout"], Problem> {
+): Result<ProposeCommand["rollout"], Problem> {
   if (rollout === undefined) return ok(null);
   if (change?.contentType !== "application/json" || others.length > 0 || isReserved(change.key))
     return err(
@@ -295,7 +303,7 @@ async function decide(
   if (!reason.ok) return reason;
   const seen = seenOf(exchange.body);
   if (!seen.ok) return seen;
-  const done = await decideRequest(
+  const done = await decideChangeRequest(
     compoundCallOf(exchange, context),
     nameOf({ id: exchange.path.id, revision }),
     { state, reason: reason.value, size, seen: state === "approved" ? seen.value : [] },

@@ -7,7 +7,7 @@ import {
 import { referenceWarnings } from "./reference-warnings.ts";
 
 /** What the proposer and the reviewer of these changes must know besides their diff. */
-export async function requestWarnings(
+export async function changeRequestWarnings(
   call: CompoundCall,
   changes: Parameters<typeof referenceWarnings>[1],
 ): Promise<Result<readonly string[], ServiceError>> {

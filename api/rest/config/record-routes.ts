@@ -23,7 +23,7 @@ import {
   readHeaders,
 } from "../../operations/handler.ts";
 import type { Exchange, Router } from "../router.ts";
-import { requestWarnings } from "./change-request-warnings.ts";
+import { changeRequestWarnings } from "./change-request-warnings.ts";
 
 export function bindRecordRoutes(router: Router, context: RouteContext): void {
   const options = { backpressure: "beforeHandler" } as const;
@@ -75,7 +75,7 @@ async function get(
   const waiting = found.value.changes.flatMap(({ key, state, proposed: { record } }) =>
     state === "pending" && record !== undefined ? [{ key, ...record }] : [],
   );
-  const warnings = await requestWarnings(call, waiting);
+  const warnings = await changeRequestWarnings(call, waiting);
   if (!warnings.ok) return fail(warnings.error, context);
   return jsonText(recordJson(found.value, warnings.value), {
     headers: readHeaders(call.reads(), context),

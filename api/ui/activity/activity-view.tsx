@@ -7,7 +7,7 @@ import { Action, Denial, usePartialDenial } from "../design/permitted.tsx";
 import { Empty, EquivalentCommands, Problem } from "../parts.tsx";
 import { currentUrl, goTo, linkTo } from "../routing.ts";
 import { commandsFor } from "./commands.ts";
-import { type Feed, followFeed, withProposals } from "./feed.ts";
+import { type Feed, followFeed, withStagedPrefix } from "./feed.ts";
 import {
   byRevision,
   defaultPeriod,
@@ -99,7 +99,7 @@ export function ActivityView() {
       )}
       <EquivalentCommands
         title="Do the same with"
-        commands={commandsFor(withProposals(prefix), text.since)}
+        commands={commandsFor(withStagedPrefix(prefix), text.since)}
       />
       {rollback !== undefined && (
         <RollbackDialog

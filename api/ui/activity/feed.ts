@@ -123,7 +123,7 @@ async function listBetween(
     filter.kind === "rollouts" || filter.sinceMs === 0 ? {} : { sinceMs: filter.sinceMs - 1 };
   let feed = emptyFeed;
   const prefixes: string[] = [];
-  for (const prefix of withProposals(filter.prefix)) {
+  for (const prefix of withStagedPrefix(filter.prefix)) {
     const query = {
       sinceRevision,
       ...sinceMs,
@@ -180,7 +180,7 @@ function withItems(
 }
 
 /** The prefix, and the prefix of the proposals for its keys unless it covers them. */
-export function withProposals(prefix: string): readonly string[] {
+export function withStagedPrefix(prefix: string): readonly string[] {
   return stagedRoot.startsWith(prefix) ||
     prefix.startsWith(stagedRoot) ||
     !mayRead("config", stagedRoot + prefix)

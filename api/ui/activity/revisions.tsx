@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 import type { WatchEvent } from "../../../openapi/client/index.ts";
 import { exactJson } from "../../../src/base/exact-json.ts";
 import { nameOf } from "../../../src/machine/caller.ts";
-import { ReviewByline } from "../change-requests/byline.tsx";
+import { ChangeRequestByline } from "../change-requests/byline.tsx";
 import { Badge } from "../design/labels.tsx";
 import { Person } from "../design/person.tsx";
 import { Text } from "../design/text.tsx";
@@ -56,7 +56,9 @@ function Revision({ items, isBrief, linkOf, buttonsOf }: Shared & { readonly ite
   const byline = (
     <p class="byline">
       {decision !== undefined && (
-        <ReviewByline review={comments.size > 1 ? { ...decision, comment: null } : decision} />
+        <ChangeRequestByline
+          review={comments.size > 1 ? { ...decision, comment: null } : decision}
+        />
       )}
       {author !== undefined && decision === undefined && (
         <a href={linkOf(nameOf(author))} title="Show only this author's changes">

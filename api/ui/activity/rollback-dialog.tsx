@@ -54,9 +54,9 @@ export function RollbackDialog(props: {
     .map((key) => ({ key, reason: "excluded" }) as const);
   const chosen = whole && without(whole, excluded);
   const route = useRoute(chosen?.changes ?? [], chosen && sizeOf(chosen));
-  const { denial, proposalReason, override, failed } = route;
-  const isProposal = proposalReason !== undefined;
-  const pending = usePending(isProposal ? keys : [], failure.count);
+  const { denial, whyChangeRequest, override, failed } = route;
+  const isChangeRequest = whyChangeRequest !== undefined;
+  const pending = usePending(isChangeRequest ? keys : [], failure.count);
   const plan =
     chosen &&
     without(
@@ -86,12 +86,12 @@ export function RollbackDialog(props: {
     if (rollback === undefined || plan === undefined) return;
     const done = await applyRollback(rollback, plan, {
       comment,
-      isProposal,
+      isChangeRequest,
       override,
       parts: parts.start(),
     });
     if (done.ok)
-      onDone({ ...rollback, outcome: isProposal ? "proposed" : "saved", leftOut: done.value });
+      onDone({ ...rollback, outcome: isChangeRequest ? "proposed" : "saved", leftOut: done.value });
     else setFailure({ count: failure.count + 1, text: failed(done.error) });
   };
 
@@ -103,12 +103,12 @@ export function RollbackDialog(props: {
           ? "Preview"
           : override
             ? `Override and ${verb.toLowerCase()}`
-            : isProposal && denial === undefined
+            : isChangeRequest && denial === undefined
               ? "Propose"
               : verb
       }
       tone={
-        rollback === undefined || isProposal || (verb === "Restore" && !override)
+        rollback === undefined || isChangeRequest || (verb === "Restore" && !override)
           ? "primary"
           : "danger"
       }
@@ -118,9 +118,9 @@ export function RollbackDialog(props: {
       notes={
         <>
           {plan?.needsParts && parts.notice(sizeOf(plan))}
-          {(denial ?? proposalReason) && (
+          {(denial ?? whyChangeRequest) && (
             <p class="notice caution">
-              {denial ?? `${proposalReason} Nothing changes until another principal approves.`}
+              {denial ?? `${whyChangeRequest} Nothing changes until another principal approves.`}
             </p>
           )}
           {plan?.changes.some(({ before }) => before?.rollout !== undefined) && (

@@ -100,14 +100,14 @@ export async function applyRollback(
   plan: Plan,
   options: {
     readonly comment: string;
-    readonly isProposal: boolean;
+    readonly isChangeRequest: boolean;
     readonly override: Override | undefined;
     readonly parts: PartsOptions & { readonly signal: AbortSignal };
   },
 ): Promise<Result<readonly LeftOut[], Failure>> {
   const { changes, toRevision, leftOut } = plan;
   const comment = options.comment || `rollback to revision ${toRevision}`;
-  if (options.isProposal) return proposeOthers(changes, { comment, leftOut });
+  if (options.isChangeRequest) return proposeOthers(changes, { comment, leftOut });
   const write = { comment, ...options.override };
   if (plan.needsParts) {
     const request = { ...options.parts, ...optionsOf(plan), ...write, inParts: true };

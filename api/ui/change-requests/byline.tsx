@@ -6,7 +6,7 @@ import { linkTo } from "../routing.ts";
 type Review = NonNullable<ConfigItem["review"]>;
 
 /** Who proposed a change and who decided it, each with their comment. */
-export function ReviewByline(props: {
+export function ChangeRequestByline(props: {
   readonly review: Pick<Review, "proposer" | "comment" | "decidedBy" | "reason"> & {
     readonly state: string;
     /** Adds a link to the request's page. */

@@ -30,7 +30,10 @@ type OnDone = (text: string) => void;
  * The requests `ids`. One that another person ends or replaces stays on the page, so that no other
  * request takes its position under the reviewer's pointer.
  */
-export function Proposals(props: { readonly ids: readonly number[]; readonly onDone: OnDone }) {
+export function ChangeRequestCards(props: {
+  readonly ids: readonly number[];
+  readonly onDone: OnDone;
+}) {
   const [listed] = useState(() => ({ shown: new Set<number>(), decided: new Set<number>() }));
   for (const id of props.ids) listed.shown.add(id);
   return (
@@ -38,7 +41,7 @@ export function Proposals(props: { readonly ids: readonly number[]; readonly onD
       {[...listed.shown]
         .filter((id) => !listed.decided.has(id))
         .map((id) => (
-          <Proposal
+          <ChangeRequestCard
             id={id}
             onDone={(text, isDecided) => {
               if (isDecided) listed.decided.add(id);
@@ -54,7 +57,7 @@ export function Proposals(props: { readonly ids: readonly number[]; readonly onD
 type Props = { readonly onDone: (text: string, isDecided: boolean) => void };
 
 /** A change request with its diff, its steps and its decision. */
-export function Proposal({ id, onDone }: Props & { readonly id: number }) {
+export function ChangeRequestCard({ id, onDone }: Props & { readonly id: number }) {
   const [writes, setWrites] = useState(0);
   const read = usePolled(() => readRequest(id), `${id} ${writes}`)?.value;
   // A failed read must not close a dialog, or forget what the reviewer has seen.

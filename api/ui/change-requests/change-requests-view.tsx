@@ -6,13 +6,13 @@ import { Text } from "../design/text.tsx";
 import { Pager } from "../paging.tsx";
 import { Empty, Problem } from "../parts.tsx";
 import { currentUrl, goTo, linkTo } from "../routing.ts";
-import { ReviewByline } from "./byline.tsx";
-import { Proposal, Proposals } from "./card.tsx";
+import { ChangeRequestByline } from "./byline.tsx";
+import { ChangeRequestCard, ChangeRequestCards } from "./card.tsx";
 import { StateBadge } from "./state-badge.tsx";
 
 const limit = 25;
 
-export function ReviewView() {
+export function ChangeRequestsView() {
   const { what: prefix, parameters } = currentUrl.value;
   const id = Number(parameters.get("id")) || undefined;
   const isDecided = id === undefined && parameters.get("state") === "decided";
@@ -60,7 +60,7 @@ export function ReviewView() {
         {done.text !== "" && done.subject === subject && <p class="notice">{done.text}</p>}
       </div>
       {id !== undefined ? (
-        <Proposal id={id} onDone={onDone} key={id} />
+        <ChangeRequestCard id={id} onDone={onDone} key={id} />
       ) : isDecided ? (
         <Decided prefix={prefix} cursor={parameters.get("after")} key={prefix} />
       ) : (
@@ -81,7 +81,10 @@ function Waiting(props: {
   return (
     <>
       {!page.ok && <Problem text={`Cannot list the change requests: ${page.error.detail}`} />}
-      <Proposals ids={page.ok ? page.value.items.map(({ id }) => id) : []} onDone={onDone} />
+      <ChangeRequestCards
+        ids={page.ok ? page.value.items.map(({ id }) => id) : []}
+        onDone={onDone}
+      />
       {page.ok && page.value.items.length === 0 && page.value.cursor === null && (
         <Empty>No changes are waiting.</Empty>
       )}
@@ -124,7 +127,7 @@ function Decided({ prefix, cursor }: { readonly prefix: string; readonly cursor:
             {size > 1 && ` and ${size - 1} more`}
           </p>
           <p class="byline">
-            <ReviewByline review={{ state, proposer, comment, decidedBy, reason }} />
+            <ChangeRequestByline review={{ state, proposer, comment, decidedBy, reason }} />
             <span class="soft">
               <Ago time={updatedAt} />
             </span>

@@ -42,7 +42,7 @@ export function newsOf(shown: ChangeRecord, latest: ChangeRecord): News | undefi
     shown: pendingChange(shown, key),
     latest: pendingChange(latest, key),
   }));
-  const amended = pairs.filter((pair) => !isSameProposal(pair.shown, pair.latest));
+  const amended = pairs.filter((pair) => !isSameChange(pair.shown, pair.latest));
   const moved = pairs
     .flatMap(({ key, shown, latest }) =>
       shown && latest ? { key, shown: replacedBy(shown), latest: replacedBy(latest) } : [],
@@ -67,7 +67,7 @@ function pendingChange({ changes }: ChangeRecord, key: string): RecordedChange |
   return changes.find((change) => change.key === key && change.state === "pending");
 }
 
-function isSameProposal(a: RecordedChange | undefined, b: RecordedChange | undefined): boolean {
+function isSameChange(a: RecordedChange | undefined, b: RecordedChange | undefined): boolean {
   if (a === undefined || b === undefined) return a === b;
   if (a.proposed.revision === b.proposed.revision) return true;
   const [one, other] = [a.proposed.entry, b.proposed.entry];

@@ -93,7 +93,7 @@ export async function propose(
   comment: string,
   amends?: { readonly request: ChangeRecord; readonly keepRollout: boolean },
 ): Promise<Result<Outcome, Failure>> {
-  const proposed = changes.map(proposalOf);
+  const proposed = changes.map(asProposedChange);
   const options = comment ? { comment } : {};
   const { requests } = client.config;
   const done = await (amends === undefined
@@ -102,7 +102,7 @@ export async function propose(
   return done.ok ? ok("proposed") : err(failureOf(done.error));
 }
 
-export function proposalOf(change: Change): ProposedChange {
+export function asProposedChange(change: Change): ProposedChange {
   return proposedChangeOf(change, { isBlind: !mayRead("config", change.key) });
 }
 

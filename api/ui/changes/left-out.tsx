@@ -5,7 +5,7 @@ import { type LeftOut, whyLeftOut } from "../../../src/changes/left-out.ts";
 import { client } from "../cluster.ts";
 import { useResponse } from "../design/hooks.ts";
 import { Text } from "../design/text.tsx";
-import { type Change, type Failure, failureOf, proposalOf } from "./changes.ts";
+import { asProposedChange, type Change, type Failure, failureOf } from "./changes.ts";
 
 /**
  * The keys that another change request holds, as far as the caller can see. If the read fails, the
@@ -25,7 +25,7 @@ export async function proposeOthers(
   options: { readonly comment: string; readonly leftOut: readonly LeftOut[] },
 ): Promise<Result<readonly LeftOut[], Failure>> {
   const { comment, leftOut } = options;
-  const done = await proposeRest(client, changes.map(proposalOf), {
+  const done = await proposeRest(client, changes.map(asProposedChange), {
     leftOut,
     ...(comment && { comment }),
   });

@@ -34,7 +34,7 @@ export function useProtection(keys: readonly string[]): string | undefined {
 /** Whether a form saves its changes or proposes them. Its button must say which. */
 export type Route = {
   /** Why the changes must be proposed. Undefined if they are saved. */
-  readonly proposalReason: string | undefined;
+  readonly whyChangeRequest: string | undefined;
   /** Why the caller can neither save nor propose them. */
   readonly denial: string | undefined;
   /** Returns the text of a failure. If it needs approval, the route is then to propose. */
@@ -80,19 +80,19 @@ export function useRoute(
     shared.override !== undefined ||
     (protection === undefined && (cannotWrite === undefined || cannotPropose !== undefined))
   )
-    return { ...shared, proposalReason: undefined, denial: cannotWrite };
-  const proposalReason = protection ?? "You may propose this change, but not save it.";
+    return { ...shared, whyChangeRequest: undefined, denial: cannotWrite };
+  const whyChangeRequest = protection ?? "You may propose this change, but not save it.";
   const tooMany =
     total > changesMax || total > changes.length
       ? `A change request has at most ${changesMax} keys, and this has ${total}. Propose parts that are each safe alone.`
       : undefined;
   const denial = cannotPropose ?? tooMany;
-  return { ...shared, proposalReason, denial: denial && `${proposalReason} ${denial}` };
+  return { ...shared, whyChangeRequest, denial: denial && `${whyChangeRequest} ${denial}` };
 }
 
 /** The label of the button that saves, deletes or promotes by this route. */
-export function actionOf({ proposalReason, override }: Route, verb: string): string {
-  if (proposalReason !== undefined) return "Propose";
+export function actionOf({ whyChangeRequest, override }: Route, verb: string): string {
+  if (whyChangeRequest !== undefined) return "Propose";
   return override === undefined ? verb : `Override and ${verb.toLowerCase()}`;
 }
 

@@ -49,10 +49,10 @@ export function SaveDialog(props: {
     newer?.has(change) ? { ...change, before: newer.get(change) } : change;
   const uncommented = changes.filter((change) => !change.comment);
   const route = useRoute(changes);
-  const isProposal = amends !== undefined || route.proposalReason !== undefined;
-  const groupMax = isProposal ? changes.length : changesMax;
+  const isChangeRequest = amends !== undefined || route.whyChangeRequest !== undefined;
+  const groupMax = isChangeRequest ? changes.length : changesMax;
   const [keepRollout, setKeepRollout] = useState(true);
-  const isSkipping = skipsPending === true && isProposal;
+  const isSkipping = skipsPending === true && isChangeRequest;
   const pending = usePending(isSkipping ? changes.map(({ key }) => key) : [], failures);
   const included = changes.filter((change) => !pending.some(({ key }) => key === change.key));
   const conflicts = included.filter((change) => newer?.has(change));
@@ -77,7 +77,7 @@ export function SaveDialog(props: {
     }
     for (let rest = changes; rest.length > 0; ) {
       const group = rest.slice(0, groupMax);
-      const saved = await (isProposal
+      const saved = await (isChangeRequest
         ? propose(group, comment, amends && { request: amends, keepRollout })
         : save(group, comment, route.override));
       if (!saved.ok) {
@@ -105,12 +105,12 @@ export function SaveDialog(props: {
     else onDone(progress.outcomes.size > 1 ? "mixed" : outcome);
   };
   const isOverride = route.override !== undefined;
-  const denial = isProposal ? route.denial : undefined;
+  const denial = isChangeRequest ? route.denial : undefined;
   return (
     <Confirm
       title={
         amends === undefined
-          ? `${isProposal ? "Propose" : "Save"} ${counted(included.length, "change")}?`
+          ? `${isChangeRequest ? "Propose" : "Save"} ${counted(included.length, "change")}?`
           : `Amend change request ${amends.id}?`
       }
       action={amends ? "Amend" : actionOf(route, "Save")}
@@ -124,8 +124,8 @@ export function SaveDialog(props: {
           <LeftOutList leftOut={pending} />
           <ChangeWarnings
             changes={included.map(rebased)}
-            verb={isProposal ? "Approving" : "Saving"}
-            checks={isProposal ? "all" : "references"}
+            verb={isChangeRequest ? "Approving" : "Saving"}
+            checks={isChangeRequest ? "all" : "references"}
             others={warnings}
           />
           <Problem
@@ -166,8 +166,8 @@ export function SaveDialog(props: {
       }
     >
       <p class="soft">
-        {isProposal
-          ? `${route.proposalReason ?? ""} Another principal approves all of them or none.`
+        {isChangeRequest
+          ? `${route.whyChangeRequest ?? ""} Another principal approves all of them or none.`
           : changes.length > changesMax
             ? `They are saved ${changesMax} at a time. If a transaction fails, the earlier ones remain.`
             : "All are saved or none."}

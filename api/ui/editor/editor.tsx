@@ -97,10 +97,10 @@ export function Editor(props: {
     };
   }, [name, base, info, body, contentType, comment]);
   const route = useRoute([change]);
-  const isProposal = route.proposalReason !== undefined;
+  const isChangeRequest = route.whyChangeRequest !== undefined;
   // A key of the request that is being amended can change only with the rest of it.
   const isAmending = amending.value !== undefined && draft.value.has(name);
-  const isDenied = isProposal && route.denial !== undefined;
+  const isDenied = isChangeRequest && route.denial !== undefined;
   const addToDraft = () => {
     setDrafted(name, change);
     onDone(undefined);
@@ -114,7 +114,7 @@ export function Editor(props: {
     if (!isReady || isDenied) return;
     if (isAmending) return addToDraft();
     setProblem(undefined);
-    if (isProposal) {
+    if (isChangeRequest) {
       const proposed = await propose([change], comment);
       if (proposed.ok) return finish(proposed.value);
       const now = await readStored(name);
@@ -195,7 +195,7 @@ export function Editor(props: {
       </p>
       <ChangeWarnings
         changes={[change]}
-        verb={isProposal ? "Approving" : "Saving"}
+        verb={isChangeRequest ? "Approving" : "Saving"}
         checks="references"
         others={
           isNew && draft.value.has(name)

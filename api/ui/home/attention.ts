@@ -10,7 +10,7 @@ type Requests = readonly ChangeRecordSummary[];
 const recentMs = 7 * 86_400_000;
 
 /** The pending requests of others that the caller may approve, the longest waiting first. */
-export function requestsToReview(requests: Requests, caller: Permissions): Requests {
+export function changeRequestsToReview(requests: Requests, caller: Permissions): Requests {
   const may = (verb: Verb, exact: string) => covers(caller, { kind: "config", verb, exact });
   // A summary does not say whether a change is a deletion.
   const mayDecide = (key: string) =>
@@ -24,7 +24,11 @@ export function requestsToReview(requests: Requests, caller: Permissions): Reque
 }
 
 /** The caller's pending requests and the recent decisions of others on them, latest step first. */
-export function ownRequests(requests: Requests, caller: Permissions, nowMs: number): Requests {
+export function ownChangeRequests(
+  requests: Requests,
+  caller: Permissions,
+  nowMs: number,
+): Requests {
   // A request that is decided between two reads is in both. The later one counts.
   const latest = new Map(requests.map((request) => [request.id, request]));
   return [...latest.values()]

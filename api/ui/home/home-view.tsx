@@ -19,7 +19,7 @@ import { KeyLink } from "../keys/key-link.tsx";
 import { Empty, Problem } from "../parts.tsx";
 import { goTo, linkTo } from "../routing.ts";
 import { count, counted } from "../words.ts";
-import { ownRequests, requestsToReview } from "./attention.ts";
+import { changeRequestsToReview, ownChangeRequests } from "./attention.ts";
 
 const periodMs = 5_000;
 const rowsMax = 4;
@@ -89,8 +89,8 @@ function Attention() {
   const jobs = useListed(hasJobs, (next) => client.jobs.list({ limit: 100, ...next }));
   const reads = Object.entries({ "change requests": pending, decisions: decided, rollouts, jobs });
 
-  const toReview = requestsToReview(itemsOf(pending), caller);
-  const own = ownRequests([...itemsOf(pending), ...itemsOf(decided)], caller, Date.now());
+  const toReview = changeRequestsToReview(itemsOf(pending), caller);
+  const own = ownChangeRequests([...itemsOf(pending), ...itemsOf(decided)], caller, Date.now());
   const failing = itemsOf(jobs).filter(({ health }) => health !== "ok");
   const isClear = (read: Read<Listed<unknown>> | undefined, found: readonly unknown[]) =>
     read?.ok && !read.value.isPartial && found.length === 0;

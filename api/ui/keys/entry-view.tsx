@@ -20,7 +20,9 @@ import { count, keyUrl, moment, quoted, size } from "../words.ts";
 import { History } from "./history.tsx";
 import { notFound, readStored, type Stored } from "./stored.ts";
 
-const Proposals = lazy(async () => (await import("../change-requests/card.tsx")).Proposals);
+const ChangeRequestCards = lazy(
+  async () => (await import("../change-requests/card.tsx")).ChangeRequestCards,
+);
 const Editor = lazy(async () => (await import("../editor/editor.tsx")).Editor);
 const DeleteDialog = lazy(async () => (await import("./erase-dialogs.tsx")).DeleteDialog);
 
@@ -155,7 +157,7 @@ export function EntryView(props: {
         )
       )}
       {pending !== undefined && (
-        <Proposals ids={[pending.id]} onDone={() => onOutcome(undefined)} />
+        <ChangeRequestCards ids={[pending.id]} onDone={() => onOutcome(undefined)} />
       )}
       {info !== undefined && <Facts info={info} />}
       {stored !== undefined && entry !== undefined && !isReserved(name) && (

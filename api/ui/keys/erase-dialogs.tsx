@@ -33,7 +33,7 @@ export function DeleteDialog(props: {
   };
   const changes: readonly Change[] = [{ key: name, before, after: undefined }];
   const route = useRoute(changes);
-  const protection = route.proposalReason;
+  const protection = route.whyChangeRequest;
   const remove = async () => {
     const done = await (protection === undefined
       ? save(changes, comment, route.override)
@@ -121,12 +121,12 @@ export function DeleteFolderDialog(props: {
   const plan = planned?.ok ? planned.value : undefined;
   const changes = plan?.changes ?? [];
   const route = useRoute(changes);
-  const isProposal = route.proposalReason !== undefined;
-  const inParts = plan?.inParts === true && !isProposal;
+  const isChangeRequest = route.whyChangeRequest !== undefined;
+  const inParts = plan?.inParts === true && !isChangeRequest;
   const retry = (text: string) => setFailure({ count: failure.count + 1, text });
   const remove = async () => {
     if (plan === undefined) return;
-    if (isProposal) {
+    if (isChangeRequest) {
       const proposed = await propose(changes, comment);
       return proposed.ok ? onClose(proposed.value) : retry(proposed.error.text);
     }
@@ -161,13 +161,13 @@ export function DeleteFolderDialog(props: {
             <Text text={prefix} />
           </code>
           , including its subfolders{inParts ? "." : ", at one revision."}{" "}
-          {isProposal &&
+          {isChangeRequest &&
             !route.denial &&
-            `${route.proposalReason} The deletion is proposed for review.`}
+            `${route.whyChangeRequest} The deletion is proposed for review.`}
         </p>
       )}
       {plan !== undefined && inParts && parts.notice(changes.length)}
-      {isProposal && (
+      {isChangeRequest && (
         <CommentField keys={[stagedRoot + prefix]} value={comment} onInput={setComment} />
       )}
       {route.overrideField}

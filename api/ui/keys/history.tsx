@@ -3,7 +3,7 @@ import { ChangeLine, OverrideNote } from "../activity/change-line.tsx";
 import type { Rollback } from "../activity/rollback.ts";
 import type { RolledBack } from "../activity/rollback-dialog.tsx";
 import { changesOfKey, withBefore } from "../activity/versions.ts";
-import { ReviewByline } from "../change-requests/byline.tsx";
+import { ChangeRequestByline } from "../change-requests/byline.tsx";
 import { stagedRoot } from "../changes/changes.ts";
 import { useResponse } from "../design/hooks.ts";
 import { ResultNotice } from "../design/labels.tsx";
@@ -72,7 +72,7 @@ export function History(props: {
           <div>
             <p class="byline">
               {change.review !== undefined ? (
-                <ReviewByline review={change.review} />
+                <ChangeRequestByline review={change.review} />
               ) : (
                 <>
                   {change.author !== null && (

@@ -19,7 +19,7 @@ export function KeyRollout(props: {
   const [isStarting, setStarting] = useState(false);
   const [result, setResult] = useState<{ readonly text: string }>();
   const section = useRef<HTMLDivElement>(null);
-  const { proposalReason, ...route } = useStartRoute(name);
+  const { whyChangeRequest, ...route } = useStartRoute(name);
   const denial = route.overrideField ? undefined : route.denial;
   if (isEditing && !isStarting) return null;
   const finish = (text: string | undefined) => {
@@ -41,7 +41,7 @@ export function KeyRollout(props: {
           <h2>Rollout</h2>
           <div class="actions">
             <Action denial={denial} onClick={() => setStarting(true)}>
-              {proposalReason === undefined ? "Start a rollout" : "Propose a rollout"}
+              {whyChangeRequest === undefined ? "Start a rollout" : "Propose a rollout"}
             </Action>
             {denial === undefined && (
               <span class="soft denial">Give a new value to some clients first.</span>

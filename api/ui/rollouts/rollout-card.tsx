@@ -1,5 +1,5 @@
 import { useId, useState } from "preact/hooks";
-import { ReviewByline } from "../change-requests/byline.tsx";
+import { ChangeRequestByline } from "../change-requests/byline.tsx";
 import { type Change, failureOf, propose } from "../changes/changes.ts";
 import { ContentDiff } from "../changes/diff.tsx";
 import { actionOf, CommentField, useRoute } from "../changes/protection.tsx";
@@ -38,11 +38,11 @@ export function RolloutCard(props: {
   const route = useRoute(isCovered && denial === undefined ? [] : [promotionOf(item)]);
   const promoteDenial = route.overrideField ? undefined : route.denial;
   const isPromoting = question?.action === "Promote";
-  const isProposal = isPromoting && route.proposalReason !== undefined;
+  const isChangeRequest = isPromoting && route.whyChangeRequest !== undefined;
   const labels = Object.entries(rollout.labels).map((label) => label.join("="));
 
   const decide = async ({ action, item: shown }: Question) => {
-    if (isProposal) {
+    if (isChangeRequest) {
       const proposed = await propose([promotionOf(shown)], note || "promote the rollout");
       setQuestion(undefined);
       setProblem(proposed.ok ? undefined : proposed.error.text);
@@ -77,7 +77,7 @@ export function RolloutCard(props: {
       </h2>
       {review !== undefined && (
         <p class="byline">
-          <ReviewByline review={review} />
+          <ChangeRequestByline review={review} />
         </p>
       )}
       {review === undefined && (author !== null || comment !== null) && (
@@ -158,10 +158,10 @@ export function RolloutCard(props: {
             and the rollout ends.
           </p>
           <Values item={question.item} />
-          {isProposal && (
+          {isChangeRequest && (
             <>
               <p class="notice caution">
-                {route.denial ?? `${route.proposalReason} The promotion is proposed for review.`}
+                {route.denial ?? `${route.whyChangeRequest} The promotion is proposed for review.`}
               </p>
               <CommentField keys={[]} value={note} onInput={setNote} />
             </>

@@ -134,7 +134,7 @@ function Plan(props: {
   const body = useMemo(() => bodyOf(input), [input]);
   const violation = useViolation(key, body.ok ? body.value.text : undefined, "application/json");
   const error = body.ok ? violation : body.error;
-  const { denial, proposalReason, failed, override, overrideField } = useStartRoute(key);
+  const { denial, whyChangeRequest, failed, override, overrideField } = useStartRoute(key);
   const healthDenial = useDenial(healthKey === "" ? [] : [{ verb: "read", name: healthKey }]);
 
   const start = async () => {
@@ -154,7 +154,7 @@ function Plan(props: {
       ...(healthKey === "" ? {} : { healthKey }),
     };
     const [expect, commented] = [{ revision }, comment === "" ? {} : { comment }];
-    if (proposalReason !== undefined) {
+    if (whyChangeRequest !== undefined) {
       const options = { rollout, ...commented };
       const proposed = await client.config.requests.propose([{ key, value, expect }], options);
       if (proposed.ok)
@@ -275,7 +275,7 @@ function Plan(props: {
         >
           {override
             ? "Override and start"
-            : proposalReason === undefined
+            : whyChangeRequest === undefined
               ? "Start rollout"
               : "Propose rollout"}
         </button>

@@ -289,7 +289,7 @@ function decodeVersion({ entry, ...version }: wire.RecordedVersion): RecordedVer
   return entry === undefined ? version : { ...version, entry: decodeEntry(entry) };
 }
 
-export function createRequests(transport: Transport): ChangeRequestClient {
+export function createChangeRequests(transport: Transport): ChangeRequestClient {
   const { rest, settings } = transport;
   const propose = async (
     request: RequestVersion | undefined,

@@ -2,7 +2,7 @@ import type * as wire from "../../generated/types.ts";
 import type { Transport } from "../connection/transport.ts";
 import { type AnyValues, type LiveConfig, type LiveOptions, openLive } from "../live/live.ts";
 import type { Result } from "../result.ts";
-import { type ChangeRequestClient, createRequests } from "./change-requests.ts";
+import { type ChangeRequestClient, createChangeRequests } from "./change-requests.ts";
 import {
   createChanges,
   createHistory,
@@ -381,7 +381,7 @@ export function createConfigClient(transport: Transport): ConfigClient {
     ...createRollbacks(transport),
     purge: createPurge(transport),
     rollouts: createRollouts(transport),
-    requests: createRequests(transport),
+    requests: createChangeRequests(transport),
     staged: createStaged(transport, keys),
     transact: createTransact(transport),
     update: update as ConfigClient["update"],

@@ -114,7 +114,7 @@ async function copy(
   const copies = all.filter((one) => !exclude.some((exclusion) => isExcluded(one, exclusion)));
   const leftOut = exclude.map((key) => ({ key, reason: "excluded" }) as const);
   if (flags.propose && !moves) {
-    const changes = copies.filter(isChange).map(proposalOf);
+    const changes = copies.filter(isChange).map(asProposedChange);
     if (changes.length > transactionWritesMax) return failTooLarge(changes.length);
     sayIfLeased(copies);
     return proposeAndReport(session, changes, { comment: flags.comment, leftOut });
@@ -171,7 +171,7 @@ function isChange({ entry, replaces }: Copy): boolean {
   );
 }
 
-function proposalOf({ entry, to, replaces }: Copy): ProposedChange {
+function asProposedChange({ entry, to, replaces }: Copy): ProposedChange {
   return proposedChangeOf({ key: to, before: replaces, after: entry });
 }
 

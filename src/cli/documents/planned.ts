@@ -275,7 +275,7 @@ export async function writeOrPropose(
   // The formats for programs hold one document, which is then the change request.
   if (!proposes || flags.dryRun || format === "table") await print(report);
   if (!proposes) return execute(client, planned, flags);
-  if (flags.dryRun) return predictProposal(client, planned, flags);
+  if (flags.dryRun) return predictChangeRequest(client, planned, flags);
   return propose(
     session,
     steps.map((step) => proposedChangeOf(sendable(step))),
@@ -284,7 +284,7 @@ export async function writeOrPropose(
 }
 
 /** Reports why the plan could not be proposed or approved. */
-async function predictProposal(
+async function predictChangeRequest(
   client: KeyholdClient,
   { plan: { steps }, permits }: Planned,
   { comment }: ProposeFlags,

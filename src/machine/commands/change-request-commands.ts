@@ -5,11 +5,11 @@ import { err, ok, type Result } from "../../base/result.ts";
 import { authorOf, type Permission, principalOf } from "../caller.ts";
 import type {
   BodyOf,
+  ChangeRequestKeys,
   CommandError,
   OutcomeOf,
   ProposedChange,
   SeenKey,
-  Staged,
 } from "../command.ts";
 import { hasMoved, noteOverwritten, noteRefreshed } from "../config/change-request-records.ts";
 import { decided, keysMoved, reviewed, reviewOf, type Target } from "../config/change-requests.ts";
@@ -34,7 +34,7 @@ import {
   type RolloutPlan,
   toRevision,
 } from "../types.ts";
-import { reviewRecordsSinceVersion, reviewSinceVersion } from "../versions.ts";
+import { changeRequestRecordsSinceVersion, changeRequestsSinceVersion } from "../versions.ts";
 import { currentVersion, meetsPrecondition } from "./config-commands.ts";
 import { type Definitions, itemBytes } from "./definition.ts";
 import * as field from "./fields.ts";
@@ -58,7 +58,7 @@ function byKey<Item>(item: field.Codec<Item>, keyOf: (item: Item) => string) {
 
 const taggedSeen = {
   tag: 1,
-  sinceVersion: reviewRecordsSinceVersion,
+  sinceVersion: changeRequestRecordsSinceVersion,
   codec: field.list(
     field.record<SeenKey>({ key: keyField, revision: field.nullable(field.revision) }),
     0,
@@ -66,10 +66,10 @@ const taggedSeen = {
   ),
 };
 
-export const reviewCommands: Definitions<"reviewPropose" | "reviewDecide"> = {
+export const changeRequestCommands: Definitions<"reviewPropose" | "reviewDecide"> = {
   reviewPropose: {
     tag: 32,
-    sinceVersion: reviewSinceVersion,
+    sinceVersion: changeRequestsSinceVersion,
     fields: field.fields({
       changes: byKey(
         field.record<ProposedChange>({
@@ -90,12 +90,15 @@ export const reviewCommands: Definitions<"reviewPropose" | "reviewDecide"> = {
         ),
       ),
       amends: field.nullable(
-        field.record<Staged>({ revision: field.revision, keys: byKey(keyField, (key) => key) }),
+        field.record<ChangeRequestKeys>({
+          revision: field.revision,
+          keys: byKey(keyField, (key) => key),
+        }),
       ),
     }),
     taggedFields: field.taggedFields({ seen: taggedSeen }),
     permissions: ({ changes, amends, seen }) => [
-      ...changes.flatMap(proposalPermissions),
+      ...changes.flatMap(permissionsToPropose),
       // A refresh reveals which keys have moved.
       ...(seen === undefined ? [] : changes.flatMap(({ key }) => one("config", "read", key))),
       ...(amends?.keys ?? []).flatMap((key) => one("config", "write", stagedRoot + key)),
@@ -114,7 +117,7 @@ export const reviewCommands: Definitions<"reviewPropose" | "reviewDecide"> = {
   },
   reviewDecide: {
     tag: 33,
-    sinceVersion: reviewSinceVersion,
+    sinceVersion: changeRequestsSinceVersion,
     fields: field.fields({
       state: field.oneOf(["approved", "rejected", "withdrawn"]),
       revision: field.revision,
@@ -144,7 +147,7 @@ function sizeOf(changes: readonly KeyWrite[]): number {
 }
 
 /** A precondition reveals the key's version, and a schema's error reveals the values under it. */
-function proposalPermissions({ key, precondition }: ProposedChange): readonly Permission[] {
+function permissionsToPropose({ key, precondition }: ProposedChange): readonly Permission[] {
   const prefix = schemaScope(key);
   return [
     ...one("config", "write", stagedRoot + key),
@@ -167,7 +170,7 @@ type Waiting = { readonly key: string; readonly staged: ConfigRecord };
 /** The changes that still wait at `revision`. A plain write may have replaced or deleted some. */
 function waitingAt(
   draft: Draft,
-  { revision, keys }: Staged,
+  { revision, keys }: ChangeRequestKeys,
   { isOwn }: { readonly isOwn: boolean },
 ): Result<readonly [Waiting, ...Waiting[]], CommandError> {
   const [first, ...others] = keys.flatMap((key) => {
@@ -191,7 +194,7 @@ function seenMoves(
   seen: readonly SeenKey[] = [],
 ): Result<readonly Target[], CommandError> {
   // Reading a key's version can end a lease or a rollout. Older cluster versions do that later.
-  if (draft.meta.clusterVersion < reviewRecordsSinceVersion) return ok([]);
+  if (draft.meta.clusterVersion < changeRequestRecordsSinceVersion) return ok([]);
   const targets = waiting.map((one) => ({
     ...one,
     current: versionAfterHealthCheck(draft, one.key),

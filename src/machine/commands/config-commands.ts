@@ -23,14 +23,14 @@ import { addHolding, checkHoldable, removeHolding } from "../leases/holdings.ts"
 import { valueBytesMax } from "../limits.ts";
 import { liveHolders } from "../locks/locks.ts";
 import { checkQuota } from "../quota.ts";
-import { isProposal } from "../rule-keys.ts";
+import { isStagedKey } from "../rule-keys.ts";
 import { begin, commit, type Draft, type Transaction } from "../state/draft.ts";
 import { configHoldingKey } from "../state/keys.ts";
 import { currentBytes, putGrowth, recordGrowth } from "../state/usage.ts";
 import type { ConfigRecord, LeaseId } from "../types.ts";
 import {
+  changeRequestRecordsSinceVersion,
   overridesSinceVersion,
-  reviewRecordsSinceVersion,
   taggedGuardSinceVersion,
 } from "../versions.ts";
 import { type Definitions, itemBytes } from "./definition.ts";
@@ -212,7 +212,7 @@ export type Put = {
 export function growthOf({ meta }: Draft, { key, previous, version }: Put): number {
   const grows = previous === undefined || currentBytes(key, version) > currentBytes(key, previous);
   if (!grows) return 0;
-  const isRecorded = meta.clusterVersion >= reviewRecordsSinceVersion && isProposal(key);
+  const isRecorded = meta.clusterVersion >= changeRequestRecordsSinceVersion && isStagedKey(key);
   return putGrowth(key, version) + (isRecorded ? recordGrowth(key, version) : 0);
 }
 

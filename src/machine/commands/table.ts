@@ -7,7 +7,7 @@ import type { CommandBody, CommandKind } from "../command.ts";
 import { isRule, type KeyWrite, policyRoot, schemaRoot } from "../rule-keys.ts";
 import { optionalFieldsSinceVersion, schemasSinceVersion } from "../versions.ts";
 import { identityRecover } from "./admin-recovery.ts";
-import { reviewCommands } from "./change-request-commands.ts";
+import { changeRequestCommands } from "./change-request-commands.ts";
 import { configCommands } from "./config-commands.ts";
 import { type CommandDefinition, type Definitions, itemBytes } from "./definition.ts";
 import { historyCommands } from "./history-commands.ts";
@@ -26,7 +26,7 @@ const definitions: Definitions<CommandKind> = {
   configDeleteRange,
   transaction,
   ...rolloutCommands,
-  ...reviewCommands,
+  ...changeRequestCommands,
   ...historyCommands,
   stateCheck,
   stateReport,

@@ -8,28 +8,28 @@
 import { authorOf } from "../caller.ts";
 import { liveLease } from "../leases/due.ts";
 import {
-  reviewKeptMs,
-  reviewQuotaShare,
-  reviewRowsPerEntry,
-  reviewStepsMax,
-  reviewsDecidedMax,
+  changeRequestKeptMs,
+  changeRequestQuotaShare,
+  changeRequestRowsPerEntry,
+  changeRequestStepsMax,
+  changeRequestsDecidedMax,
   transactionWritesMax,
 } from "../limits.ts";
 import type { Candidate } from "../reads/pages.ts";
-import { deletionType, isProposal, stagedRoot } from "../rule-keys.ts";
+import { deletionType, isStagedKey, stagedRoot } from "../rule-keys.ts";
 import type {
-  ReviewedKey,
-  ReviewHead,
-  ReviewRow,
-  ReviewStep,
-  ReviewView,
+  ChangeRequestHead,
+  ChangeRequestRow,
+  ChangeRequestStep,
+  ChangeRequestTarget,
+  ChangeRequestView,
 } from "../state/change-request-rows.ts";
 import { type Draft, valueBytesPerRow } from "../state/draft.ts";
-import { reviewKeys } from "../state/keys.ts";
+import { changeRequestRowKeys } from "../state/keys.ts";
 import type { Ending, MetaRecord } from "../state/records.ts";
 import type { KeyRange, TableReader } from "../state/tables.ts";
 import { type ConfigRecord, type Revision, toRevision, valueBytesOf } from "../types.ts";
-import { reviewRecordsSinceVersion } from "../versions.ts";
+import { changeRequestRecordsSinceVersion } from "../versions.ts";
 import { reviewOf, type Target } from "./change-requests.ts";
 import { retainedAt } from "./reads.ts";
 
@@ -43,7 +43,8 @@ type StagedChange = {
 
 /** Call it after each change of a key under `_staged/`. */
 export function noteStaged(draft: Draft, change: StagedChange): void {
-  if (draft.meta.clusterVersion < reviewRecordsSinceVersion || !isProposal(change.key)) return;
+  if (draft.meta.clusterVersion < changeRequestRecordsSinceVersion || !isStagedKey(change.key))
+    return;
   const { previous, next, revision } = change;
   const key = change.key.slice(stagedRoot.length);
   if (previous !== undefined) {
@@ -55,8 +56,8 @@ export function noteStaged(draft: Draft, change: StagedChange): void {
   if ("value" in next) stageKey(draft, key, next);
 }
 
-type KeyEnding = Pick<ReviewStep, "by" | "comment"> & {
-  readonly action: NonNullable<ReviewedKey["outcome"]>;
+type KeyEnding = Pick<ChangeRequestStep, "by" | "comment"> & {
+  readonly action: NonNullable<ChangeRequestTarget["outcome"]>;
 };
 
 /** Undefined for an amendment, which records all of its keys anew. */
@@ -79,7 +80,7 @@ function endingOf(
 }
 
 /** The head of a request with this staged version and no keys or steps yet. */
-export function emptyHead(staged: ConfigRecord): ReviewHead {
+export function emptyHead(staged: ConfigRecord): ChangeRequestHead {
   return {
     revision: staged.modRevision,
     proposer: staged.author,
@@ -94,24 +95,24 @@ export function emptyHead(staged: ConfigRecord): ReviewHead {
 }
 
 /** The step that wrote a staged version. */
-export function stepOf(staged: ConfigRecord): ReviewStep {
+export function stepOf(staged: ConfigRecord): ChangeRequestStep {
   const { state, rollout } = reviewOf(staged);
   const { modRevision: revision, author: by, wallTimeMs: atMs, comment } = staged;
   return { action: state, revision, by, atMs, comment, ...(rollout && { rollout }) };
 }
 
 /** The head of a staged version's request. One from before records began gets its record now. */
-function adopt(draft: Draft, staged: ConfigRecord): ReviewHead {
+function adopt(draft: Draft, staged: ConfigRecord): ChangeRequestHead {
   const { id } = reviewOf(staged);
   const known = headOf(draft.tables, id);
   if (known !== undefined && known.firstRevision <= staged.modRevision) return known;
   const empty = emptyHead(staged);
   const { firstRevision, createdAtMs } = empty;
-  const head: ReviewHead = known
+  const head: ChangeRequestHead = known
     ? { ...known, firstRevision, createdAtMs }
     : { ...empty, isAdopted: true };
   const adopted = withStep(draft, { id, head }, stepOf(staged));
-  write(draft, reviewKeys.head(id), adopted);
+  write(draft, changeRequestRowKeys.head(id), adopted);
   return adopted;
 }
 
@@ -131,15 +132,26 @@ function stageKey(draft: Draft, key: string, staged: ConfigRecord): void {
     (current.leaseId === null ||
       liveLease(tables, current.leaseId, meta.clusterTimeMs) !== undefined);
   const base = isLive ? current.modRevision : null;
-  write(draft, reviewKeys.key(id, key), { deletes: staged.contentType === deletionType, base });
+  write(draft, changeRequestRowKeys.key(id, key), {
+    deletes: staged.contentType === deletionType,
+    base,
+  });
   const waiting = head.waiting + 1;
-  write(draft, reviewKeys.head(id), { ...head, waiting, size: Math.max(head.size, waiting) });
+  write(draft, changeRequestRowKeys.head(id), {
+    ...head,
+    waiting,
+    size: Math.max(head.size, waiting),
+  });
 }
 
 /** Forgets the keys of the earlier revision, and keeps the steps. */
-function beginAmendment(draft: Draft, head: ReviewHead, staged: ConfigRecord): ReviewHead {
+function beginAmendment(
+  draft: Draft,
+  head: ChangeRequestHead,
+  staged: ConfigRecord,
+): ChangeRequestHead {
   const { id } = reviewOf(staged);
-  removeRows(draft, reviewKeys.keys(id));
+  removeRows(draft, changeRequestRowKeys.keys(id));
   unindex(draft, id, head);
   const { stepCount, firstRevision, createdAtMs } = head;
   return { ...emptyHead(staged), stepCount, firstRevision, createdAtMs };
@@ -147,14 +159,14 @@ function beginAmendment(draft: Draft, head: ReviewHead, staged: ConfigRecord): R
 
 function endKey(
   draft: Draft,
-  ended: { readonly key: string; readonly staged: ConfigRecord; readonly head: ReviewHead },
+  ended: { readonly key: string; readonly staged: ConfigRecord; readonly head: ChangeRequestHead },
   ending: KeyEnding & { readonly revision: Revision },
 ): void {
   const { key, staged } = ended;
   const { id } = reviewOf(staged);
   const row = keyRowOf(draft.tables, id, key);
   const deletes = staged.contentType === deletionType;
-  write(draft, reviewKeys.key(id, key), { ...row, deletes, outcome: ending.action });
+  write(draft, changeRequestRowKeys.key(id, key), { ...row, deletes, outcome: ending.action });
 
   let head = withStep(draft, { id, head: ended.head }, { ...ending, atMs: draft.wallTimeMs });
   if (row !== undefined) head = { ...head, waiting: head.waiting - 1 };
@@ -165,32 +177,32 @@ function endKey(
     const { clusterTimeMs } = draft.meta;
     const { action: state, by, comment: reason } = ending;
     head = { ...head, decision: { state, by, reason, clusterTimeMs } };
-    write(draft, reviewKeys.decision(clusterTimeMs, id), true);
+    write(draft, changeRequestRowKeys.decision(clusterTimeMs, id), true);
     count(draft, { decided: 1 });
   }
-  write(draft, reviewKeys.head(id), head);
+  write(draft, changeRequestRowKeys.head(id), head);
 }
 
 /** Adds a step unless its revision has one. Past the limit, the oldest step but one goes. */
 function withStep(
   draft: Draft,
-  { id, head }: { readonly id: Revision; readonly head: ReviewHead },
-  step: ReviewStep,
-): ReviewHead {
-  const row = reviewKeys.step(id, step.revision);
+  { id, head }: { readonly id: Revision; readonly head: ChangeRequestHead },
+  step: ChangeRequestStep,
+): ChangeRequestHead {
+  const row = changeRequestRowKeys.step(id, step.revision);
   if (draft.tables.get("reviews", row) !== undefined) return head;
   write(draft, row, step);
   const updatedAtMs = step.revision < head.revision ? head.updatedAtMs : step.atMs;
-  if (head.stepCount < reviewStepsMax)
+  if (head.stepCount < changeRequestStepsMax)
     return { ...head, updatedAtMs, stepCount: head.stepCount + 1 };
-  const [, second] = draft.tables.range("reviews", { ...reviewKeys.steps(id), limit: 2 });
+  const [, second] = draft.tables.range("reviews", { ...changeRequestRowKeys.steps(id), limit: 2 });
   if (second !== undefined) write(draft, second[0], undefined);
   return { ...head, updatedAtMs };
 }
 
-function unindex(draft: Draft, id: Revision, { decision }: ReviewHead): void {
+function unindex(draft: Draft, id: Revision, { decision }: ChangeRequestHead): void {
   if (decision === undefined) return;
-  write(draft, reviewKeys.decision(decision.clusterTimeMs, id), undefined);
+  write(draft, changeRequestRowKeys.decision(decision.clusterTimeMs, id), undefined);
   count(draft, { decided: -1 });
 }
 
@@ -202,7 +214,7 @@ export function hasMoved(
   { tables, meta }: { readonly tables: TableReader; readonly meta: MetaRecord },
   { key, staged, current }: Target,
 ): boolean {
-  if (meta.clusterVersion < reviewRecordsSinceVersion) return false;
+  if (meta.clusterVersion < changeRequestRecordsSinceVersion) return false;
   const base = keyRowOf(tables, reviewOf(staged).id, key)?.base;
   if (base !== undefined) return (current?.modRevision ?? null) !== base;
   // The request is older than its record, so only revisions and history can tell.
@@ -217,57 +229,68 @@ export function noteOverwritten(draft: Draft, moved: readonly Target[]): void {
     const { id } = reviewOf(staged);
     const row = keyRowOf(draft.tables, id, key);
     const overwrote = current?.modRevision ?? null;
-    if (row !== undefined) write(draft, reviewKeys.key(id, key), { ...row, overwrote });
+    if (row !== undefined) write(draft, changeRequestRowKeys.key(id, key), { ...row, overwrote });
   }
 }
 
 /** Call it after an amendment that has changed nothing but the request's base. */
 export function noteRefreshed(draft: Draft, id: Revision, revision: Revision): void {
-  const row = reviewKeys.step(id, revision);
-  const step = draft.tables.get("reviews", row) as ReviewStep | undefined;
+  const row = changeRequestRowKeys.step(id, revision);
+  const step = draft.tables.get("reviews", row) as ChangeRequestStep | undefined;
   if (step !== undefined) write(draft, row, { ...step, action: "refreshed" });
 }
 
 /** Drops the oldest decided requests that exceed the limits, a few at a time. */
-export function expireReviewRecords(draft: Draft): void {
+export function expireChangeRequestRecords(draft: Draft): void {
   const { tables, meta } = draft;
-  for (let rows = 0; rows < reviewRowsPerEntry && meta.reviews !== undefined; ) {
+  for (let rows = 0; rows < changeRequestRowsPerEntry && meta.reviews !== undefined; ) {
     const { bytes, decided, oldestMs } = meta.reviews;
-    const isOver = decided > reviewsDecidedMax || bytes > meta.quotaBytes * reviewQuotaShare;
-    const isDue = (sinceMs: number) => isOver || meta.clusterTimeMs - sinceMs > reviewKeptMs;
+    const isOver =
+      decided > changeRequestsDecidedMax || bytes > meta.quotaBytes * changeRequestQuotaShare;
+    const isDue = (sinceMs: number) => isOver || meta.clusterTimeMs - sinceMs > changeRequestKeptMs;
     if (decided === 0 || !isDue(oldestMs)) return;
-    const [oldest] = tables.range("reviews", { ...reviewKeys.decisions(oldestMs), limit: 1 });
+    const [oldest] = tables.range("reviews", {
+      ...changeRequestRowKeys.decisions(oldestMs),
+      limit: 1,
+    });
     if (oldest === undefined) return;
-    const { clusterTimeMs, id } = reviewKeys.parseDecision(oldest[0]);
+    const { clusterTimeMs, id } = changeRequestRowKeys.parseDecision(oldest[0]);
     meta.reviews = { ...meta.reviews, oldestMs: clusterTimeMs };
     if (!isDue(clusterTimeMs)) return;
 
     write(draft, oldest[0], undefined);
-    write(draft, reviewKeys.head(id), undefined);
+    write(draft, changeRequestRowKeys.head(id), undefined);
     count(draft, { decided: -1 });
-    rows += 2 + removeRows(draft, reviewKeys.keys(id)) + removeRows(draft, reviewKeys.steps(id));
+    rows +=
+      2 +
+      removeRows(draft, changeRequestRowKeys.keys(id)) +
+      removeRows(draft, changeRequestRowKeys.steps(id));
   }
 }
 
 /** The request `id` with its steps, or all requests below `before`, the newest first. */
-export function* reviewViews(
+export function* changeRequestViews(
   tables: TableReader,
   { id, before }: { readonly id: Revision | null; readonly before: Revision | null },
-): Generator<Candidate<ReviewView>, void> {
-  const candidate = (found: Revision, head: ReviewHead): Candidate<ReviewView> => ({
+): Generator<Candidate<ChangeRequestView>, void> {
+  const candidate = (found: Revision, head: ChangeRequestHead): Candidate<ChangeRequestView> => ({
     cursor: String(found),
     rowsAhead: 2 + head.size,
     read: () => ({
       id: found,
       head,
-      keys: rowsIn<ReviewedKey>(tables, reviewKeys.keys(found)).map(([row, reviewed]) => ({
-        key: reviewKeys.parseKey(row),
-        ...reviewed,
-      })),
+      keys: rowsIn<ChangeRequestTarget>(tables, changeRequestRowKeys.keys(found)).map(
+        ([row, reviewed]) => ({
+          key: changeRequestRowKeys.parseKey(row),
+          ...reviewed,
+        }),
+      ),
       steps:
         id === null
           ? []
-          : rowsIn<ReviewStep>(tables, reviewKeys.steps(found)).map(([, step]) => step),
+          : rowsIn<ChangeRequestStep>(tables, changeRequestRowKeys.steps(found)).map(
+              ([, step]) => step,
+            ),
     }),
   });
   if (id !== null) {
@@ -276,19 +299,25 @@ export function* reviewViews(
     return;
   }
   for (let below = before ?? toRevision(Number.MAX_SAFE_INTEGER); ; ) {
-    const [row] = tables.range("reviews", { ...reviewKeys.heads(below), reverse: true, limit: 1 });
+    const [row] = tables.range("reviews", {
+      ...changeRequestRowKeys.heads(below),
+      reverse: true,
+      limit: 1,
+    });
     if (row === undefined) return;
-    below = reviewKeys.parseHead(row[0]);
-    yield candidate(below, row[1] as ReviewHead);
+    below = changeRequestRowKeys.parseHead(row[0]);
+    yield candidate(below, row[1] as ChangeRequestHead);
   }
 }
 
-function headOf(tables: TableReader, id: Revision): ReviewHead | undefined {
-  return tables.get("reviews", reviewKeys.head(id)) as ReviewHead | undefined;
+function headOf(tables: TableReader, id: Revision): ChangeRequestHead | undefined {
+  return tables.get("reviews", changeRequestRowKeys.head(id)) as ChangeRequestHead | undefined;
 }
 
-function keyRowOf(tables: TableReader, id: Revision, key: string): ReviewedKey | undefined {
-  return tables.get("reviews", reviewKeys.key(id, key)) as ReviewedKey | undefined;
+function keyRowOf(tables: TableReader, id: Revision, key: string): ChangeRequestTarget | undefined {
+  return tables.get("reviews", changeRequestRowKeys.key(id, key)) as
+    | ChangeRequestTarget
+    | undefined;
 }
 
 /** A request has no more keys than a transaction, and fewer steps. */
@@ -303,7 +332,7 @@ function removeRows(draft: Draft, range: KeyRange): number {
   return rows.length;
 }
 
-function write(draft: Draft, key: string, row: ReviewRow | undefined): void {
+function write(draft: Draft, key: string, row: ChangeRequestRow | undefined): void {
   const { tables, meta } = draft;
   const usedBefore = meta.usedBytes;
   if (row === undefined) tables.delete("reviews", key);

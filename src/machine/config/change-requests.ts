@@ -9,7 +9,7 @@ import { allowedMetadata } from "../metadata.ts";
 import { deletionType, governs, stagedRoot } from "../rule-keys.ts";
 import type { MetaRecord } from "../state/records.ts";
 import type { ConfigRecord, Review } from "../types.ts";
-import { reviewSinceVersion } from "../versions.ts";
+import { changeRequestsSinceVersion } from "../versions.ts";
 import { isSameBytes, type KeyChange } from "./key-change.ts";
 
 /** The input of a policy check: the policies, and the writer's permissions. */
@@ -73,7 +73,7 @@ export function decided(
 }
 
 /** Whether a staged change is more than its value: it has other changes with it, or a rollout. */
-export function needsWholeRequest(staged: ConfigRecord): boolean {
+export function needsWholeChangeRequest(staged: ConfigRecord): boolean {
   const { size, rollout } = reviewOf(staged);
   return size > 1 || rollout !== undefined;
 }
@@ -110,7 +110,7 @@ export function withApprovals<Change extends KeyChange>(
     const target = key.slice(stagedRoot.length);
     const change = changes.find((other) => other.key === target);
     if (change === undefined || change.key.startsWith(stagedRoot)) continue;
-    if (needsWholeRequest(staged) || !isAsStaged(change, staged)) continue;
+    if (needsWholeChangeRequest(staged) || !isAsStaged(change, staged)) continue;
     if (!accepts({ key: target, staged, current: change.previous })) continue;
     const review = decided(writer, staged, { state: "approved", reason: null });
     approvals.set(key, review).set(change.key, review);
@@ -137,7 +137,7 @@ export function reviewOfDeletion(
   writer: Writer,
   { key, previous, review }: KeyChange & { readonly previous: ConfigRecord },
 ): { readonly review?: Review } {
-  if (writer.meta.clusterVersion < reviewSinceVersion) return {};
+  if (writer.meta.clusterVersion < changeRequestsSinceVersion) return {};
   if (review !== undefined) return { review };
   if (!key.startsWith(stagedRoot)) return {};
   const state =

@@ -68,7 +68,7 @@ export function beginShares(draft: Draft): void {
 }
 
 /** Call it when retention policies first govern proposals, so that they reach the earlier ones. */
-export function beginProposalRetention(draft: Draft): void {
+export function beginStagedKeyRetention(draft: Draft): void {
   const { meta } = draft;
   if (!meta.policies?.some(setsRetention)) return;
   if (meta.packedRevision !== undefined) meta.cleanTo = meta.packedRevision;

@@ -24,7 +24,7 @@ export function queryPermissions(query: Query): readonly Permission[] {
     case "rollbackPlan":
     case "restorableKeys":
       return [{ kind: "config", verb: "read", prefix: query.prefix }];
-    case "reviewList":
+    case "changeRequestList":
       return [{ kind: "config", verb: "read", prefix: stagedRoot }];
     // A dry run also lists the keys.
     case "rangeDeletePlan":

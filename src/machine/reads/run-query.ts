@@ -8,7 +8,7 @@ import { involves } from "../activity.ts";
 import type { Caller, Permissions } from "../caller.ts";
 import { planRangeDelete } from "../commands/range-delete.ts";
 import { readOldestChanges } from "../config/change-log.ts";
-import { reviewViews } from "../config/change-request-records.ts";
+import { changeRequestViews } from "../config/change-request-records.ts";
 import { changedScopes } from "../config/change-summary.ts";
 import { discardedUpTo, endedVersions, type PastVersion } from "../config/history.ts";
 import { historyHorizon } from "../config/horizons.ts";
@@ -204,8 +204,8 @@ function dispatchQuery(
         ),
       );
     }
-    case "reviewList":
-      return ok(pageOf(reviewViews(tables, query), smallPage(tables, query, applied)));
+    case "changeRequestList":
+      return ok(pageOf(changeRequestViews(tables, query), smallPage(tables, query, applied)));
     case "roleList":
       return ok(pageOf(roleViews(tables, query.after), smallPage(tables, query, applied)));
     case "principalList":

@@ -3,10 +3,10 @@ import type { ClusterTimeMs } from "../../raft/types.ts";
 import type { ProposedRollout, Revision } from "../types.ts";
 
 /** `replaced`: a plain write has staged something else for the key. */
-export type ReviewOutcome = "approved" | "rejected" | "withdrawn" | "replaced";
+export type ChangeRequestOutcome = "approved" | "rejected" | "withdrawn" | "replaced";
 
 /** One for each change request. Times are the leader's Unix times. */
-export type ReviewHead = {
+export type ChangeRequestHead = {
   /** The revision of its staged keys. */
   readonly revision: Revision;
   readonly proposer: string | null;
@@ -23,15 +23,15 @@ export type ReviewHead = {
   readonly isAdopted?: true;
   /** How its last key ended. */
   readonly decision?: {
-    readonly state: ReviewOutcome;
+    readonly state: ChangeRequestOutcome;
     readonly by: string | null;
     readonly reason: string | null;
     readonly clusterTimeMs: ClusterTimeMs;
   };
 };
 
-export type ReviewStep = {
-  readonly action: "proposed" | "amended" | "refreshed" | ReviewOutcome;
+export type ChangeRequestStep = {
+  readonly action: "proposed" | "amended" | "refreshed" | ChangeRequestOutcome;
   readonly revision: Revision;
   readonly by: string | null;
   readonly atMs: number;
@@ -40,20 +40,20 @@ export type ReviewStep = {
 };
 
 /** A key that a request changes. A null revision means that the key did not exist. */
-export type ReviewedKey = {
+export type ChangeRequestTarget = {
   readonly deletes: boolean;
   /** The key's modRevision when it was staged. Absent in an adopted request. */
   readonly base?: Revision | null;
-  readonly outcome?: ReviewOutcome;
+  readonly outcome?: ChangeRequestOutcome;
   /** The modRevision that the approval replaced, if the key had moved. */
   readonly overwrote?: Revision | null;
 };
 
 /** `true` is an entry in the index of decisions. */
-export type ReviewRow = ReviewHead | ReviewStep | ReviewedKey | true;
+export type ChangeRequestRow = ChangeRequestHead | ChangeRequestStep | ChangeRequestTarget | true;
 
 /** What expiry needs to know without a seek. */
-export type ReviewCounters = {
+export type ChangeRequestCounters = {
   /** Of all rows. */
   readonly bytes: number;
   readonly decided: number;
@@ -62,10 +62,10 @@ export type ReviewCounters = {
 };
 
 /** A request as a query returns it. */
-export type ReviewView = {
+export type ChangeRequestView = {
   readonly id: Revision;
-  readonly head: ReviewHead;
-  readonly keys: readonly (ReviewedKey & { readonly key: string })[];
+  readonly head: ChangeRequestHead;
+  readonly keys: readonly (ChangeRequestTarget & { readonly key: string })[];
   /** Oldest first. A list leaves them out. */
-  readonly steps: readonly ReviewStep[];
+  readonly steps: readonly ChangeRequestStep[];
 };

@@ -134,7 +134,7 @@ export function parseDeletionName(row: string): string {
 /**
  * `reviews`. The first letter tells the kind of row, so that heads and decisions can be scanned.
  */
-export const reviewKeys = {
+export const changeRequestRowKeys = {
   head: (id: Revision) => `h${fixed(id)}`,
   heads: (below: Revision): KeyRange => ({ from: "h", below: `h${fixed(below)}` }),
   parseHead: (row: string) => toRevision(Number(row.slice(1))),

@@ -8,7 +8,7 @@ import type { Change, Expiry } from "../change.ts";
 import type { Outcome, RecoveryApproval } from "../command.ts";
 import type { PolicyRecord } from "../policies.ts";
 import type { ConfigRecord, Override, Review, Revision } from "../types.ts";
-import type { ReviewCounters } from "./change-request-rows.ts";
+import type { ChangeRequestCounters } from "./change-request-rows.ts";
 
 /** The one row of `meta` (key `state`), rewritten by every applied batch. */
 export type MetaRecord = {
@@ -73,7 +73,7 @@ export type MetaRecord = {
   /** Rows in `jobs`; absent while there never was one. */
   readonly jobCount?: number;
   /** Absent while `reviews` never had a row. */
-  readonly reviews?: ReviewCounters;
+  readonly reviews?: ChangeRequestCounters;
   /** One for each key whose current version has a rollout. Absent while there never was one. */
   readonly rollouts?: readonly RunningRollout[];
   /** The last one of each member; absent while there never was one. */

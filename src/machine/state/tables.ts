@@ -17,7 +17,7 @@ import type {
   LockRecord,
   WaiterRecord,
 } from "../types.ts";
-import type { ReviewRow } from "./change-request-rows.ts";
+import type { ChangeRequestRow } from "./change-request-rows.ts";
 import type {
   HistoryRecord,
   Mark,
@@ -54,7 +54,7 @@ export type Tables = {
   /** Scheduled jobs, by the name of their lock. */
   readonly jobs: JobRecord;
   /** The records of change requests (`change-request-records.ts`). */
-  readonly reviews: ReviewRow;
+  readonly reviews: ChangeRequestRow;
   /** The deadlines of leases, waits and lock-delays, in the order in which they fall due. */
   readonly deadlines: true;
   /** Remembered requests, in the order of their use. */

@@ -5,7 +5,10 @@ import { isNamed, type Permissions } from "../../machine/caller.ts";
 import { emptyHead, stepOf } from "../../machine/config/change-request-records.ts";
 import { reviewOf } from "../../machine/config/change-requests.ts";
 import { deletionType, stagedRoot } from "../../machine/rule-keys.ts";
-import type { ReviewOutcome, ReviewView } from "../../machine/state/change-request-rows.ts";
+import type {
+  ChangeRequestOutcome,
+  ChangeRequestView,
+} from "../../machine/state/change-request-rows.ts";
 import { type Revision, toRevision, valueBytesOf } from "../../machine/types.ts";
 import type { ServiceError } from "../types.ts";
 import {
@@ -22,7 +25,7 @@ import type { CompoundCall } from "./compound-call.ts";
 export type RecordedChange = {
   readonly key: string;
   readonly deletes: boolean;
-  readonly state: ReviewOutcome | "pending";
+  readonly state: ChangeRequestOutcome | "pending";
   readonly proposed: RecordedVersion;
   /** This and `movedTo` are absent if the caller may not read the key. */
   readonly base?: RecordedVersion;
@@ -30,7 +33,7 @@ export type RecordedChange = {
 };
 
 /** `outdated`: a waiting key that the caller may read has changed since it was proposed. */
-export type RecordSummary = ReviewView & { readonly outdated: boolean };
+export type RecordSummary = ChangeRequestView & { readonly outdated: boolean };
 
 /** `keys` and `changes` have those that the caller may see. */
 export type ChangeRecord = RecordSummary & {
@@ -40,7 +43,7 @@ export type ChangeRecord = RecordSummary & {
 
 type Selection = {
   readonly prefix: string;
-  readonly state: ReviewOutcome | "pending" | "decided" | undefined;
+  readonly state: ChangeRequestOutcome | "pending" | "decided" | undefined;
   readonly proposer: string | undefined;
   /** Only requests with a smaller id. */
   readonly before: Revision | null;
@@ -70,7 +73,7 @@ export async function listRecords(
   if (!self.ok) return self;
   const pending = await pendingViews(call, (id) => before === null || id < before);
   if (!pending.ok) return pending;
-  const isSelected = ({ head, keys }: ReviewView) =>
+  const isSelected = ({ head, keys }: ChangeRequestView) =>
     keys.some(({ key }) => key.startsWith(prefix)) &&
     (proposer === undefined || isNamed(head.proposer, proposer)) &&
     (state === undefined ||
@@ -149,7 +152,7 @@ export async function readChangeRecord(
 async function findView(
   call: CompoundCall,
   id: Revision,
-): Promise<Result<ReviewView | undefined, ServiceError>> {
+): Promise<Result<ChangeRequestView | undefined, ServiceError>> {
   const first = await readViews(call, { id, before: null });
   if (!first.ok) return first;
   const [recorded] = first.value.items;
@@ -165,8 +168,8 @@ async function findView(
 async function pendingViews(
   call: CompoundCall,
   isWanted: (id: Revision) => boolean,
-): Promise<Result<Map<Revision, ReviewView>, ServiceError>> {
-  const views = new Map<Revision, ReviewView>();
+): Promise<Result<Map<Revision, ChangeRequestView>, ServiceError>> {
+  const views = new Map<Revision, ChangeRequestView>();
   const scanned = await forEachStaged(call, ({ key, record }) => {
     const { id } = reviewOf(record);
     if (!isWanted(id)) return;
@@ -186,9 +189,9 @@ async function pendingViews(
 
 /** `recorded` must have been read after `pending`, so it is the newer of the two. */
 function merged(
-  recorded: ReviewView | undefined,
-  pending: ReviewView | undefined,
-): ReviewView | undefined {
+  recorded: ChangeRequestView | undefined,
+  pending: ChangeRequestView | undefined,
+): ChangeRequestView | undefined {
   if (recorded?.head.isAdopted !== true) return recorded ?? pending;
   const ended = new Set(recorded.keys.map(({ key }) => key));
   const waiting = pending?.keys.filter(({ key }) => !ended.has(key)) ?? [];
@@ -198,7 +201,10 @@ function merged(
   return { ...recorded, head: { ...head, size: Math.max(head.size, keys.length) }, keys };
 }
 
-function visible(granted: Permissions, view: ReviewView | undefined): ReviewView | undefined {
+function visible(
+  granted: Permissions,
+  view: ChangeRequestView | undefined,
+): ChangeRequestView | undefined {
   const keys = view?.keys.filter(({ key }) =>
     maySee(granted, stagedRoot + key, view.head.proposer),
   );

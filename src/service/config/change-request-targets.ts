@@ -4,7 +4,7 @@ import { err, ok, type Result } from "../../base/result.ts";
 import type { Permissions } from "../../machine/caller.ts";
 import { covers } from "../../machine/identity/authorize.ts";
 import type { Page } from "../../machine/query.ts";
-import type { ReviewView } from "../../machine/state/change-request-rows.ts";
+import type { ChangeRequestView } from "../../machine/state/change-request-rows.ts";
 import { type ConfigRecord, type Revision, toRevision } from "../../machine/types.ts";
 import type { ServiceError } from "../types.ts";
 import { type ChangeRequest, ownReads } from "./change-requests.ts";
@@ -63,7 +63,7 @@ export async function overridesAmong(
 export async function isOutdated(
   call: CompoundCall,
   granted: Permissions,
-  { keys, revision }: Pick<ReviewView, "keys"> & { readonly revision: Revision },
+  { keys, revision }: Pick<ChangeRequestView, "keys"> & { readonly revision: Revision },
 ): Promise<Result<boolean, ServiceError>> {
   for (const reviewed of keys) {
     if (reviewed.outcome !== undefined || !mayRead(granted, reviewed.key)) continue;
@@ -75,7 +75,7 @@ export async function isOutdated(
 }
 
 /** As `isOutdated`, for a request that was found among the staged keys. */
-export async function isRequestOutdated(
+export async function isChangeRequestOutdated(
   call: CompoundCall,
   { id, revision, changes }: ChangeRequest,
 ): Promise<Result<boolean, ServiceError>> {
@@ -97,7 +97,7 @@ export function mayRead(granted: Permissions, key: string): boolean {
 /** What the key was when it was staged at `revision`, and what it became if it moved. */
 export async function replacedBy(
   call: CompoundCall,
-  { key, base: known, outcome, overwrote }: ReviewView["keys"][number],
+  { key, base: known, outcome, overwrote }: ChangeRequestView["keys"][number],
   revision: Revision,
 ): Promise<Result<{ base: RecordedVersion; movedTo?: RecordedVersion }, ServiceError>> {
   const base = await (known === undefined
@@ -156,8 +156,8 @@ async function versionHeldAt(
 export function readViews(
   call: CompoundCall,
   selection: { readonly id: Revision | null; readonly before: Revision | null },
-): Promise<Result<Page<ReviewView>, ServiceError>> {
-  return readNext(asNode(call), { kind: "reviewList", ...selection, limit: viewsPerRead });
+): Promise<Result<Page<ChangeRequestView>, ServiceError>> {
+  return readNext(asNode(call), { kind: "changeRequestList", ...selection, limit: viewsPerRead });
 }
 
 function asNode(call: CompoundCall): CompoundCall {

@@ -4,19 +4,19 @@ import { err, ok, type Result } from "../../base/result.ts";
 import { type Permissions, principalOf, thisNode } from "../../machine/caller.ts";
 import type { BodyOf, CommandResults, SeenKey, Write } from "../../machine/command.ts";
 import { planOf } from "../../machine/commands/change-request-commands.ts";
-import { needsWholeRequest, reviewOf } from "../../machine/config/change-requests.ts";
+import { needsWholeChangeRequest, reviewOf } from "../../machine/config/change-requests.ts";
 import { covers, denied, mayKnow } from "../../machine/identity/authorize.ts";
 import type { ChangesCursor, ConfigEntry, QueryResults } from "../../machine/query.ts";
-import { deletionType, isProposal, stagedRoot } from "../../machine/rule-keys.ts";
+import { deletionType, isStagedKey, stagedRoot } from "../../machine/rule-keys.ts";
 import { type Revision, type RolloutPlan, toRevision } from "../../machine/types.ts";
 import type { ReadOptions, ServiceError } from "../types.ts";
 import { type CompoundCall, commitIfUnchanged, readRecord } from "./compound-call.ts";
 
 /** A change request at the revision of its staged keys. */
-export type RequestName = { readonly id: Revision; readonly revision: Revision };
+export type ChangeRequestName = { readonly id: Revision; readonly revision: Revision };
 
 /** `changes` has those that the caller may see, each under the key that it would change. */
-export type ChangeRequest = RequestName & {
+export type ChangeRequest = ChangeRequestName & {
   readonly size: number;
   /** False if a plain write has replaced or deleted one of its staged keys. */
   readonly complete: boolean;
@@ -43,14 +43,14 @@ type RequestPage = {
 const page = { prefix: stagedRoot, limit: 1_000, bytesMax: 1024 * 1024 };
 
 /** Lists the requests that wait, by id. The scan keeps no values, so it needs little memory. */
-export async function listRequests(
+export async function listPendingChangeRequests(
   call: CompoundCall,
   { prefix, id, after, limit }: Selection,
 ): Promise<Result<RequestPage, ServiceError>> {
   // This linearizable read brings the permissions and the following local reads up to date.
   const self = await call.service.read({ kind: "self" }, call.reads());
   if (!self.ok) return self;
-  type Found = RequestName & { size: number | undefined; count: number; visible: string[] };
+  type Found = ChangeRequestName & { size: number | undefined; count: number; visible: string[] };
   const found = new Map<Revision, Found>();
   const scanned = await forEachStaged(call, ({ key, record }) => {
     const request = found.get(record.modRevision) ?? {
@@ -102,7 +102,7 @@ export async function forEachStaged(
       ownReads(call),
     );
     if (!read.ok) return read;
-    for (const entry of read.value.items) if (isProposal(entry.key)) visit(entry);
+    for (const entry of read.value.items) if (isStagedKey(entry.key)) visit(entry);
     ({ next, revision } = read.value);
   } while (next !== null);
   return ok(revision);
@@ -122,9 +122,9 @@ export function maySee(granted: Permissions, key: string, proposer: string | nul
  * The changes that a request had at its revision, each under the key that it would change. They
  * come from history, so that a retry builds the same command after the staged keys are gone.
  */
-export async function changesOfRequest(
+export async function stagedEntriesOf(
   call: CompoundCall,
-  { id, revision }: RequestName,
+  { id, revision }: ChangeRequestName,
 ): Promise<Result<readonly ConfigEntry[], ServiceError>> {
   const self = await call.service.read({ kind: "self" }, call.reads());
   if (!self.ok) return self;
@@ -138,7 +138,7 @@ export async function changesOfRequest(
     );
     if (!read.ok && read.error.kind === "futureRevision") break;
     if (!read.ok) return read;
-    for (const event of read.value.items.filter(({ key }) => isProposal(key)))
+    for (const event of read.value.items.filter(({ key }) => isStagedKey(key)))
       if (event.kind === "configPut" && event.record.modRevision === revision) staged.push(event);
     after = read.value.next;
   } while (after !== null);
@@ -152,7 +152,7 @@ export async function changesOfRequest(
 }
 
 /** The rollout that a request proposes, without its value. */
-export function rolloutOfRequest([first]: readonly ConfigEntry[]): RolloutPlan | null {
+export function rolloutOfChangeRequest([first]: readonly ConfigEntry[]): RolloutPlan | null {
   const rollout = first?.record.metadata?.review?.rollout;
   return rollout === undefined ? null : planOf(rollout, new Uint8Array());
 }
@@ -161,12 +161,12 @@ export function rolloutOfRequest([first]: readonly ConfigEntry[]): RolloutPlan |
  * Proposes the same changes again, on the present versions of their keys. The values come from the
  * store and not from the caller, so a refresh cannot change them.
  */
-export async function refreshRequest(
+export async function refreshChangeRequest(
   call: CompoundCall,
-  name: RequestName,
+  name: ChangeRequestName,
   seen: readonly SeenKey[],
 ): Promise<Result<CommandResults["reviewPropose"], ServiceError>> {
-  const found = await changesOfRequest(call, name);
+  const found = await stagedEntriesOf(call, name);
   if (!found.ok) return found;
   const changes = found.value.map(({ key, record: { value, contentType, comment } }) => ({
     key,
@@ -176,7 +176,7 @@ export async function refreshRequest(
     precondition: { kind: "none" } as const,
   }));
   const amends = { revision: name.revision, keys: changes.map(({ key }) => key) };
-  const rollout = rolloutOfRequest(found.value);
+  const rollout = rolloutOfChangeRequest(found.value);
   return call.service.execute<"reviewPropose">(
     { kind: "reviewPropose", changes, comment: null, rollout, amends, seen },
     call.writes(),
@@ -184,15 +184,15 @@ export async function refreshRequest(
 }
 
 /** Approves, rejects or withdraws a request, unless it has changed since `name.revision`. */
-export async function decideRequest(
+export async function decideChangeRequest(
   call: CompoundCall,
-  name: RequestName,
+  name: ChangeRequestName,
   decision: Pick<BodyOf<"reviewDecide">, "state" | "reason"> & {
     readonly size: number | undefined;
     readonly seen: readonly SeenKey[];
   },
 ): Promise<Result<CommandResults["reviewDecide"], ServiceError>> {
-  const found = await changesOfRequest(call, name);
+  const found = await stagedEntriesOf(call, name);
   if (!found.ok) return found;
   const { state, reason, seen, size = found.value.length } = decision;
   const changes = found.value.map(({ key, record }) => ({
@@ -239,7 +239,7 @@ export async function approveChange(
       ? err({ kind: "revisionMismatch", actual: current.value.modRevision })
       : current;
   }
-  if (needsWholeRequest(found.value.record))
+  if (needsWholeChangeRequest(found.value.record))
     return err({ kind: "partOfRequest", key, id: reviewOf(found.value.record).id });
   const { value, contentType, comment, author } = found.value.record;
   const change: Write =

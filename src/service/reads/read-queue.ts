@@ -41,7 +41,7 @@ export const readPriorities: Readonly<Record<Query["kind"], ReadyRead["priority"
   leaseList: "list",
   lockList: "list",
   jobList: "list",
-  reviewList: "list",
+  changeRequestList: "list",
   roleList: "list",
   principalList: "list",
   tokenList: "list",

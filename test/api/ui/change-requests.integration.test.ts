@@ -1,6 +1,6 @@
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { createClient, type KeyholdClient, unwrap } from "../../../openapi/client/index.ts";
-import { reviewSinceVersion } from "../../../src/machine/versions.ts";
+import { changeRequestsSinceVersion } from "../../../src/machine/versions.ts";
 import { until } from "../../kit/until.ts";
 import { hasBrowser } from "./browser.ts";
 import { checkLooks, hostile, startConsole, type TestConsole } from "./console.ts";
@@ -13,7 +13,7 @@ describe.skipIf(!hasBrowser)("change requests in the console", () => {
   beforeAll(async () => {
     site = await startConsole();
     const { service, url } = site.api.on;
-    await until("the version", () => service.status().clusterVersion >= reviewSinceVersion);
+    await until("the version", () => service.status().clusterVersion >= changeRequestsSinceVersion);
     cyToken = await site.api.principal(
       [
         { kind: "config", verbs: ["read"], prefix: "staging/" },

@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { byRevision, defaultFilter, matches } from "../../../api/ui/activity/filter.ts";
 import { adminPagesOf, denialOfView } from "../../../api/ui/design/access.ts";
-import { ownRequests, requestsToReview } from "../../../api/ui/home/attention.ts";
+import { changeRequestsToReview, ownChangeRequests } from "../../../api/ui/home/attention.ts";
 
 const grant = (verbs: string, prefix = "", kind = "config") => ({
   kind,
@@ -60,14 +60,14 @@ describe("the requests on the first screen", () => {
       request(3, bob, { state: "rejected" }),
       request(2, bob),
     ];
-    expect(ids(requestsToReview(requests, approver))).toEqual([2, 7]);
-    expect(requestsToReview(requests, caller(grant("read")))).toEqual([]);
+    expect(ids(changeRequestsToReview(requests, approver))).toEqual([2, 7]);
+    expect(changeRequestsToReview(requests, caller(grant("read")))).toEqual([]);
   });
 
   test("are all to review if authentication is off", () => {
     const requests = [request(1, null)];
-    expect(ids(requestsToReview(requests, anonymous))).toEqual([1]);
-    expect(ownRequests(requests, anonymous, nowMs)).toEqual([]);
+    expect(ids(changeRequestsToReview(requests, anonymous))).toEqual([1]);
+    expect(ownChangeRequests(requests, anonymous, nowMs)).toEqual([]);
   });
 
   test("of the caller are the pending ones and the past week's decisions, each once", () => {
@@ -80,9 +80,9 @@ describe("the requests on the first screen", () => {
       request(4, ann, { state: "approved", updatedAt: old }),
       request(5, ann, { state: "withdrawn" }),
     ];
-    expect(ownRequests(requests, approver, nowMs).map(({ id, state }) => `${id} ${state}`)).toEqual(
-      ["2 rejected", "1 pending"],
-    );
+    expect(
+      ownChangeRequests(requests, approver, nowMs).map(({ id, state }) => `${id} ${state}`),
+    ).toEqual(["2 rejected", "1 pending"]);
   });
 });
 

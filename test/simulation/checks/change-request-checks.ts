@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Change, ChangeBatch } from "../../../src/machine/change.ts";
 import type { CommandBody } from "../../../src/machine/command.ts";
-import { reviewViews } from "../../../src/machine/config/change-request-records.ts";
+import { changeRequestViews } from "../../../src/machine/config/change-request-records.ts";
 import { stagedRoot } from "../../../src/machine/rule-keys.ts";
 import { readMeta } from "../../../src/machine/state/meta.ts";
 import type { TableReader } from "../../../src/machine/state/tables.ts";
@@ -25,7 +25,7 @@ const recordBytesMax = 16 * 1024;
  * approval replaces only the version that the proposer or the approver saw, and the record of a
  * request says what became of each key.
  */
-export class ReviewAudit {
+export class ChangeRequestAudit {
   readonly findings: Finding[] = [];
   readonly counts = { approvalsOutdated: 0, approvalsOfMovedKeys: 0, requestsRefreshed: 0 };
   readonly #tables: TableReader;
@@ -94,7 +94,7 @@ export class ReviewAudit {
 
   #checkRecord(key: string, staged: Staged, outcome: string | undefined): void {
     const { id, revision, base, isRecorded } = staged;
-    const [candidate] = reviewViews(this.#tables, { id, before: null });
+    const [candidate] = changeRequestViews(this.#tables, { id, before: null });
     const view = candidate?.read();
     const { reviews, quotaBytes } = readMeta(this.#tables);
     const mayBeDropped =

@@ -26,7 +26,7 @@ import { MemoryTables } from "../../contracts/memory-tables.ts";
 import type { CommittedWrite } from "../clients/history.ts";
 import { hashValue, StateHash } from "../world/state-hash.ts";
 import { BulkChangeAudit } from "./bulk-change-checks.ts";
-import { ReviewAudit } from "./change-request-checks.ts";
+import { ChangeRequestAudit } from "./change-request-checks.ts";
 import type { Finding } from "./finding.ts";
 import { IncidentAudit } from "./incident-checks.ts";
 import { JobAudit } from "./job-checks.ts";
@@ -104,7 +104,7 @@ export function replay(
   const [semantics, rules] = [new SemanticsAudit(), new PolicyAudit(tables)];
   const bulkChanges = new BulkChangeAudit();
   const jobs = new JobAudit(tables);
-  const reviews = new ReviewAudit(tables);
+  const reviews = new ChangeRequestAudit(tables);
   const incidents = new IncidentAudit(tables);
   const succeeded: Record<string, number> = {};
   const snapshotsAt = new Map<number, SnapshotRecord[]>();

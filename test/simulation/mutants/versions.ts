@@ -56,7 +56,7 @@ export const versionMutants: readonly Mutant[] = [
     edits: [
       {
         file: "src/machine/commands/change-request-commands.ts",
-        find: "tag: 32, sinceVersion: reviewSinceVersion",
+        find: "tag: 32, sinceVersion: changeRequestsSinceVersion",
         replace: "tag: 32, sinceVersion: 1",
       },
     ],
@@ -68,7 +68,7 @@ export const versionMutants: readonly Mutant[] = [
     edits: [
       {
         file: "src/machine/commands/change-request-commands.ts",
-        find: "tag: 33, sinceVersion: reviewSinceVersion",
+        find: "tag: 33, sinceVersion: changeRequestsSinceVersion",
         replace: "tag: 33, sinceVersion: 1",
       },
     ],

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { reviewSinceVersion } from "../../../src/machine/versions.ts";
+import { changeRequestsSinceVersion } from "../../../src/machine/versions.ts";
 import { type GuardedApi, startGuardedApi } from "../../kit/api/guarded-api.ts";
 import { keyholdMain } from "../../kit/test-node.ts";
 import { until } from "../../kit/until.ts";
@@ -14,7 +14,10 @@ let api: GuardedApi;
 let ann: string;
 beforeAll(async () => {
   api = await startGuardedApi();
-  await until("the version", () => api.on.service.status().clusterVersion >= reviewSinceVersion);
+  await until(
+    "the version",
+    () => api.on.service.status().clusterVersion >= changeRequestsSinceVersion,
+  );
   ann = await api.principal(
     [
       { kind: "config", verbs: ["read"], prefix: "prod/" },

@@ -1,6 +1,10 @@
 import { describe, expect, test } from "vitest";
 import { thisNode } from "../../../src/machine/caller.ts";
-import { reviewKeptMs, reviewStepsMax, reviewsDecidedMax } from "../../../src/machine/limits.ts";
+import {
+  changeRequestKeptMs,
+  changeRequestStepsMax,
+  changeRequestsDecidedMax,
+} from "../../../src/machine/limits.ts";
 import { runQuery } from "../../../src/machine/reads/run-query.ts";
 import { deletionType } from "../../../src/machine/rule-keys.ts";
 import { readMeta } from "../../../src/machine/state/meta.ts";
@@ -32,7 +36,7 @@ function decision(state: string, revision: number, keys: readonly string[], more
 }
 
 function records(machine: MachineFixture, id: number | null = null) {
-  const query = { kind: "reviewList", id, before: null, limit: 100 };
+  const query = { kind: "changeRequestList", id, before: null, limit: 100 };
   const context = { caller: thisNode, wallTimeMs: 0, elapsedMs: 0 };
   return runQuery(machine.tables, query, context).result.value.items;
 }
@@ -187,7 +191,7 @@ test("a record has the first step and the latest ones, and only the last amendme
   const [{ head, keys: recorded, steps }] = records(machine, 1);
   expect(head).toMatchObject({ revision: 41, size: 1, decision: { state: "rejected" } });
   expect(recorded).toEqual([{ key: "k40", deletes: false, base: null, outcome: "rejected" }]);
-  expect(steps).toHaveLength(reviewStepsMax);
+  expect(steps).toHaveLength(changeRequestStepsMax);
   expect([steps[0], steps[1], steps.at(-1)]).toMatchObject([
     { action: "proposed", revision: 1 },
     { action: "amended", revision: 12 },
@@ -234,7 +238,7 @@ describe("a decided record is dropped", () => {
       machine.advance(ms).tick();
       return records(machine).map(({ id }) => id);
     };
-    expect(idsAfter(reviewKeptMs - 1)).toEqual([second, first, pending]);
+    expect(idsAfter(changeRequestKeptMs - 1)).toEqual([second, first, pending]);
     expect(idsAfter(1)).toEqual([second, pending]);
     expect(idsAfter(1)).toEqual([pending]);
     const { reviews, usedBytes } = readMeta(machine.tables);
@@ -255,7 +259,7 @@ describe("a decided record is dropped", () => {
   test("when there are too many", () => {
     const machine = new MachineFixture();
     machine.tables.put("meta", "state", { ...readMeta(machine.tables), quotaBytes: 2 ** 31 });
-    for (let i = 0; i < reviewsDecidedMax + 2; i++) machine.do(make.put("_staged/k", "1"));
+    for (let i = 0; i < changeRequestsDecidedMax + 2; i++) machine.do(make.put("_staged/k", "1"));
     expect([records(machine, 1).length, records(machine, 2).length]).toEqual([0, 1]);
   });
 });

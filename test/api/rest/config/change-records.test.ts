@@ -5,7 +5,7 @@ import {
   movedKeys,
   unwrap,
 } from "../../../../openapi/client/index.ts";
-import { reviewRecordsSinceVersion } from "../../../../src/machine/versions.ts";
+import { changeRequestRecordsSinceVersion } from "../../../../src/machine/versions.ts";
 import { type GuardedApi, startGuardedApi } from "../../../kit/api/guarded-api.ts";
 import { until } from "../../../kit/until.ts";
 
@@ -25,7 +25,10 @@ function connect(token: string): KeyholdClient {
 beforeAll(async () => {
   guarded = await startGuardedApi();
   const { service } = guarded.on;
-  await until("the version", () => service.status().clusterVersion >= reviewRecordsSinceVersion);
+  await until(
+    "the version",
+    () => service.status().clusterVersion >= changeRequestRecordsSinceVersion,
+  );
   const grant = (prefix: string, ...verbs) => ({ kind: "config", verbs, prefix }) as const;
   const person = async (name: string, ...grants) =>
     connect(await guarded.principal(grants, name)).config;

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { createClient, type KeyholdClient, unwrap } from "../../../../openapi/client/index.ts";
-import { reviewSinceVersion } from "../../../../src/machine/versions.ts";
+import { changeRequestsSinceVersion } from "../../../../src/machine/versions.ts";
 import type { Grant } from "../../../../src/service/service.ts";
 import { type GuardedApi, startGuardedApi } from "../../../kit/api/guarded-api.ts";
 import { until } from "../../../kit/until.ts";
@@ -22,7 +22,7 @@ beforeAll(async () => {
   guarded = await startGuardedApi();
   await until(
     "the version",
-    () => guarded.on.service.status().clusterVersion >= reviewSinceVersion,
+    () => guarded.on.service.status().clusterVersion >= changeRequestsSinceVersion,
   );
   const person = async (name: string, verbs: Grant["verbs"], prefix: string) =>
     connect(await guarded.principal([{ kind: "config", verbs, prefix }], name)).config;

@@ -144,7 +144,7 @@ export function queries(machine: MachineFixture): readonly Query[] {
     { kind: "fence", name: "c", fence: at(past, 1) },
     { kind: "lockList", prefix: "", ...page },
     { kind: "job", name: "jobs/kept" },
-    { kind: "reviewList", id: null, before: null, limit: page.limit },
+    { kind: "changeRequestList", id: null, before: null, limit: page.limit },
     { kind: "jobList", prefix: "", ...page },
     ...identities.map((kind) => ({ kind, ...page })),
     { kind: "auditList", before: null, principal: null, action: null, ...page },

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { thisNode } from "../../../../src/machine/caller.ts";
-import { reviewKeptMs } from "../../../../src/machine/limits.ts";
+import { changeRequestKeptMs } from "../../../../src/machine/limits.ts";
 import { runQuery } from "../../../../src/machine/reads/run-query.ts";
 import { readMeta } from "../../../../src/machine/state/meta.ts";
 import { make } from "../machine-fixture.ts";
@@ -11,7 +11,7 @@ test("deciding, listing and expiring many change requests takes a bounded number
   for (let i = 0; i < 3_000; i++)
     machine.do(make.put(`_staged/${i < 1_000 ? "a" : "b"}/${i}`, "1"));
   await checkpoint();
-  const query = { kind: "reviewList", id: null, before: null, limit: 1_000 } as const;
+  const query = { kind: "changeRequestList", id: null, before: null, limit: 1_000 } as const;
   const list = () =>
     runQuery(machine.tables, query, { caller: thisNode, wallTimeMs: 0, elapsedMs: 0 });
 
@@ -21,7 +21,7 @@ test("deciding, listing and expiring many change requests takes a bounded number
   expect(measure(list).rows).toBeLessThan(6_000);
   expect(readMeta(machine.tables).reviews?.decided).toBe(3_000);
 
-  machine.advance(reviewKeptMs + 1);
+  machine.advance(changeRequestKeptMs + 1);
   for (let entries = 0; entries < 300; entries++)
     expect(measure(() => machine.tick()).rows).toBeLessThan(2_000);
   expect(readMeta(machine.tables).reviews).toMatchObject({ decided: 0, bytes: 0 });
