@@ -1,4 +1,4 @@
-import type { Config } from "../settings/settings.ts";
+import type { NodeSettings } from "../settings/settings.ts";
 import { ensureDirectory } from "../storage/directory.ts";
 import { type Ownership, takeOwnership } from "../storage/ownership.ts";
 import { ensurePrivate } from "../storage/private-directory.ts";
@@ -19,14 +19,17 @@ type RealOptions = Omit<BootstrapOptions, "ports"> &
  * Locks the data directory, then runs `establish` with the real disk, clock and network. Raft
  * starts only afterwards.
  */
-export async function bootstrap(config: Config, options: RealOptions): Promise<Bootstrapped> {
-  ensureDirectory(config.dataDir);
-  ensurePrivate(config.dataDir);
-  const ownership = await takeOwnership(config.dataDir);
+export async function bootstrap(
+  settings: NodeSettings,
+  options: RealOptions,
+): Promise<Bootstrapped> {
+  ensureDirectory(settings.dataDir);
+  ensurePrivate(settings.dataDir);
+  const ownership = await takeOwnership(settings.dataDir);
   try {
-    const withPorts = { ...options, ports: realPorts(config, options) };
+    const withPorts = { ...options, ports: realPorts(settings, options) };
     await options.prepare?.(withPorts);
-    return { ...(await establish(config, withPorts)), ownership };
+    return { ...(await establish(settings, withPorts)), ownership };
   } catch (error) {
     await ownership.release();
     throw error;

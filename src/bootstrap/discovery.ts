@@ -31,7 +31,7 @@ import {
   waitingMessage,
   withResponse,
 } from "./formation.ts";
-import type { BootstrapConfig, BootstrapOptions, BootstrapPorts } from "./ports.ts";
+import type { BootstrapOptions, BootstrapPorts, BootstrapSettings } from "./ports.ts";
 import {
   bestSurvivor,
   restoringMark,
@@ -40,7 +40,7 @@ import {
 } from "./restoring-founder.ts";
 import { membersIn, type Survey, survey } from "./survey.ts";
 
-type DiscoveryConfig = Pick<BootstrapConfig, "clusterName" | "dataDir" | "recoverStore"> & {
+type DiscoveryConfig = Pick<BootstrapSettings, "clusterName" | "dataDir" | "recoverStore"> & {
   readonly discovery: Discovery;
 };
 type DiscoveryOptions = BootstrapOptions & {
@@ -60,16 +60,16 @@ const waitingLogMs = 5000;
  * It has no timeout. Rejects with the signal's reason.
  */
 export async function discoverCluster(
-  config: DiscoveryConfig,
+  settings: DiscoveryConfig,
   directory: Directory,
   options: DiscoveryOptions,
 ): Promise<Cluster> {
   const wait = waiter(options);
-  const onlyJoins = hasSeenCluster(directory) && !config.recoverStore;
+  const onlyJoins = hasSeenCluster(directory) && !settings.recoverStore;
   const founded = onlyJoins
     ? undefined
-    : await foundUnlessRunning(config, directory, { ...options, wait });
-  return founded ?? (await register(config, directory, { ...options, wait }));
+    : await foundUnlessRunning(settings, directory, { ...options, wait });
+  return founded ?? (await register(settings, directory, { ...options, wait }));
 }
 
 function hasSeenCluster({ standing }: Pick<Directory, "standing">): boolean {
@@ -80,17 +80,17 @@ type Waiting = DiscoveryOptions & { readonly wait: (cause: Wait) => Promise<void
 
 /** Resolves with undefined if a cluster runs that this data directory is not a founder of. */
 async function foundUnlessRunning(
-  config: DiscoveryConfig,
+  settings: DiscoveryConfig,
   directory: Directory,
   options: Waiting,
 ): Promise<Cluster | undefined> {
-  const { clusterName, discovery, recoverStore } = config;
+  const { clusterName, discovery, recoverStore } = settings;
   const { self, mayFound } = discovery;
   const { ports } = options;
   const { instanceId } = directory;
   let { standing } = directory;
   if (standing.kind === "locked" && standing.members === undefined) {
-    const message = `${config.dataDir} began to form a cluster with KEYHOLD_INITIAL_CLUSTER alone. Keep that setting until it has formed`;
+    const message = `${settings.dataDir} began to form a cluster with KEYHOLD_INITIAL_CLUSTER alone. Keep that setting until it has formed`;
     throw new SettingContradicted({ message, exitCode: 2 });
   }
   let members = standing.kind === "locked" ? (standing.members ?? []) : [];
@@ -113,7 +113,7 @@ async function foundUnlessRunning(
         ({ clusterId }) => !isStore(clusterId, recoverStore),
       );
       if (running !== undefined) {
-        reportIfAhead(survivingLogOf(instanceId), running, config, options);
+        reportIfAhead(survivingLogOf(instanceId), running, settings, options);
         const isFounder =
           standing.kind === "locked" &&
           sameSet(standing.set, running.first) &&
@@ -343,7 +343,7 @@ async function register(
  * cluster, so that none is founded without its log.
  */
 export async function awaitStoreStopped(
-  config: DiscoveryConfig,
+  settings: DiscoveryConfig,
   {
     instanceId,
     end,
@@ -355,7 +355,7 @@ export async function awaitStoreStopped(
   },
   options: BootstrapOptions,
 ): Promise<"stopped" | "recovered"> {
-  const { clusterName, discovery, recoverStore } = config;
+  const { clusterName, discovery, recoverStore } = settings;
   const { ports, signal } = options;
   const wait = waiter(options);
   const respond = () =>
@@ -369,7 +369,7 @@ export async function awaitStoreStopped(
         ({ first }) => bestSurvivor(first)?.storeId === recoverStore,
       );
       if (recovered !== undefined) {
-        reportIfAhead(end, recovered, config, options);
+        reportIfAhead(end, recovered, settings, options);
         return "recovered";
       }
       const obstacle =

@@ -1,4 +1,4 @@
-import type { ConfigError } from "../settings/settings.ts";
+import type { SettingsError } from "../settings/settings.ts";
 
 /** This node must not take part in the cluster. A restart does not help. */
 export class NotAdmitted extends Error {
@@ -13,9 +13,9 @@ export class NotAdmitted extends Error {
 export class SettingContradicted extends Error {
   override readonly name = "SettingContradicted";
   readonly code = "settingContradicted";
-  readonly exitCode: ConfigError["exitCode"];
+  readonly exitCode: SettingsError["exitCode"];
 
-  constructor({ message, exitCode }: Pick<ConfigError, "message" | "exitCode">) {
+  constructor({ message, exitCode }: Pick<SettingsError, "message" | "exitCode">) {
     super(message);
     this.exitCode = exitCode;
   }

@@ -16,7 +16,7 @@ import { NotAdmitted, SettingContradicted } from "./errors.ts";
 import { formCluster } from "./form-cluster.ts";
 import { admissionError, clusterIdOf } from "./formation.ts";
 import { findCluster } from "./join.ts";
-import type { BootstrapConfig, BootstrapOptions } from "./ports.ts";
+import type { BootstrapOptions, BootstrapSettings } from "./ports.ts";
 import { checkingProtections, checkRestart } from "./protections.ts";
 import {
   offersState,
@@ -77,33 +77,33 @@ export type Established = Cluster & {
  * with the signal's reason on abort.
  */
 export async function establish(
-  config: BootstrapConfig,
+  settings: BootstrapSettings,
   options: BootstrapOptions,
 ): Promise<Established> {
   const { records, setAside, newInstanceId, newIncarnationId } = options.ports;
   let earlier = records.readIdentity();
   if (earlier !== undefined) {
-    checkOwner(earlier, config);
-    checkRestart(earlier, config);
+    checkOwner(earlier, settings);
+    checkRestart(earlier, settings);
   }
   // A node that has only waited for its cluster has protected nothing yet.
   const wasMember = earlier?.standing.kind === "established" || earlier?.hadAuthentication === true;
-  const authentication = config.auth === "required" ? ({ hadAuthentication: true } as const) : {};
+  const authentication = settings.auth === "required" ? ({ hadAuthentication: true } as const) : {};
   let standing: IdentityStanding = earlier?.standing ?? { kind: "new" };
-  if (earlier?.standing.kind === "refused" && rejoins(config)) {
+  if (earlier?.standing.kind === "refused" && rejoins(settings)) {
     setAside(earlier);
     earlier = undefined;
     standing = { kind: "new", hasSeenCluster: true };
   }
   if (standing.kind === "refused") throw new NotAdmitted(standing.why);
-  const ownPromiseMs = leasePromiseMsOf(config);
+  const ownPromiseMs = leasePromiseMsOf(settings);
   const earlierPromiseMs = earlier?.leasePromiseMs ?? 0;
   const earlierHistory = earlier?.history ?? emptyHistory;
   const history = withIncarnation(earlierHistory, newIncarnationId());
   let identity: IdentityRecord = {
-    nodeId: earlier?.nodeId ?? toNodeId(config.nodeId),
+    nodeId: earlier?.nodeId ?? toNodeId(settings.nodeId),
     instanceId:
-      earlier !== undefined && keepsInstanceId(earlier, config)
+      earlier !== undefined && keepsInstanceId(earlier, settings)
         ? earlier.instanceId
         : newInstanceId(),
     // The incarnation must be durable before a peer sees it. Otherwise B could record incarnation 5
@@ -127,9 +127,9 @@ export async function establish(
   const writeInBackground = (change: Partial<IdentityRecord>) =>
     write(change, options.backgroundRecords?.writeIdentity);
   write({});
-  const ports = checkingProtections(options.ports, config);
+  const ports = checkingProtections(options.ports, settings);
   const cluster = withRestoringFounder(
-    await clusterOf(config, { ...identity, standing }, { ...options, ports, write }),
+    await clusterOf(settings, { ...identity, standing }, { ...options, ports, write }),
   );
   const isEstablished = identity.standing.kind === "established";
   return {
@@ -159,7 +159,7 @@ export async function establish(
 export function rejoins({
   discovery,
   autopilot,
-}: Pick<BootstrapConfig, "discovery" | "autopilot">): boolean {
+}: Pick<BootstrapSettings, "discovery" | "autopilot">): boolean {
   return discovery !== undefined && autopilot;
 }
 
@@ -170,9 +170,9 @@ export function rejoins({
  */
 function keepsInstanceId(
   { instanceId, standing }: IdentityRecord,
-  config: BootstrapConfig,
+  settings: BootstrapSettings,
 ): boolean {
-  const { dataDir, restoreFrom } = config;
+  const { dataDir, restoreFrom } = settings;
   if (
     restoreFrom !== "" &&
     standing.kind === "locked" &&
@@ -189,11 +189,11 @@ function keepsInstanceId(
     survivingLogOf(instanceId) !== undefined
   )
     return true;
-  return instanceId.endsWith(restoringMark) === offersState(config);
+  return instanceId.endsWith(restoringMark) === offersState(settings);
 }
 
 async function clusterOf(
-  config: BootstrapConfig,
+  settings: BootstrapSettings,
   identity: IdentityRecord & {
     readonly standing: Exclude<IdentityStanding, { readonly kind: "refused" }>;
   },
@@ -204,17 +204,17 @@ async function clusterOf(
     const { clusterId, genesis, first } = standing;
     return { clusterId, genesis, first };
   }
-  const { discovery } = config;
+  const { discovery } = settings;
   if (discovery !== undefined)
-    return discoverCluster({ ...config, discovery }, { standing, instanceId }, options);
-  if (config.joinUrls.length > 0) {
-    const found = await findCluster(config, options);
+    return discoverCluster({ ...settings, discovery }, { standing, instanceId }, options);
+  if (settings.joinUrls.length > 0) {
+    const found = await findCluster(settings, options);
     const reason = admissionError(found, nodeId, instanceId);
     if (reason !== undefined) throw new NotAdmitted(reason);
     return joinedCluster(found);
   }
-  const first = await formCluster(config, { standing, instanceId }, options);
-  return foundedCluster(config.clusterName, config.members, first);
+  const first = await formCluster(settings, { standing, instanceId }, options);
+  return foundedCluster(settings.clusterName, settings.members, first);
 }
 
 /**
@@ -222,23 +222,23 @@ async function clusterOf(
  * if the settings name other initial members than it has recorded. `initialCluster` may be omitted
  * once the cluster has formed, but not while it is forming.
  */
-function checkOwner({ nodeId, standing }: IdentityRecord, config: BootstrapConfig): void {
-  const { dataDir, clusterName, members, initialCluster } = config;
+function checkOwner({ nodeId, standing }: IdentityRecord, settings: BootstrapSettings): void {
+  const { dataDir, clusterName, members, initialCluster } = settings;
   const advice = "Check the configured data directory; never copy one between nodes.";
   // Only discovery can continue with a directory that has chosen an id and has not joined yet.
-  const mayUseName = standing.kind !== "new" || config.discovery !== undefined;
-  if (nodeId !== config.nodeId && !(mayUseName && memberName(nodeId) === config.nodeId)) {
+  const mayUseName = standing.kind !== "new" || settings.discovery !== undefined;
+  if (nodeId !== settings.nodeId && !(mayUseName && memberName(nodeId) === settings.nodeId)) {
     throw new StorageError(
       "foreignNode",
-      `${dataDir} belongs to node ${nodeId}, this is node ${config.nodeId}. ${advice}`,
+      `${dataDir} belongs to node ${nodeId}, this is node ${settings.nodeId}. ${advice}`,
     );
   }
   if (standing.kind === "new" || standing.kind === "refused") return;
   const hasOthers =
     standing.kind === "established" &&
     Object.keys(standing.genesis.addresses).some((id) => id !== nodeId);
-  // If `initialCluster` is omitted, `loadConfig` cannot know that this node has peers.
-  if (hasOthers && lacksSecret(config)) throw new SettingContradicted(noSecret);
+  // If `initialCluster` is omitted, `loadSettings` cannot know that this node has peers.
+  if (hasOthers && lacksSecret(settings)) throw new SettingContradicted(noSecret);
   if (members.length === 0) return;
   const first = standing.kind === "locked" ? standing.set : standing.first;
   // A node that joined later need not list the initial members.

@@ -21,7 +21,7 @@ import {
   withoutResponse,
   withResponse,
 } from "./formation.ts";
-import type { BootstrapConfig, BootstrapOptions, BootstrapPorts } from "./ports.ts";
+import type { BootstrapOptions, BootstrapPorts, BootstrapSettings } from "./ports.ts";
 
 /**
  * Poll quickly at first, so that nodes that start together form at once. Slow down while an
@@ -40,7 +40,7 @@ const firstLogMs = 3000;
  * reason.
  */
 export async function formCluster(
-  config: BootstrapConfig,
+  settings: BootstrapSettings,
   {
     standing,
     instanceId,
@@ -48,8 +48,8 @@ export async function formCluster(
   options: BootstrapOptions & { readonly write: (change: Partial<IdentityRecord>) => void },
 ): Promise<InstanceSet> {
   const { log, signal, ports } = options;
-  let formation = beginFormation(planOf(config, instanceId), standing);
-  const others = config.members.filter(({ id }) => id !== config.nodeId);
+  let formation = beginFormation(planOf(settings, instanceId), standing);
+  const others = settings.members.filter(({ id }) => id !== settings.nodeId);
   let onCaller: (caller: ForeignCaller) => void = () => undefined;
   const closePort =
     others.length === 0
@@ -125,7 +125,7 @@ export async function formCluster(
         const { standing } = formation;
         if (
           standing.kind !== "locked" ||
-          clusterId !== clusterIdOf(config.clusterName, standing.set) ||
+          clusterId !== clusterIdOf(settings.clusterName, standing.set) ||
           querying.has(id)
         )
           return;
@@ -166,13 +166,18 @@ export async function formCluster(
   }
 }
 
-function planOf(config: BootstrapConfig, instanceId: string): FormationPlan {
-  const members = config.members.map(({ id, peerUrl, apiUrl }) => ({
+function planOf(settings: BootstrapSettings, instanceId: string): FormationPlan {
+  const members = settings.members.map(({ id, peerUrl, apiUrl }) => ({
     id: toNodeId(id),
     peerUrl,
     apiUrl,
   }));
-  return { self: toNodeId(config.nodeId), instanceId, clusterName: config.clusterName, members };
+  return {
+    self: toNodeId(settings.nodeId),
+    instanceId,
+    clusterName: settings.clusterName,
+    members,
+  };
 }
 
 type Loop = {

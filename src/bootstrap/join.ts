@@ -1,6 +1,6 @@
 import type { Genesis } from "../transport/cluster-info.ts";
 import { NotAdmitted } from "./errors.ts";
-import type { BootstrapConfig, BootstrapOptions } from "./ports.ts";
+import type { BootstrapOptions, BootstrapSettings } from "./ports.ts";
 
 const retryMs = 250;
 /**
@@ -21,7 +21,7 @@ class NoMemberAnswered extends Error {
  * abort.
  */
 export async function findCluster(
-  { joinUrls }: Pick<BootstrapConfig, "joinUrls">,
+  { joinUrls }: Pick<BootstrapSettings, "joinUrls">,
   { log, onWaiting, signal, ports }: BootstrapOptions,
 ): Promise<Genesis> {
   const deadlineMs = ports.monotonicMs() + joinMsMax;

@@ -6,7 +6,7 @@ import type { Result } from "../base/result.ts";
 import type { Wait } from "../base/waiting.ts";
 import type { NodeId } from "../raft/types.ts";
 import type { ProtectionSettings } from "../settings/protections.ts";
-import type { Config } from "../settings/settings.ts";
+import type { NodeSettings } from "../settings/settings.ts";
 import type { BackgroundWriter } from "../storage/checksummed-file.ts";
 import { type IdentityRecord, readIdentity, writeIdentity } from "../storage/identity-file.ts";
 import { type PeerRecord, readPeersFile, writePeersFile } from "../storage/peers-file.ts";
@@ -18,8 +18,8 @@ import type {
 } from "../transport/cluster-info.ts";
 import type { ForeignCaller } from "../transport/handshake.ts";
 
-export type BootstrapConfig = Pick<
-  Config,
+export type BootstrapSettings = Pick<
+  NodeSettings,
   | (
       | "nodeId"
       | "dataDir"
@@ -41,7 +41,7 @@ export type BootstrapConfig = Pick<
     )
 > &
   ProtectionSettings &
-  Partial<Pick<Config, "recoverStore" | "abandonStore">>;
+  Partial<Pick<NodeSettings, "recoverStore" | "abandonStore">>;
 
 export type BootstrapLog = {
   info(fields: object, message: string): void;

@@ -16,7 +16,7 @@ import {
 import type { IdentityRecord } from "../storage/identity-file.ts";
 import type { GenesisFailure, GenesisResponse } from "../transport/cluster-info.ts";
 import { SettingContradicted } from "./errors.ts";
-import type { BootstrapConfig, BootstrapPorts } from "./ports.ts";
+import type { BootstrapPorts, BootstrapSettings } from "./ports.ts";
 
 /**
  * Returns ports on which this node tells other founders what it has. A query on them rejects with
@@ -24,13 +24,13 @@ import type { BootstrapConfig, BootstrapPorts } from "./ports.ts";
  */
 export function checkingProtections(
   ports: BootstrapPorts,
-  config: BootstrapConfig,
+  settings: BootstrapSettings,
 ): BootstrapPorts {
   const check = (result: Result<GenesisResponse, GenesisFailure>) => {
-    if (result.ok && !isOtherCluster(result.value, config.clusterName)) {
+    if (result.ok && !isOtherCluster(result.value, settings.clusterName)) {
       const { kind, requires = [] } = result.value;
       const by = kind === "established" ? "the cluster requires" : "another founder has";
-      requireAll(requires, config, by);
+      requireAll(requires, settings, by);
     }
     return result;
   };
@@ -39,7 +39,7 @@ export function checkingProtections(
     queryPeer: (...query) => ports.queryPeer(...query).then(check),
     discover: (...query) => ports.discover(...query).then(check),
     serveFormation: (respond, options) =>
-      ports.serveFormation(() => ({ ...respond(), requires: protectionsOf(config) }), options),
+      ports.serveFormation(() => ({ ...respond(), requires: protectionsOf(settings) }), options),
   };
 }
 
@@ -55,9 +55,12 @@ function isOtherCluster(response: GenesisResponse, ownName: string): boolean {
  * no peer, because a member that is cut off still serves stale reads. Encryption needs no such
  * check: an encrypted data directory does not open without its key.
  */
-export function checkRestart({ hadAuthentication }: IdentityRecord, config: BootstrapConfig): void {
+export function checkRestart(
+  { hadAuthentication }: IdentityRecord,
+  settings: BootstrapSettings,
+): void {
   if (hadAuthentication === true)
-    requireAll(["authentication"], config, `${config.dataDir} last ran with`);
+    requireAll(["authentication"], settings, `${settings.dataDir} last ran with`);
 }
 
 const described: Readonly<Record<Protection, string>> = {

@@ -4,7 +4,7 @@ import { messageOf } from "../base/assert.ts";
 import { err, ok, type Result } from "../base/result.ts";
 import { toNodeId } from "../raft/types.ts";
 import { urlHost } from "../settings/discovery.ts";
-import type { Config } from "../settings/settings.ts";
+import type { NodeSettings } from "../settings/settings.ts";
 import { tracesOfState } from "../storage/directory.ts";
 import { setMemberAside } from "../storage/former-member.ts";
 import { lookups } from "../system/lookup.ts";
@@ -22,7 +22,7 @@ export type RealPortsOptions = Pick<BootstrapPorts, "clusterSize"> & {
   readonly log: BootstrapLog;
 };
 
-function queryTimeoutMs({ tickMs, electionTicks }: Config): number {
+function queryTimeoutMs({ tickMs, electionTicks }: NodeSettings): number {
   return Math.max(1000, tickMs * electionTicks);
 }
 
@@ -30,22 +30,22 @@ function queryTimeoutMs({ tickMs, electionTicks }: Config): number {
  * A round of discovery fails if one query does, so each gets time for a TLS handshake with a node
  * that is busy starting.
  */
-export function discoveryTimeoutMs(config: Config): number {
-  return 3 * queryTimeoutMs(config);
+export function discoveryTimeoutMs(settings: NodeSettings): number {
+  return 3 * queryTimeoutMs(settings);
 }
 
 /** Lock the data directory before using `records` or `setAside`. */
 export function realPorts(
-  config: Config,
+  settings: NodeSettings,
   { credentials, clusterSize, log }: RealPortsOptions,
 ): BootstrapPorts {
-  const { nodeId, dataDir } = config;
-  const ownUrl = config.discovery?.self.peerUrl;
+  const { nodeId, dataDir } = settings;
+  const ownUrl = settings.discovery?.self.peerUrl;
   const caller = {
     nodeId: toNodeId(nodeId),
-    access: accessOf(config),
+    access: accessOf(settings),
     agents: new PeerAgents(credentials),
-    timeoutMs: queryTimeoutMs(config),
+    timeoutMs: queryTimeoutMs(settings),
   };
   return {
     records: recordsIn(dataDir),
@@ -62,19 +62,19 @@ export function realPorts(
     discover: (peerUrl, discovery) =>
       requestGenesis(peerUrl, {
         ...caller,
-        timeoutMs: discoveryTimeoutMs(config),
+        timeoutMs: discoveryTimeoutMs(settings),
         ownUrl,
         expected: null,
         discovery,
       }),
-    newInstanceId: () => randomUUID() + (offersState(config) ? restoringMark : ""),
+    newInstanceId: () => randomUUID() + (offersState(settings) ? restoringMark : ""),
     // 128 random bits in few characters: each call carries many incarnation ids.
     newIncarnationId: () => randomBytes(16).toString("base64url"),
     monotonicMs: () => performance.now(),
     pause: (delayMs, end) => delay(delayMs, undefined, { signal: end }).catch(() => undefined),
     queryPeer: (peerUrl, expected) => requestGenesis(peerUrl, { ...caller, expected }),
     serveFormation: async (respond, options) => {
-      const server = await openFormationPort(config, { ...options, respond, credentials });
+      const server = await openFormationPort(settings, { ...options, respond, credentials });
       return () => server.close();
     },
   };
@@ -98,7 +98,7 @@ async function resolve(peerUrl: string): Promise<Result<readonly string[], strin
 
 /** Opens the peer port for formation queries only. */
 function openFormationPort(
-  config: Config,
+  settings: NodeSettings,
   {
     respond,
     instanceId,
@@ -115,8 +115,8 @@ function openFormationPort(
     identity: {
       // No cluster has this id, so every Raft stream is rejected with a retryable error.
       clusterId: formingClusterId,
-      nodeId: toNodeId(config.nodeId),
-      access: accessOf(config),
+      nodeId: toNodeId(settings.nodeId),
+      access: accessOf(settings),
       credentials,
       self: {
         instanceId,
@@ -126,9 +126,9 @@ function openFormationPort(
         forgotten: 0,
       },
     },
-    listen: { host: config.peerHost, port: config.peerPort },
-    peerTimeoutMs: config.tickMs * config.electionTicks,
-    ownUrl: () => config.members.find(({ id }) => id === config.nodeId)?.peerUrl ?? null,
+    listen: { host: settings.peerHost, port: settings.peerPort },
+    peerTimeoutMs: settings.tickMs * settings.electionTicks,
+    ownUrl: () => settings.members.find(({ id }) => id === settings.nodeId)?.peerUrl ?? null,
     onMessage: () => null,
     onSnapshotChunk: () => Promise.resolve({ kind: "refused", reason: "starting" }),
     isRemoved: () => false,

@@ -2,7 +2,7 @@ import type { ApiTls } from "../../api/http/listen.ts";
 import { type ApiLimits, defaultApiLimits } from "../../api/limits/defaults.ts";
 import type { Logger } from "../../api/ports.ts";
 import { urlHost } from "../settings/discovery.ts";
-import type { Config } from "../settings/settings.ts";
+import type { NodeSettings } from "../settings/settings.ts";
 import type { NodeCertificates } from "./certificates.ts";
 import { assertLimitsFit } from "./limit-relations.ts";
 import { clientConnections, openFilesMax } from "./open-files.ts";
@@ -11,7 +11,7 @@ import { clientConnections, openFilesMax } from "./open-files.ts";
  * The allowed `Host` values. For a wildcard listener, the API allows each connection's local
  * address, and never `0.0.0.0` itself.
  */
-export function hostNamesOf({ apiHost, apiHosts, apiPort }: Config): readonly string[] {
+export function hostNamesOf({ apiHost, apiHosts, apiPort }: NodeSettings): readonly string[] {
   const named = apiHosts === "" ? [] : apiHosts.split(",").map((name) => name.trim());
   return apiHost === "0.0.0.0" || apiHost === "::"
     ? named
@@ -20,7 +20,7 @@ export function hostNamesOf({ apiHost, apiHosts, apiPort }: Config): readonly st
 
 /** Undefined for plain HTTP. With a client CA, every client must present a certificate. */
 export function apiTlsOf(
-  { apiClientCaFile }: Config,
+  { apiClientCaFile }: NodeSettings,
   { api, peers }: NodeCertificates,
 ): ApiTls | undefined {
   return api === undefined
@@ -33,25 +33,25 @@ export function apiTlsOf(
 }
 
 /** Logs a warning if the open file limit leaves fewer connections than WebSockets are allowed. */
-export function apiLimits(config: Config, logger: Logger): ApiLimits {
+export function apiLimits(settings: NodeSettings, logger: Logger): ApiLimits {
   const limits = {
     ...defaultApiLimits,
     connectionsMax: connectionsMax(logger),
-    addressConnectionsPercent: config.addressConnectionsPercent,
-    shedding: { ...defaultApiLimits.shedding, backlogMax: config.backlogMax },
-    requestTimeoutMs: config.requestTimeoutMs,
-    acquireHoldMsMax: config.acquireHoldMsMax,
-    valueBytesMax: config.bodyBytesMax,
+    addressConnectionsPercent: settings.addressConnectionsPercent,
+    shedding: { ...defaultApiLimits.shedding, backlogMax: settings.backlogMax },
+    requestTimeoutMs: settings.requestTimeoutMs,
+    acquireHoldMsMax: settings.acquireHoldMsMax,
+    valueBytesMax: settings.bodyBytesMax,
     principals: {
-      requestsPerSecond: config.principalRequestsPerSecond,
-      bytesPerSecond: config.principalBytesPerSecond,
-      watchesMax: config.principalWatchesMax,
-      waitersMax: config.principalWaitersMax,
+      requestsPerSecond: settings.principalRequestsPerSecond,
+      bytesPerSecond: settings.principalBytesPerSecond,
+      watchesMax: settings.principalWatchesMax,
+      waitersMax: settings.principalWaitersMax,
     },
     watch: {
       ...defaultApiLimits.watch,
-      watchesMax: config.watchesMax,
-      watchesPerSocketMax: config.watchesPerConnectionMax,
+      watchesMax: settings.watchesMax,
+      watchesPerSocketMax: settings.watchesPerConnectionMax,
     },
   };
   assertLimitsFit(limits);

@@ -9,11 +9,11 @@ import { membersIn, survey } from "../bootstrap/survey.ts";
 import type { AutopilotOptions } from "../service/cluster/autopilot.ts";
 import { describeRefusal } from "../service/cluster/stop-permits.ts";
 import { type Discovery, urlHost } from "../settings/discovery.ts";
-import type { Config } from "../settings/settings.ts";
+import type { NodeSettings } from "../settings/settings.ts";
 import type { DiscoveryRequest, Roster } from "../transport/cluster-info.ts";
 
 type Settings = Pick<
-  Config,
+  NodeSettings,
   "clusterName" | "tickMs" | "electionTicks" | "peerHost" | "peerPort"
 > & {
   readonly discovery: Pick<Discovery, "peerUrls" | "self">;

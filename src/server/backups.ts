@@ -11,7 +11,7 @@ import { readMeta } from "../machine/state/meta.ts";
 import type { TableReader } from "../machine/state/tables.ts";
 import type { KeyholdNode } from "../service/node.ts";
 import { thisNode } from "../service/service.ts";
-import type { Config } from "../settings/settings.ts";
+import type { NodeSettings } from "../settings/settings.ts";
 import type { LmdbStorage } from "../storage/lmdb-storage.ts";
 import type { NodeLogger } from "./host.ts";
 import type { MasterKeys } from "./master-keys.ts";
@@ -48,30 +48,30 @@ const stopMs = 2_000;
 /** How long a silent location delays a start. */
 const firstCheckMsMax = 5_000;
 
-export function s3SettingsOf(config: Config, signal: AbortSignal | undefined): S3Settings {
+export function s3SettingsOf(settings: NodeSettings, signal: AbortSignal | undefined): S3Settings {
   return {
-    endpoint: config.backupS3Endpoint,
-    region: config.backupS3Region,
-    addressing: config.backupS3Addressing,
-    accessKeyId: config.awsAccessKeyId,
-    secretAccessKey: config.awsSecretAccessKey,
-    sessionToken: config.awsSessionToken,
-    variables: config.awsVariables,
-    instanceRole: config.backupS3InstanceRole,
+    endpoint: settings.backupS3Endpoint,
+    region: settings.backupS3Region,
+    addressing: settings.backupS3Addressing,
+    accessKeyId: settings.awsAccessKeyId,
+    secretAccessKey: settings.awsSecretAccessKey,
+    sessionToken: settings.awsSessionToken,
+    variables: settings.awsVariables,
+    instanceRole: settings.backupS3InstanceRole,
     signal,
   };
 }
 
-export function createBackups(config: Config, node: Node): NodeBackups {
+export function createBackups(settings: NodeSettings, node: Node): NodeBackups {
   const { service, masterKeys, logger } = node;
   const stopping = new AbortController();
   const { signal } = stopping;
   const openSnapshot = () => openApplied(node, signal);
   const location =
-    config.backupTo === ""
+    settings.backupTo === ""
       ? undefined
-      : openLocation(config.backupTo, s3SettingsOf(config, signal));
-  const replacement = createReplacementCheck(config, { service, location, logger, signal });
+      : openLocation(settings.backupTo, s3SettingsOf(settings, signal));
+  const replacement = createReplacementCheck(settings, { service, location, logger, signal });
   if (location === undefined || replacement === undefined) {
     return {
       port: { openSnapshot, status: async () => undefined },
@@ -84,8 +84,8 @@ export function createBackups(config: Config, node: Node): NodeBackups {
 
   const schedule = new ScheduledBackups({
     location,
-    intervalMs: config.backupIntervalMs,
-    keep: config.backupKeep,
+    intervalMs: settings.backupIntervalMs,
+    keep: settings.backupKeep,
     storeId: service.position().storeId,
     isLeader() {
       const { role, diverged, replacedBy } = service.status();
@@ -121,7 +121,7 @@ export function createBackups(config: Config, node: Node): NodeBackups {
         name: "keyhold_backup_last_success_timestamp_seconds",
         value: () => (schedule.lastSuccessAtMs ?? 0) / 1000,
       },
-      { name: "keyhold_backup_interval_seconds", value: () => config.backupIntervalMs / 1000 },
+      { name: "keyhold_backup_interval_seconds", value: () => settings.backupIntervalMs / 1000 },
       { name: "keyhold_backup_failures_total", value: () => schedule.failures },
       { name: "keyhold_backups_unconfirmed", value: () => schedule.unconfirmed },
     ],

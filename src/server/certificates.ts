@@ -12,7 +12,7 @@ import {
   validityError,
 } from "../security/tls/credentials.ts";
 import { WatchedFiles, type WatchedOptions } from "../security/watched-files.ts";
-import type { Config } from "../settings/settings.ts";
+import type { NodeSettings } from "../settings/settings.ts";
 import { type NodeLogger, type Reloadable, UnusableKeys } from "./host.ts";
 import type { NodeGauge } from "./node-gauges.ts";
 
@@ -41,14 +41,14 @@ const warningDays = 14;
 const replaceAdvice = "replace its files; no restart is needed";
 
 type Settings = Pick<
-  Config,
+  NodeSettings,
   | ("nodeId" | "clusterCaFile" | "peerCertFile" | "peerKeyFile")
   | ("apiCertFile" | "apiKeyFile" | "apiClientCaFile")
 >;
 
 /** Rejects with UnusableKeys. */
 export async function openCertificates(
-  config: Settings,
+  settings: Settings,
   logger: NodeLogger,
 ): Promise<NodeCertificates> {
   const {
@@ -59,7 +59,7 @@ export async function openCertificates(
     apiCertFile,
     apiKeyFile,
     apiClientCaFile,
-  } = config;
+  } = settings;
   const open = async (use: string, paths: readonly string[], ofNode?: string) => {
     const files = await openFiles(paths, {
       use,

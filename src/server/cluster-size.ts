@@ -1,7 +1,7 @@
 import { messageOf } from "../base/assert.ts";
 import { err } from "../base/result.ts";
 import { parseClusterSize } from "../settings/discovery.ts";
-import type { Config } from "../settings/settings.ts";
+import type { NodeSettings } from "../settings/settings.ts";
 import { readText } from "../system/files.ts";
 import type { NodeLogger } from "./host.ts";
 
@@ -13,7 +13,7 @@ const rereadMs = 1000;
  * size in effect.
  */
 export function clusterSizeOf(
-  { discovery, clusterSizeFile: file }: Config,
+  { discovery, clusterSizeFile: file }: NodeSettings,
   logger: NodeLogger,
 ): () => number {
   let size = discovery?.clusterSize ?? 0;

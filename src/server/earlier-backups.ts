@@ -18,13 +18,16 @@ import { messageOf } from "../base/assert.ts";
 import { err, ok, type Result } from "../base/result.ts";
 import type { Wait } from "../base/waiting.ts";
 import { bestSurvivor, restoringFounder } from "../bootstrap/restoring-founder.ts";
-import type { Config } from "../settings/settings.ts";
+import type { NodeSettings } from "../settings/settings.ts";
 import type { InstanceSet } from "../transport/cluster-info.ts";
 
 /** The state that a new cluster would start from. */
 export type Origin = { readonly storeId: string; readonly revision: number };
 
-type Settings = Pick<Config, "restoreFrom" | "recoverStore" | "abandonStore" | "takeOverFrom">;
+type Settings = Pick<
+  NodeSettings,
+  "restoreFrom" | "recoverStore" | "abandonStore" | "takeOverFrom"
+>;
 
 const relistMs = 2_000;
 /** An older listing may lack the backups of a cluster that has run in the meantime. */

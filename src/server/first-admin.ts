@@ -18,7 +18,7 @@ import {
   thisNode,
   tokenText,
 } from "../service/service.ts";
-import type { Config } from "../settings/settings.ts";
+import type { NodeSettings } from "../settings/settings.ts";
 import { syncPath, writePrivateAsync } from "../storage/durable-writes.ts";
 import { UnusableKeys } from "./host.ts";
 import { newSecret } from "./real-ports.ts";
@@ -37,7 +37,7 @@ type TokenParts = { readonly id: string; readonly secret: string };
 export function readSuppliedToken({
   adminTokenFile: path,
   auth,
-}: Pick<Config, "adminTokenFile" | "auth">): TokenParts | undefined {
+}: Pick<NodeSettings, "adminTokenFile" | "auth">): TokenParts | undefined {
   if (path === "") return undefined;
   const unusable = (why: string) =>
     new UnusableKeys(`KEYHOLD_ADMIN_TOKEN_FILE cannot be used: ${why}`);

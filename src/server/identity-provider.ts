@@ -11,7 +11,7 @@ import type { Issuer } from "../security/jwt/issuer.ts";
 import { FetchedKeys, fileOrigin, parseKeySet, urlOrigin } from "../security/jwt/key-set.ts";
 import { readSecret, SignOnRelay } from "../security/jwt/provider-client.ts";
 import { JwtVerifier } from "../security/jwt/verifier.ts";
-import type { Config } from "../settings/settings.ts";
+import type { NodeSettings } from "../settings/settings.ts";
 import { type NodeLogger, type Reloadable, UnusableKeys } from "./host.ts";
 import { realTime } from "./real-ports.ts";
 
@@ -26,21 +26,21 @@ export type IdentityProvider = Reloadable &
  * is logged and retried.
  */
 export async function openIdentityProvider(
-  config: Config,
+  settings: NodeSettings,
   logger: NodeLogger,
 ): Promise<IdentityProvider> {
   const { monotonicMs, wallTimeMs } = realTime.clock;
-  if (config.auth === "off")
+  if (settings.auth === "off")
     logger.warn(
       {},
       "JWT settings have no effect while authentication is off; set KEYHOLD_AUTH=required",
     );
-  const signOn = config.oidcScopes === "" ? undefined : await openSignOn(config, logger);
+  const signOn = settings.oidcScopes === "" ? undefined : await openSignOn(settings, logger);
   const settingOf = ({ issuer }: Issuer) =>
-    issuer === config.jwtIssuer ? "KEYHOLD_JWT_KEYS" : `the keys of ${issuer}`;
-  const texts = await Promise.all(config.issuers.map((each) => readKeys(each, settingOf(each))));
+    issuer === settings.jwtIssuer ? "KEYHOLD_JWT_KEYS" : `the keys of ${issuer}`;
+  const texts = await Promise.all(settings.issuers.map((each) => readKeys(each, settingOf(each))));
 
-  const trusted = config.issuers.map((rules, i) => {
+  const trusted = settings.issuers.map((rules, i) => {
     const { issuer } = rules;
     const keys = new FetchedKeys(
       {
@@ -73,8 +73,8 @@ export async function openIdentityProvider(
   };
 }
 
-async function openSignOn(config: Config, logger: NodeLogger): Promise<SignOnRelay> {
-  const { jwtIssuer: issuer, oidcDialect, oidcClientSecret, oidcClientSecretFile: file } = config;
+async function openSignOn(settings: NodeSettings, logger: NodeLogger): Promise<SignOnRelay> {
+  const { jwtIssuer: issuer, oidcDialect, oidcClientSecret, oidcClientSecretFile: file } = settings;
   let secret = oidcClientSecret === "" ? undefined : async () => oidcClientSecret;
   if (file !== "") {
     let last = await readSecret(file).catch(unusable("KEYHOLD_OIDC_CLIENT_SECRET_FILE"));
@@ -94,8 +94,8 @@ async function openSignOn(config: Config, logger: NodeLogger): Promise<SignOnRel
   }
   return new SignOnRelay({
     issuer,
-    clientId: config.jwtAudience,
-    scope: config.oidcScopes.replaceAll(",", " "),
+    clientId: settings.jwtAudience,
+    scope: settings.oidcScopes.replaceAll(",", " "),
     dialect: oidcDialect === "auto" ? dialectOf(issuer) : oidcDialect,
     secret,
     nowMs: realTime.clock.monotonicMs,

@@ -17,26 +17,29 @@ import { dirname } from "node:path";
 import type { Logger } from "../../api/ports.ts";
 import { messageOf } from "../base/assert.ts";
 import { options } from "../settings/options.ts";
-import type { Config } from "../settings/settings.ts";
+import type { NodeSettings } from "../settings/settings.ts";
 import { UnusableKeys } from "./host.ts";
 
 /**
- * Returns `config` with the secret from its `localSecretFile`. Throws if the node has peers and the
+ * Returns `settings` with the secret from its `localSecretFile`. Throws if the node has peers and the
  * file is unusable.
  */
-export function withLocalSecret(config: Config, logger: Pick<Logger, "info">): Config {
-  const { localSecretFile: file, members } = config;
-  if (file === undefined) return config;
+export function withLocalSecret(
+  settings: NodeSettings,
+  logger: Pick<Logger, "info">,
+): NodeSettings {
+  const { localSecretFile: file, members } = settings;
+  if (file === undefined) return settings;
   try {
     const peerSecret = readOrCreate(file);
     logger.info(
       { file },
       "no peer secret is configured; using the generated one, which only this user's local nodes share",
     );
-    return Object.freeze({ ...config, peerSecret });
+    return Object.freeze({ ...settings, peerSecret });
   } catch (error) {
     // A cluster of one needs no secret. Without it, its peer port rejects every caller.
-    if (members.length === 1) return config;
+    if (members.length === 1) return settings;
     throw new UnusableKeys(
       `cannot use the generated peer secret in ${file}: ${messageOf(error)}. Fix the file, or set KEYHOLD_PEER_SECRET`,
     );

@@ -3,7 +3,7 @@ import { connect } from "node:net";
 import { discoveryTimeoutMs } from "../bootstrap/real-ports.ts";
 import { toNodeId } from "../raft/types.ts";
 import type { MemberState } from "../service/cluster/stop-permits.ts";
-import type { Config } from "../settings/settings.ts";
+import type { NodeSettings } from "../settings/settings.ts";
 import { lookup } from "../system/lookup.ts";
 import { accessOf } from "../transport/authentication.ts";
 import {
@@ -30,17 +30,17 @@ export async function memberState(member: FirstMember, ports: Ports): Promise<Me
 
 /** `memberState` over the network. It ends before a discovery request that waits for it times out. */
 export function realMemberState(
-  config: Config,
+  settings: NodeSettings,
   credentials: PeerCredentials | undefined,
 ): (member: FirstMember) => Promise<MemberState> {
-  const timeoutMs = discoveryTimeoutMs(config);
+  const timeoutMs = discoveryTimeoutMs(settings);
   const ports: Ports = {
     async query({ id, peerUrl }) {
       const agents = new PeerAgents(credentials);
       const response = await requestGenesis(peerUrl, {
-        nodeId: toNodeId(config.nodeId),
-        ownUrl: config.discovery?.self.peerUrl,
-        access: accessOf(config),
+        nodeId: toNodeId(settings.nodeId),
+        ownUrl: settings.discovery?.self.peerUrl,
+        access: accessOf(settings),
         agents,
         timeoutMs: timeoutMs / 2,
         expected: id,

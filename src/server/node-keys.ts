@@ -1,4 +1,4 @@
-import type { Config } from "../settings/settings.ts";
+import type { NodeSettings } from "../settings/settings.ts";
 import { type NodeCertificates, openCertificates } from "./certificates.ts";
 import type { NodeLogger, Reloadable } from "./host.ts";
 import type { IdentityProvider } from "./identity-provider.ts";
@@ -12,7 +12,7 @@ export type NodeKeys = Reloadable & {
 };
 
 /** Rejects with UnusableKeys, and then leaves nothing open. */
-export async function openKeys(config: Config, logger: NodeLogger): Promise<NodeKeys> {
+export async function openKeys(settings: NodeSettings, logger: NodeLogger): Promise<NodeKeys> {
   const opened: Reloadable[] = [];
   const track = <Keys extends Reloadable>(keys: Keys): Keys => {
     opened.push(keys);
@@ -23,12 +23,12 @@ export async function openKeys(config: Config, logger: NodeLogger): Promise<Node
     for (const keys of opened) keys.close();
   };
   try {
-    const certificates = track(await openCertificates(config, logger));
-    const master = track(await openMasterKeys(config.encryptionKeyFile, logger));
+    const certificates = track(await openCertificates(settings, logger));
+    const master = track(await openMasterKeys(settings.encryptionKeyFile, logger));
     // A node without an identity provider does not load the JWT library.
     const provider =
-      config.issuers.length === 0 ? undefined : await import("./identity-provider.ts");
-    const jwt = provider && track(await provider.openIdentityProvider(config, logger));
+      settings.issuers.length === 0 ? undefined : await import("./identity-provider.ts");
+    const jwt = provider && track(await provider.openIdentityProvider(settings, logger));
     return { certificates, master, jwt, reload, close };
   } catch (error) {
     close();

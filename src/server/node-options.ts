@@ -9,7 +9,7 @@ import type { SnapshotTransferOptions } from "../replica/snapshots/snapshot-tran
 import type { NodeOptions } from "../service/node.ts";
 import { renewalsMax } from "../service/service.ts";
 import { protectionsOf } from "../settings/protections.ts";
-import { type Config, leasePromiseMsOf } from "../settings/settings.ts";
+import { leasePromiseMsOf, type NodeSettings } from "../settings/settings.ts";
 import { planBudget } from "../storage/budget.ts";
 import { forwardBytesMax, messageBytesMax, sentChunkBytesMax } from "./limit-relations.ts";
 import { realMemberState } from "./member-state.ts";
@@ -17,7 +17,7 @@ import { realMemberState } from "./member-state.ts";
 const MIB = 1024 * 1024;
 
 export function transferOptions(
-  { mapBytesMax }: Config,
+  { mapBytesMax }: NodeSettings,
   peerTimeoutMs: number,
 ): SnapshotTransferOptions {
   // A chunk waits for the receiver's disk, which may take longer than an election.
@@ -41,13 +41,14 @@ export function transferOptions(
 }
 
 /** The constants here are not settings. Change them only after a measurement. */
-export function nodeOptions(config: Config, established: Established): NodeOptions {
+export function nodeOptions(settings: NodeSettings, established: Established): NodeOptions {
   return {
     clusterId: established.clusterId,
     instanceId: established.instanceId,
-    protections: protectionsOf(config),
-    stateBytesMax: planBudget(config.mapBytesMax, { isEncrypted: config.encryptionKeyFile !== "" })
-      .stateBytesMax,
+    protections: protectionsOf(settings),
+    stateBytesMax: planBudget(settings.mapBytesMax, {
+      isEncrypted: settings.encryptionKeyFile !== "",
+    }).stateBytesMax,
     // A watch that lags slightly reads from memory instead of the disk.
     recentBatchesMax: 10_000,
     recentBytesMax: 16 * MIB,
@@ -56,15 +57,15 @@ export function nodeOptions(config: Config, established: Established): NodeOptio
         id: established.nodeId,
         incarnationId: established.incarnationId,
         seed: randomInt(2 ** 31),
-        tickMs: config.tickMs,
-        electionTicks: config.electionTicks,
-        heartbeatTicks: config.heartbeatTicks,
-        initialElapsedTicks: Math.floor(config.electionTicks / 2),
+        tickMs: settings.tickMs,
+        electionTicks: settings.electionTicks,
+        heartbeatTicks: settings.heartbeatTicks,
+        initialElapsedTicks: Math.floor(settings.electionTicks / 2),
         messageBytesMax,
         inFlightMessagesMax: 256,
         // Heartbeats queue behind this data. A 100 Mbit/s link carries it in a third of a second.
         inFlightBytesMax: 4 * MIB,
-        uncommittedBytesMax: config.uncommittedBytesMax,
+        uncommittedBytesMax: settings.uncommittedBytesMax,
         // The limit for one Raft step. At about 100,000 entries a second, it takes a few
         // milliseconds.
         applyBytesMax: MIB,
@@ -78,55 +79,56 @@ export function nodeOptions(config: Config, established: Established): NodeOptio
       firstInstances: established.first,
       storeId: storeIdOf(established.clusterId),
       forwardBytesMax,
-      stateCheckIntervalMs: config.stateCheckIntervalMs,
+      stateCheckIntervalMs: settings.stateCheckIntervalMs,
       renewalsPerCommandMax: renewalsMax,
-      pendingProposalsMax: config.pendingProposalsMax,
-      pendingBytesMax: config.pendingBytesMax,
-      pendingReadsMax: config.pendingReadsMax,
+      pendingProposalsMax: settings.pendingProposalsMax,
+      pendingBytesMax: settings.pendingBytesMax,
+      pendingReadsMax: settings.pendingReadsMax,
       // A response to an earlier incarnation must not match a read of this one.
       firstReadId: randomInt(2 ** 40),
-      readTicksMax: Math.ceil(config.electionTicks / 3),
-      logEntriesMax: config.logEntriesMax,
-      logEntriesKept: Math.floor(config.logEntriesMax / 2),
-      logBytesMax: config.logBytesMax,
-      logBytesCeiling: 2 * config.logBytesMax,
+      readTicksMax: Math.ceil(settings.electionTicks / 3),
+      logEntriesMax: settings.logEntriesMax,
+      logEntriesKept: Math.floor(settings.logEntriesMax / 2),
+      logBytesMax: settings.logBytesMax,
+      logBytesCeiling: 2 * settings.logBytesMax,
     },
   };
 }
 
 export function autopilotOptions(
-  config: Config,
+  settings: NodeSettings,
   { clusterSize, credentials, log }: RealPortsOptions,
 ): NodeOptions["autopilot"] {
-  if (config.discovery === undefined) return undefined;
+  if (settings.discovery === undefined) return undefined;
   return {
-    isEnabled: config.autopilot,
+    isEnabled: settings.autopilot,
     clusterSize,
-    deadMs: config.autopilotDeadMs,
-    stateOf: realMemberState(config, credentials),
+    deadMs: settings.autopilotDeadMs,
+    stateOf: realMemberState(settings, credentials),
     onChanged: (change) => log.info({ change }, "changed the membership automatically"),
   };
 }
 
 /** The storage options that are known before the data directory is opened. */
-export function storageOptions(config: Config) {
+export function storageOptions(settings: NodeSettings) {
   return {
-    directory: config.dataDir,
-    mapSizeBytes: config.mapBytesMax,
-    pinnedFileBytesMax: planBudget(config.mapBytesMax).pinnedFileBytesMax,
-    logCacheBytesMax: config.logCacheBytesMax,
-    logSegmentBytes: config.logSegmentBytes,
+    directory: settings.dataDir,
+    mapSizeBytes: settings.mapBytesMax,
+    pinnedFileBytesMax: planBudget(settings.mapBytesMax).pinnedFileBytesMax,
+    logCacheBytesMax: settings.logCacheBytesMax,
+    logSegmentBytes: settings.logSegmentBytes,
   };
 }
 
 /** What the migration of an old data directory takes from the settings. */
-export function migrationOptions(config: Config): Omit<MigrationOptions, "unlock" | "log"> {
+export function migrationOptions(settings: NodeSettings): Omit<MigrationOptions, "unlock" | "log"> {
   return {
-    ...storageOptions(config),
-    nodeId: toNodeId(config.nodeId),
-    stateBytesMax: planBudget(config.mapBytesMax, { isEncrypted: config.encryptionKeyFile !== "" })
-      .stateBytesMax,
-    leasePromiseMs: leasePromiseMsOf(config),
+    ...storageOptions(settings),
+    nodeId: toNodeId(settings.nodeId),
+    stateBytesMax: planBudget(settings.mapBytesMax, {
+      isEncrypted: settings.encryptionKeyFile !== "",
+    }).stateBytesMax,
+    leasePromiseMs: leasePromiseMsOf(settings),
     storeIdOf,
   };
 }

@@ -16,7 +16,7 @@ import { checkRestart } from "../bootstrap/protections.ts";
 import { survivorMark } from "../bootstrap/restoring-founder.ts";
 import { toNodeId } from "../raft/types.ts";
 import type { Keyring } from "../security/encryption.ts";
-import type { Config } from "../settings/settings.ts";
+import type { NodeSettings } from "../settings/settings.ts";
 import { finishSettingStoreAside, setStoreAside } from "../storage/former-member.ts";
 import { readIdentity } from "../storage/identity-file.ts";
 import { emptyHistory } from "../storage/incarnation-history.ts";
@@ -26,17 +26,17 @@ import { emptyHistory } from "../storage/incarnation-history.ts";
  * recover.
  */
 export async function leaveLostStore(
-  config: Config,
+  settings: NodeSettings,
   masterKeys: Keyring | undefined,
   options: BootstrapOptions,
 ): Promise<void> {
-  const { dataDir, discovery, recoverStore } = config;
+  const { dataDir, discovery, recoverStore } = settings;
   finishSettingStoreAside(dataDir);
   if (recoverStore === "" || discovery === undefined) return;
   const former = readIdentity(dataDir);
   if (former?.standing.kind !== "established") return;
   // `establish` rejects the directory of another node.
-  if (memberName(former.nodeId) !== config.nodeId) return;
+  if (memberName(former.nodeId) !== settings.nodeId) return;
   const storeId = storeIdOf(former.standing.clusterId);
   if (storeId !== recoverStore) {
     const advice = `To recover this node's store, set it to ${storeId}. After a recovery, remove it`;
@@ -46,7 +46,7 @@ export async function leaveLostStore(
     );
   }
 
-  checkRestart(former, config);
+  checkRestart(former, settings);
   const { end, voters } = await withOwnedNode(dataDir, masterKeys, async ({ log }) => ({
     end: { storeId, term: log.term(log.lastIndex) ?? 0, index: log.lastIndex },
     voters: lastVoters(log),
@@ -57,7 +57,7 @@ export async function leaveLostStore(
     throw new SettingContradicted({ message, exitCode: 78 });
   });
   const outcome = await awaitStoreStopped(
-    { ...config, discovery },
+    { ...settings, discovery },
     { instanceId: former.instanceId, end, voters },
     options,
   );
@@ -66,7 +66,7 @@ export async function leaveLostStore(
     former,
     next: {
       ...former,
-      nodeId: toNodeId(config.nodeId),
+      nodeId: toNodeId(settings.nodeId),
       instanceId: randomBytes(6).toString("hex") + (offersLog ? survivorMark(end) : ""),
       history: emptyHistory,
       leasePromiseMs: 0,

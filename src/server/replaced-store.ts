@@ -14,7 +14,7 @@ import { auditRange } from "../machine/state/keys.ts";
 import type { TableReader } from "../machine/state/tables.ts";
 import type { KeyholdNode } from "../service/node.ts";
 import { thisNode } from "../service/service.ts";
-import type { Config } from "../settings/settings.ts";
+import type { NodeSettings } from "../settings/settings.ts";
 import { readChecksummed, writeChecksummedAsync } from "../storage/checksummed-file.ts";
 import type { NodeLogger } from "./host.ts";
 
@@ -38,11 +38,11 @@ const electionTimeoutsMax = 10;
  * was found to be replaced then stays replaced.
  */
 export function createReplacementCheck(
-  config: Config,
+  settings: NodeSettings,
   { service, location, logger, signal }: Node,
 ): ReplacementCheck | undefined {
   const { storeId } = service.position();
-  const path = join(config.dataDir, "LINEAGE");
+  const path = join(settings.dataDir, "LINEAGE");
   const file = readChecksummed(path);
   const stored = file.kind === "present" ? (file.body as Stored) : undefined;
   const verdict = stored?.storeId === storeId ? verdictIn(stored) : noVerdict;
@@ -59,9 +59,9 @@ export function createReplacementCheck(
 
   let writing = Promise.resolve();
   return new ReplacementCheck({
-    ...checkedStore(service, electionTimeoutsMax * config.electionTicks * config.tickMs),
+    ...checkedStore(service, electionTimeoutsMax * settings.electionTicks * settings.tickMs),
     location,
-    intervalMs: Math.min(config.backupIntervalMs, checkIntervalMs),
+    intervalMs: Math.min(settings.backupIntervalMs, checkIntervalMs),
     clocksMs: () => [performance.now(), Date.now()],
     verdict,
     onVerdict(next) {

@@ -25,7 +25,7 @@ import { clusterVersionSupported } from "../machine/versions.ts";
 import type { Membership } from "../raft/types.ts";
 import type { KeyholdNode } from "../service/node.ts";
 import { thisNode } from "../service/service.ts";
-import type { Config } from "../settings/settings.ts";
+import type { NodeSettings } from "../settings/settings.ts";
 import { currentState, removeUnfinishedStates } from "../storage/directory.ts";
 import { formerStorePath } from "../storage/former-member.ts";
 import { s3SettingsOf } from "./backups.ts";
@@ -44,7 +44,7 @@ type Host = {
 };
 
 type Builder = Host & {
-  readonly config: Config;
+  readonly settings: NodeSettings;
   /** Starts the node's first state, and discards one that was started before. */
   readonly begin: () => Promise<NewState>;
 };
@@ -68,17 +68,17 @@ const waitingLogMs = 5_000;
  * rejects, and the next start tries again: the cluster never starts empty instead.
  */
 export async function restoreIfFounder(
-  config: Config,
+  settings: NodeSettings,
   established: Bootstrapped,
   host: Host,
 ): Promise<Bootstrapped> {
   if (
     restoringFounder(established.first) !== established.nodeId ||
-    currentState(config.dataDir) !== undefined
+    currentState(settings.dataDir) !== undefined
   )
     return established;
   try {
-    await whenAvailable(() => restore(config, established, host), {
+    await whenAvailable(() => restore(settings, established, host), {
       signal: host.signal,
       onWaiting(why) {
         host.logger.warn({ why }, "cannot read the backup now; retrying");
@@ -101,10 +101,10 @@ export async function restoreIfFounder(
     const lost = survivingLogOf(established.instanceId)?.storeId;
     const message =
       lost === undefined
-        ? `cannot restore from KEYHOLD_RESTORE_FROM=${config.restoreFrom}: ${why}. Correct that and start this node again. ` +
+        ? `cannot restore from KEYHOLD_RESTORE_FROM=${settings.restoreFrom}: ${why}. Correct that and start this node again. ` +
           "To turn encryption on or off, or to start without the backup, stop all nodes and empty their data directories first"
         : `cannot recover store ${lost}: ${why}. Correct that and start this node again. Its old files are unchanged in ` +
-          `${formerStorePath(config.dataDir, lost)}. To ignore a later backup, set KEYHOLD_ABANDON_STORE=${lost}`;
+          `${formerStorePath(settings.dataDir, lost)}. To ignore a later backup, set KEYHOLD_ABANDON_STORE=${lost}`;
     throw new SettingContradicted({ message, exitCode: 78 });
   }
 }
@@ -126,26 +126,30 @@ function isLocalFailure(error: unknown): boolean {
   );
 }
 
-async function restore(config: Config, established: Bootstrapped, host: Host): Promise<void> {
+async function restore(
+  settings: NodeSettings,
+  established: Bootstrapped,
+  host: Host,
+): Promise<void> {
   const { clusterId, nodeId, genesis: membership, first: instances } = established;
   const { masterKeys, earlier, logger } = host;
   let state: NewState | undefined;
   const begin = async () => {
     await state?.close();
-    removeUnfinishedStates(config.dataDir);
+    removeUnfinishedStates(settings.dataDir);
     state = new NewState();
     await state.begin({
-      ...storageOptions(config),
+      ...storageOptions(settings),
       clusterId,
       nodeId,
-      cipher: await masterKeys.unlock(config.dataDir),
+      cipher: await masterKeys.unlock(settings.dataDir),
     });
     return state;
   };
   try {
     const source = await chooseSource(survivingLogOf(established.instanceId)?.storeId, {
       ...host,
-      config,
+      settings,
       begin,
     });
     const { from, origin, location = earlier.location } = source;
@@ -169,13 +173,16 @@ async function restore(config: Config, established: Bootstrapped, host: Host): P
     });
     // After loading, so that an invalid backup stops no cluster, and before the store can serve.
     await takeOverIfAsked(
-      config,
-      { storeId, from: origin?.storeId ?? config.abandonStore, revision },
+      settings,
+      { storeId, from: origin?.storeId ?? settings.abandonStore, revision },
       host,
     );
     await loaded.finish();
     if (origin === undefined)
-      logger.warn({ abandoned: config.abandonStore, revision, storeId }, "started an empty store");
+      logger.warn(
+        { abandoned: settings.abandonStore, revision, storeId },
+        "started an empty store",
+      );
     else
       logger.info({ from, savedRevision: origin.revision, revision, storeId }, "restored a backup");
   } finally {
@@ -184,7 +191,7 @@ async function restore(config: Config, established: Bootstrapped, host: Host): P
 }
 
 async function takeOverIfAsked(
-  { takeOverFrom: from }: Config,
+  { takeOverFrom: from }: NodeSettings,
   store: StoreOrigin,
   { earlier: { location }, logger }: Host,
 ): Promise<void> {
@@ -202,7 +209,7 @@ async function takeOverIfAsked(
 
 /** Resolves once the backups are known to hold no later store than the source's. */
 async function chooseSource(lostStore: string | undefined, builder: Builder): Promise<Source> {
-  const { config, earlier, logger } = builder;
+  const { settings, earlier, logger } = builder;
   const source = await (lostStore === undefined
     ? configuredSource(builder)
     : survivorSource(lostStore, builder));
@@ -214,7 +221,7 @@ async function chooseSource(lostStore: string | undefined, builder: Builder): Pr
   );
   if (later === undefined || earlier.location === undefined) return source;
   const fields = { backup: later.name, revision: origin?.revision };
-  if (lostStore === undefined || lostStore === config.abandonStore) {
+  if (lostStore === undefined || lostStore === settings.abandonStore) {
     logger.warn(
       fields,
       "a later backup of this store exists, and the settings leave its writes out",
@@ -239,29 +246,29 @@ async function awaitNoObstacle(
 }
 
 async function configuredSource(builder: Builder): Promise<Source> {
-  const { config, logger, signal, begin, onWaiting } = builder;
-  if (config.restoreFrom !== "") {
-    if (config.abandonStore !== "")
+  const { settings, logger, signal, begin, onWaiting } = builder;
+  if (settings.restoreFrom !== "") {
+    if (settings.abandonStore !== "")
       logger.warn(
         {},
         "KEYHOLD_RESTORE_FROM is set, so KEYHOLD_ABANDON_STORE does not start an empty store: a backup is restored",
       );
     onWaiting({ reason: "restoring", detail: "restoring a backup from KEYHOLD_RESTORE_FROM" });
     const found = await findSnapshot(
-      config.restoreFrom,
-      s3SettingsOf(config, signal),
-      config.takeOverFrom,
+      settings.restoreFrom,
+      s3SettingsOf(settings, signal),
+      settings.takeOverFrom,
     );
     if (found.choice !== undefined) logger.warn({ chosen: found.name }, found.choice);
     return snapshotSource(found, builder);
   }
-  if (config.abandonStore === "")
+  if (settings.abandonStore === "")
     throw new Error("it is no longer set, although the cluster was founded with it");
   return {
     async load(store) {
       const state = await begin();
       const empty = {
-        saved: config.abandonStore,
+        saved: settings.abandonStore,
         usedBytes: 0,
         clusterVersion: clusterVersionSupported,
       };
@@ -273,9 +280,9 @@ async function configuredSource(builder: Builder): Promise<Source> {
 
 async function survivorSource(
   storeId: string,
-  { config, masterKeys, logger, begin, onWaiting }: Builder,
+  { settings, masterKeys, logger, begin, onWaiting }: Builder,
 ): Promise<Source> {
-  const from = formerStorePath(config.dataDir, storeId);
+  const from = formerStorePath(settings.dataDir, storeId);
   onWaiting({ reason: "recovering", detail: `recovering store ${storeId} from this node's log` });
   logger.info({ from }, "recovering from this node's log");
   const state = await begin();

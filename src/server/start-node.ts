@@ -29,7 +29,7 @@ import {
   membershipWarning,
   reachabilityWarning,
 } from "../settings/address-warnings.ts";
-import type { Config } from "../settings/settings.ts";
+import type { NodeSettings } from "../settings/settings.ts";
 import { BackgroundWriter } from "../storage/checksummed-file.ts";
 import { LmdbStorage } from "../storage/lmdb-storage.ts";
 import { accessOf } from "../transport/authentication.ts";
@@ -69,17 +69,17 @@ import { transportLog } from "./transport-log.ts";
  * Resolves when the API is listening; `/readyz` reports when a leader is known. Rejects if a port,
  * the data directory, a certificate or a key is unusable.
  */
-export async function startNode(configured: Config, host: NodeHost): Promise<RunningNode> {
+export async function startNode(configured: NodeSettings, host: NodeHost): Promise<RunningNode> {
   for (const warning of configured.warnings) host.logger.warn({}, warning);
-  const config = withLocalSecret(configured, host.logger);
-  return rejoins(config)
-    ? startRejoining((next) => startInstance(config, next), host)
-    : startInstance(config, host);
+  const settings = withLocalSecret(configured, host.logger);
+  return rejoins(settings)
+    ? startRejoining((next) => startInstance(settings, next), host)
+    : startInstance(settings, host);
 }
 
-async function startInstance(config: Config, host: NodeHost): Promise<RunningNode> {
-  const keys = await openKeys(config, host.logger);
-  return startWith(config, { ...host, keys }).catch((error: unknown) => {
+async function startInstance(settings: NodeSettings, host: NodeHost): Promise<RunningNode> {
+  const keys = await openKeys(settings, host.logger);
+  return startWith(settings, { ...host, keys }).catch((error: unknown) => {
     keys.close();
     throw error;
   });
@@ -87,12 +87,12 @@ async function startInstance(config: Config, host: NodeHost): Promise<RunningNod
 
 type KeyedHost = NodeHost & { readonly keys: NodeKeys };
 
-async function startWith(config: Config, host: KeyedHost): Promise<RunningNode> {
+async function startWith(settings: NodeSettings, host: KeyedHost): Promise<RunningNode> {
   const { logger, keys } = host;
   const { certificates } = keys;
-  const suppliedToken = readSuppliedToken(config);
+  const suppliedToken = readSuppliedToken(settings);
   const contract = createContract(document);
-  const { service, close, established, gauges, backups, disk } = await openNode(config, host);
+  const { service, close, established, gauges, backups, disk } = await openNode(settings, host);
   const closeAll = async () => {
     service.stop();
     await backups.stop();
@@ -110,19 +110,19 @@ async function startWith(config: Config, host: KeyedHost): Promise<RunningNode> 
     document,
     contract,
     logger,
-    limits: apiLimits(config, logger),
+    limits: apiLimits(settings, logger),
     pages: readPages(),
-    listen: { host: config.apiHost, port: config.apiPort },
-    auth: config.auth,
-    etcdFace: config.etcdFace,
-    tls: apiTlsOf(config, certificates),
-    hostNames: hostNamesOf(config),
+    listen: { host: settings.apiHost, port: settings.apiPort },
+    auth: settings.auth,
+    etcdFace: settings.etcdFace,
+    tls: apiTlsOf(settings, certificates),
+    hostNames: hostNamesOf(settings),
     certificateDaysLeft: certificates.daysLeft,
     hasPeerCertificate: certificates.peers !== undefined,
     encryptionKeyId: () => keys.master.current()?.keyId,
     disk,
     noLeaderAdvice: () =>
-      membershipWarning({ ...config, nodeId: established.nodeId }, service.membership()),
+      membershipWarning({ ...settings, nodeId: established.nodeId }, service.membership()),
   }).catch(async (error: unknown) => {
     await closeAll();
     throw error;
@@ -138,16 +138,16 @@ async function startWith(config: Config, host: KeyedHost): Promise<RunningNode> 
     value: host.droppedLogLines ?? (() => 0),
   });
   const { clusterId, storeId } = service.status();
-  logger.info({ apiUrl: api.url, dataDir: config.dataDir, clusterId, storeId }, "started");
+  logger.info({ apiUrl: api.url, dataDir: settings.dataDir, clusterId, storeId }, "started");
   for (const metric of backups.metrics) api.metrics.add(metric);
   backups.start();
   const logAdvice = unrecoverableLogAdvice(service.status());
-  if (logAdvice !== undefined) logger.error({ dataDir: config.dataDir }, logAdvice);
+  if (logAdvice !== undefined) logger.error({ dataDir: settings.dataDir }, logAdvice);
   const stopping = new AbortController();
   const start = {
     service,
     nodeId: established.nodeId,
-    dataDir: config.dataDir,
+    dataDir: settings.dataDir,
     logger,
     signal: stopping.signal,
   };
@@ -165,7 +165,7 @@ async function startWith(config: Config, host: KeyedHost): Promise<RunningNode> 
       ),
   );
   const creatingAdmin =
-    config.auth === "required" &&
+    settings.auth === "required" &&
     createFirstAdmin({ ...start, suppliedToken }).catch((error: unknown) =>
       logger.error(
         { err: error },
@@ -178,7 +178,7 @@ async function startWith(config: Config, host: KeyedHost): Promise<RunningNode> 
     async stop() {
       stopping.abort();
       const backupsStopped = backups.stop();
-      await stopServing({ service, api, timers: realTime.timers }, config.shutdownGraceMs);
+      await stopServing({ service, api, timers: realTime.timers }, settings.shutdownGraceMs);
       // Stop reloading before the data directory is unlocked, because a key rotation writes to it.
       keys.close();
       await Promise.all([keys.master.idle(), backupsStopped, promoting, approving, creatingAdmin]);
@@ -191,41 +191,41 @@ async function startWith(config: Config, host: KeyedHost): Promise<RunningNode> 
  * Opens the storage and the transport, and starts the service. Stop the service before calling
  * `close`.
  */
-async function openNode(config: Config, host: KeyedHost): Promise<OpenNode> {
+async function openNode(settings: NodeSettings, host: KeyedHost): Promise<OpenNode> {
   const { logger } = host;
   const signal = host.signal ?? new AbortController().signal;
-  const warning = reachabilityWarning(config);
+  const warning = reachabilityWarning(settings);
   if (warning !== undefined) logger.warn({}, warning);
   await migrateDataDirectory({
-    ...migrationOptions(config),
+    ...migrationOptions(settings),
     unlock: host.keys.master.unlock,
     log: logger,
   });
   const waiting = createWaitingServer({
-    listen: { host: config.apiHost, port: config.apiPort },
-    tls: apiTlsOf(config, host.keys.certificates),
+    listen: { host: settings.apiHost, port: settings.apiPort },
+    tls: apiTlsOf(settings, host.keys.certificates),
     onListenFailed: (error) =>
       logger.warn({ err: error }, "cannot open the API port while waiting for the cluster"),
   });
   const writer = new BackgroundWriter(host.onFatal);
-  const clusterSize = clusterSizeOf(config, logger);
+  const clusterSize = clusterSizeOf(settings, logger);
   const portOptions = { log: logger, credentials: host.keys.certificates.peers, clusterSize };
   const masterKeys = host.keys.master;
   const backupTo =
-    config.backupTo === ""
+    settings.backupTo === ""
       ? undefined
-      : openLocation(config.backupTo, s3SettingsOf(config, signal));
-  const earlier = new EarlierBackups(backupTo, config);
-  const established = await bootstrap(config, {
+      : openLocation(settings.backupTo, s3SettingsOf(settings, signal));
+  const earlier = new EarlierBackups(backupTo, settings);
+  const established = await bootstrap(settings, {
     ...portOptions,
-    backgroundRecords: recordsIn(config.dataDir, writer),
-    prepare: (options) => leaveLostStore(config, masterKeys.current(), options),
+    backgroundRecords: recordsIn(settings.dataDir, writer),
+    prepare: (options) => leaveLostStore(settings, masterKeys.current(), options),
     obstacleToFounding: (set) => earlier.obstacleToFounding(set),
     onWaiting: waiting.show,
     signal,
   })
     .then((node) =>
-      restoreIfFounder(config, node, {
+      restoreIfFounder(settings, node, {
         masterKeys,
         earlier,
         logger,
@@ -236,8 +236,8 @@ async function openNode(config: Config, host: KeyedHost): Promise<OpenNode> {
     .finally(waiting.close);
   await throwIfAborted(signal, () => established.ownership.release());
   const { nodeId } = established;
-  const peerTimeoutMs = config.tickMs * config.electionTicks;
-  const storage = await openStorage(config, host, established);
+  const peerTimeoutMs = settings.tickMs * settings.electionTicks;
+  const storage = await openStorage(settings, host, established);
   await throwIfAborted(signal, () => storage.close());
   const retire = retirement(nodeId, {
     ...host,
@@ -245,13 +245,13 @@ async function openNode(config: Config, host: KeyedHost): Promise<OpenNode> {
       // `stop` waits for this write, so that the next start rejoins, or fails with the same
       // message.
       const { kind } = retirement;
-      if (kind === "copied" || kind === "dataLost" || (kind === "removed" && rejoins(config)))
+      if (kind === "copied" || kind === "dataLost" || (kind === "removed" && rejoins(settings)))
         established.refuse(retirement.message);
       host.onRetired(retirement);
     },
   });
   const protocolErrors = protocolErrorLog({ logger, retire: () => retire("foreignHistory") });
-  const checkAddress = addressChecker({ ...config, nodeId }, (advice) => logger.warn({}, advice));
+  const checkAddress = addressChecker({ ...settings, nodeId }, (advice) => logger.warn({}, advice));
   // The transport is opened last, so that incoming messages find everything else in place. Nothing
   // sends before `service.start`.
   const network: Network & SnapshotChannel = {
@@ -264,7 +264,7 @@ async function openNode(config: Config, host: KeyedHost): Promise<OpenNode> {
   };
   const ports = { store: storage, channel: network, ...realTime };
   const snapshots: SnapshotTransfer = new SnapshotTransfer(
-    transferOptions(config, peerTimeoutMs),
+    transferOptions(settings, peerTimeoutMs),
     ports,
     {
       currentTerm: () => service.position().term,
@@ -280,8 +280,8 @@ async function openNode(config: Config, host: KeyedHost): Promise<OpenNode> {
   const loop = withLoopDelay(realTime);
   const service: KeyholdNode = new KeyholdNode(
     {
-      ...nodeOptions(config, established),
-      autopilot: autopilotOptions(config, portOptions),
+      ...nodeOptions(settings, established),
+      autopilot: autopilotOptions(settings, portOptions),
     },
     { ...realTime, timers: loop.timers, disk: storage, network, snapshots, schemas },
     {
@@ -297,7 +297,7 @@ async function openNode(config: Config, host: KeyedHost): Promise<OpenNode> {
       onFatal: host.onFatal,
     },
   );
-  const transport: HttpTransport = await openTransport(config, host, {
+  const transport: HttpTransport = await openTransport(settings, host, {
     established,
     retire,
     service,
@@ -327,12 +327,12 @@ async function openNode(config: Config, host: KeyedHost): Promise<OpenNode> {
   }, peerTimeoutMs);
   if (service.isRemoved(nodeId)) retire("removed");
   const closing = new AbortController();
-  const { discovery } = config;
+  const { discovery } = settings;
   if (discovery !== undefined) {
     const node = { ...established, hasLeader: () => service.status().leaderId !== null };
-    awaitRemoval({ ...config, discovery }, node, {
+    awaitRemoval({ ...settings, discovery }, node, {
       signal: closing.signal,
-      ports: realPorts(config, portOptions),
+      ports: realPorts(settings, portOptions),
     }).then((isRemoved) => isRemoved && retire("removed"), host.onFatal);
   }
   const close = async () => {
@@ -341,31 +341,36 @@ async function openNode(config: Config, host: KeyedHost): Promise<OpenNode> {
     clearInterval(statusCheck);
     await closeResources();
   };
-  const backups = createBackups(config, { service, storage, masterKeys: host.keys.master, logger });
+  const backups = createBackups(settings, {
+    service,
+    storage,
+    masterKeys: host.keys.master,
+    logger,
+  });
   return {
     service,
     close,
     backups,
     established,
-    disk: monitorDisk(config.dataDir, logger, closing.signal),
+    disk: monitorDisk(settings.dataDir, logger, closing.signal),
     gauges: [...loop.gauges, ...gaugesOf({ service, storage, transport, protocolErrors })],
   };
 }
 
 /** Unlocks the data directory if it rejects. */
 async function openStorage(
-  config: Config,
+  settings: NodeSettings,
   { keys, logger, onFatal }: KeyedHost,
   established: Bootstrapped,
 ): Promise<LmdbStorage> {
   const { ownership, clusterId, nodeId, genesis: initialMembership } = established;
-  const cipher = await keys.master.unlock(config.dataDir).catch(async (error: unknown) => {
+  const cipher = await keys.master.unlock(settings.dataDir).catch(async (error: unknown) => {
     await ownership.release();
     throw error;
   });
   const owner = { ownership, clusterId, nodeId, initialMembership, cipher };
   return LmdbStorage.open({
-    ...storageOptions(config),
+    ...storageOptions(settings),
     ...owner,
     onFatal,
     onEvent: (event) => logStorage(logger, event),
@@ -390,7 +395,7 @@ async function throwIfAborted(
  * Raft.
  */
 async function openTransport(
-  config: Config,
+  settings: NodeSettings,
   { logger, keys }: KeyedHost,
   node: {
     readonly established: Established;
@@ -402,7 +407,7 @@ async function openTransport(
 ): Promise<HttpTransport> {
   const { established, retire, service, snapshots, writer } = node;
   const { clusterId, nodeId } = established;
-  const peerTimeoutMs = config.tickMs * config.electionTicks;
+  const peerTimeoutMs = settings.tickMs * settings.electionTicks;
   established.begin();
   const onRejected = (by: string, code: string, detail: string) =>
     retire(retirementKindOf(code), rejectedIncarnationAdvice(nodeId, by, detail));
@@ -410,22 +415,22 @@ async function openTransport(
     clusterId,
     nodeId,
     self: established,
-    listen: { host: config.peerHost, port: config.peerPort },
+    listen: { host: settings.peerHost, port: settings.peerPort },
     peerTimeoutMs,
-    bufferBytesMax: config.peerBufferBytesMax,
-    access: accessOf(config),
+    bufferBytesMax: settings.peerBufferBytesMax,
+    access: accessOf(settings),
     credentials: keys.certificates.peers,
     onMessage: (message) => service.receive(message),
     onUnreachable: (peer) => service.unreachable(peer),
     onStalled: (peer) => service.stalled(peer),
     onSnapshotChunk: (from, header, chunk) => snapshots.receiveChunk(from, header, chunk),
     onEvent: transportLog(logger),
-    ownUrl: () => (service.ownAddress() ?? config.discovery?.self)?.peerUrl ?? null,
+    ownUrl: () => (service.ownAddress() ?? settings.discovery?.self)?.peerUrl ?? null,
     isRemoved: (caller) => service.isRemoved(caller),
     ...createPeerChecker({
       nodeId,
       self: established,
-      records: recordsIn(config.dataDir, writer),
+      records: recordsIn(settings.dataDir, writer),
       pendingWrite: writer.pendingWrite,
       peerTimeoutMs,
       instanceOf: (id) => service.instanceOf(id),
@@ -444,7 +449,10 @@ async function openTransport(
       if (discovery === undefined) return genesis;
       return service
         .roster(discovery)
-        .then((roster) => ({ ...genesis, roster: { clusterName: config.clusterName, ...roster } }));
+        .then((roster) => ({
+          ...genesis,
+          roster: { clusterName: settings.clusterName, ...roster },
+        }));
     },
   });
 }

@@ -8,7 +8,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { loadConfig } from "../settings/settings.ts";
+import { loadSettings } from "../settings/settings.ts";
 import { requestText } from "../system/http-client.ts";
 import type { RunningNode } from "./host.ts";
 import { startNode } from "./start-node.ts";
@@ -155,15 +155,15 @@ async function startOnFreePort(dataDir: string, { log }: TestClusterOptions): Pr
       logSegmentBytes: mebibyte,
       shutdownGraceMs: 500,
     };
-    const config = loadConfig({ flags, env: {}, configFile: undefined, readText: () => "" });
-    if (!config.ok) throw new Error(config.error.message);
+    const settings = loadSettings({ flags, env: {}, configFile: undefined, readText: () => "" });
+    if (!settings.ok) throw new Error(settings.error.message);
     const host = {
       logger,
       onFatal: crash,
       onRetired: ({ message }: { readonly message: string }) => crash(new Error(message)),
     };
     try {
-      return await startNode(config.value, host);
+      return await startNode(settings.value, host);
     } catch (error) {
       const isTaken = error instanceof Error && "code" in error && error.code === "EADDRINUSE";
       if (!isTaken || tries === portAttemptsMax) throw error;

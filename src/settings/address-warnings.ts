@@ -5,10 +5,10 @@
 import { isIP } from "node:net";
 import { own } from "../base/objects.ts";
 import type { MemberAddress, Membership } from "../raft/types.ts";
-import { type Config, isLoopback, plaintextWarning } from "./settings.ts";
+import { isLoopback, type NodeSettings, plaintextWarning } from "./settings.ts";
 
 type Settings = Pick<
-  Config,
+  NodeSettings,
   "nodeId" | "initialCluster" | "members" | "peerHost" | "peerPort" | "apiHost" | "apiPort"
 >;
 
@@ -94,7 +94,7 @@ function originOf(url: string): string {
  * because a proxy may forward them.
  */
 export function reachabilityWarning(
-  settings: Settings & Pick<Config, "joinUrls" | "discovery">,
+  settings: Settings & Pick<NodeSettings, "joinUrls" | "discovery">,
 ): string | undefined {
   const { nodeId, members, joinUrls, peerHost, peerPort, apiHost, apiPort } = settings;
   const named =
@@ -133,7 +133,7 @@ export function membershipWarning(
 
 /** Returns a check of the membership's addresses that calls `warn` once for each new problem. */
 export function addressChecker(
-  settings: Settings & Pick<Config, "peerCertFile">,
+  settings: Settings & Pick<NodeSettings, "peerCertFile">,
   warn: (message: string) => void,
 ): (membership: Pick<Membership, "addresses">) => void {
   let last: readonly (string | undefined)[] = [];

@@ -908,7 +908,7 @@ export const options = {
  * The variable that names a file of option values (YAML, JSON or TOML, by option name); the only
  * variable outside the table.
  */
-export const configFileEnv = "KEYHOLD_CONFIG";
+export const settingsFileEnv = "KEYHOLD_CONFIG";
 
 /** The name of an option, as in a config file. */
 export type OptionName = keyof typeof options;

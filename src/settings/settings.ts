@@ -23,11 +23,11 @@ import { type Discovery, discoveryOf, originOf, schemeOf, urlHost } from "./disc
 import { issuersOf } from "./issuers.ts";
 import {
   commandVariables,
-  configFileEnv,
   type OptionName,
   type OptionSpec,
   options,
   type Spelling,
+  settingsFileEnv,
 } from "./options.ts";
 import { protectionsOf, settingFor, turnedOff } from "./protections.ts";
 
@@ -35,7 +35,7 @@ import { protectionsOf, settingFor, turnedOff } from "./protections.ts";
  * Why a node does not start. The exit code is 2 for an invalid value, and 78 for a valid but unsafe
  * one.
  */
-export type ConfigError = {
+export type SettingsError = {
   readonly option: string;
   readonly message: string;
   readonly exitCode: 2 | 78;
@@ -61,7 +61,7 @@ type ValueOf<Spec> = Spec extends { kind: "integer" }
 export type OptionSource = "flag" | "environment" | "file" | "default" | "peerSecretFile";
 
 /** All settings of a node, checked. Frozen. */
-export type Config = Values & {
+export type NodeSettings = Values & {
   /**
    * `initialCluster`, parsed and sorted by id; empty if the node joins or discovers its cluster.
    */
@@ -86,10 +86,10 @@ export type Config = Values & {
 };
 
 /**
- * What `loadConfig` reads: flags by option name, the environment, and how to read a file (it throws
+ * What `loadSettings` reads: flags by option name, the environment, and how to read a file (it throws
  * when it cannot).
  */
-export type ConfigSources = {
+export type SettingsSources = {
   readonly flags: Readonly<Partial<Record<string, unknown>>>;
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly configFile: string | undefined;
@@ -102,17 +102,17 @@ export type ConfigSources = {
   readonly hostName?: string | undefined;
 };
 
-type Settings = {
+type MergedSources = {
   readonly values: Values;
   readonly optionSources: Readonly<Record<string, OptionSource>>;
 };
 
 /** Merges the sources and checks each value, but not whether the values fit together. */
-export function readSettings(sources: ConfigSources): Result<Settings, ConfigError> {
+export function readSettings(sources: SettingsSources): Result<MergedSources, SettingsError> {
   const env = withoutServiceLinks(sources.env);
   const unknown = unknownVariable(env);
   if (unknown !== undefined) return err(unknown);
-  const path = sources.configFile ?? sources.env[configFileEnv];
+  const path = sources.configFile ?? sources.env[settingsFileEnv];
   const file =
     path === undefined ? ok({}) : readFileValues(path, sources.readBytes ?? sources.readText);
   if (!file.ok) return file;
@@ -131,7 +131,7 @@ export function readSettings(sources: ConfigSources): Result<Settings, ConfigErr
  * Merges the sources and checks every value; the first error names the option, the value and the
  * limit.
  */
-export function loadConfig(sources: ConfigSources): Result<Config, ConfigError> {
+export function loadSettings(sources: SettingsSources): Result<NodeSettings, SettingsError> {
   const settings = readSettings(sources);
   if (!settings.ok) return settings;
   const given: Record<string, unknown> = { ...settings.value.values };
@@ -177,7 +177,7 @@ export function loadConfig(sources: ConfigSources): Result<Config, ConfigError> 
       joinUrls: Object.freeze(joinUrls),
       discovery,
       issuers: issuers.value,
-      optionSources: Object.freeze(optionSources as Config["optionSources"]),
+      optionSources: Object.freeze(optionSources as NodeSettings["optionSources"]),
       localSecretFile,
       awsVariables,
       warnings: Object.freeze([...warnings, ...securityWarnings(values, peerUrls)]),
@@ -188,8 +188,8 @@ export function loadConfig(sources: ConfigSources): Result<Config, ConfigError> 
 /** The peer secret, from its file when there is one. */
 function readPeerSecret(
   { peerSecret, peerSecretFile }: Values,
-  readText: ConfigSources["readText"],
-): Result<string, ConfigError> {
+  readText: SettingsSources["readText"],
+): Result<string, SettingsError> {
   if (peerSecretFile === "") return ok(peerSecret);
   if (peerSecret !== "")
     return reject("peerSecretFile", "cannot be combined with peerSecret. Set only one");
@@ -226,8 +226,8 @@ type Picked = { readonly source: OptionSource; readonly value: unknown };
 function pick(
   name: string,
   spec: OptionSpec,
-  { flags, env, file }: ConfigSources & { readonly file: Readonly<Record<string, unknown>> },
-): Result<Picked, ConfigError> {
+  { flags, env, file }: SettingsSources & { readonly file: Readonly<Record<string, unknown>> },
+): Result<Picked, SettingsError> {
   const spellings = spellingsOf(name, spec);
   const layers = [
     ["flag", spellings.map((one) => ({ key: one.name, raw: flags[one.name], origin: one.flag }))],
@@ -281,7 +281,7 @@ function clamp(given: Values): { readonly values: Values; readonly warnings: rea
 }
 
 /** The first pair of settings that contradict each other. */
-function inconsistency(values: Values): ConfigError | undefined {
+function inconsistency(values: Values): SettingsError | undefined {
   const timing = validateTiming({ ...values, leasePromiseMs: leasePromiseMsOf(values) });
   if (!timing.ok) {
     const { option, message } = timing.error;
@@ -299,7 +299,7 @@ function inconsistency(values: Values): ConfigError | undefined {
   return undefined;
 }
 
-function s3Error(values: Values, variables: AwsVariables): ConfigError | undefined {
+function s3Error(values: Values, variables: AwsVariables): SettingsError | undefined {
   const inS3 = (["backupTo", "restoreFrom"] as const).find((name) =>
     values[name].startsWith("s3://"),
   );
@@ -367,7 +367,7 @@ function schemeError(
   return undefined;
 }
 
-type Cluster = Pick<Config, "members" | "joinUrls"> & { readonly discovery?: Discovery };
+type Cluster = Pick<NodeSettings, "members" | "joinUrls"> & { readonly discovery?: Discovery };
 
 const discoveryOptions = [
   "clusterSize",
@@ -378,7 +378,7 @@ const discoveryOptions = [
   "recoverStore",
 ] as const;
 
-function clusterOf(values: Values, sources: ConfigSources): Result<Cluster, ConfigError> {
+function clusterOf(values: Values, sources: SettingsSources): Result<Cluster, SettingsError> {
   if (values.peers !== "" || (values.join !== "" && values.initialCluster !== ""))
     return discoveredCluster(values, sources);
   const unused = discoveryOptions.find((name) => values[name] !== options[name].default);
@@ -389,8 +389,8 @@ function clusterOf(values: Values, sources: ConfigSources): Result<Cluster, Conf
 
 function discoveredCluster(
   values: Values,
-  { hostName, readText }: ConfigSources,
-): Result<Cluster, ConfigError> {
+  { hostName, readText }: SettingsSources,
+): Result<Cluster, SettingsError> {
   const isListed = values.peers === "";
   if (!isListed && values.join + values.initialCluster !== "")
     return reject("peers", "replaces initialCluster and join. Remove those");
@@ -411,7 +411,7 @@ function discoveredCluster(
   return ok({ members: [], joinUrls: [], discovery: discovery.value });
 }
 
-function initialCluster(values: Values): Result<Cluster, ConfigError> {
+function initialCluster(values: Values): Result<Cluster, SettingsError> {
   const parsed =
     values.initialCluster === "" ? ok([singleMember(values)]) : parseMembers(values.initialCluster);
   if (!parsed.ok) return reject("initialCluster", parsed.error);
@@ -431,7 +431,7 @@ function initialCluster(values: Values): Result<Cluster, ConfigError> {
  * Other local users can connect to a loopback port, so even there peers need a secret. The user's
  * nodes share a private file.
  */
-function localSecretFileOf(values: Values, { homeDirectory }: ConfigSources): string | undefined {
+function localSecretFileOf(values: Values, { homeDirectory }: SettingsSources): string | undefined {
   if (!lacksSecret(values) || !isLoopback(values.peerHost) || !homeDirectory) return undefined;
   return `${homeDirectory}/.local/state/keyhold/peer-secret`;
 }
@@ -445,7 +445,7 @@ function sharePort({ apiHost, apiPort, peerHost, peerPort }: Values): boolean {
 }
 
 /** A joining node learns the members from the cluster. */
-function joinedCluster(values: Values): Result<Cluster, ConfigError> {
+function joinedCluster(values: Values): Result<Cluster, SettingsError> {
   const parsed = parseUrls(values.join);
   if (!parsed.ok) return reject("join", parsed.error);
   const scheme = schemeError(values, parsed.value);
@@ -454,11 +454,11 @@ function joinedCluster(values: Values): Result<Cluster, ConfigError> {
     : reject("join", scheme);
 }
 
-function invalid(option: string, message: string): ConfigError {
+function invalid(option: string, message: string): SettingsError {
   return { option, message: `${option}: ${message}`, exitCode: 2 };
 }
 
-function reject(option: string, message: string): Result<never, ConfigError> {
+function reject(option: string, message: string): Result<never, SettingsError> {
   return err(invalid(option, message));
 }
 
@@ -479,9 +479,9 @@ export function isLoopback(host: string): boolean {
  * The error for a port that other machines can reach without protection, unless the operator has
  * set `insecure`.
  */
-function exposedPort(values: Values): ConfigError | undefined {
+function exposedPort(values: Values): SettingsError | undefined {
   if (values.insecure) return undefined;
-  const unsafe = (option: "apiHost" | "peerHost", why: string): ConfigError => {
+  const unsafe = (option: "apiHost" | "peerHost", why: string): SettingsError => {
     const remedies =
       "listen on loopback, or pass --insecure (KEYHOLD_INSECURE=true) on a trusted network";
     return {
@@ -517,7 +517,7 @@ export function lacksSecret(
 }
 
 /** Peers need authentication even on loopback, because other local programs can connect there. */
-export const noSecret: ConfigError = {
+export const noSecret: SettingsError = {
   option: "peerSecret",
   exitCode: 78,
   message:
@@ -572,8 +572,8 @@ const publicSecret =
 
 function unknownVariable(
   env: Readonly<Record<string, string | undefined>>,
-): ConfigError | undefined {
-  const known = [configFileEnv, ...allSpellings.map((one) => one.env)];
+): SettingsError | undefined {
+  const known = [settingsFileEnv, ...allSpellings.map((one) => one.env)];
   for (const name of Object.keys(env)) {
     if (
       !name.startsWith("KEYHOLD_") ||
@@ -599,8 +599,8 @@ function parseValue(
   spec: OptionSpec,
   raw: unknown,
   origin: string,
-): Result<string | number | boolean, ConfigError> {
-  const wrong = (bound: string): Result<never, ConfigError> => {
+): Result<string | number | boolean, SettingsError> {
+  const wrong = (bound: string): Result<never, SettingsError> => {
     const shown = spec.kind === "secret" ? "the value" : JSON.stringify(raw);
     return reject(name, `${shown} (from ${origin}) is not ${bound}`);
   };
@@ -683,7 +683,7 @@ function parseUrls(text: string): Result<readonly string[], string> {
 function readFileValues(
   path: string,
   read: (path: string) => Uint8Array | string,
-): Result<Readonly<Record<string, unknown>>, ConfigError> {
+): Result<Readonly<Record<string, unknown>>, SettingsError> {
   const reject = (message: string) =>
     err({ option: "config", message: `config file ${path}: ${message}`, exitCode: 2 as const });
   let bytes: Uint8Array | string;

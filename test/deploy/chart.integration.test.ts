@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { parse, parseAllDocuments } from "yaml";
-import { loadConfig } from "../../src/settings/settings.ts";
+import { loadSettings } from "../../src/settings/settings.ts";
 import { freePorts } from "../kit/ports.ts";
 import { lacks } from "../programs.ts";
 import { allFeatures, chart, type Helm, helmFor, image, writeKubeconfig } from "./helm.ts";
@@ -149,7 +149,7 @@ describe.skipIf(lacks("helm"))("the Helm chart", () => {
     expect(spec.containers[0].envFrom).toEqual([{ secretRef: { name: "s3" } }]);
     const credentials = { AWS_ACCESS_KEY_ID: "id", AWS_SECRET_ACCESS_KEY: "secret" };
     expect(
-      loadConfig({
+      loadSettings({
         flags: {},
         env: { ...env, ...credentials },
         configFile: undefined,
@@ -195,7 +195,7 @@ describe.skipIf(lacks("helm"))("the Helm chart", () => {
     expect([spec.serviceAccountName, spec.containers[0].envFrom]).toEqual(["keyhold", undefined]);
     const env = environmentOf({ metadata: { name: "keyhold-0" }, spec });
     expect(
-      loadConfig({ flags: {}, env, configFile: undefined, readText: () => "3" }),
+      loadSettings({ flags: {}, env, configFile: undefined, readText: () => "3" }),
     ).toMatchObject({
       value: {
         backupS3Region: "eu-west-1",

@@ -7,20 +7,20 @@ import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { parse } from "yaml";
 import { checkCredentials } from "../../src/security/tls/credentials.ts";
-import { commandVariables, configFileEnv, options } from "../../src/settings/options.ts";
-import { loadConfig } from "../../src/settings/settings.ts";
+import { commandVariables, options, settingsFileEnv } from "../../src/settings/options.ts";
+import { loadSettings } from "../../src/settings/settings.ts";
 import { temporaryDirectory } from "../kit/temporary-directory.ts";
 import { lacks, program } from "../programs.ts";
 
 const read = (path: string) => readFileSync(new URL(`../../${path}`, import.meta.url), "utf8");
 const variables: ReadonlySet<string> = new Set([
-  configFileEnv,
+  settingsFileEnv,
   ...Object.values(options).map((spec) => spec.env),
   ...Object.keys(commandVariables),
 ]);
 
 function load(env: Readonly<Record<string, string>>, hostName: string) {
-  const result = loadConfig({
+  const result = loadSettings({
     flags: {},
     env,
     configFile: undefined,

@@ -1,6 +1,6 @@
 import { onTestFinished } from "vitest";
 import { startNode } from "../../src/server/start-node.ts";
-import { loadConfig } from "../../src/settings/settings.ts";
+import { loadSettings } from "../../src/settings/settings.ts";
 import { freePorts } from "../kit/ports.ts";
 import { memoryDirectory } from "../kit/temporary-directory.ts";
 
@@ -15,7 +15,7 @@ export type ExampleNode = {
 export async function startExampleNode({ etcdFace = false } = {}): Promise<ExampleNode> {
   const [port = 0, peerPort] = await freePorts(2);
   const flags = { dataDir: memoryDirectory(), apiPort: port, peerPort, etcdFace };
-  const config = loadConfig({ flags, env: {}, configFile: undefined, readText: () => "" });
+  const config = loadSettings({ flags, env: {}, configFile: undefined, readText: () => "" });
   if (!config.ok) throw new Error(config.error.message);
 
   const ignore = () => undefined;

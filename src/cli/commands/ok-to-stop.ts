@@ -30,9 +30,9 @@ export function defineOkToStop(command: Command): void {
 }
 
 async function okToStop({ config: path, shutdown = false }: Flags): Promise<Exit> {
-  const { configOf } = await import("../node/settings.ts");
+  const { settingsOf } = await import("../node/settings.ts");
   const env = path === undefined ? undefined : environmentFrom(path);
-  const loaded = env === undefined ? configOf({ config: path }) : configOf({}, env);
+  const loaded = env === undefined ? settingsOf({ config: path }) : settingsOf({}, env);
   if (!loaded.ok) return fail("usage", loaded.error.message);
   const { discovery } = loaded.value;
   if (discovery === undefined)
@@ -99,7 +99,7 @@ async function okToStop({ config: path, shutdown = false }: Flags): Promise<Exit
 /**
  * This process's environment, overridden by a systemd environment file, because the service never
  * saw the variables of this shell. Undefined for any other file, also an unreadable one, which
- * `configOf` reports.
+ * `settingsOf` reports.
  */
 function environmentFrom(path: string): NodeJS.ProcessEnv | undefined {
   let text: string;

@@ -48,8 +48,8 @@ export function defineConfig(command: Command): void {
       .description(description)
       .addHelpText("after", examples(`keyhold config ${name} --config n1.yaml`))
       .action(async (flags: Record<string, unknown>) => {
-        const { checkConfig, printConfig } = await import("../node/settings.ts");
-        process.exitCode = await (name === "check" ? checkConfig(flags) : printConfig(flags));
+        const { checkSettings, printSettings } = await import("../node/settings.ts");
+        process.exitCode = await (name === "check" ? checkSettings(flags) : printSettings(flags));
       });
   }
 }

@@ -1,5 +1,5 @@
 import pino, { type Logger } from "pino";
-import type { Config } from "../../settings/settings.ts";
+import type { NodeSettings } from "../../settings/settings.ts";
 import { printable } from "../terminal/text.ts";
 import { LogOutput } from "./log-output.ts";
 
@@ -9,10 +9,12 @@ export type NodeLog = { readonly logger: Logger; readonly output: LogOutput };
  * Creates a node's logger. Callers never log values or secrets; the redaction is only a second
  * safeguard.
  */
-export function createLogger(config: Pick<Config, "logLevel" | "logFormat" | "nodeId">): NodeLog {
-  const settings = {
-    level: config.logLevel,
-    base: { node: config.nodeId },
+export function createLogger(
+  settings: Pick<NodeSettings, "logLevel" | "logFormat" | "nodeId">,
+): NodeLog {
+  const options = {
+    level: settings.logLevel,
+    base: { node: settings.nodeId },
     timestamp: pino.stdTimeFunctions.isoTime,
     formatters: { level: (label: string) => ({ level: label }) },
     redact: [
@@ -33,8 +35,8 @@ export function createLogger(config: Pick<Config, "logLevel" | "logFormat" | "no
   // JSON.stringify leaves C1 controls and direction marks as they are. Escaped, they are still the
   // same JSON.
   const format =
-    config.logFormat === "json" ? (line: string) => `${printable(line.trimEnd())}\n` : readable;
-  const logger: Logger = pino(settings, { write: (line: string) => output.write(format(line)) });
+    settings.logFormat === "json" ? (line: string) => `${printable(line.trimEnd())}\n` : readable;
+  const logger: Logger = pino(options, { write: (line: string) => output.write(format(line)) });
   return { logger, output };
 }
 

@@ -3,22 +3,22 @@ import { exitCodes } from "../terminal/exit-codes.ts";
 import { fail, reasonOf, say } from "../terminal/messages.ts";
 import { createLogger, type NodeLog } from "./logger.ts";
 import { describeTakenPort } from "./ports.ts";
-import { configOf } from "./settings.ts";
+import { settingsOf } from "./settings.ts";
 
 /** Starts a node and returns. The process exits on a signal or a failure. */
 export async function runServer(flags: Record<string, unknown>): Promise<void> {
-  const config = configOf(flags);
-  if (!config.ok) {
-    fail("usage", config.error.message);
-    process.exitCode = config.error.exitCode;
+  const settings = settingsOf(flags);
+  if (!settings.ok) {
+    fail("usage", settings.error.message);
+    process.exitCode = settings.error.exitCode;
     return;
   }
-  const log = createLogger(config.value);
+  const log = createLogger(settings.value);
   const { logger, output } = log;
   process.on("exit", () => output.finish());
   const fatal = exitOnFatalError(log);
   const starting = stopWhileStarting();
-  const { clusterCaFile, peerCertFile, apiCertFile, encryptionKeyFile, issuers } = config.value;
+  const { clusterCaFile, peerCertFile, apiCertFile, encryptionKeyFile, issuers } = settings.value;
   // Supervisors send SIGHUP to reload files. A node without such files still exits when its
   // terminal closes.
   const reloadsOnHangup =
@@ -45,7 +45,7 @@ export async function runServer(flags: Record<string, unknown>): Promise<void> {
       onRetired: retire,
       signal: starting.signal,
     };
-    node = await startNode(config.value, host);
+    node = await startNode(settings.value, host);
   } catch (error) {
     if (starting.signal.aborted) {
       logger.info("stopped during startup");

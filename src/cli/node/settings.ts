@@ -3,18 +3,18 @@ import { homedir, hostname } from "node:os";
 import type { Result } from "../../base/result.ts";
 import { reachabilityWarning } from "../../settings/address-warnings.ts";
 import { type OptionName, options } from "../../settings/options.ts";
-import type { ConfigError } from "../../settings/settings.ts";
-import { type Config, loadConfig } from "../../settings/settings.ts";
+import type { SettingsError } from "../../settings/settings.ts";
+import { loadSettings, type NodeSettings } from "../../settings/settings.ts";
 import { fail, reasonOf, say } from "../terminal/messages.ts";
 import { writeLines } from "../terminal/output.ts";
 
 /** Loads a node's settings from the parsed flags, the environment and the settings file. */
-export function configOf(
+export function settingsOf(
   flags: Record<string, unknown>,
   env: NodeJS.ProcessEnv = process.env,
-): Result<Config, ConfigError> {
+): Result<NodeSettings, SettingsError> {
   const { config, ...rest } = flags;
-  return loadConfig({
+  return loadSettings({
     flags: rest,
     env,
     configFile: typeof config === "string" ? config : undefined,
@@ -35,27 +35,27 @@ function homeDirectory(): string | undefined {
 }
 
 /** `keyhold config check`. Returns the exit code. */
-export async function checkConfig(flags: Record<string, unknown>): Promise<number> {
-  const config = configOf(flags);
-  if (config.ok) {
-    writeLines([`ok: node ${config.value.nodeId} ${planOf(config.value)}`]);
+export async function checkSettings(flags: Record<string, unknown>): Promise<number> {
+  const settings = settingsOf(flags);
+  if (settings.ok) {
+    writeLines([`ok: node ${settings.value.nodeId} ${planOf(settings.value)}`]);
     for (const warning of [
-      ...config.value.warnings,
-      reachabilityWarning(config.value),
-      ...(await fileWarnings(config.value)),
+      ...settings.value.warnings,
+      reachabilityWarning(settings.value),
+      ...(await fileWarnings(settings.value)),
     ])
       if (warning !== undefined) say(`keyhold: warning: ${warning}`);
     return 0;
   }
-  fail("usage", config.error.message);
-  return config.error.exitCode;
+  fail("usage", settings.error.message);
+  return settings.error.exitCode;
 }
 
 /**
  * These are not errors, because the settings may be checked on a machine that lacks the node's
  * files.
  */
-async function fileWarnings(config: Config): Promise<readonly string[]> {
+async function fileWarnings(settings: NodeSettings): Promise<readonly string[]> {
   const [{ openCertificates }, { openMasterKeys }, { readSuppliedToken }] = await Promise.all([
     import("../../server/certificates.ts"),
     import("../../server/master-keys.ts"),
@@ -66,9 +66,9 @@ async function fileWarnings(config: Config): Promise<readonly string[]> {
   const warn = (_: object, message: string): void => void warnings.push(message);
   const logger = { debug: ignore, info: ignore, warn, error: warn };
   for (const read of [
-    async () => (await openCertificates(config, logger)).close(),
-    async () => (await openMasterKeys(config.encryptionKeyFile, logger)).close(),
-    async () => void readSuppliedToken(config),
+    async () => (await openCertificates(settings, logger)).close(),
+    async () => (await openMasterKeys(settings.encryptionKeyFile, logger)).close(),
+    async () => void readSuppliedToken(settings),
   ])
     await read().catch((error: unknown) =>
       warnings.push(`the node would not start on this machine: ${reasonOf(error)}`),
@@ -76,7 +76,7 @@ async function fileWarnings(config: Config): Promise<readonly string[]> {
   return warnings;
 }
 
-function planOf({ members, clusterName, join, discovery }: Config): string {
+function planOf({ members, clusterName, join, discovery }: NodeSettings): string {
   if (discovery !== undefined) {
     const { self, clusterSize, peerUrls } = discovery;
     return `at ${self.peerUrl} will form or join a cluster of ${clusterSize} voters with ${peerUrls.join(", ")}`;
@@ -87,14 +87,14 @@ function planOf({ members, clusterName, join, discovery }: Config): string {
 }
 
 /** `keyhold config print`. Secrets are shown only as set or not set. Returns the exit code. */
-export async function printConfig(flags: Record<string, unknown>): Promise<number> {
-  const config = configOf(flags);
-  if (!config.ok) return checkConfig(flags);
+export async function printSettings(flags: Record<string, unknown>): Promise<number> {
+  const settings = settingsOf(flags);
+  if (!settings.ok) return checkSettings(flags);
   for (const name of Object.keys(options) as OptionName[]) {
-    const value = config.value[name];
+    const value = settings.value[name];
     const shown =
       options[name].kind === "secret" ? (value === "" ? "not set" : "set") : JSON.stringify(value);
-    writeLines([`${`${name}: ${shown}`.padEnd(40)} # ${config.value.optionSources[name]}`]);
+    writeLines([`${`${name}: ${shown}`.padEnd(40)} # ${settings.value.optionSources[name]}`]);
   }
   return 0;
 }

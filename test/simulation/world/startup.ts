@@ -1,7 +1,7 @@
 import { err, ok } from "../../../src/base/result.ts";
 import { NotAdmitted, SettingContradicted } from "../../../src/bootstrap/errors.ts";
 import { type Established, establish } from "../../../src/bootstrap/establish.ts";
-import type { BootstrapConfig, BootstrapPorts } from "../../../src/bootstrap/ports.ts";
+import type { BootstrapPorts, BootstrapSettings } from "../../../src/bootstrap/ports.ts";
 import type { NodeId } from "../../../src/raft/types.ts";
 import type { Discovery } from "../../../src/settings/discovery.ts";
 import type { FirstMember, GenesisResponse } from "../../../src/transport/cluster-info.ts";
@@ -22,7 +22,7 @@ export type StartupWorld = {
   /** The ids to use for a new data directory and for this incarnation. */
   readonly instanceId: string;
   readonly incarnationId: string;
-  readonly settings: Pick<BootstrapConfig, "readLeases" | "tickMs" | "electionTicks">;
+  readonly settings: Pick<BootstrapSettings, "readLeases" | "tickMs" | "electionTicks">;
   /** The initial members, configured identically on each of them. */
   readonly firstMembers: readonly FirstMember[];
   /** Set if the node discovers its cluster. */
@@ -111,7 +111,7 @@ export class Startup {
     else onBroken(messageOf(error));
   }
 
-  #config(): BootstrapConfig {
+  #config(): BootstrapSettings {
     const { firstMembers, joins, settings, discovery } = this.#world;
     const isFirst = firstMembers.some(({ id }) => id === this.#self);
     return {

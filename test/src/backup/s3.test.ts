@@ -11,7 +11,7 @@ import {
   configuredEndpoint,
   credentialSourceOf,
 } from "../../../src/settings/aws.ts";
-import { loadConfig } from "../../../src/settings/settings.ts";
+import { loadSettings } from "../../../src/settings/settings.ts";
 import { temporaryDirectory } from "../../kit/temporary-directory.ts";
 import { type Exchange, failure, reset, standIn, strictStore } from "./s3-stand-in.ts";
 
@@ -136,7 +136,7 @@ describe("endpoints", () => {
     expect(() => urlWith("", env)).toThrow("AWS_ENDPOINT_URL must be an http:// or https:// URL");
 
     const load = (KEYHOLD_BACKUP_TO: string) =>
-      loadConfig({
+      loadSettings({
         flags: {},
         env: { ...env, KEYHOLD_BACKUP_TO, AWS_ACCESS_KEY_ID: "id", AWS_SECRET_ACCESS_KEY: "key" },
         configFile: undefined,

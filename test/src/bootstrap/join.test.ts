@@ -1,7 +1,7 @@
 import { afterEach, expect, test } from "vitest";
 import { findCluster } from "../../../src/bootstrap/join.ts";
 import { realPorts } from "../../../src/bootstrap/real-ports.ts";
-import type { Config } from "../../../src/settings/settings.ts";
+import type { NodeSettings } from "../../../src/settings/settings.ts";
 import type { Genesis } from "../../../src/transport/cluster-info.ts";
 import { openRecorded, type Recorded } from "../transport/http-harness.ts";
 
@@ -49,7 +49,7 @@ function join(...joinUrls: string[]): Promise<Genesis> {
   return findCluster(config, {
     log,
     signal: AbortSignal.timeout(20_000),
-    ports: realPorts(config as unknown as Config, {}),
+    ports: realPorts(config as unknown as NodeSettings, {}),
   });
 }
 

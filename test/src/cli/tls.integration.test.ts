@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { loadConfig } from "../../../src/settings/settings.ts";
+import { loadSettings } from "../../../src/settings/settings.ts";
 import { endAll, keyhold as run, startDev } from "./command.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "keyhold-tls-"));
@@ -72,7 +72,7 @@ test("certs prints settings that a node accepts", async () => {
       .split("\n")
       .map((line) => line.split("=", 2)),
   );
-  const loaded = loadConfig({
+  const loaded = loadSettings({
     flags: {},
     env: { ...settings, KEYHOLD_NODE_ID: "n7" },
     configFile: undefined,

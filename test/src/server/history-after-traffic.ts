@@ -1,7 +1,7 @@
 import { expect, onTestFinished } from "vitest";
 import { createClient } from "../../../openapi/client/index.ts";
 import { startNode } from "../../../src/server/start-node.ts";
-import { loadConfig } from "../../../src/settings/settings.ts";
+import { loadSettings } from "../../../src/settings/settings.ts";
 import { freePorts } from "../../kit/ports.ts";
 import { temporaryDirectory } from "../../kit/temporary-directory.ts";
 
@@ -29,7 +29,7 @@ export async function rollBackAfterLockTraffic(operations: number): Promise<void
   const [peerPort, apiPort] = await freePorts(2);
   const flags = { dataDir: temporaryDirectory(), peerPort, apiPort };
   const config = await must(
-    loadConfig({ flags, env: {}, configFile: undefined, readText: () => "" }),
+    loadSettings({ flags, env: {}, configFile: undefined, readText: () => "" }),
   );
   const start = () => startNode(config, { logger: silent, onFatal: fail, onRetired: fail });
   let node = await start();

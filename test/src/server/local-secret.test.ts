@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { withLocalSecret } from "../../../src/server/local-secret.ts";
-import { loadConfig } from "../../../src/settings/settings.ts";
+import { loadSettings } from "../../../src/settings/settings.ts";
 
 const joining = { KEYHOLD_JOIN: "http://127.0.0.1:7102" };
 
@@ -11,7 +11,7 @@ function newHome() {
   const homeDirectory = mkdtempSync(join(tmpdir(), "keyhold-home-"));
   onTestFinished(() => rmSync(homeDirectory, { recursive: true }));
   const secretFor = (env: Record<string, string>) => {
-    const config = loadConfig({
+    const config = loadSettings({
       flags: {},
       env,
       configFile: undefined,

@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 import { assert, at } from "../../../src/base/assert.ts";
 import type { RunningNode } from "../../../src/server/host.ts";
 import { startNode } from "../../../src/server/start-node.ts";
-import { type Config, loadConfig } from "../../../src/settings/settings.ts";
+import { loadSettings, type NodeSettings } from "../../../src/settings/settings.ts";
 import { freePorts } from "../../kit/ports.ts";
 
 const silent = {
@@ -20,8 +20,8 @@ const fail = (error: unknown) => {
 };
 const host = { logger: silent, onFatal: fail, onRetired: fail };
 
-function configOf(flags: Readonly<Record<string, unknown>>): Config {
-  const config = loadConfig({ flags, env: {}, configFile: undefined, readText: () => "" });
+function settingsOf(flags: Readonly<Record<string, unknown>>): NodeSettings {
+  const config = loadSettings({ flags, env: {}, configFile: undefined, readText: () => "" });
   if (!config.ok) throw new Error(config.error.message);
   return config.value;
 }
@@ -29,7 +29,7 @@ function configOf(flags: Readonly<Record<string, unknown>>): Config {
 test("a start that is aborted at any step releases its ports and its data directory", async () => {
   const dataDir = await mkdtemp(join(tmpdir(), "keyhold-start-"));
   const peerPort = at(await freePorts(1), 0);
-  const config = configOf({
+  const config = settingsOf({
     dataDir,
     peerPort,
     apiPort: 0,
@@ -89,7 +89,7 @@ function abortedAfter(checks: number): {
 test("a node whose peer port is taken releases its data directory, and starts once the port is free", async () => {
   const dataDir = await mkdtemp(join(tmpdir(), "keyhold-start-"));
   const { server: taken, port: peerPort } = await listening();
-  const config = configOf({
+  const config = settingsOf({
     dataDir,
     peerPort,
     apiPort: 0,

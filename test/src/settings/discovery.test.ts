@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { loadConfig } from "../../../src/settings/settings.ts";
+import { loadSettings } from "../../../src/settings/settings.ts";
 
 function load(env: Record<string, string>) {
-  return loadConfig({
+  return loadSettings({
     flags: {},
     env: {
       KEYHOLD_INSECURE: "true",

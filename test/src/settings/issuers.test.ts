@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { loadConfig } from "../../../src/settings/settings.ts";
+import { loadSettings } from "../../../src/settings/settings.ts";
 
 const signOn = {
   KEYHOLD_JWT_ISSUER: "https://id.example.org",
@@ -11,7 +11,7 @@ const ci = { issuer: "ci", audience: "locks", keys: "ci.json", principalPrefix: 
 
 function load(env: Record<string, string>, file?: string) {
   const configFile = file === undefined ? undefined : "keyhold.yaml";
-  const loaded = loadConfig({ flags: {}, env, configFile, readText: () => file ?? "" });
+  const loaded = loadSettings({ flags: {}, env, configFile, readText: () => file ?? "" });
   return loaded.ok ? loaded.value.issuers : loaded.error.message;
 }
 

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { loadConfig } from "../../../src/settings/settings.ts";
+import { loadSettings } from "../../../src/settings/settings.ts";
 
 const load = (env: Record<string, string>) =>
-  loadConfig({ flags: {}, env, configFile: undefined, readText: () => "" });
+  loadSettings({ flags: {}, env, configFile: undefined, readText: () => "" });
 
 test.each(["KEYHOLD", "KEYHOLD_CLIENT", "KEYHOLD_API", "KEYHOLD_PEER"])(
   "the variables of the Service %s change no setting",

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { type OptionName, options } from "../../../src/settings/options.ts";
-import { type ConfigSources, loadConfig, spellingsOf } from "../../../src/settings/settings.ts";
+import { loadSettings, type SettingsSources, spellingsOf } from "../../../src/settings/settings.ts";
 
-const nothing: ConfigSources = {
+const nothing: SettingsSources = {
   flags: {},
   env: {},
   configFile: undefined,
@@ -11,8 +11,8 @@ const nothing: ConfigSources = {
   },
 };
 
-function load(sources: Partial<ConfigSources>) {
-  return loadConfig({ ...nothing, ...sources });
+function load(sources: Partial<SettingsSources>) {
+  return loadSettings({ ...nothing, ...sources });
 }
 
 test("without any setting a node is a cluster of one on loopback", () => {
@@ -429,7 +429,7 @@ test("the placeholder secret is rejected beyond loopback", () => {
   });
 });
 
-function accepted(sources: Partial<ConfigSources>) {
+function accepted(sources: Partial<SettingsSources>) {
   const result = load(sources);
   if (!result.ok) throw new Error(result.error.message);
   return result.value;
