@@ -18,7 +18,7 @@ import { onCluster, type Session, withClusterFlags } from "../cluster/session.ts
 import { environmentOf } from "../documents/environment.ts";
 import { Latest } from "../programs/latest.ts";
 import { SignalRelay } from "../programs/signals.ts";
-import { Job, startObstacle, type Variables } from "../programs/supervisor.ts";
+import { SupervisedProgram, startObstacle, type Variables } from "../programs/supervisor.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { timeOption } from "../terminal/flag-values.ts";
 import { examples, type Failure, fail, failWith, say } from "../terminal/messages.ts";
@@ -128,23 +128,23 @@ async function run(
 
 async function supervise(supervision: Supervision, first: Variables): Promise<number> {
   const { prefixes, command, flags, relay } = supervision;
-  let job = new Job(command, { variables: first });
+  let program = new SupervisedProgram(command, { variables: first });
   for (let variables = first; ; ) {
-    relay.job = job;
-    if (flags.onChange === "none") return job.ended;
-    const next = await Promise.race([job.ended, nextChange(supervision, variables)]);
-    if (typeof next !== "object") return job.ended;
+    relay.program = program;
+    if (flags.onChange === "none") return program.ended;
+    const next = await Promise.race([program.ended, nextChange(supervision, variables)]);
+    if (typeof next !== "object") return program.ended;
     variables = next;
     if (flags.onChange !== "restart") {
-      job.signal(flags.onChange);
+      program.signal(flags.onChange);
       continue;
     }
     say(`Keys under ${prefixes.join(", ")} changed. Restarting ${command[0]}.`);
-    const code = await job.stop(flags.grace);
+    const code = await program.stop(flags.grace);
     if (relay.stopped.aborted) return code;
     const newer = supervision.updates.poll();
     variables = (newer && usableVariables(supervision, newer)) ?? variables;
-    job = new Job(command, { variables });
+    program = new SupervisedProgram(command, { variables });
   }
 }
 

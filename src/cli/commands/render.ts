@@ -14,7 +14,7 @@ import { readFileWithin } from "../documents/read-file.ts";
 import { replaceFile } from "../documents/replace-file.ts";
 import { parseTemplate, render } from "../documents/template.ts";
 import { Latest } from "../programs/latest.ts";
-import { Job } from "../programs/supervisor.ts";
+import { SupervisedProgram } from "../programs/supervisor.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { timeOption } from "../terminal/flag-values.ts";
 import { examples, fail, failWith, reasonOf, say } from "../terminal/messages.ts";
@@ -129,18 +129,18 @@ async function publish(text: string, { flags, reload, signal }: Publishing): Pro
   } catch (error) {
     return fail("cannotWrite", `cannot write ${flags.out}: ${reasonOf(error)}`);
   }
-  const job = new Job(reload, { isHook: true });
-  const stopJob = () => void job.stop(reloadGraceMs);
+  const program = new SupervisedProgram(reload, { isHook: true });
+  const stopProgram = () => void program.stop(reloadGraceMs);
   let isLate = false;
   const expire = () => {
     isLate = true;
-    stopJob();
+    stopProgram();
   };
   const timer = flags.reloadTimeout === 0 ? undefined : setTimeout(expire, flags.reloadTimeout);
-  signal.addEventListener("abort", stopJob);
-  const code = await job.ended;
+  signal.addEventListener("abort", stopProgram);
+  const code = await program.ended;
   clearTimeout(timer);
-  signal.removeEventListener("abort", stopJob);
+  signal.removeEventListener("abort", stopProgram);
   if (code === 0 && !isLate) return "ok";
   const why = isLate
     ? `timed out after ${formatDuration(flags.reloadTimeout)} (--reload-timeout)`

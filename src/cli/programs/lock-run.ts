@@ -1,7 +1,7 @@
 /**
- * Runs a job under a lock. The lock is released only after all of the job's processes are gone.
+ * Runs a program under a lock. The lock is released only after all of the program's processes are gone.
  *
- * The job must not run while another client may hold the lock. If renewals fail, it gets SIGTERM
+ * The program must not run while another client may hold the lock. If renewals fail, it gets SIGTERM
  * `--grace` before the client's deadline, and SIGKILL at that deadline, which is earlier than the
  * cluster's. If the lock is already lost, it is killed at once. Only the fencing token in its
  * environment protects against a pause of the whole machine.
@@ -15,7 +15,7 @@ import type { Exit } from "../terminal/exit-codes.ts";
 import { type Failure, fail, failWith, say } from "../terminal/messages.ts";
 import { formatDuration } from "../terminal/text.ts";
 import { SignalRelay, signalOf } from "./signals.ts";
-import { Job, type Variables } from "./supervisor.ts";
+import { SupervisedProgram, type Variables } from "./supervisor.ts";
 
 /** The flags of `lock run`; times in ms. */
 export type LockRunFlags = {
@@ -40,7 +40,7 @@ const reportWaitAfterMs = 1_000;
 const inspectMsMax = 1_000;
 
 /**
- * Resolves when the job has ended and the lock is released: with the program's exit code, or
+ * Resolves when the program has ended and the lock is released: with the program's exit code, or
  * `lockLost`.
  */
 export async function runUnderLock(
@@ -68,7 +68,7 @@ export async function runUnderLock(
   // cron mails whatever a job prints, and waiting or skipping is routine for a scheduled job.
   const isQuiet = isScheduled && !process.stderr.isTTY;
   const reporting = setTimeout(() => {
-    if (!isQuiet) void reportWait(client, name, () => relay.job === undefined);
+    if (!isQuiet) void reportWait(client, name, () => relay.program === undefined);
   }, reportWaitAfterMs);
   const interrupted = () =>
     fail("failed", `${name}: interrupted by ${stopped.reason} while waiting for the lock`);
@@ -85,8 +85,8 @@ export async function runUnderLock(
         ...more,
       },
       graceMs: grace,
-      onStart: (job) => {
-        relay.job = job;
+      onStart: (program) => {
+        relay.program = program;
       },
     });
   };
@@ -123,7 +123,7 @@ type HeldOptions = {
   readonly variables: Variables;
   /** The time between SIGTERM and SIGKILL when renewals fail. */
   readonly graceMs: number;
-  readonly onStart: (job: Job) => void;
+  readonly onStart: (program: SupervisedProgram) => void;
 };
 
 /**
@@ -151,9 +151,9 @@ export async function runHeld(
   const deadlineMs = hold.remainingMs();
   if (deadlineMs === 0)
     return fail("lockLost", `the lock ${name} was lost before the program started`);
-  const job = new Job(command, { variables, deadlineMs });
-  onStart(job);
-  return untilEnded(hold, job, graceMs);
+  const program = new SupervisedProgram(command, { variables, deadlineMs });
+  onStart(program);
+  return untilEnded(hold, program, graceMs);
 }
 
 /** Runs the program if its tick is due. Resolves with its end, or with why it could not start. */
@@ -226,31 +226,35 @@ async function withHolder(
   };
 }
 
-async function untilEnded(hold: Hold, job: Job, graceMs: number): Promise<Exit | number> {
+async function untilEnded(
+  hold: Hold,
+  program: SupervisedProgram,
+  graceMs: number,
+): Promise<Exit | number> {
   let isLost = false;
   let deadline = performance.now() + hold.remainingMs();
-  // While this process is suspended, the watchdog kills the job at the last deadline that it was
+  // While this process is suspended, the watchdog kills the program at the last deadline that it was
   // told, even if a renewal has arrived since.
   const isPastDeadline = () => performance.now() >= deadline;
   const checking = setInterval(() => {
     const leftMs = hold.remainingMs();
     isLost ||= isPastDeadline();
     if (isLost) {
-      // A late renewal does not revive a job that was told to stop.
-      if (leftMs === 0 || isPastDeadline()) job.signal("SIGKILL");
+      // A late renewal does not revive a program that was told to stop.
+      if (leftMs === 0 || isPastDeadline()) program.signal("SIGKILL");
     } else if (leftMs <= graceMs) {
       isLost = true;
       if (leftMs > 0)
         say(
           `Cannot renew the lock ${hold.name}. Sending SIGTERM now, and SIGKILL in ${formatDuration(leftMs)}.`,
         );
-      job.signal(leftMs > 0 ? "SIGTERM" : "SIGKILL");
+      program.signal(leftMs > 0 ? "SIGTERM" : "SIGKILL");
     } else if (performance.now() + leftMs > deadline + checkEveryMs) {
       deadline = performance.now() + leftMs;
-      job.extendDeadline(leftMs);
+      program.extendDeadline(leftMs);
     }
   }, checkEveryMs);
-  const code = await job.ended;
+  const code = await program.ended;
   clearInterval(checking);
   const hasExpired = hold.remainingMs() === 0;
   isLost ||= hasExpired || isPastDeadline();

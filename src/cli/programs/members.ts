@@ -1,10 +1,10 @@
 /**
- * Finds and signals the processes of a job. A job can span several process groups: timeout(1) and
+ * Finds and signals the processes of a program. A program can span several process groups: timeout(1) and
  * shells with job control create their own.
  */
 import { hasVariable, listProcesses, type ProcessRow } from "./process-table.ts";
 
-/** The processes of one job. */
+/** The processes of one program. */
 export type Members = {
   /** Whether any of them is still running. */
   isAlive(): boolean;
@@ -13,7 +13,7 @@ export type Members = {
 };
 
 /**
- * A job that has a session of its own. `leader` is also the id of that session and of its first
+ * A program that has a session of its own. `leader` is also the id of that session and of its first
  * process group.
  */
 export function ownSession(leader: number): Members {
@@ -35,7 +35,7 @@ export function ownSession(leader: number): Members {
 }
 
 /**
- * A job that shares the CLI's process group, which may also contain the calling script and the rest
+ * A program that shares the CLI's process group, which may also contain the calling script and the rest
  * of a pipeline. Its members are the program, the program's descendants in the CLI's session, and
  * orphans there that inherited the variable `marker`.
  */

@@ -11,7 +11,7 @@ import { fail, failWith, say } from "../terminal/messages.ts";
 import { commandLine, formatDuration } from "../terminal/text.ts";
 import { runHeld } from "./lock-run.ts";
 import { SignalRelay, signalOf } from "./signals.ts";
-import { findProgram, type Job } from "./supervisor.ts";
+import { findProgram, type SupervisedProgram } from "./supervisor.ts";
 
 /** The flags that `job run` and `job once` share; times in ms. */
 type RunnerFlags = {
@@ -172,7 +172,7 @@ class Runner {
   readonly #handOver = new AbortController();
   /** Aborted at the first stop request. */
   readonly stopping: AbortSignal = this.#stop.signal;
-  #job: Job | undefined;
+  #program: SupervisedProgram | undefined;
   #draining: NodeJS.Timeout | undefined;
   /** The tick of the last run on this host. */
   #lastTick: number | undefined;
@@ -181,7 +181,7 @@ class Runner {
     this.#name = name;
     this.#command = command;
     this.#flags = flags;
-    this.#relay.job = { signal: (...given) => this.#onSignal(...given) };
+    this.#relay.program = { signal: (...given) => this.#onSignal(...given) };
     // On a terminal the relay takes a moment, in which the program may exit from the same Ctrl-C.
     const { stopped } = this.#relay;
     stopped.addEventListener("abort", () => this.#onSignal(stopped.reason));
@@ -206,7 +206,7 @@ class Runner {
     const { grace, ttl } = this.#flags;
     const stopProgram = () => {
       // `runHeld` stops a program whose lock is lost, and sooner.
-      if (hold.remainingMs() > 0) void this.#job?.stop(grace);
+      if (hold.remainingMs() > 0) void this.#program?.stop(grace);
     };
     this.#lastTick = tick;
     signal.throwIfAborted();
@@ -214,12 +214,12 @@ class Runner {
     const end = await runHeld(hold, this.#command, {
       variables: { KEYHOLD_TICK: String(tick), KEYHOLD_ATTEMPT: String(attempt) },
       graceMs: Math.min(grace, ttl / 5),
-      onStart: (job) => {
-        this.#job = job;
+      onStart: (program) => {
+        this.#program = program;
       },
     });
     signal.removeEventListener("abort", stopProgram);
-    this.#job = undefined;
+    this.#program = undefined;
 
     // The work is not done, whatever the exit code, and a rerun needs the run to be interrupted.
     if (end === "lockLost") await hold.release({ timeoutMs: 1_000 });
@@ -248,7 +248,7 @@ class Runner {
   stop(drainMs = this.#flags.drain): void {
     if (drainMs === 0) this.#handOver.abort();
     else if (!this.stopping.aborted) {
-      if (this.#job !== undefined)
+      if (this.#program !== undefined)
         say(`${this.#name}: stopping. The run has ${formatDuration(drainMs)} to finish.`);
       this.#draining = setTimeout(() => this.#handOver.abort(), drainMs);
     }
@@ -257,7 +257,7 @@ class Runner {
 
   /** Ends a call that is waiting for another host. It leaves a running program alone. */
   endWait(): void {
-    if (this.#job === undefined) this.#handOver.abort();
+    if (this.#program === undefined) this.#handOver.abort();
   }
 
   close(): void {
@@ -268,6 +268,6 @@ class Runner {
   #onSignal(name: NodeJS.Signals, reachedOurGroup?: boolean): void {
     if (name === "SIGTERM" || name === "SIGHUP") this.stop();
     else if (name === "SIGINT" || name === "SIGQUIT") this.stop(0);
-    else this.#job?.signal(name, reachedOurGroup);
+    else this.#program?.signal(name, reachedOurGroup);
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Receives the signals that the CLI relays to a job.
+ * Receives the signals that the CLI relays to a program.
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, constants as fileConstants, openSync } from "node:fs";
@@ -32,13 +32,13 @@ export function signalOf(exitCode: number): string | undefined {
   return Object.entries(constants.signals).find(([, number]) => number === exitCode - 128)?.[0];
 }
 
-/** Relays the CLI's signals to the current job until it is closed. */
+/** Relays the CLI's signals to the current program until it is closed. */
 export class SignalRelay {
-  /** The job that gets the signals. While there is none, every signal is a stop request. */
-  job: { signal(name: NodeJS.Signals, reachedOurGroup?: boolean): void } | undefined;
+  /** The program that gets the signals. While there is none, every signal is a stop request. */
+  program: { signal(name: NodeJS.Signals, reachedOurGroup?: boolean): void } | undefined;
   readonly #stop = new AbortController();
   /**
-   * Aborted at the first stop request, with the signal's name as its reason. No job may be started
+   * Aborted at the first stop request, with the signal's name as its reason. No program may be started
    * after that.
    */
   readonly stopped: AbortSignal = this.#stop.signal;
@@ -55,8 +55,8 @@ export class SignalRelay {
     for (const name of relayed) this.#listeners.set(name, () => void this.#relay(name));
     if (hasTerminal()) this.#witness = startWitness();
     else {
-      this.#listeners.set("SIGWINCH", () => this.job?.signal("SIGWINCH"));
-      // Suspending only the CLI would stop the renewals and leave the job running.
+      this.#listeners.set("SIGWINCH", () => this.program?.signal("SIGWINCH"));
+      // Suspending only the CLI would stop the renewals and leave the program running.
       this.#listeners.set("SIGTSTP", () => {});
     }
     for (const [name, listener] of this.#listeners) process.on(name, listener);
@@ -69,17 +69,17 @@ export class SignalRelay {
   }
 
   async #relay(name: NodeJS.Signals): Promise<void> {
-    const { job } = this;
-    if (job === undefined || stopRequests.includes(name)) this.#stop.abort(name);
+    const { program } = this;
+    if (program === undefined || stopRequests.includes(name)) this.#stop.abort(name);
     const witness = this.#witness;
-    if (witness === undefined) return job?.signal(name);
+    if (witness === undefined) return program?.signal(name);
     this.#witness = startWitness();
     const ended = witness();
     this.#lastWitnessEnded = this.#lastWitnessEnded.then(async () => {
       this.#witnessed.add(await ended);
     });
     await this.#lastWitnessEnded;
-    job?.signal(name, this.#witnessed.delete(128 + constants.signals[name]));
+    program?.signal(name, this.#witnessed.delete(128 + constants.signals[name]));
   }
 }
 
@@ -87,7 +87,7 @@ export class SignalRelay {
 type Witness = () => Promise<number | undefined>;
 
 /**
- * On a terminal the job shares our process group, so Ctrl-C reaches it directly, and many programs
+ * On a terminal the program shares our process group, so Ctrl-C reaches it directly, and many programs
  * treat a second SIGINT as "abort now". Node.js does not say who sent a signal. An idle process in
  * the group does: it dies only of signals that were sent to the whole group.
  */

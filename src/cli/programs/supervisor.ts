@@ -1,9 +1,9 @@
 /**
  * The supervisor behind `lock run`, `job`, `elect run`, `group join`, `env` and `render`.
  *
- * A job is a program and the processes that it starts, other than daemons that move to a session of
- * their own. Normally the job gets its own session. That takes away the controlling terminal, so on
- * a terminal the job stays in the CLI's process group, as under flock(1): prompts, Ctrl-C and
+ * A program includes the processes that it starts, other than daemons that move to a session of
+ * their own. Normally the program gets its own session. That takes away the controlling terminal, so on
+ * a terminal the program stays in the CLI's process group, as under flock(1): prompts, Ctrl-C and
  * Ctrl-Z then work as they do without Keyhold.
  */
 import { type ChildProcess, type SpawnOptions, spawn, spawnSync } from "node:child_process";
@@ -21,11 +21,11 @@ import { Watchdog } from "./watchdog.ts";
 
 export type Variables = Readonly<Record<string, string>>;
 
-export type JobOptions = {
+export type ProgramOptions = {
   /** Added to the CLI's own environment. */
   readonly variables?: Variables;
   /**
-   * The job is killed after this time unless `extendDeadline` is called, even while the CLI is
+   * The program is killed after this time unless `extendDeadline` is called, even while the CLI is
    * suspended.
    */
   readonly deadlineMs?: number;
@@ -40,20 +40,20 @@ const pollMsMax = 200;
 const explainAfterMs = 2_000;
 
 /** One run of a program. */
-export class Job {
+export class SupervisedProgram {
   /**
-   * Resolves when all of the job's processes are gone, with the program's exit code, or 128 plus
+   * Resolves when all of the program's processes are gone, with its exit code, or 128 plus
    * the signal that killed it.
    */
   readonly ended: Promise<number>;
   readonly #watchdog: Watchdog;
-  /** Undefined if the job did not start or has ended. */
+  /** Undefined if the program did not start or has ended. */
   #members: Members | undefined;
   #isStopping = false;
   #isKilled = false;
 
   /** Starts `command`. If that fails, prints why, and ends with 126 or 127 like a shell. */
-  constructor(command: readonly string[], options: JobOptions = {}) {
+  constructor(command: readonly string[], options: ProgramOptions = {}) {
     const marker = `_KEYHOLD_JOB_${randomBytes(8).toString("hex")}`;
     this.#watchdog = new Watchdog(marker);
     this.ended = this.#run(command, marker, options).finally(() => {
@@ -63,7 +63,7 @@ export class Job {
   }
 
   /**
-   * Sends a signal to all of the job's processes. With `reachedOurGroup`, skips those that got it
+   * Sends a signal to all of the program's processes. With `reachedOurGroup`, skips those that got it
    * together with the CLI.
    */
   signal(name: NodeJS.Signals, reachedOurGroup = false): void {
@@ -87,7 +87,7 @@ export class Job {
   async #run(
     command: readonly string[],
     marker: string,
-    { variables, deadlineMs, isHook }: JobOptions,
+    { variables, deadlineMs, isHook }: ProgramOptions,
   ): Promise<number> {
     const [file = "", ...args] = command;
     const isShared = hasTerminal();
@@ -140,7 +140,7 @@ export class Job {
   }
 }
 
-/** Says why a job could not start now, without running it. Undefined if no obstacle is known. */
+/** Says why a program could not start now, without running it. Undefined if no obstacle is known. */
 export function startObstacle(
   [file = "", ...args]: readonly string[],
   variables: Variables,

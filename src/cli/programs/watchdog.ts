@@ -3,7 +3,7 @@ import { say } from "../terminal/messages.ts";
 
 /**
  * Reads one instruction per line. End of input means that the CLI died. Until it is told a session,
- * it finds the job by its marker variable, in several passes because a process may fork during one.
+ * it finds the program by its marker variable, in several passes because a process may fork during one.
  * The timer reaps its `sleep`, which would otherwise stay a zombie in a container without an init
  * process.
  */
@@ -36,15 +36,15 @@ kill_job
 cancel`;
 
 /**
- * A small shell process that kills a job when the CLI cannot, because the CLI was killed, or is
- * suspended past the job's deadline.
+ * A small shell process that kills a program when the CLI cannot, because the CLI was killed, or is
+ * suspended past the program's deadline.
  */
 export class Watchdog {
   readonly #input: NodeJS.WritableStream;
 
   /**
-   * Start it before the job. `marker` is the name of the environment variable that identifies the
-   * job's processes.
+   * Start it before the program. `marker` is the name of the environment variable that identifies the
+   * program's processes.
    */
   constructor(marker: string) {
     // In a session of its own, so that signals to the CLI's process group do not reach it.
@@ -66,12 +66,12 @@ export class Watchdog {
     this.#input.write(`target ${target}\n`);
   }
 
-  /** Kills the job in `ms` unless this is called again first. */
+  /** Kills the program in `ms` unless this is called again first. */
   setDeadline(ms: number): void {
     this.#input.write(`deadline ${(ms / 1000).toFixed(3)}\n`);
   }
 
-  /** Ends the watchdog and leaves the job alone. */
+  /** Ends the watchdog and leaves the program alone. */
   dismiss(): void {
     this.#input.end("done\n");
   }
