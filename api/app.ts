@@ -42,7 +42,7 @@ export type AppOptions = {
   /** Default: off. */
   readonly auth?: Authentication;
   /** Whether to serve the etcd-compatible API under `/v3`. Default: false. */
-  readonly etcdFace?: boolean;
+  readonly etcdApi?: boolean;
   /** Host names that are allowed besides this node's own addresses, as `name` or `name:port`. */
   readonly hostNames?: readonly string[];
   /** Returns a hint for `/readyz` if this node may never find a leader. */
@@ -146,7 +146,7 @@ export function createApp(options: AppOptions): App {
   const classes = createNativeClasses(routes, ports.clock);
   bindRestRoutes(routes, context, { ...facts, document });
   if (options.pages !== undefined) bindPages(routes, options.pages, responder);
-  if (options.etcdFace === true) bindEtcdRoutes(routes, context, readiness);
+  if (options.etcdApi === true) bindEtcdRoutes(routes, context, readiness);
   bindFallbacks(routes, context);
 
   const checkHead = createHeadCheck({ service, headersMax: limits.headersMax, hostNames });

@@ -80,8 +80,8 @@ export async function takeOverAsFounder(
   { from, wallTimeMs }: { readonly from: string; readonly wallTimeMs: number },
 ): Promise<boolean> {
   const ownership = ownershipOf(await readCatalog(location));
-  const obstacle = obstacleToTakeover(ownership, location.url, from);
-  if (obstacle !== undefined) throw new TakeoverRejected(obstacle);
+  const blocker = takeoverBlocker(ownership, location.url, from);
+  if (blocker !== undefined) throw new TakeoverRejected(blocker);
   const { owner = origin.storeId, stores } = ownership;
   if (owner !== origin.storeId && !canBeTakenOver(stores.get(from))) {
     if (stores.get(owner)?.backups.some(({ isVerified }) => isVerified)) return false;
@@ -98,7 +98,7 @@ export async function takeOverAsFounder(
 }
 
 /** Why `KEYHOLD_TAKE_OVER_FROM` must not have the value `from`. */
-export function obstacleToTakeover(
+export function takeoverBlocker(
   { owner, stores, takeover, lineage }: Ownership,
   url: string,
   from: string,

@@ -1,6 +1,6 @@
 import { type Membership, toNodeId } from "../raft/types.ts";
 import type { Member } from "../settings/settings.ts";
-import type { Genesis, InstanceSet } from "../transport/cluster-info.ts";
+import type { FormedCluster, InstanceSet } from "../transport/cluster-info.ts";
 import { clusterIdOf } from "./formation.ts";
 
 /** What every member of a cluster starts from. */
@@ -32,6 +32,6 @@ export function foundedCluster(
   return { clusterId: clusterIdOf(clusterName, first), genesis, first };
 }
 
-export function joinedCluster({ clusterId, membership, first }: Genesis): Cluster {
+export function joinedCluster({ clusterId, membership, first }: FormedCluster): Cluster {
   return { clusterId, genesis: membership, first };
 }

@@ -17,14 +17,14 @@ import { registeredId } from "../raft/registered-ids.ts";
 import type { Discovery } from "../settings/discovery.ts";
 import { formerStorePath } from "../storage/former-member.ts";
 import type { IdentityRecord, IdentityStanding } from "../storage/identity-file.ts";
-import type { FirstMember, Genesis, GenesisResponse } from "../transport/cluster-info.ts";
+import type { ClusterInfo, FirstMember, FormedCluster } from "../transport/cluster-info.ts";
 import { type Cluster, foundedCluster, joinedCluster } from "./cluster.ts";
 import { SettingContradicted } from "./errors.ts";
 import {
   beginFormation,
+  clusterInfoResponseOf,
   decide,
   type Formation,
-  genesisResponseOf,
   planText,
   sameSet,
   storeIdOf,
@@ -100,7 +100,7 @@ async function foundUnlessRunning(
   // it keeps the others from founding.
   let applies = !hasSeenCluster(directory);
   const respond = () => ({
-    ...genesisResponseOf(formation()),
+    ...clusterInfoResponseOf(formation()),
     ...(applies ? { applicant: { ...self, mayFound } } : { name: self.id }),
   });
   const closePort = await ports.serveFormation(respond, { instanceId, onCaller: () => undefined });
@@ -124,12 +124,12 @@ async function foundUnlessRunning(
         applies =
           !hasSeenCluster(directory) ||
           found.responses.some((one) => offeredStore(one) === recoverStore);
-        const obstacle =
+        const blocker =
           stillRunning(found, recoverStore) ?? (applies ? undefined : noSurvivor(recoverStore));
         const founders =
-          obstacle === undefined
+          blocker === undefined
             ? foundersIn(found, { self, instanceId, clusterSize: ports.clusterSize() })
-            : err<Wait>({ reason: "recovering", detail: obstacle });
+            : err<Wait>({ reason: "recovering", detail: blocker });
         members = founders.ok ? founders.value : [];
         if (!founders.ok) {
           await options.wait(founders.error);
@@ -140,9 +140,9 @@ async function foundUnlessRunning(
       const action = decide(agreed);
       if (action.kind === "open") return foundedCluster(clusterName, members, action.set);
       if (action.kind === "lock") {
-        const obstacle = options.obstacleToFounding?.(action.set) ?? awaitedFounders(agreed);
-        if (obstacle !== undefined) {
-          await options.wait(obstacle);
+        const blocker = options.foundingBlocker?.(action.set) ?? awaitedFounders(agreed);
+        if (blocker !== undefined) {
+          await options.wait(blocker);
           continue;
         }
         standing = { kind: "locked", set: action.set, members };
@@ -152,7 +152,7 @@ async function foundUnlessRunning(
       } else {
         const cause =
           dissent ??
-          (action.kind === "wait" ? waitingMessage(agreed, action.obstacles) : action.message);
+          (action.kind === "wait" ? waitingMessage(agreed, action.blockers) : action.message);
         const keep = `. Before you delete a data directory, move its subdirectory store-${recoverStore} out: it has a surviving log`;
         await options.wait({ reason: "forming", detail: recoverStore ? cause + keep : cause });
       }
@@ -264,7 +264,7 @@ function withAgreeing(
 
 function dissentOf(
   id: string,
-  theirs: Exclude<GenesisResponse, Genesis>,
+  theirs: Exclude<ClusterInfo, FormedCluster>,
   { plan }: Formation,
 ): string {
   if (theirs.members.length === 0) return `waiting for ${id} to find its peers. Its log says why`;
@@ -320,18 +320,18 @@ async function register(
       roster?.members.some(({ id }) => id === join?.id),
     );
     if (accepted !== undefined) return joinedCluster(accepted);
-    const obstacle = running.find(({ roster }) => roster?.obstacle !== undefined)?.roster?.obstacle;
+    const blocker = running.find(({ roster }) => roster?.obstacle !== undefined)?.roster?.obstacle;
     const advice =
       running.length > 0
         ? "If a majority of the voters has lost its data, recover from quorum loss"
         : "No member responds. If the cluster is permanently lost, empty this node's data directory so that it can found another";
     await options.wait(
-      obstacle === undefined
+      blocker === undefined
         ? {
             reason: running.length > 0 ? "not_added" : "members_unreachable",
             detail: `waiting for the leader to add this node. ${advice}${found.failures.map((failure) => `; ${failure}`).join("")}`,
           }
-        : { reason: "cannot_join", detail: `cannot join: ${obstacle}` },
+        : { reason: "cannot_join", detail: `cannot join: ${blocker}` },
     );
   }
 }
@@ -372,12 +372,12 @@ export async function awaitStoreStopped(
         reportIfAhead(end, recovered, settings, options);
         return "recovered";
       }
-      const obstacle =
+      const blocker =
         stillRunning(found, recoverStore) ??
         missingForRecovery(found, ports.clusterSize()) ??
         missingVoters(found, voters);
-      if (obstacle === undefined) return "stopped";
-      await wait({ reason: "recovering", detail: obstacle });
+      if (blocker === undefined) return "stopped";
+      await wait({ reason: "recovering", detail: blocker });
     }
   } finally {
     await closePort();
@@ -417,14 +417,14 @@ function missingVoters({ responses }: Survey, voters: readonly string[]): string
   );
 }
 
-function applicantOf(response: GenesisResponse): string | undefined {
+function applicantOf(response: ClusterInfo): string | undefined {
   return response.kind === "established" ? undefined : response.applicant?.id;
 }
 
 /** Logs an error if the running cluster was founded from less than this node's log. */
 function reportIfAhead(
   end: SurvivingLog | undefined,
-  { first }: Genesis,
+  { first }: FormedCluster,
   { dataDir }: DiscoveryConfig,
   { log }: BootstrapOptions,
 ): void {
@@ -465,7 +465,7 @@ function isStore(clusterId: string, storeId: string | undefined): boolean {
   return Boolean(storeId) && storeIdOf(clusterId) === storeId;
 }
 
-function offeredStore(response: GenesisResponse): string | undefined {
+function offeredStore(response: ClusterInfo): string | undefined {
   return response.kind === "established" ? undefined : survivingLogOf(response.instanceId)?.storeId;
 }
 

@@ -5,18 +5,18 @@
 import { unreachable } from "../base/assert.ts";
 import { type NodeId, toNodeId } from "../raft/types.ts";
 import type { IdentityRecord } from "../storage/identity-file.ts";
-import type { GenesisFailure, InstanceSet } from "../transport/cluster-info.ts";
+import type { ClusterInfoFailure, InstanceSet } from "../transport/cluster-info.ts";
 import type { ForeignCaller } from "../transport/handshake.ts";
 import { NotAdmitted } from "./errors.ts";
 import {
+  type Blocker,
   beginFormation,
   clusterIdOf,
+  clusterInfoResponseOf,
   decide,
   type Formation,
   type FormationPlan,
-  genesisResponseOf,
   lockedOn,
-  type Obstacle,
   waitingMessage,
   withoutResponse,
   withResponse,
@@ -54,13 +54,13 @@ export async function formCluster(
   const closePort =
     others.length === 0
       ? undefined
-      : await ports.serveFormation(() => genesisResponseOf(formation), {
+      : await ports.serveFormation(() => clusterInfoResponseOf(formation), {
           instanceId,
           onCaller: (caller) => onCaller(caller),
         });
   const finished = new AbortController();
   const end = finished.signal;
-  const failures = new Map<NodeId, GenesisFailure>();
+  const failures = new Map<NodeId, ClusterInfoFailure>();
   try {
     return await new Promise<InstanceSet>((resolve, reject) => {
       const step = () => {
@@ -70,7 +70,7 @@ export async function formCluster(
             case "wait":
               return;
             case "lock":
-              if (options.obstacleToFounding?.(action.set) !== undefined) return;
+              if (options.foundingBlocker?.(action.set) !== undefined) return;
               // Persist before any peer sees it. If A reported S and lost it in a crash, B could
               // open on S while A locks on T.
               options.write({ standing: { kind: "locked", set: action.set } });
@@ -141,19 +141,19 @@ export async function formCluster(
         () => {
           const action = decide(formation);
           const blocked =
-            action.kind === "lock" ? options.obstacleToFounding?.(action.set) : undefined;
+            action.kind === "lock" ? options.foundingBlocker?.(action.set) : undefined;
           if (blocked !== undefined) {
             log.warn({}, blocked.detail);
             options.onWaiting?.(blocked);
           }
           if (action.kind !== "wait") return;
-          const obstacles = action.obstacles.map((obstacle): Obstacle => {
-            return failures.get(obstacle.id)?.kind === "unauthorized"
-              ? { ...obstacle, why: "otherSecret" }
-              : obstacle;
+          const blockers = action.blockers.map((blocker): Blocker => {
+            return failures.get(blocker.id)?.kind === "unauthorized"
+              ? { ...blocker, why: "otherSecret" }
+              : blocker;
           });
           const lastErrors = [...failures].map(([id, { detail }]) => `${id}: ${detail}`).join("; ");
-          const cause = waitingMessage(formation, obstacles);
+          const cause = waitingMessage(formation, blockers);
           log.warn(lastErrors === "" ? {} : { lastErrors }, cause);
           options.onWaiting?.({ reason: "forming", detail: cause });
         },

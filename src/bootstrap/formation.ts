@@ -38,9 +38,9 @@ import { unreachable } from "../base/assert.ts";
 import { own } from "../base/objects.ts";
 import type { NodeId } from "../raft/types.ts";
 import type {
+  ClusterInfo,
   FirstMember,
-  Genesis,
-  GenesisResponse,
+  FormedCluster,
   InstanceSet,
 } from "../transport/cluster-info.ts";
 
@@ -66,11 +66,11 @@ export type Formation = {
   readonly plan: FormationPlan;
   readonly standing: FormationPhase;
   /** Each other member's latest response to this process. */
-  readonly responses: ReadonlyMap<NodeId, GenesisResponse>;
+  readonly responses: ReadonlyMap<NodeId, ClusterInfo>;
 };
 
 /** Why a node still waits for member `id`. */
-export type Obstacle = {
+export type Blocker = {
   readonly id: NodeId;
   /**
    * - `silent`: it does not respond.
@@ -83,7 +83,7 @@ export type Obstacle = {
 };
 
 export type FormationAction =
-  | { readonly kind: "wait"; readonly obstacles: readonly Obstacle[] }
+  | { readonly kind: "wait"; readonly blockers: readonly Blocker[] }
   /**
    * Persist `set`, then call `lockedOn`. The node must not report that it is locked before then.
    */
@@ -96,20 +96,16 @@ export function beginFormation(plan: FormationPlan, standing: FormationPhase): F
   return { plan, standing, responses: new Map() };
 }
 
-export function genesisResponseOf({
+export function clusterInfoResponseOf({
   plan,
   standing,
-}: Formation): Exclude<GenesisResponse, Genesis> {
+}: Formation): Exclude<ClusterInfo, FormedCluster> {
   const { clusterName, members, instanceId } = plan;
   if (standing.kind === "new") return { kind: "new", instanceId, clusterName, members };
   return { kind: "locked", instanceId, clusterName, members, set: standing.set };
 }
 
-export function withResponse(
-  formation: Formation,
-  id: NodeId,
-  response: GenesisResponse,
-): Formation {
+export function withResponse(formation: Formation, id: NodeId, response: ClusterInfo): Formation {
   return { ...formation, responses: new Map(formation.responses).set(id, response) };
 }
 
@@ -162,32 +158,32 @@ export function storeIdOf(clusterId: string): string {
 }
 
 function decideNew({ plan, responses }: Formation): FormationAction {
-  const obstacles: Obstacle[] = [];
+  const blockers: Blocker[] = [];
   const set: Record<string, string> = { [plan.self]: plan.instanceId };
   for (const { id } of othersOf(plan)) {
     const response = responses.get(id);
     if (response?.kind === "locked" && own(response.set, plan.self) === plan.instanceId)
       return { kind: "lock", set: response.set };
     if (response?.kind === "new") set[id] = response.instanceId;
-    else obstacles.push({ id, why: response?.kind === "locked" ? "otherSet" : "silent" });
+    else blockers.push({ id, why: response?.kind === "locked" ? "otherSet" : "silent" });
   }
-  return obstacles.length === 0 ? { kind: "lock", set } : { kind: "wait", obstacles };
+  return blockers.length === 0 ? { kind: "lock", set } : { kind: "wait", blockers };
 }
 
 function decideLocked({ plan, responses }: Formation, set: InstanceSet): FormationAction {
   // Any open member, initial or not, proves that all initial members have locked.
   if ([...responses.values()].some(({ kind }) => kind === "established"))
     return { kind: "open", set };
-  const obstacles: Obstacle[] = [];
+  const blockers: Blocker[] = [];
   for (const { id } of othersOf(plan)) {
     const response = responses.get(id);
     if (response === undefined || response.kind === "established")
-      obstacles.push({ id, why: "silent" });
-    else if (response.instanceId !== own(set, id)) obstacles.push({ id, why: "otherInstance" });
-    else if (response.kind === "new") obstacles.push({ id, why: "notYet" });
-    else if (!sameSet(response.set, set)) obstacles.push({ id, why: "otherSet" });
+      blockers.push({ id, why: "silent" });
+    else if (response.instanceId !== own(set, id)) blockers.push({ id, why: "otherInstance" });
+    else if (response.kind === "new") blockers.push({ id, why: "notYet" });
+    else if (!sameSet(response.set, set)) blockers.push({ id, why: "otherSet" });
   }
-  return obstacles.length === 0 ? { kind: "open", set } : { kind: "wait", obstacles };
+  return blockers.length === 0 ? { kind: "open", set } : { kind: "wait", blockers };
 }
 
 /** Why this data directory must not take part, or undefined if no response excludes it. */
@@ -233,7 +229,7 @@ function rejectionBy(
     response,
   }: {
     readonly id: NodeId;
-    readonly response: Extract<GenesisResponse, { readonly kind: "established" }>;
+    readonly response: Extract<ClusterInfo, { readonly kind: "established" }>;
   },
 ): string | undefined {
   const { self, instanceId } = plan;
@@ -264,7 +260,7 @@ function rejectionBy(
  * joins; undefined if it does not.
  */
 export function admissionError(
-  { removed, first, instances }: Extract<GenesisResponse, { readonly kind: "established" }>,
+  { removed, first, instances }: Extract<ClusterInfo, { readonly kind: "established" }>,
   self: NodeId,
   instanceId: string,
 ): string | undefined {
@@ -289,11 +285,11 @@ export function lostDataAdvice(self: string): string {
  */
 export function waitingMessage(
   { plan, standing }: Pick<Formation, "plan" | "standing">,
-  obstacles: readonly Obstacle[],
+  blockers: readonly Blocker[],
 ): string {
-  const idsWith = (why: Obstacle["why"]) =>
-    obstacles
-      .filter((obstacle) => obstacle.why === why)
+  const idsWith = (why: Blocker["why"]) =>
+    blockers
+      .filter((blocker) => blocker.why === why)
       .map(({ id }) => id)
       .join(", ");
   const texts: string[] = [];

@@ -1,4 +1,4 @@
-import type { Genesis } from "../transport/cluster-info.ts";
+import type { FormedCluster } from "../transport/cluster-info.ts";
 import { NotAdmitted } from "./errors.ts";
 import type { BootstrapOptions, BootstrapSettings } from "./ports.ts";
 
@@ -23,7 +23,7 @@ class NoMemberAnswered extends Error {
 export async function findCluster(
   { joinUrls }: Pick<BootstrapSettings, "joinUrls">,
   { log, onWaiting, signal, ports }: BootstrapOptions,
-): Promise<Genesis> {
+): Promise<FormedCluster> {
   const deadlineMs = ports.monotonicMs() + joinMsMax;
   let last = "";
   while (ports.monotonicMs() < deadlineMs) {

@@ -11,9 +11,9 @@ import type { BackgroundWriter } from "../storage/checksummed-file.ts";
 import { type IdentityRecord, readIdentity, writeIdentity } from "../storage/identity-file.ts";
 import { type PeerRecord, readPeersFile, writePeersFile } from "../storage/peers-file.ts";
 import type {
+  ClusterInfo,
+  ClusterInfoFailure,
   DiscoveryRequest,
-  GenesisFailure,
-  GenesisResponse,
   InstanceSet,
 } from "../transport/cluster-info.ts";
 import type { ForeignCaller } from "../transport/handshake.ts";
@@ -73,7 +73,7 @@ export type BootstrapPorts = {
   readonly queryPeer: (
     peerUrl: string,
     expected: NodeId | null,
-  ) => Promise<Result<GenesisResponse, GenesisFailure>>;
+  ) => Promise<Result<ClusterInfo, ClusterInfoFailure>>;
   /**
    * Returns one URL for each address of the URL's host, or the reason why there is none. Never
    * rejects.
@@ -83,14 +83,14 @@ export type BootstrapPorts = {
   readonly discover: (
     peerUrl: string,
     request: DiscoveryRequest,
-  ) => Promise<Result<GenesisResponse, GenesisFailure>>;
+  ) => Promise<Result<ClusterInfo, ClusterInfoFailure>>;
   /**
    * Opens the peer port for formation only: it responds with `respond()`, and reports each
    * authenticated node that tries to open a stream. The returned function closes the port, and
    * resolves when it is free.
    */
   readonly serveFormation: (
-    respond: () => GenesisResponse,
+    respond: () => ClusterInfo,
     options: { readonly instanceId: string; readonly onCaller: (caller: ForeignCaller) => void },
   ) => Promise<() => Promise<void>>;
 };
@@ -103,7 +103,7 @@ export type BootstrapOptions = {
    * Why this node must not agree to found a cluster with these instances yet. It is polled, and
    * only when nothing else waits.
    */
-  readonly obstacleToFounding?: (set: InstanceSet) => Wait | undefined;
+  readonly foundingBlocker?: (set: InstanceSet) => Wait | undefined;
   /**
    * Takes the writes of `Established` that happen while the node serves. Default: `ports.records`.
    */

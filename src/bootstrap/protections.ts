@@ -14,7 +14,7 @@ import {
   turnedOff,
 } from "../settings/protections.ts";
 import type { IdentityRecord } from "../storage/identity-file.ts";
-import type { GenesisFailure, GenesisResponse } from "../transport/cluster-info.ts";
+import type { ClusterInfo, ClusterInfoFailure } from "../transport/cluster-info.ts";
 import { SettingContradicted } from "./errors.ts";
 import type { BootstrapPorts, BootstrapSettings } from "./ports.ts";
 
@@ -26,7 +26,7 @@ export function checkingProtections(
   ports: BootstrapPorts,
   settings: BootstrapSettings,
 ): BootstrapPorts {
-  const check = (result: Result<GenesisResponse, GenesisFailure>) => {
+  const check = (result: Result<ClusterInfo, ClusterInfoFailure>) => {
     if (result.ok && !isOtherCluster(result.value, settings.clusterName)) {
       const { kind, requires = [] } = result.value;
       const by = kind === "established" ? "the cluster requires" : "another founder has";
@@ -44,7 +44,7 @@ export function checkingProtections(
 }
 
 /** Discovery may reach the nodes of a cluster with another name. */
-function isOtherCluster(response: GenesisResponse, ownName: string): boolean {
+function isOtherCluster(response: ClusterInfo, ownName: string): boolean {
   const name =
     response.kind === "established" ? response.roster?.clusterName : response.clusterName;
   return name !== undefined && name !== ownName;

@@ -9,7 +9,7 @@ import { tracesOfState } from "../storage/directory.ts";
 import { setMemberAside } from "../storage/former-member.ts";
 import { lookups } from "../system/lookup.ts";
 import { accessOf } from "../transport/authentication.ts";
-import { type GenesisResponse, requestGenesis } from "../transport/cluster-info.ts";
+import { type ClusterInfo, requestClusterInfo } from "../transport/cluster-info.ts";
 import { type ForeignCaller, formingClusterId } from "../transport/handshake.ts";
 import { PeerAgents, type PeerCredentials } from "../transport/peer-connection.ts";
 import { PeerServer } from "../transport/peer-server.ts";
@@ -60,7 +60,7 @@ export function realPorts(
     clusterSize,
     resolve,
     discover: (peerUrl, discovery) =>
-      requestGenesis(peerUrl, {
+      requestClusterInfo(peerUrl, {
         ...caller,
         timeoutMs: discoveryTimeoutMs(settings),
         ownUrl,
@@ -72,7 +72,7 @@ export function realPorts(
     newIncarnationId: () => randomBytes(16).toString("base64url"),
     monotonicMs: () => performance.now(),
     pause: (delayMs, end) => delay(delayMs, undefined, { signal: end }).catch(() => undefined),
-    queryPeer: (peerUrl, expected) => requestGenesis(peerUrl, { ...caller, expected }),
+    queryPeer: (peerUrl, expected) => requestClusterInfo(peerUrl, { ...caller, expected }),
     serveFormation: async (respond, options) => {
       const server = await openFormationPort(settings, { ...options, respond, credentials });
       return () => server.close();
@@ -105,7 +105,7 @@ function openFormationPort(
     onCaller,
     credentials,
   }: {
-    readonly respond: () => GenesisResponse;
+    readonly respond: () => ClusterInfo;
     readonly instanceId: string;
     readonly onCaller: (caller: ForeignCaller) => void;
     readonly credentials: PeerCredentials | undefined;
@@ -138,7 +138,7 @@ function openFormationPort(
       code: "starting",
       detail: "this node has no cluster yet",
     }),
-    onGenesis: respond,
+    onClusterInfo: respond,
     onForeignCaller: onCaller,
     onOpened: () => undefined,
     onClosed: () => undefined,

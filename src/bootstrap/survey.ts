@@ -1,9 +1,9 @@
-import type { DiscoveryRequest, Genesis, GenesisResponse } from "../transport/cluster-info.ts";
+import type { ClusterInfo, DiscoveryRequest, FormedCluster } from "../transport/cluster-info.ts";
 import type { BootstrapPorts } from "./ports.ts";
 
 /** The responses of all nodes that one round of queries reached, this node included. */
 export type Survey = {
-  readonly responses: readonly GenesisResponse[];
+  readonly responses: readonly ClusterInfo[];
   /** Each name that did not resolve, and each address that did not respond. */
   readonly failures: readonly string[];
 };
@@ -27,7 +27,7 @@ export async function survey(
 }
 
 /** The responses from members of a running cluster with this name. */
-export function membersIn({ responses }: Survey, clusterName: string): readonly Genesis[] {
+export function membersIn({ responses }: Survey, clusterName: string): readonly FormedCluster[] {
   return responses.flatMap((one) =>
     one.kind === "established" && one.roster?.clusterName === clusterName ? [one] : [],
   );

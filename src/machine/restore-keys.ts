@@ -4,7 +4,7 @@
 import { type Membership, toLogIndex, toTerm } from "../raft/types.ts";
 import { restoredRecord, ringOf } from "./audit.ts";
 import type { PolicyRecord } from "./policies.ts";
-import { auditKey, genesisKey, membersKey, metaKey } from "./state/keys.ts";
+import { auditKey, initialMembersKey, membersKey, metaKey } from "./state/keys.ts";
 import { beforeHello, initialMeta } from "./state/meta.ts";
 import type { TableWrite } from "./state/tables.ts";
 import { rowBytes } from "./state/usage.ts";
@@ -95,7 +95,7 @@ export function restoredCounters(store: {
   return [
     { table: "meta", key: metaKey, record: { ...initialMeta({ storeId }), ...counters } },
     { table: "members", key: membersKey, record: membership },
-    { table: "members", key: genesisKey, record: membership },
+    { table: "members", key: initialMembersKey, record: membership },
     ...(isAudited ? [{ table: "audit", key: recordKey, record } as const] : []),
     ...Object.entries(instances).map(
       ([id, instanceId]): TableWrite => ({

@@ -12,7 +12,7 @@ import { dropDelay, readLock, writeLock } from "./locks/locks.ts";
 import { type Draft, newDraft } from "./state/draft.ts";
 import {
   delayDeadlineKey,
-  genesisKey,
+  initialMembersKey,
   keyAfter,
   membershipRequestKey,
   membersKey,
@@ -125,7 +125,7 @@ function* steps(draft: Draft, store: NewStore): Generator<void, void> {
   for (const [id, instanceId] of Object.entries(store.instances))
     tables.put("nodes", id, beforeHello(instanceId));
   tables.put("members", membersKey, store.membership);
-  tables.put("members", genesisKey, store.membership);
+  tables.put("members", initialMembersKey, store.membership);
   tables.delete("audit", membershipRequestKey);
   audit(draft, { action: "storeRestored", target: store.storeId, about: [meta.storeId] });
   meta.storeId = store.storeId;

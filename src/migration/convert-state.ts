@@ -16,7 +16,7 @@ import type { LmdbStorageOptions } from "../storage/options.ts";
 import { PreparedState } from "../storage/prepared-state.ts";
 import { Converter } from "./converter.ts";
 import type { Format2State } from "./format-2/files.ts";
-import { applyFormat2, writeGenesis } from "./format-2/machine.ts";
+import { applyFormat2, writeInitialRows } from "./format-2/machine.ts";
 import { Overlay } from "./format-2/overlay.ts";
 import { type LogEntry, type RowChange, tables } from "./format-2/types.ts";
 
@@ -54,7 +54,8 @@ export async function convertState(source: Format2State, target: Target): Promis
   } finally {
     await state.close();
   }
-  if (base.lastIncludedIndex === 0) writeGenesis(rows, target.storeId, target.initialMembership);
+  if (base.lastIncludedIndex === 0)
+    writeInitialRows(rows, target.storeId, target.initialMembership);
 
   let fail: (error: unknown) => void = () => undefined;
   const storage = await LmdbStorage.open({

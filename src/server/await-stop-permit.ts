@@ -39,20 +39,20 @@ const pollMs = 1000;
 export async function awaitStopPermit(
   settings: Settings,
   ports: Ports,
-  onWaiting: (obstacle: string) => void,
+  onWaiting: (blocker: string) => void,
 ): Promise<StopOutcome> {
   const timeoutMs = Math.max(10_000, 3 * settings.tickMs * settings.electionTicks);
   const neverAborted = new AbortController().signal;
   const peers = new Peers(settings, ports);
-  let lastObstacle: string | undefined;
+  let lastBlocker: string | undefined;
   // The timeout starts with the first round that fails, because one round can take longer.
   let deadlineMs: number | undefined;
   for (; ; await ports.pause(pollMs, neverAborted)) {
     const outcome = await peers.requestStop();
     if (outcome.kind === "permitted") return outcome;
     if (outcome.kind === "wait") {
-      if (outcome.obstacle !== lastObstacle) onWaiting(outcome.obstacle);
-      lastObstacle = outcome.obstacle;
+      if (outcome.blocker !== lastBlocker) onWaiting(outcome.blocker);
+      lastBlocker = outcome.blocker;
       deadlineMs = undefined;
     } else {
       deadlineMs ??= ports.monotonicMs() + timeoutMs;
@@ -67,7 +67,7 @@ export function announceShutdown(settings: Settings, ports: Ports): Promise<Stop
 }
 
 type Responses = { readonly rosters: readonly Roster[]; readonly failures: readonly string[] };
-type Wait = { readonly kind: "wait"; readonly obstacle: string };
+type Wait = { readonly kind: "wait"; readonly blocker: string };
 
 /** The other nodes, as far as the responses so far have shown them. */
 class Peers {
@@ -108,8 +108,8 @@ class Peers {
       this.#leaderUrl = undefined;
       return notMember ?? this.#withoutLeader(failures);
     }
-    const { obstacle } = roster;
-    return obstacle === undefined ? { kind: "permitted" } : { kind: "wait", obstacle };
+    const { obstacle: blocker } = roster;
+    return blocker === undefined ? { kind: "permitted" } : { kind: "wait", blocker };
   }
 
   async announceShutdown(): Promise<StopOutcome> {
@@ -142,8 +142,8 @@ class Peers {
       // A roster does not say who votes, but since 0.4.0, a voter names its leader.
       const [own] = (await this.#query([peerUrl], {})).rosters;
       if (own?.isShuttingDown !== undefined && own.knownLeaderUrl === undefined) continue;
-      const obstacle = states[i] === "refusing" ? describeRefusal(id, apiUrl) : `${id} is stopping`;
-      return { kind: "wait", obstacle };
+      const blocker = states[i] === "refusing" ? describeRefusal(id, apiUrl) : `${id} is stopping`;
+      return { kind: "wait", blocker };
     }
     return undefined;
   }
@@ -166,7 +166,7 @@ class Peers {
     const givesNoPermits = leader !== undefined && leader.leaderUrl === undefined;
     if (givesNoPermits || (await this.#isUnregistered())) return { kind: "unavailable", failures };
     this.#leaderUrl = leaderUrl;
-    return { kind: "wait", obstacle: `the leader at ${leaderUrl} has not answered the request` };
+    return { kind: "wait", blocker: `the leader at ${leaderUrl} has not answered the request` };
   }
 
   /**

@@ -13,7 +13,7 @@ import {
   ownershipOf,
   takeOverCommand,
 } from "../backup/ownership.ts";
-import { obstacleToTakeover } from "../backup/takeover.ts";
+import { takeoverBlocker } from "../backup/takeover.ts";
 import { messageOf } from "../base/assert.ts";
 import { err, ok, type Result } from "../base/result.ts";
 import type { Wait } from "../base/waiting.ts";
@@ -34,7 +34,7 @@ const relistMs = 2_000;
 const listingAgeMsMax = 30_000;
 
 /**
- * Lists the location in the background, and only while `obstacleTo` is being called. A node that
+ * Lists the location in the background, and only while `blockerFor` is being called. A node that
  * has data, or joins a cluster, never reads it.
  */
 export class EarlierBackups {
@@ -51,7 +51,7 @@ export class EarlierBackups {
   }
 
   /**
-   * The backups of all stores, newest first. It is current once `obstacleTo` has returned
+   * The backups of all stores, newest first. It is current once `blockerFor` has returned
    * undefined.
    */
   get backups(): Catalog["backups"] {
@@ -62,12 +62,12 @@ export class EarlierBackups {
    * Why this node does not agree to found a cluster with these instances. A restoring founder
    * checks its own origin later.
    */
-  obstacleToFounding(set: InstanceSet): Wait | undefined {
+  foundingBlocker(set: InstanceSet): Wait | undefined {
     const { restoreFrom, recoverStore, abandonStore } = this.#settings;
     if (bestSurvivor(set) !== undefined || restoreFrom !== "") return undefined;
     if (recoverStore !== "") {
       // The setting may be left from an earlier recovery, and a restore needs the owner's id.
-      const hasBackups = this.obstacleTo(undefined)?.reason === "empty_beside_backups";
+      const hasBackups = this.blockerFor(undefined)?.reason === "empty_beside_backups";
       const takeOver =
         hasBackups && this.#listed.ok
           ? `, with ${takeOverSetting(ownershipOf(this.#listed.value))}`
@@ -81,14 +81,14 @@ export class EarlierBackups {
     }
     return abandonStore === "" && restoringFounder(set) !== undefined
       ? undefined
-      : this.obstacleTo(undefined);
+      : this.blockerFor(undefined);
   }
 
   /**
    * Returns why a new cluster must not start from `origin`. Without an origin, the cluster would
    * start empty. Call it until it returns undefined.
    */
-  obstacleTo(origin: Origin | undefined): Wait | undefined {
+  blockerFor(origin: Origin | undefined): Wait | undefined {
     const { location } = this;
     if (location === undefined) return undefined;
     const ageMs = performance.now() - this.#listedAtMs;
@@ -104,7 +104,7 @@ export class EarlierBackups {
 
     const { abandonStore, takeOverFrom } = this.#settings;
     const ownership = ownershipOf(this.#listed.value, takeOverFrom);
-    const misnamed = obstacleToTakeover(ownership, location.url, takeOverFrom);
+    const misnamed = takeoverBlocker(ownership, location.url, takeOverFrom);
     if (misnamed !== undefined) return { reason: "other_store", detail: misnamed };
 
     const stores = describeChoice(ownership, location.url);

@@ -13,7 +13,7 @@ import { addressLengthMax, memberIdsMax, membersMax, receivedMembersMax } from "
 import { proposalsPerMessageMax } from "../service/writes/commands.ts";
 import { historyLengthMax } from "../storage/incarnation-history.ts";
 import { keyBytesMax } from "../storage/lmdb-tables.ts";
-import { genesisBytesMax } from "../transport/cluster-info.ts";
+import { clusterInfoBytesMax } from "../transport/cluster-info.ts";
 import { frameBytesMax } from "../transport/frame.ts";
 import { ancestorsLengthMax, ancestorsMax } from "../transport/incarnation.ts";
 import { reportedMax } from "../transport/incarnation-report.ts";
@@ -108,7 +108,7 @@ function peerRelations(): readonly Relation[] {
     // Each id that was ever used has an instance id and a removal mark.
     [
       ["the response to a joining node", memberIdsMax * 3 * idBytes + membersMax * memberBytes],
-      ["that node's response limit", genesisBytesMax],
+      ["that node's response limit", clusterInfoBytesMax],
     ],
     [
       ["the members of a cluster", membersMax * memberBytes],

@@ -7,15 +7,15 @@ import type { NodeSettings } from "../settings/settings.ts";
 import { lookup } from "../system/lookup.ts";
 import { accessOf } from "../transport/authentication.ts";
 import {
+  type ClusterInfo,
   type FirstMember,
-  type GenesisResponse,
-  requestGenesis,
+  requestClusterInfo,
 } from "../transport/cluster-info.ts";
 import { PeerAgents, type PeerCredentials } from "../transport/peer-connection.ts";
 
 type Ports = {
   /** Resolves with undefined if the member does not respond. */
-  readonly query: (member: FirstMember) => Promise<GenesisResponse | undefined>;
+  readonly query: (member: FirstMember) => Promise<ClusterInfo | undefined>;
   readonly refusesConnections: (url: string) => Promise<boolean>;
 };
 
@@ -37,7 +37,7 @@ export function realMemberState(
   const ports: Ports = {
     async query({ id, peerUrl }) {
       const agents = new PeerAgents(credentials);
-      const response = await requestGenesis(peerUrl, {
+      const response = await requestClusterInfo(peerUrl, {
         nodeId: toNodeId(settings.nodeId),
         ownUrl: settings.discovery?.self.peerUrl,
         access: accessOf(settings),

@@ -214,7 +214,7 @@ async function chooseSource(lostStore: string | undefined, builder: Builder): Pr
     ? configuredSource(builder)
     : survivorSource(lostStore, builder));
   const { origin } = source;
-  await awaitNoObstacle(origin, builder);
+  await awaitNoBlocker(origin, builder);
   const later = earlier.backups.find(
     ({ storeId, revision, isVerified }) =>
       isVerified && storeId === origin?.storeId && revision > origin.revision,
@@ -232,15 +232,15 @@ async function chooseSource(lostStore: string | undefined, builder: Builder): Pr
   return snapshotSource({ location: earlier.location, name: later.name }, builder);
 }
 
-async function awaitNoObstacle(
+async function awaitNoBlocker(
   origin: Origin | undefined,
   { earlier, logger, signal, onWaiting }: Host,
 ): Promise<void> {
   for (let round = 1; ; round++) {
-    const obstacle = earlier.obstacleTo(origin);
-    if (obstacle === undefined) return;
-    onWaiting(obstacle);
-    if (round % (waitingLogMs / pollMs) === 0) logger.warn({}, obstacle.detail);
+    const blocker = earlier.blockerFor(origin);
+    if (blocker === undefined) return;
+    onWaiting(blocker);
+    if (round % (waitingLogMs / pollMs) === 0) logger.warn({}, blocker.detail);
     await delay(pollMs, undefined, { signal });
   }
 }

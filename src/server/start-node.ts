@@ -21,7 +21,7 @@ import { migrateDataDirectory } from "../migration/migrate.ts";
 import type { Network } from "../replica/ports.ts";
 import { type SnapshotChannel, SnapshotTransfer } from "../replica/snapshots/snapshot-transfer.ts";
 import { SchemaProcess } from "../schemas/schema-process.ts";
-import { obstacleToEarlierRelease } from "../service/cluster/instances.ts";
+import { earlierReleaseBlocker } from "../service/cluster/instances.ts";
 import { unrecoverableLogAdvice } from "../service/cluster/readiness.ts";
 import { KeyholdNode } from "../service/node.ts";
 import {
@@ -114,7 +114,7 @@ async function startWith(settings: NodeSettings, host: KeyedHost): Promise<Runni
     pages: readPages(),
     listen: { host: settings.apiHost, port: settings.apiPort },
     auth: settings.auth,
-    etcdFace: settings.etcdFace,
+    etcdApi: settings.etcdFace,
     tls: apiTlsOf(settings, certificates),
     hostNames: hostNamesOf(settings),
     certificateDaysLeft: certificates.daysLeft,
@@ -220,7 +220,7 @@ async function openNode(settings: NodeSettings, host: KeyedHost): Promise<OpenNo
     ...portOptions,
     backgroundRecords: recordsIn(settings.dataDir, writer),
     prepare: (options) => leaveLostStore(settings, masterKeys.current(), options),
-    obstacleToFounding: (set) => earlier.obstacleToFounding(set),
+    foundingBlocker: (set) => earlier.foundingBlocker(set),
     onWaiting: waiting.show,
     signal,
   })
@@ -441,18 +441,16 @@ async function openTransport(
     }),
     onFirstContact: established.reachedPeer,
     onRejectedPermanently: onRejected,
-    obstacleToEarlierRelease: () => obstacleToEarlierRelease(service.status()),
-    onGenesis: (discovery) => {
-      const view = service.genesis();
+    earlierReleaseBlocker: () => earlierReleaseBlocker(service.status()),
+    onClusterInfo: (discovery) => {
+      const view = service.clusterInfo();
       if (view === undefined) return undefined;
-      const genesis = { kind: "established", clusterId, ...view } as const;
-      if (discovery === undefined) return genesis;
-      return service
-        .roster(discovery)
-        .then((roster) => ({
-          ...genesis,
-          roster: { clusterName: settings.clusterName, ...roster },
-        }));
+      const info = { kind: "established", clusterId, ...view } as const;
+      if (discovery === undefined) return info;
+      return service.roster(discovery).then((roster) => ({
+        ...info,
+        roster: { clusterName: settings.clusterName, ...roster },
+      }));
     },
   });
 }

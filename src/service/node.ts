@@ -34,8 +34,8 @@ import {
 import { changeMembership, transferLeadership } from "./cluster/cluster-changes.ts";
 import {
   appliedMembers,
-  type GenesisView,
-  genesisOf,
+  type ClusterInfoView,
+  clusterInfoOf,
   isRemoved,
   loggedInstances,
   type NamedAddress,
@@ -486,8 +486,8 @@ export class KeyholdNode implements KeyholdService {
   }
 
   /** The response to a joining node, or undefined if this node has no state yet. */
-  genesis(): (GenesisView & Pick<NodeStatus, "requires">) | undefined {
-    const view = genesisOf(this.#driver.tables);
+  clusterInfo(): (ClusterInfoView & Pick<NodeStatus, "requires">) | undefined {
+    const view = clusterInfoOf(this.#driver.tables);
     if (view === undefined) return undefined;
     return {
       ...view,
@@ -509,7 +509,7 @@ export class KeyholdNode implements KeyholdService {
         obstacle: isLeader ? join && addByHandAdvice : undefined,
       });
     const leaderUrl = isLeader ? this.ownAddress()?.peerUrl : undefined;
-    const obstacle =
+    const blocker =
       join &&
       this.#autopilot.register(
         join.id,
@@ -518,7 +518,7 @@ export class KeyholdNode implements KeyholdService {
       );
     return this.#autopilot
       .respondToStop(request, this.#nowMs())
-      .then((response) => ({ ...roster, leaderUrl, obstacle, ...response }));
+      .then((response) => ({ ...roster, leaderUrl, obstacle: blocker, ...response }));
   }
 
   /** The instance ID of a node, from the applied state or from the log after it. */

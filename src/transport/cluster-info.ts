@@ -15,7 +15,7 @@ import { accessTo, PeerAgents } from "./peer-connection.ts";
 import { authenticationError, openRequest, type PeerRequest, readText } from "./peer-request.ts";
 import { describeRejection } from "./rejection.ts";
 
-export const genesisPath = "/raft/v1/genesis";
+export const clusterInfoPath = "/raft/v1/genesis";
 
 /** An initial member, as configured on all of them. */
 export type FirstMember = {
@@ -30,7 +30,7 @@ export type InstanceSet = Readonly<Record<string, string>>;
 /**
  * The first two kinds come from nodes that are still forming a cluster (`bootstrap/formation.ts`).
  */
-export type GenesisResponse =
+export type ClusterInfo =
   | (Requirements & {
       readonly kind: "new";
       readonly instanceId: string;
@@ -49,7 +49,7 @@ export type GenesisResponse =
       readonly set: InstanceSet;
       readonly applicant?: Applicant;
     })
-  | Genesis;
+  | FormedCluster;
 
 type Requirements = {
   /** What a node needs to form or join this cluster. Releases up to 0.3.0 omit it. */
@@ -57,7 +57,7 @@ type Requirements = {
 };
 
 /** The response of a node whose cluster has formed. */
-export type Genesis = Requirements & {
+export type FormedCluster = Requirements & {
   readonly kind: "established";
   readonly clusterId: string;
   /** The membership before the first entry of the log. */
@@ -136,7 +136,7 @@ export function joinsUnchecked(headers: IncomingHttpHeaders): boolean {
   return headers[obeysHeader] === undefined && (discovery === undefined || "join" in discovery);
 }
 
-export type GenesisFailure = {
+export type ClusterInfoFailure = {
   /**
    * A retry cannot help after `refused`, or after `unauthorized`, which means that the peer secret
    * differs or is missing.
@@ -146,9 +146,9 @@ export type GenesisFailure = {
 };
 
 /** The response lists the instances of all ids that were ever members. */
-export const genesisBytesMax = 4 * 1024 * 1024;
+export const clusterInfoBytesMax = 4 * 1024 * 1024;
 
-export type GenesisCaller = {
+export type ClusterInfoCaller = {
   readonly nodeId: NodeId;
   /**
    * The peer URL that this node advertises. A certificate without a node URI must be valid for its
@@ -167,10 +167,10 @@ export type GenesisCaller = {
 };
 
 /** Settles within `timeoutMs`, and never rejects. */
-export async function requestGenesis(
+export async function requestClusterInfo(
   peerUrl: string,
-  caller: GenesisCaller,
-): Promise<Result<GenesisResponse, GenesisFailure>> {
+  caller: ClusterInfoCaller,
+): Promise<Result<ClusterInfo, ClusterInfoFailure>> {
   const agents = caller.agents ?? new PeerAgents(undefined);
   try {
     const agent = agents.to(peerUrl, caller.expected);
@@ -184,9 +184,9 @@ export async function requestGenesis(
 
 function query(
   peerUrl: string,
-  caller: GenesisCaller,
+  caller: ClusterInfoCaller,
   agent: Agent,
-): Promise<Result<GenesisResponse, GenesisFailure>> {
+): Promise<Result<ClusterInfo, ClusterInfoFailure>> {
   return new Promise((resolve) => {
     const { access, timeoutMs, expected } = caller;
     let call: PeerRequest | undefined;
@@ -195,21 +195,21 @@ function query(
       // The next request would wait for this connection.
       call?.destroy();
     }, timeoutMs);
-    const settle = (result: Result<GenesisResponse, GenesisFailure>) => {
+    const settle = (result: Result<ClusterInfo, ClusterInfoFailure>) => {
       clearTimeout(timer);
       resolve(result);
     };
-    const fail = (kind: GenesisFailure["kind"], detail: string) =>
+    const fail = (kind: ClusterInfoFailure["kind"], detail: string) =>
       settle(err({ kind, detail: `${peerUrl}: ${detail}` }));
     const onResponse = (response: IncomingMessage, nonce: string) =>
       readText(
         response,
         (body) => {
-          const genesis = verify(response, { access, nonce, body, expected });
-          if (genesis.ok) settle(genesis);
-          else fail(genesis.error.kind, genesis.error.detail);
+          const info = verify(response, { access, nonce, body, expected });
+          if (info.ok) settle(info);
+          else fail(info.error.kind, info.error.detail);
         },
-        genesisBytesMax,
+        clusterInfoBytesMax,
       );
     const onRequest = (request: ClientRequest, nonce: string) => {
       request.on("error", (error) => fail("unreachable", error.message));
@@ -224,9 +224,9 @@ function query(
           peerUrl,
           agent,
           method: "GET",
-          path: genesisPath,
+          path: clusterInfoPath,
           headers,
-          responseBytesMax: genesisBytesMax,
+          responseBytesMax: clusterInfoBytesMax,
         },
         { onRequest, onFailed: (reason) => fail("unreachable", reason) },
       );
@@ -236,7 +236,7 @@ function query(
   });
 }
 
-function headersOf(caller: GenesisCaller): Record<string, string> {
+function headersOf(caller: ClusterInfoCaller): Record<string, string> {
   if (caller.discovery === undefined) return joinHeaders(caller);
   const { join, stop, shutdown } = caller.discovery;
   if (stop !== undefined)
@@ -263,7 +263,7 @@ function verify(
     readonly body: string;
     readonly expected: NodeId | null;
   },
-): Result<GenesisResponse, GenesisFailure> {
+): Result<ClusterInfo, ClusterInfoFailure> {
   const { statusCode = 0 } = response;
   const failure = authenticationError(access, response, { nonce, body });
   // Only a member can reject this node. If another program listens here, another address or a retry
@@ -276,9 +276,9 @@ function verify(
     const kind = statusCode === 401 ? "unauthorized" : statusCode < 500 ? "refused" : "unreachable";
     return err({ kind, detail: describeRejection(statusCode, body) });
   }
-  const genesis = parseResponse(body);
+  const info = parseResponse(body);
   const { clusterId, nodeId } = statedIdentity(response.headers);
-  if (genesis === undefined || !isConsistent(genesis, clusterId)) {
+  if (info === undefined || !isConsistent(info, clusterId)) {
     return err({
       kind: "refused",
       detail: "the server at this address is not a Keyhold node, or runs an incompatible version",
@@ -290,15 +290,15 @@ function verify(
       detail: `expected node ${expected} at this address, but found ${nodeId ?? "no node id"}`,
     });
   }
-  return ok(genesis);
+  return ok(info);
 }
 
 /** Whether the headers and the body name the same cluster. */
-function isConsistent(genesis: GenesisResponse, clusterId: string | undefined): boolean {
-  return genesis.kind !== "established" || genesis.clusterId === clusterId;
+function isConsistent(info: ClusterInfo, clusterId: string | undefined): boolean {
+  return info.kind !== "established" || info.clusterId === clusterId;
 }
 
-function parseResponse(text: string): GenesisResponse | undefined {
+function parseResponse(text: string): ClusterInfo | undefined {
   try {
     const value = recordOf(JSON.parse(text));
     switch (value["kind"]) {
@@ -307,7 +307,7 @@ function parseResponse(text: string): GenesisResponse | undefined {
       case "locked":
         return { kind: "locked", ...formingOf(value), set: instancesOf(value["set"]) };
       case "established":
-        return genesisOf(value);
+        return formedClusterOf(value);
       default:
         return undefined;
     }
@@ -363,7 +363,7 @@ function rosterOf(value: unknown): Roster {
   };
 }
 
-function genesisOf(value: Record<string, unknown>): Genesis {
+function formedClusterOf(value: Record<string, unknown>): FormedCluster {
   const membership = recordOf(value["membership"]);
   const ids = (name: string) => nodeIdsOf(membership[name]);
   return {

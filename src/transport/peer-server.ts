@@ -22,10 +22,10 @@ import {
 import { checkNotBrowser } from "./browser-guard.ts";
 import { ChunkRoute, type OnSnapshotChunk } from "./chunk-route.ts";
 import {
+  type ClusterInfo,
+  clusterInfoPath,
   type DiscoveryRequest,
   discoveryRequestIn,
-  type GenesisResponse,
-  genesisPath,
   joinsUnchecked,
 } from "./cluster-info.ts";
 import {
@@ -87,11 +87,11 @@ export type PeerServerOptions = {
   /** Called for each stream, liveness connection and chunk. */
   readonly checkPeer: CheckPeer;
   /** The response for a node that wants to join, or undefined while there is none. */
-  readonly onGenesis: (
+  readonly onClusterInfo: (
     discovery: DiscoveryRequest | undefined,
-  ) => GenesisResponse | undefined | Promise<GenesisResponse>;
+  ) => ClusterInfo | undefined | Promise<ClusterInfo>;
   /** Why a node of a release up to 0.3.0 must not join, if it must not. */
-  readonly obstacleToEarlierRelease?: (() => string | undefined) | undefined;
+  readonly earlierReleaseBlocker?: (() => string | undefined) | undefined;
   /** A caller was rejected because its cluster id differs. */
   readonly onForeignCaller?: (caller: ForeignCaller) => void;
   readonly onOpened: (peer: NodeId) => void;
@@ -321,7 +321,7 @@ export class PeerServer {
     const peerUrl = this.#options.memberUrl?.(id) ?? callerUrl(headers) ?? this.urlOf(id);
     // A node that was started with `join` learns its URL from the log. Until then it may only read
     // the cluster's description.
-    if (presented.kind === "hosts" && peerUrl === undefined && url === genesisPath)
+    if (presented.kind === "hosts" && peerUrl === undefined && url === clusterInfoPath)
       return undefined;
     return identityMismatch(presented, { id, peerUrl });
   }
@@ -330,8 +330,8 @@ export class PeerServer {
     const { request } = call;
     this.#unauthenticated.remove(request.socket);
     this.#readThrottle.unthrottle(request.socket);
-    if (request.url === genesisPath && request.method === "GET") {
-      void this.#serveGenesis(call);
+    if (request.url === clusterInfoPath && request.method === "GET") {
+      void this.#serveClusterInfo(call);
       return;
     }
     if (request.url === probePath && request.method === "GET") {
@@ -440,7 +440,7 @@ export class PeerServer {
     response.end();
   }
 
-  async #serveGenesis(call: AuthenticatedCall): Promise<void> {
+  async #serveClusterInfo(call: AuthenticatedCall): Promise<void> {
     const { request } = call;
     const discovery = discoveryRequestIn(request.headers);
     // A node that discovers its peers reaches itself too, and may have the name of this member.
@@ -450,22 +450,22 @@ export class PeerServer {
     );
     const detail =
       caller.ok && joinsUnchecked(request.headers)
-        ? this.#options.obstacleToEarlierRelease?.()
+        ? this.#options.earlierReleaseBlocker?.()
         : undefined;
     if (detail !== undefined) {
       this.#reject(call, { status: 403, code: "release_outdated", detail });
       return;
     }
-    const genesis = caller.ok ? await this.#options.onGenesis(discovery) : undefined;
+    const info = caller.ok ? await this.#options.onClusterInfo(discovery) : undefined;
     if (!caller.ok) this.#reject(call, caller.error);
-    else if (genesis === undefined) {
+    else if (info === undefined) {
       this.#reject(call, {
         status: 503,
         code: "starting",
         detail: "this node does not know its cluster yet",
       });
     } else
-      this.#respond(call, { status: 200, type: "application/json", body: JSON.stringify(genesis) });
+      this.#respond(call, { status: 200, type: "application/json", body: JSON.stringify(info) });
   }
 
   /**

@@ -10,7 +10,7 @@ import { onCaWithdrawn } from "../security/tls/withdrawal.ts";
 import type { PeerAccess } from "./authentication.ts";
 import { ChunkClient } from "./chunk-client.ts";
 import type { OnSnapshotChunk } from "./chunk-route.ts";
-import type { DiscoveryRequest, GenesisResponse } from "./cluster-info.ts";
+import type { ClusterInfo, DiscoveryRequest } from "./cluster-info.ts";
 import { type ForeignCaller, formingClusterId, type Identity } from "./handshake.ts";
 import {
   acceptAll,
@@ -96,11 +96,11 @@ export type HttpTransportOptions = {
    */
   readonly onRejectedPermanently?: (by: NodeId, code: string, detail: string) => void;
   /** The response for nodes that want to join. By default there is none. */
-  readonly onGenesis?: (
+  readonly onClusterInfo?: (
     discovery: DiscoveryRequest | undefined,
-  ) => GenesisResponse | undefined | Promise<GenesisResponse>;
+  ) => ClusterInfo | undefined | Promise<ClusterInfo>;
   /** Why a node of a release up to 0.3.0 must not join, if it must not. */
-  readonly obstacleToEarlierRelease?: () => string | undefined;
+  readonly earlierReleaseBlocker?: () => string | undefined;
 };
 
 /** Events for the log. */
@@ -255,8 +255,8 @@ export class HttpTransport implements AsyncDisposable {
       onSnapshotChunk: options.onSnapshotChunk ?? rejectChunk,
       isRemoved: options.isRemoved ?? (() => false),
       checkPeer: (incarnation, other) => transport.#checkPeer(incarnation, other),
-      onGenesis: options.onGenesis ?? (() => undefined),
-      obstacleToEarlierRelease: options.obstacleToEarlierRelease,
+      onClusterInfo: options.onClusterInfo ?? (() => undefined),
+      earlierReleaseBlocker: options.earlierReleaseBlocker,
       onForeignCaller: (caller) => transport.#noteForeign(caller),
       onOpened: (peer) => transport.#incomingOpened(peer),
       onClosed: (peer, reason) => transport.#incomingClosed(peer, reason),

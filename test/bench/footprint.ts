@@ -13,7 +13,7 @@ import { TestCluster } from "../kit/test-cluster.ts";
 import { keyholdMain, projectRoot } from "../kit/test-node.ts";
 
 /** Prints one line per measurement. */
-export async function runDoors({
+export async function runFootprint({
   times,
   json,
 }: {
@@ -27,7 +27,7 @@ export async function runDoors({
     const page = await pageOf(cluster, times);
     if (json === true)
       return void process.stdout.write(
-        `${JSON.stringify({ command: "doors", installed, started, page })}\n`,
+        `${JSON.stringify({ command: "footprint", installed, started, page })}\n`,
       );
     const lines = [
       ...installed.map(

@@ -9,7 +9,7 @@ import { systemNames } from "./compare/systems.ts";
 import { runConsole } from "./console.ts";
 import { runEndurance } from "./endurance.ts";
 import { phaseNames, runFleet } from "./fleet/fleet.ts";
-import { runDoors } from "./footprint.ts";
+import { runFootprint } from "./footprint.ts";
 import { runHistory } from "./history.ts";
 import { runLearners } from "./learners.ts";
 import { runLiveChanges } from "./live-changes.ts";
@@ -228,11 +228,11 @@ bench
   .action(runLiveness);
 
 bench
-  .command("doors")
+  .command("footprint")
   .description("package sizes, the startup time of `keyhold get`, and the load time of the web UI")
   .option("--times <count>", "runs of each short measurement; medians are printed", count, 20)
   .option("--json", "print one JSON object")
-  .action(runDoors);
+  .action(runFootprint);
 
 bench
   .command("console")

@@ -311,25 +311,25 @@ export class Cluster {
    * leader. Returns the leader.
    */
   async untilHealthy(): Promise<string> {
-    let obstacle = "";
+    let blocker = "";
     const leader = await until("the cluster is healthy", stuckMs, async () => {
       const health = await this.#health();
       if ("leader" in health) return health.leader;
-      obstacle = health.obstacle;
+      blocker = health.blocker;
       await delay(200);
       return undefined;
     }).catch((error) => {
-      throw new Error(`${messageOf(error)}: ${obstacle}`);
+      throw new Error(`${messageOf(error)}: ${blocker}`);
     });
     if (this.voters.filter((name) => this.#joining.delete(name)).length > 0) this.#recordTopology();
     return leader;
   }
 
-  async #health(): Promise<{ readonly leader: string } | { readonly obstacle: string }> {
+  async #health(): Promise<{ readonly leader: string } | { readonly blocker: string }> {
     const { voters } = this;
     const readiness = await Promise.all(voters.map((name) => this.get(name, "/readyz")));
     if (readiness.includes(undefined))
-      return { obstacle: `${voters[readiness.indexOf(undefined)]} is not ready` };
+      return { blocker: `${voters[readiness.indexOf(undefined)]} is not ready` };
     const statuses = await Promise.all(voters.map((name) => this.status(name)));
     const leader = statuses.findIndex((status) => status?.role === "leader");
     const wanted = voters
@@ -337,16 +337,16 @@ export class Cluster {
       .sort();
     for (const [index, status] of statuses.entries()) {
       const name = voters[index];
-      if (status === undefined) return { obstacle: `${name} returns no status` };
+      if (status === undefined) return { blocker: `${name} returns no status` };
       if (status.leaderId !== statuses[leader]?.nodeId)
-        return { obstacle: `${name} has the leader ${status.leaderId}` };
+        return { blocker: `${name} has the leader ${status.leaderId}` };
       if (status.joint || status.quarantined)
-        return { obstacle: `${name} is in joint consensus or in quarantine` };
+        return { blocker: `${name} is in joint consensus or in quarantine` };
       const members = status.members
         .map(({ id, kind, peerUrl }) => `${id} ${kind} ${peerUrl}`)
         .sort();
       if (members.join() !== wanted.join())
-        return { obstacle: `${name} has the members ${members.join(", ")}` };
+        return { blocker: `${name} has the members ${members.join(", ")}` };
     }
     return { leader: voters[leader] ?? "" };
   }

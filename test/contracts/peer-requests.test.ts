@@ -6,7 +6,7 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { responseBytesMax } from "../../api/http/node-call.ts";
 import { toNodeId } from "../../src/raft/types.ts";
 import { realApiPorts } from "../../src/server/real-ports.ts";
-import { requestGenesis } from "../../src/transport/cluster-info.ts";
+import { requestClusterInfo } from "../../src/transport/cluster-info.ts";
 import { addressOf } from "../simulation/faults/operators.ts";
 import { Startup } from "../simulation/world/startup.ts";
 import { openRecorded, testAccess } from "../src/transport/http-harness.ts";
@@ -34,7 +34,7 @@ async function real({ onCall, onChunk, onQuery }) {
   await once(api.listen(0, "127.0.0.1"), "listening");
   const url = `http://127.0.0.1:${api.address().port}`;
   const sender = await openRecorded(n1);
-  const receiver = await openRecorded(n2, { onSnapshotChunk: onChunk, onGenesis: onQuery });
+  const receiver = await openRecorded(n2, { onSnapshotChunk: onChunk, onClusterInfo: onQuery });
   sender.transport.setPeers(new Map([[n2, receiver.address]]));
   const stop = async () => {
     api.closeAllConnections();
@@ -51,7 +51,7 @@ async function real({ onCall, onChunk, onQuery }) {
     call: (call) => realApiPorts().callNode({ url, ...call }),
     sendChunk: (header, chunk, timeoutMs) =>
       sender.transport.sendChunk(n2, header, chunk, timeoutMs),
-    query: (expected) => requestGenesis(receiver.address.peerUrl, { ...caller, expected }),
+    query: (expected) => requestClusterInfo(receiver.address.peerUrl, { ...caller, expected }),
   };
 }
 

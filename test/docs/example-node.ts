@@ -12,9 +12,9 @@ export type ExampleNode = {
 };
 
 /** Starts a node with the default settings in this process. It runs until the test ends. */
-export async function startExampleNode({ etcdFace = false } = {}): Promise<ExampleNode> {
+export async function startExampleNode({ etcdApi = false } = {}): Promise<ExampleNode> {
   const [port = 0, peerPort] = await freePorts(2);
-  const flags = { dataDir: memoryDirectory(), apiPort: port, peerPort, etcdFace };
+  const flags = { dataDir: memoryDirectory(), apiPort: port, peerPort, etcdApi };
   const config = loadSettings({ flags, env: {}, configFile: undefined, readText: () => "" });
   if (!config.ok) throw new Error(config.error.message);
 

@@ -37,7 +37,7 @@ async function tap(target: string): Promise<Tap> {
 }
 
 async function startGuarded() {
-  const api = await startGuardedApi({ etcdFace: true });
+  const api = await startGuardedApi({ etcdApi: true });
   onTestFinished(() => api.on.stop());
   return api;
 }

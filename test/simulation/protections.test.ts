@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { obstacleToEarlierRelease } from "../../src/service/cluster/instances.ts";
+import { earlierReleaseBlocker } from "../../src/service/cluster/instances.ts";
 import { selfManaged } from "./autopilot-run.ts";
 import { addressOf } from "./faults/operators.ts";
 import { scripted } from "./scripted.ts";
@@ -148,10 +148,10 @@ test("protections are recorded, and earlier releases kept out, only from cluster
   const recorded = () => node(2).process.service.inside.tables.get("nodes", "n2")?.protections;
   await runUntil(() => false);
   expect(statusOf(node(2)).clusterVersion).toBe(7);
-  expect([recorded(), obstacleToEarlierRelease(statusOf(node(2)))]).toEqual([undefined, undefined]);
+  expect([recorded(), earlierReleaseBlocker(statusOf(node(2)))]).toEqual([undefined, undefined]);
 
   for (const index of [0, 1]) node(index).upgrade({ version: 8, downMs: 10 });
   await runUntil(() => recorded() !== undefined, 60_000);
   expect(recorded()).toEqual(["encryption", "authentication"]);
-  expect(obstacleToEarlierRelease(statusOf(node(2)))).toContain("upgrade the joining node");
+  expect(earlierReleaseBlocker(statusOf(node(2)))).toContain("upgrade the joining node");
 });

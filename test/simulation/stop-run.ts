@@ -39,7 +39,7 @@ export async function supervised(seed: number, settings: Partial<RunOptions> = {
         monotonicMs: () => scheduler.nowMs,
         pause: (delayMs) => new Promise((resolve) => after(delayMs, resolve)),
       },
-      (obstacle) => set.log(`${name} must not stop yet: ${obstacle}`),
+      (blocker) => set.log(`${name} must not stop yet: ${blocker}`),
     );
   return {
     ...run,

@@ -108,9 +108,9 @@ test("a new leader permits no stop while a voter with its predecessor's permit m
 
 test("a leader that was paused for longer than a permit lasts does not count the voter that used it", async () => {
   const { leader, followers, pass, runUntil } = await calm(3);
-  const obstacles: (string | undefined)[] = [];
+  const blockers: (string | undefined)[] = [];
   const ask = ({ id }) =>
-    leader.respondTo({ stop: id }, ({ roster }) => obstacles.push(roster.obstacle));
+    leader.respondTo({ stop: id }, ({ roster }) => blockers.push(roster.obstacle));
   ask(followers[0]);
   await pass(1);
   leader.pause({ durationMs: 15_000, keepsInbound: true });
@@ -121,7 +121,7 @@ test("a leader that was paused for longer than a permit lasts does not count the
   expect(leader.role).toBe("leader");
   ask(followers[1]);
   await pass(4);
-  expect(obstacles).toEqual([undefined, expect.stringMatching(/would lose its quorum/)]);
+  expect(blockers).toEqual([undefined, expect.stringMatching(/would lose its quorum/)]);
 });
 
 test.each([

@@ -3,7 +3,7 @@ import { pathToFileURL } from "node:url";
 import { expect, test } from "vitest";
 import { readMeta } from "../../src/machine/state/meta.ts";
 import { Converter } from "../../src/migration/converter.ts";
-import { applyFormat2, writeGenesis } from "../../src/migration/format-2/machine.ts";
+import { applyFormat2, writeInitialRows } from "../../src/migration/format-2/machine.ts";
 import { Overlay } from "../../src/migration/format-2/overlay.ts";
 import { type LogEntry, type RowChange, tables } from "../../src/migration/format-2/types.ts";
 import { createRandom, nextBelow } from "../../src/raft/random.ts";
@@ -29,7 +29,7 @@ test("the frozen rules agree with release af68e87 on a long random log, and so d
   const real = new release.MemoryTables();
   release.writeInitialState(real, { storeId: "s", membership });
   const rows = new Overlay({ get: () => undefined, keys: () => [] });
-  writeGenesis(rows, "s", membership);
+  writeInitialRows(rows, "s", membership);
   // The fixtures never compact. With the history almost at its limit, this log does so throughout.
   const meta = { ...rows.must("meta", "state"), historyBytes: 256 * 1024 * 1024 - 200 };
   real.put("meta", "state", meta);

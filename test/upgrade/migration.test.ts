@@ -20,7 +20,7 @@ import { toRevision } from "../../src/machine/types.ts";
 import { convertEntry } from "../../src/migration/convert-state.ts";
 import { Converter } from "../../src/migration/converter.ts";
 import { Format2State, readBirth } from "../../src/migration/format-2/files.ts";
-import { applyFormat2, writeGenesis } from "../../src/migration/format-2/machine.ts";
+import { applyFormat2, writeInitialRows } from "../../src/migration/format-2/machine.ts";
 import { Overlay } from "../../src/migration/format-2/overlay.ts";
 import { tables } from "../../src/migration/format-2/types.ts";
 import { type MigrationOptions, migrateDataDirectory } from "../../src/migration/migrate.ts";
@@ -110,13 +110,13 @@ function countedBytes(state: TableReader): number {
 }
 
 /** An empty state of format 2, at the start of the same cluster. */
-function genesisOf(directory: string, source: Format2State) {
+function initialStateOf(directory: string, source: Format2State) {
   const rows = new Overlay({ get: () => undefined, keys: () => [] });
   const initial = {
     storeId: storeIdOf(source.identity.clusterId),
     membership: readBirth(directory).genesis,
   };
-  writeGenesis(rows, initial.storeId, initial.membership);
+  writeInitialRows(rows, initial.storeId, initial.membership);
   return { rows, initial };
 }
 
@@ -124,7 +124,7 @@ describe.each(["af68e87-single", "af68e87-dev"])("the log of %s", (name) => {
   test("replayed by the frozen rules gives exactly the rows that the release stored", () => {
     const { directory } = unpacked(name);
     const source = oldState(directory);
-    const { rows } = genesisOf(directory, source);
+    const { rows } = initialStateOf(directory, source);
     const appliedIndex = source.get("meta", "state")?.appliedIndex ?? 0;
     expect(appliedIndex).toBeGreaterThan(40);
     for (const entry of source.entries())
@@ -154,7 +154,7 @@ describe.each(["af68e87-single", "af68e87-dev"])("the log of %s", (name) => {
     }
     const hashes = log.map(() => new Set<string>());
     for (let applied = 0; applied < log.length; applied++) {
-      const { rows, initial } = genesisOf(directory, source);
+      const { rows, initial } = initialStateOf(directory, source);
       const state = new MemoryTables();
       const converter = new Converter(rows, state);
       for (const entry of log.slice(0, applied)) applyFormat2(rows, entry);

@@ -85,14 +85,14 @@ function* resolveChain(
 ): Generator<Lookup, unknown, unknown> {
   const resolved = new Map<string, unknown>();
   for (const key of referencesIn(value)) {
-    const whyBroken = obstacleTo(key, chain, ++counts.followed);
+    const whyBroken = blockerFor(key, chain, ++counts.followed);
     const stored = yield { from: chain.at(-1) ?? "", key, whyBroken };
     resolved.set(key, yield* resolveChain([...chain, key], stored, counts));
   }
   return resolved.size === 0 ? value : mapReferences(value, (key) => resolved.get(key));
 }
 
-function obstacleTo(key: string, chain: readonly string[], count: number): string | undefined {
+function blockerFor(key: string, chain: readonly string[], count: number): string | undefined {
   if (chain.includes(key)) return "creates a reference cycle";
   if (chain.length > chainLengthMax) return `is more than ${chainLengthMax} references deep`;
   return count > referencesMax ? `exceeds the limit of ${referencesMax} references` : undefined;

@@ -63,10 +63,10 @@ export async function* watchResolved(
   for (let restarts = true; restarts; ) {
     restarts = false;
     const extra = [...outside]
-      .filter(([, obstacle]) => obstacle === null)
+      .filter(([, blocker]) => blocker === null)
       .map(([key]) => ({ kind: "config" as const, key }));
     const watch = open([...targets, ...extra]);
-    const keys = new ResolvedKeys({ subject, isFollowed, obstacles: outside });
+    const keys = new ResolvedKeys({ subject, isFollowed, blockers: outside });
     for await (const item of watch) {
       if (item.kind === "synced") continue;
       if (item.kind === "failed") return yield item;
@@ -85,7 +85,7 @@ export async function* watchResolved(
       const view = keys.resolve(watch.storeId(), item.revision);
       restarts = view === undefined;
       if (view === undefined) {
-        outside = await obstaclesTo(keys.referredOutside(), options);
+        outside = await blockersFor(keys.referredOutside(), options);
         break;
       }
       shown = { storeId: watch.storeId(), revision: item.revision };
@@ -105,7 +105,7 @@ type Resolved = {
 type ResolveRules = Pick<ResolvedWatchOptions, "subject"> & {
   readonly isFollowed: (key: string) => boolean;
   /** The keys outside the targets that the watch knows of, each with why it cannot cover it. */
-  readonly obstacles: ReadonlyMap<string, string | null>;
+  readonly blockers: ReadonlyMap<string, string | null>;
 };
 
 /** The keys of one watch. After a change, it resolves only the keys that the change affects. */
@@ -139,7 +139,7 @@ class ResolvedKeys {
 
   /** Returns undefined if a value refers to a key that the watch does not know of. */
   resolve(storeId: string | undefined, revision: number): ResolvedView | undefined {
-    const { subject, isFollowed, obstacles } = this.#rules;
+    const { subject, isFollowed, blockers } = this.#rules;
     const affected = new Set([...this.#touched].filter(isFollowed));
     for (const key of this.#touched)
       for (const referrer of this.#referrers.get(key) ?? []) affected.add(referrer);
@@ -147,8 +147,8 @@ class ResolvedKeys {
 
     let isCovered = true;
     const find = (key: string) => {
-      isCovered &&= isFollowed(key) || obstacles.has(key);
-      return obstacles.get(key) ?? this.#stored.get(key) ?? "does not exist";
+      isCovered &&= isFollowed(key) || blockers.has(key);
+      return blockers.get(key) ?? this.#stored.get(key) ?? "does not exist";
     };
     let isBrokenAffected = false;
     const changed = new Map<string, ConfigEntry | undefined>();
@@ -208,11 +208,11 @@ class ResolvedKeys {
   }
 }
 
-async function obstaclesTo(
+async function blockersFor(
   keys: ReadonlySet<string>,
   { targets, get }: ResolvedWatchOptions,
 ): Promise<Map<string, string | null>> {
-  const obstacleTo = async (key: string, index: number): Promise<string | null> => {
+  const blockerFor = async (key: string, index: number): Promise<string | null> => {
     if (targets.length + index >= targetsMax)
       return `exceeds the limit of ${targetsMax} watched keys`;
     const code = (await get(key)).error?.code;
@@ -221,7 +221,7 @@ async function obstaclesTo(
   };
   return new Map(
     await Promise.all(
-      [...keys].map(async (key, index) => [key, await obstacleTo(key, index)] as const),
+      [...keys].map(async (key, index) => [key, await blockerFor(key, index)] as const),
     ),
   );
 }
@@ -237,9 +237,9 @@ function resolveEntry(
   const resolution = resolveReferences(entry.key, valueFor(entry, subject));
   let step = resolution.next();
   while (step.done !== true) {
-    const { from, key, whyBroken: obstacle } = step.value;
-    if (obstacle === undefined) referred.add(key);
-    let found = obstacle ?? find(key);
+    const { from, key, whyBroken: blocker } = step.value;
+    if (blocker === undefined) referred.add(key);
+    let found = blocker ?? find(key);
     if (typeof found !== "string" && found.value instanceof Uint8Array)
       found = "is neither JSON nor text";
     if (typeof found === "string") whyBroken ??= `${from} refers to ${key}, which ${found}`;

@@ -12,7 +12,7 @@ import type { Failure } from "../terminal/messages.ts";
 const leased = "the end of a lease would delete the key without approval";
 
 /** Why a write with one of these flags cannot be proposed. */
-const obstacles = {
+const blockers = {
   ttl: `with --ttl, ${leased}`,
   lease: `with --lease, ${leased}`,
   ifHeld: "--if-held cannot be checked at the approval",
@@ -27,8 +27,8 @@ const writers = new WeakMap<Command, string | undefined>();
  * Adds both flags to a subcommand that changes keys. `onCluster` handles `--override`, and rejects
  * a `--propose` that cannot work. The subcommand passes its changes to `propose`.
  */
-export function withApprovalFlags(command: Command, obstacle?: string): Command {
-  writers.set(command, obstacle);
+export function withApprovalFlags(command: Command, blocker?: string): Command {
+  writers.set(command, blocker);
   const override = new Option(
     "--override <reason>",
     "in an emergency, skip a required approval; needs the override permission, and is audited",
@@ -38,23 +38,23 @@ export function withApprovalFlags(command: Command, obstacle?: string): Command 
     "make a change request instead, for another principal to approve",
   );
   return command
-    .addOption(propose.hideHelp(obstacle !== undefined))
+    .addOption(propose.hideHelp(blocker !== undefined))
     .addOption(override.argParser(reasonOf).conflicts("propose"));
 }
 
 /** Why the subcommand cannot be proposed with the flags that it was given. */
-export function obstacleToProposal(command: Command): string | undefined {
+export function whyCannotPropose(command: Command): string | undefined {
   const flags = command.opts();
-  return writers.get(command) ?? Object.entries(obstacles).find(([flag]) => flag in flags)?.[1];
+  return writers.get(command) ?? Object.entries(blockers).find(([flag]) => flag in flags)?.[1];
 }
 
 /** Adds advice to the error of a write, if a proposal or an override would help. */
-export function withAdvice<Denied extends Failure>(error: Denied, obstacle?: string): Denied {
+export function withAdvice<Denied extends Failure>(error: Denied, blocker?: string): Denied {
   const { code, verb, name = "" }: Failure & { verb?: string; name?: string } = error;
   const advised = (hint: string) => ({ ...error, hint });
   if (code === "approval_required") {
-    const proposal = obstacle
-      ? `this cannot be proposed: ${obstacle}`
+    const proposal = blocker
+      ? `this cannot be proposed: ${blocker}`
       : "add --propose to make a change request, whose approval requires authentication and a second principal";
     // The node's detail advises a proposal, even of a write that cannot be proposed.
     const detail =
@@ -66,9 +66,9 @@ export function withAdvice<Denied extends Failure>(error: Denied, obstacle?: str
   if (code !== "permission_denied") return error;
   if (verb === "override")
     return advised(
-      `${obstacle ? "" : "replace --override with --propose, or "}have an administrator grant override:config:PREFIX*`,
+      `${blocker ? "" : "replace --override with --propose, or "}have an administrator grant override:config:PREFIX*`,
     );
-  if (obstacle || isReserved(name) || (verb !== "write" && verb !== "delete")) return error;
+  if (blocker || isReserved(name) || (verb !== "write" && verb !== "delete")) return error;
   return advised(
     `\`keyhold whoami\` lists your permissions; if you may write ${stagedRoot}${name}, add --propose`,
   );
@@ -91,7 +91,7 @@ export function clientFor(command: Command, client: KeyholdClient): KeyholdClien
     write: Promise<Result<Value, Denied>>,
   ): Promise<Result<Value, Denied>> => {
     const done = await write;
-    return done.ok ? done : { ...done, error: withAdvice(done.error, obstacleToProposal(command)) };
+    return done.ok ? done : { ...done, error: withAdvice(done.error, whyCannotPropose(command)) };
   };
   const { config } = client;
   const { rollouts } = config;

@@ -6,7 +6,7 @@ import { timeOption } from "../terminal/flag-values.ts";
 import { fail, failWith } from "../terminal/messages.ts";
 import { type Format, formats, print, type Report } from "../terminal/output.ts";
 import { retryNotices } from "../terminal/retry-notices.ts";
-import { clientFor, obstacleToProposal } from "./approval.ts";
+import { clientFor, whyCannotPropose } from "./approval.ts";
 import { type Connection, openClient, resolveConnection } from "./connection.ts";
 import { addConnectionFlags, connectionFlagsOf } from "./connection-flags.ts";
 import { keepRenewed } from "./login-file.ts";
@@ -52,8 +52,8 @@ export function onCluster<Flags, Args extends readonly unknown[]>(
     const command = given.at(-1) as Command;
     const args = given.slice(0, -2) as unknown as Args;
     const flags = command.opts<Flags & CommonFlags>();
-    const obstacle = flags.propose && obstacleToProposal(command);
-    if (obstacle) return setExit(fail("usage", `this cannot be proposed: ${obstacle}`));
+    const blocker = flags.propose && whyCannotPropose(command);
+    if (blocker) return setExit(fail("usage", `this cannot be proposed: ${blocker}`));
     const resolve = () => resolveConnection(connectionFlagsOf(command), process.env);
     let connection = resolve();
     if (connection.ok && connection.value.loginFile !== undefined) {

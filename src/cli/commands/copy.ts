@@ -120,10 +120,10 @@ async function copy(
     return proposeAndReport(session, changes, { comment: flags.comment, leftOut });
   }
 
-  const obstacle = copies
-    .map((one) => obstacleTo(one, flags, moves))
+  const blocker = copies
+    .map((one) => blockerFor(one, flags, moves))
     .find((found) => found !== undefined);
-  if (obstacle !== undefined) return fail("conflict", obstacle);
+  if (blocker !== undefined) return fail("conflict", blocker);
   // A move that lacks one of its two changes would lose or duplicate the key, so none is left out.
   if (flags.propose && !flags.dryRun && copies.length > 0) {
     sayLeftOut(leftOut);
@@ -197,7 +197,7 @@ async function read(
   return found.error.code === "key_not_found" ? ok([]) : found;
 }
 
-function obstacleTo(
+function blockerFor(
   { entry, to, replaces }: Copy,
   { force }: CopyFlags,
   moves: boolean,

@@ -18,7 +18,7 @@ import { onCluster, type Session, withClusterFlags } from "../cluster/session.ts
 import { environmentOf } from "../documents/environment.ts";
 import { Latest } from "../programs/latest.ts";
 import { SignalRelay } from "../programs/signals.ts";
-import { SupervisedProgram, startObstacle, type Variables } from "../programs/supervisor.ts";
+import { SupervisedProgram, startBlocker, type Variables } from "../programs/supervisor.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { timeOption } from "../terminal/flag-values.ts";
 import { examples, type Failure, fail, failWith, say } from "../terminal/messages.ts";
@@ -181,11 +181,11 @@ function usableVariables(
       `No longer watching ${prefixes.join(", ")} for changes: ${keys.error.detail ?? keys.error.code}`,
     );
   let next = environmentOf(merge(keys.value).values());
-  const obstacle =
+  const blocker =
     next.ok && flags.onChange === "restart"
-      ? startObstacle(command, next.value.variables)
+      ? startBlocker(command, next.value.variables)
       : undefined;
-  if (obstacle !== undefined) next = err(obstacle);
+  if (blocker !== undefined) next = err(blocker);
   return next.ok
     ? next.value.variables
     : void say(`Ignoring a change under ${prefixes.join(", ")}: ${next.error}.`);

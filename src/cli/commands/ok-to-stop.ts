@@ -69,7 +69,7 @@ async function okToStop({ config: path, shutdown = false }: Flags): Promise<Exit
     log,
   });
   const stateOf = realMemberState(config, certificates.peers);
-  const onWaiting = (obstacle: string) => say(`${config.nodeId} must not stop yet: ${obstacle}`);
+  const onWaiting = (blocker: string) => say(`${config.nodeId} must not stop yet: ${blocker}`);
   const request = shutdown ? announceShutdown : awaitStopPermit;
   const outcome = await request({ ...config, discovery }, { ...ports, stateOf }, onWaiting).finally(
     certificates.close,

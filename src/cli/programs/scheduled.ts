@@ -45,8 +45,8 @@ export async function runOnSchedule(
 ): Promise<Exit | number> {
   return withRunner(name, command, flags, async (runner) => {
     const { cron, timeZone = "UTC" } = flags;
-    const obstacle = await checkAccess(client, name);
-    if (obstacle !== undefined) return obstacle;
+    const blocker = await checkAccess(client, name);
+    if (blocker !== undefined) return blocker;
     if (runner.stopping.aborted) return "ok";
 
     // Only the end of the run that a stop finds in progress, or an error that no retry can fix,

@@ -140,8 +140,8 @@ export class SupervisedProgram {
   }
 }
 
-/** Says why a program could not start now, without running it. Undefined if no obstacle is known. */
-export function startObstacle(
+/** Says why a program could not start now, without running it. Undefined if no blocker is known. */
+export function startBlocker(
   [file = "", ...args]: readonly string[],
   variables: Variables,
 ): string | undefined {

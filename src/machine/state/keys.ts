@@ -25,7 +25,7 @@ export const membersKey = "current";
  * `members`: the membership before the first entry. It sorts after `membersKey`, which readers of a
  * damaged store then find first.
  */
-export const genesisKey = "genesis";
+export const initialMembersKey = "genesis";
 
 const separator = "\u0001";
 /** Follows the separator directly, so it bounds all keys that begin with a part. */

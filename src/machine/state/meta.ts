@@ -1,7 +1,7 @@
 import { type Membership, toClusterTimeMs, toLogIndex, toTerm } from "../../raft/types.ts";
 import { quotaBytesDefault } from "../limits.ts";
 import { toRevision } from "../types.ts";
-import { genesisKey, membersKey, metaKey } from "./keys.ts";
+import { initialMembersKey, membersKey, metaKey } from "./keys.ts";
 import type { MetaRecord, NodeRecord } from "./records.ts";
 import type { TableReader, TableWriter } from "./tables.ts";
 
@@ -61,7 +61,7 @@ export function writeInitialState(
   tables.put("meta", metaKey, initialMeta(state));
   tables.put("members", membersKey, state.membership);
   // A node that joins later starts from this membership, so that it reaches the same state.
-  tables.put("members", genesisKey, state.membership);
+  tables.put("members", initialMembersKey, state.membership);
   for (const [id, instanceId] of Object.entries(state.instances ?? {}))
     tables.put("nodes", id, beforeHello(instanceId));
 }

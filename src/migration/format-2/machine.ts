@@ -54,7 +54,7 @@ type ReasonOf<Kind extends Change["kind"]> = Extract<
 >["reason"];
 
 /** Writes the state that precedes the first entry. */
-export function writeGenesis(rows: Overlay, storeId: string, membership: Membership): void {
+export function writeInitialRows(rows: Overlay, storeId: string, membership: Membership): void {
   rows.set("members", "current", membership);
   rows.set("members", "genesis", membership);
   rows.set("meta", "state", {

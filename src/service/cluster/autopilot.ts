@@ -191,7 +191,7 @@ export class Autopilot {
 
   /**
    * Starts to add a node as a learner, if this node leads. The node repeats its request until it
-   * finds itself among the members. Returns the obstacle, if there is one that an operator must
+   * finds itself among the members. Returns the blocker, if there is one that an operator must
    * remove.
    */
   register(id: NodeId, address: MemberAddress, nowMs: number): string | undefined {
@@ -224,7 +224,7 @@ export class Autopilot {
       knownLeaderUrl: hasLeader ? own(membership.addresses, leaderId)?.peerUrl : undefined,
     };
     if (stop === undefined || role !== "leader") return view;
-    // The CLI of 0.3.0 would wait forever behind an obstacle. It gives up if it finds no leader.
+    // The CLI of 0.3.0 would wait forever behind a blocker. It gives up if it finds no leader.
     if (!isMember(stop)) return { ...view, leaderUrl: undefined };
     return isShuttingDown ? view : { ...view, obstacle: await this.#requestStop(stop, nowMs) };
   }
@@ -239,13 +239,13 @@ export class Autopilot {
     const healthy = this.#caughtUpVoters().filter((id) => states[others.indexOf(id)] === "running");
     const { id: self, membership } = this.#driver.raft.status;
     const health = { ...membership, healthy, queriedAtMs };
-    const obstacle = permits.request(name, health, this.#node.monotonicMs());
-    if (obstacle !== undefined && name === memberName(self))
+    const blocker = permits.request(name, health, this.#node.monotonicMs());
+    if (blocker !== undefined && name === memberName(self))
       this.#handOverIfVoterIsDead(permits, healthy, queriedAtMs);
     const refusals = others
       .filter((_, i) => states[i] === "refusing")
       .map((id) => describeRefusal(id, own(membership.addresses, id)?.apiUrl));
-    return obstacle && [obstacle, ...refusals].join("; ");
+    return blocker && [blocker, ...refusals].join("; ");
   }
 
   /**
@@ -328,14 +328,14 @@ export class Autopilot {
     const settle = (result: ChangeResult) => {
       this.#isChanging = false;
       if (result.kind === "made") this.#options.onChanged(change);
-      const why = obstacleIn(result);
+      const why = blockerIn(result);
       if (why !== undefined) this.#rejected = { id: change.id, why };
     };
     this.#driver.changeMembership({ change, deadlineMs: nowMs + changeTimeoutMs, settle });
   }
 }
 
-function obstacleIn(result: ChangeResult): string | undefined {
+function blockerIn(result: ChangeResult): string | undefined {
   if (result.kind !== "refused") return undefined;
   const { refusal } = result;
   switch (refusal.kind) {

@@ -2,7 +2,7 @@
 // that is published under it.
 import { type Protection, protectionsIn } from "../../base/protections.ts";
 import { decodeCommand, mayBeOfKind } from "../../codec/command-codec.ts";
-import { genesisKey, membersKey } from "../../machine/state/keys.ts";
+import { initialMembersKey, membersKey } from "../../machine/state/keys.ts";
 import type { TableReader } from "../../machine/state/tables.ts";
 import { protectionsSinceVersion } from "../../machine/versions.ts";
 import { membersOf, type RaftView } from "../../raft/index.ts";
@@ -18,7 +18,7 @@ import type { NodeStatus } from "../types.ts";
 /**
  * What a joining node needs to build the initial state and to recognize a replaced data directory.
  */
-export type GenesisView = {
+export type ClusterInfoView = {
   /** The membership before the first entry. */
   readonly membership: Membership;
   /** The instance ID of each initial member, by node ID. */
@@ -29,8 +29,8 @@ export type GenesisView = {
 };
 
 /** Returns undefined if the state is empty. */
-export function genesisOf(tables: TableReader): GenesisView | undefined {
-  const membership = tables.get("members", genesisKey);
+export function clusterInfoOf(tables: TableReader): ClusterInfoView | undefined {
+  const membership = tables.get("members", initialMembersKey);
   if (membership === undefined) return undefined;
   const instances: Record<string, string> = {};
   for (const [id, { instanceId }] of tables.range("nodes", {})) instances[id] = instanceId;
@@ -65,7 +65,7 @@ export function requiredProtections(
  * A node of an earlier release does not check the requirements. It would store a snapshot, perhaps
  * in clear text, before it found that it cannot run this cluster version.
  */
-export function obstacleToEarlierRelease({
+export function earlierReleaseBlocker({
   clusterVersion,
   requires,
 }: Pick<NodeStatus, "clusterVersion" | "requires">): string | undefined {

@@ -7,7 +7,7 @@ import { at } from "../../base/assert.ts";
 import { mapChunk } from "../../bytes/chunks.ts";
 import type { Unpacker } from "../../bytes/packing.ts";
 import type { SliceStart } from "../../machine/command.ts";
-import { genesisKey } from "../../machine/state/keys.ts";
+import { initialMembersKey } from "../../machine/state/keys.ts";
 import { takeChange, takeRequest, takeVersion } from "../../machine/state/layouts.ts";
 import { type TableName, type TableReader, tableNames } from "../../machine/state/tables.ts";
 
@@ -56,7 +56,7 @@ export function hashSlice(tables: TableReader, start: SliceStart): SliceHash {
     for (const [key, row] of descending(tables, table, position === first ? start.below : null)) {
       // A node that was migrated or that joined may have learned the initial membership from its
       // own settings.
-      if (table === "members" && key === genesisKey) continue;
+      if (table === "members" && key === initialMembersKey) continue;
       const read = chunkReaders[table];
       digest.addRow(
         table,

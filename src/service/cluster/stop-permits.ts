@@ -63,9 +63,9 @@ export class StopPermits {
   /** Grants a permit to a member, or returns why it must wait and ask again. */
   request(name: string, health: VoterHealth, nowMs: number): string | undefined {
     this.#passedOverAtMs.set(name, nowMs);
-    const obstacle = this.#obstacle(name, health);
-    if (obstacle === undefined) this.#expiriesMs.set(name, nowMs + this.#permitMs);
-    return obstacle;
+    const blocker = this.#blocker(name, health);
+    if (blocker === undefined) this.#expiriesMs.set(name, nowMs + this.#permitMs);
+    return blocker;
   }
 
   /**
@@ -81,7 +81,7 @@ export class StopPermits {
     return successor;
   }
 
-  #obstacle(
+  #blocker(
     name: string,
     { voters, votersOutgoing, healthy, queriedAtMs }: VoterHealth,
   ): string | undefined {

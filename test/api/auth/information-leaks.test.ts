@@ -11,7 +11,7 @@ import { callEtcd } from "../etcd/etcd-calls.ts";
 
 let api: GuardedApi;
 beforeEach(async () => {
-  api = await startGuardedApi({ etcdFace: true });
+  api = await startGuardedApi({ etcdApi: true });
 });
 afterEach(() => api.on.stop());
 

@@ -37,7 +37,7 @@ beforeAll(async () => {
   api = await startApi({
     limits: { requestTimeoutMs: 500, acquireHoldMsMax: 5 },
     watch: { futureWaitMs: 5 },
-    etcdFace: true,
+    etcdApi: true,
   });
   api.service.giveTime();
 });

@@ -5,7 +5,7 @@ import { until } from "../../kit/until.ts";
 
 /** Starts a node with the etcd-compatible API, at a cluster version that supports transactions. */
 export async function startEtcdApi(options: StartOptions = {}): Promise<TestApi> {
-  const api = await startApi({ ...options, etcdFace: true });
+  const api = await startApi({ ...options, etcdApi: true });
   await until(() => api.service.status().clusterVersion >= commandSinceVersion.transaction);
   return api;
 }

@@ -6,7 +6,7 @@ describe("with authentication", () => {
   let guarded: GuardedApi;
   let token: string;
   beforeAll(async () => {
-    guarded = await startGuardedApi({ etcdFace: true });
+    guarded = await startGuardedApi({ etcdApi: true });
     token = await guarded.principal(
       [{ kind: "config", verbs: ["read", "write"], prefix: "mine/" }],
       "worker",

@@ -68,7 +68,7 @@ test("a lease TTL is between a second and a day, and the cluster assigns the id"
 });
 
 test("with authentication, another principal's lease does not exist", async () => {
-  const guarded = await startGuardedApi({ etcdFace: true });
+  const guarded = await startGuardedApi({ etcdApi: true });
   const [mine, other] = [
     await guarded.principal([{ kind: "lease", verbs: ["write"], prefix: "" }]),
     await guarded.principal([{ kind: "lease", verbs: ["write"], prefix: "" }]),

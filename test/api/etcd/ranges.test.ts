@@ -195,7 +195,7 @@ test("a comparison on a lock's key satisfies preconditionRequired only in the su
 });
 
 test("range deletes and the keys of locks need their permissions, and a key that only looks like one does not", async () => {
-  const guarded = await startGuardedApi({ etcdFace: true });
+  const guarded = await startGuardedApi({ etcdApi: true });
   onTestFinished(() => guarded.on.stop());
   const token = await guarded.principal([
     { kind: "config", verbs: ["read", "delete"], prefix: "mine/" },
@@ -211,7 +211,7 @@ test("range deletes and the keys of locks need their permissions, and a key that
 });
 
 test("/health is true with a leader and false without, and an unknown call is unimplemented", async () => {
-  const leaderless = await startApi({ etcdFace: true, voters: ["n1", "n2", "n3"] });
+  const leaderless = await startApi({ etcdApi: true, voters: ["n1", "n2", "n3"] });
   onTestFinished(() => leaderless.stop());
   const healthOf = async ({ url }: TestApi) => {
     const response = await fetch(`${url}/health`);

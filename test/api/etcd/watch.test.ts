@@ -170,7 +170,7 @@ test("an invalid watch request is rejected", async () => {
 });
 
 test("with authentication, a watch shows only what its caller may read", async () => {
-  const guarded = await startGuardedApi({ etcdFace: true });
+  const guarded = await startGuardedApi({ etcdApi: true });
   const token = await guarded.principal([{ kind: "config", verbs: ["read"], prefix: "w/mine" }]);
   const refused = await callEtcd(guarded.on, "/watch", { create_request: { key: "<x>" } }, token);
   const messages = listenEtcd(guarded.on, "/watch", { create_request: watchPrefix }, token);

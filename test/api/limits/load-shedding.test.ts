@@ -88,7 +88,7 @@ test("requests that were read and are slow are a backlog, too", async () => {
 
 test("a node that sheds everything else still serves renewals, releases and operator requests", async () => {
   const api = await startApi({
-    etcdFace: true,
+    etcdApi: true,
     limits: { shedding: { backlogMax: 0, standingMs: 0, servedMax: 0, refusalDelayMsMax: 10 } },
   });
   onTestFinished(() => api.stop());
@@ -129,7 +129,7 @@ test("a node that sheds everything else still serves renewals, releases and oper
 
 test("clients of etcd that wait for a lock, or to lead, are no load", async () => {
   const api = await startApi({
-    etcdFace: true,
+    etcdApi: true,
     limits: { shedding: { backlogMax: 1, standingMs: 0, servedMax: 1, refusalDelayMsMax: 10 } },
   });
   onTestFinished(() => api.stop());

@@ -18,7 +18,7 @@ let api: GuardedApi;
 beforeAll(async () => {
   // One answer takes minutes of it.
   api = await startGuardedApi({
-    etcdFace: true,
+    etcdApi: true,
     limits: { principals: { ...none, bytesPerSecond: 1 } },
   });
 });
@@ -180,7 +180,7 @@ test("what a watch sends is charged while it goes on", async () => {
 
 test("a principal's limits on watches and waits apply across transports, and do not affect others", async () => {
   const principals = { ...none, watchesMax: 1, waitersMax: 1 };
-  const few = await startGuardedApi({ etcdFace: true, limits: { principals } });
+  const few = await startGuardedApi({ etcdApi: true, limits: { principals } });
   const [eve, fay] = [
     await few.principal([...reader, ...holder], "eve"),
     await few.principal([...reader, ...holder], "fay"),

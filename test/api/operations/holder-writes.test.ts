@@ -13,7 +13,7 @@ let api: GuardedApi;
 beforeAll(async () => {
   // One answer takes minutes of it.
   api = await startGuardedApi({
-    etcdFace: true,
+    etcdApi: true,
     limits: { principals: { ...testLimits.principals, bytesPerSecond: 1 } },
   });
 });

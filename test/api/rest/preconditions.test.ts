@@ -4,7 +4,7 @@ import { samples } from "../../kit/api/samples.ts";
 
 let api: TestApi;
 beforeAll(async () => {
-  api = await startApi({ etcdFace: true });
+  api = await startApi({ etcdApi: true });
 });
 afterAll(() => api.stop());
 

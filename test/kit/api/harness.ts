@@ -40,7 +40,7 @@ export type StartOptions = {
   readonly noLeaderAdvice?: () => string;
   readonly pages?: Pages;
   readonly auth?: "off" | "required";
-  readonly etcdFace?: boolean;
+  readonly etcdApi?: boolean;
   readonly tls?: ApiTls;
   readonly verifyJwt?: ApiPorts["verifyJwt"];
   readonly signOn?: ApiPorts["signOn"];
@@ -79,7 +79,7 @@ export async function startApi(options: StartOptions = {}): Promise<TestApi> {
     tls: options.tls,
     ...(options.pages === undefined ? {} : { pages: options.pages }),
     ...(options.auth === undefined ? {} : { auth: options.auth }),
-    etcdFace: options.etcdFace ?? false,
+    etcdApi: options.etcdApi ?? false,
     ...(options.hostNames === undefined ? {} : { hostNames: options.hostNames }),
     ...(options.noLeaderAdvice === undefined ? {} : { noLeaderAdvice: options.noLeaderAdvice }),
   });

@@ -75,7 +75,7 @@ describe.skipIf(!hasNginx).each([
   let nginx: Awaited<ReturnType<typeof startNginx>>;
   let client: KeyholdClient;
   beforeAll(async () => {
-    api = await startApi({ etcdFace: true });
+    api = await startApi({ etcdApi: true });
     nginx = await startNginx(block.replace("http://127.0.0.1:7001", api.url));
     client = createClient(nginx.url);
   });

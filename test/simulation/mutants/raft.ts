@@ -377,15 +377,15 @@ export const raftMutants: readonly Mutant[] = [
     edits: [
       {
         file: "src/bootstrap/formation.ts",
-        find: 'return obstacles.length === 0 ? { kind: "lock", set } : { kind: "wait", obstacles };',
+        find: 'return blockers.length === 0 ? { kind: "lock", set } : { kind: "wait", blockers };',
         replace:
-          'return obstacles.length < plan.members.length / 2 ? { kind: "lock", set } : { kind: "wait", obstacles };',
+          'return blockers.length < plan.members.length / 2 ? { kind: "lock", set } : { kind: "wait", blockers };',
       },
       {
         file: "src/bootstrap/formation.ts",
-        find: 'return obstacles.length === 0 ? { kind: "open", set } : { kind: "wait", obstacles };',
+        find: 'return blockers.length === 0 ? { kind: "open", set } : { kind: "wait", blockers };',
         replace:
-          'return obstacles.length < plan.members.length / 2 ? { kind: "open", set } : { kind: "wait", obstacles };',
+          'return blockers.length < plan.members.length / 2 ? { kind: "open", set } : { kind: "wait", blockers };',
       },
     ],
   },

@@ -1,6 +1,6 @@
 import type { CallNode, NodeCall } from "../../../api/ports.ts";
 import type { NodeId } from "../../../src/raft/types.ts";
-import type { DiscoveryRequest, GenesisResponse } from "../../../src/transport/cluster-info.ts";
+import type { ClusterInfo, DiscoveryRequest } from "../../../src/transport/cluster-info.ts";
 import type { NetworkModel } from "./network-model.ts";
 import { callNode } from "./node-calls.ts";
 import type { Envelope } from "./peer-links.ts";
@@ -46,7 +46,7 @@ export class ClusterCalls {
   queryIdentity(
     from: SimNode,
     to: NodeId,
-    onResponse: (answer: GenesisResponse | null) => void,
+    onResponse: (answer: ClusterInfo | null) => void,
     discovery?: DiscoveryRequest,
   ): void {
     const { scheduler, streams, isCalm } = this.#world;
@@ -57,7 +57,7 @@ export class ClusterCalls {
       network.isBlocked(a.index, b.index) || (!isCalm() && random.chance(0.1));
     const silent = (): void =>
       void scheduler.after(random.between(1, 1000), () => onResponse(null));
-    const respond = (answer: GenesisResponse | null): void => {
+    const respond = (answer: ClusterInfo | null): void => {
       if (answer === null) silent();
       else
         scheduler.after(random.exponential(3), () =>

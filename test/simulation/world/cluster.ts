@@ -441,7 +441,7 @@ export class Cluster implements ClusterView {
     );
     // A lagging member may accept a node with a different data directory. Members that have applied
     // the first registration ignore that node.
-    const knows = ({ genesisResponse: it }: SimNode) =>
+    const knows = ({ clusterInfo: it }: SimNode) =>
       it?.kind !== "established" || own(it.instances, node.id) !== undefined;
     if (this.nodes.every(knows) && !["own", "second"].includes(node.directory.origin))
       this.#world.report(

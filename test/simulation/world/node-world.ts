@@ -7,7 +7,7 @@ import type { ProtocolError } from "../../../src/replica/driver.ts";
 import type { KeyholdNode, NodeOptions, NodePorts } from "../../../src/service/node.ts";
 import type { SoftwareVersion } from "../../../src/service/version-check.ts";
 import { windowBytesDefault } from "../../../src/service/writes/write-window.ts";
-import type { FirstMember, GenesisResponse } from "../../../src/transport/cluster-info.ts";
+import type { ClusterInfo, FirstMember } from "../../../src/transport/cluster-info.ts";
 import type { Report } from "../checks/finding.ts";
 import type { Invariants } from "../checks/invariants.ts";
 import type { RunOptions } from "../faults/plan.ts";
@@ -85,7 +85,7 @@ export type NodeWorld<Node> = {
   readonly queryIdentity: (
     from: Node,
     to: NodeId,
-    answered: (answer: GenesisResponse | null) => void,
+    answered: (answer: ClusterInfo | null) => void,
   ) => void;
   /** The node has formed or joined its cluster. */
   readonly onOpen: (node: Node, cluster: DirectoryCluster) => void;

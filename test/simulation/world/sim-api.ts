@@ -212,7 +212,7 @@ export class SimApi {
       logger: silentLog,
       limits,
       auth: "off",
-      etcdFace: true,
+      etcdApi: true,
       hostNames: [hostName],
       noLeaderAdvice: () => undefined,
       certificateDaysLeft: () => null,

@@ -6,7 +6,7 @@ import type { KeyholdNode } from "../../../src/service/node.ts";
 import { UnsupportedClusterVersion } from "../../../src/service/version-check.ts";
 import { options as settings } from "../../../src/settings/options.ts";
 import { CorruptRecord } from "../../../src/storage/errors.ts";
-import type { DiscoveryRequest, GenesisResponse } from "../../../src/transport/cluster-info.ts";
+import type { ClusterInfo, DiscoveryRequest } from "../../../src/transport/cluster-info.ts";
 import { addressOf } from "../faults/operators.ts";
 import { ClockModel } from "./clock-model.ts";
 import {
@@ -207,19 +207,19 @@ export class SimNode implements NodeView {
   }
 
   /** This node's response to an identity query, or null if it cannot respond. */
-  get genesisResponse(): GenesisResponse | null {
+  get clusterInfo(): ClusterInfo | null {
     if (this.#startup !== null) return this.#startup.response;
     return this.process === null || this.#paused !== null
       ? null
       : establishedResponse(this.process, this.directory);
   }
 
-  /** As `genesisResponse`. A discovery request may start to add a learner. */
+  /** As `clusterInfo`. A discovery request may start to add a learner. */
   respondTo(
     discovery: DiscoveryRequest | undefined,
-    respond: (response: GenesisResponse | null) => void,
+    respond: (response: ClusterInfo | null) => void,
   ): void {
-    const { genesisResponse: response, process } = this;
+    const { clusterInfo: response, process } = this;
     if (discovery === undefined || response?.kind !== "established" || process === null) {
       respond(response);
       return;

@@ -13,7 +13,7 @@ import { KeyholdNode, type NodeEvents, type NodePorts } from "../../../src/servi
 import { type ProtectionSettings, protectionsOf } from "../../../src/settings/protections.ts";
 import { CorruptRecord } from "../../../src/storage/errors.ts";
 import { findMismatch } from "../../../src/storage/state-checks.ts";
-import type { GenesisResponse } from "../../../src/transport/cluster-info.ts";
+import type { ClusterInfo } from "../../../src/transport/cluster-info.ts";
 import { memorySchemaChecks } from "../../contracts/memory-schema-checks.ts";
 import { addressOf } from "../faults/operators.ts";
 import type { DataDirectory } from "./data-directory.ts";
@@ -274,11 +274,11 @@ export function endPromises(node: SimNode, { earlierPromiseMs, promiseEnded }: E
 export function establishedResponse(
   process: Process,
   directory: DataDirectory,
-): GenesisResponse | null {
-  const genesis = unlessDamaged(process, () => process.service.genesis(), undefined);
-  return genesis === undefined || directory.cluster === null
+): ClusterInfo | null {
+  const info = unlessDamaged(process, () => process.service.clusterInfo(), undefined);
+  return info === undefined || directory.cluster === null
     ? null
-    : { kind: "established", clusterId: directory.cluster.clusterId, ...genesis };
+    : { kind: "established", clusterId: directory.cluster.clusterId, ...info };
 }
 
 /** As in production, any read of corrupted data crashes the process. */

@@ -4,7 +4,7 @@ import { type Established, establish } from "../../../src/bootstrap/establish.ts
 import type { BootstrapPorts, BootstrapSettings } from "../../../src/bootstrap/ports.ts";
 import type { NodeId } from "../../../src/raft/types.ts";
 import type { Discovery } from "../../../src/settings/discovery.ts";
-import type { FirstMember, GenesisResponse } from "../../../src/transport/cluster-info.ts";
+import type { ClusterInfo, FirstMember } from "../../../src/transport/cluster-info.ts";
 import type { ForeignCaller } from "../../../src/transport/handshake.ts";
 import type { ClockModel } from "./clock-model.ts";
 import { DiedAtWrite } from "./data-directory.ts";
@@ -35,10 +35,7 @@ export type StartupWorld = {
   /** The nodes that a joining node queries. */
   readonly joins: readonly FirstMember[];
   /** Queries the identity of the node at an address. The response is null if none arrives. */
-  readonly queryIdentity: (
-    to: NodeId,
-    onResponse: (answer: GenesisResponse | null) => void,
-  ) => void;
+  readonly queryIdentity: (to: NodeId, onResponse: (answer: ClusterInfo | null) => void) => void;
   readonly onEstablished: (established: Established) => void;
   readonly onRefused: (why: string) => void;
   /** The process exited, and a supervisor restarts it after `downMs`. */
@@ -58,7 +55,7 @@ const restartMs = 1000;
 export class Startup {
   readonly #self: NodeId;
   readonly #world: StartupWorld;
-  #answer: (() => GenesisResponse) | null = null;
+  #answer: (() => ClusterInfo) | null = null;
   #onCaller: ((caller: ForeignCaller) => void) | null = null;
   #ended = false;
 
@@ -68,7 +65,7 @@ export class Startup {
   }
 
   /** The response to an identity query, or null if there is none yet. */
-  get response(): GenesisResponse | null {
+  get response(): ClusterInfo | null {
     return this.#ended ? null : (this.#answer?.() ?? null);
   }
 

@@ -130,11 +130,11 @@ class World {
     this.files.add(store.backup).add(`${store.backup}.verified`);
   }
 
-  async obstacleTo(origin, takeOverFrom, abandonStore = "") {
+  async blockerFor(origin, takeOverFrom, abandonStore = "") {
     const earlier = new EarlierBackups(this.location(), { abandonStore, takeOverFrom });
-    earlier.obstacleTo(origin);
+    earlier.blockerFor(origin);
     await nextIteration();
-    return earlier.obstacleTo(origin);
+    return earlier.blockerFor(origin);
   }
 
   /** What a restore, a recovery, empty nodes and doctor would do if everything were lost now. */
@@ -146,7 +146,7 @@ class World {
       value: { location: "/b", ...(await readCatalog(this.location())) },
     };
     const procedure = chooseProcedure({ stores: [], waiting: [], failed: [], lost: [], listing });
-    const empty = await this.obstacleTo(undefined, "");
+    const empty = await this.blockerFor(undefined, "");
     const listed = this.stores.filter(({ isReplaced }) => !isReplaced);
     if (listed.length > 1) for (const { backup } of listed) expect(found.choice).toContain(backup);
     if (open.length === 1) {
@@ -156,7 +156,7 @@ class World {
         takeOverFrom: owner.storeId,
       });
       expect(empty.detail).toContain(`KEYHOLD_TAKE_OVER_FROM=${owner.storeId} `);
-      expect(await this.obstacleTo(owner, "")).toBeUndefined();
+      expect(await this.blockerFor(owner, "")).toBeUndefined();
     } else {
       this.seen.add("open choice");
       expect([found.name, ...found.rivals]).toEqual(open.map(({ backup }) => backup));
@@ -167,10 +167,10 @@ class World {
       const chosen = await findBackup(this.location(), store.storeId);
       const isInDoubt = this.isInDoubt(store);
       expect([chosen.name, chosen.rivals !== undefined]).toEqual([store.backup, isInDoubt]);
-      expect((await this.obstacleTo(store, store.storeId)) !== undefined).toBe(isInDoubt);
+      expect((await this.blockerFor(store, store.storeId)) !== undefined).toBe(isInDoubt);
     }
     for (const store of listed) {
-      const startsEmpty = (await this.obstacleTo(undefined, "", store.storeId)) === undefined;
+      const startsEmpty = (await this.blockerFor(undefined, "", store.storeId)) === undefined;
       expect(startsEmpty).toBe(store === listed.at(-1));
     }
   }
@@ -199,7 +199,7 @@ const events = {
       `KEYHOLD_TAKE_OVER_FROM=${lost.storeId}`,
     );
     expect((await findBackup(world.location(), lost.storeId)).name).toBe(owner.backup);
-    expect(await world.obstacleTo(owner, lost.storeId)).toBeUndefined();
+    expect(await world.blockerFor(owner, lost.storeId)).toBeUndefined();
     await world.found(owner, { replaces: lost });
     world.seen.add("rerun");
   },
@@ -208,8 +208,8 @@ const events = {
     if (!isReplaced) return;
     const cleaned = new World(world.seen);
     cleaned.files = new Set([...world.files].filter((name) => !name.split("-").includes(storeId)));
-    expect(await cleaned.obstacleTo(world.owner, storeId)).toEqual(
-      await cleaned.obstacleTo(world.owner, ""),
+    expect(await cleaned.blockerFor(world.owner, storeId)).toEqual(
+      await cleaned.blockerFor(world.owner, ""),
     );
     const drill = { storeId: "drill", from: world.owner.storeId, revision: 1e12 };
     expect(
@@ -277,8 +277,8 @@ test("a script without a takeover restores a cluster in place again and again, a
       rivals: undefined,
       choice: expect.stringContaining(lost.backup),
     });
-    expect(await world.obstacleTo(next, "")).toBeUndefined();
-    expect(await world.obstacleTo(lost, "")).toMatchObject({ reason: "other_store" });
+    expect(await world.blockerFor(next, "")).toBeUndefined();
+    expect(await world.blockerFor(lost, "")).toMatchObject({ reason: "other_store" });
   }
 });
 
@@ -312,10 +312,10 @@ test("a trial restore that sees the real one appear does not make it a copy", as
 test("a copy does not start empty beside its own backups, or obstruct the owner's empty start", async () => {
   const [world, old, copy] = await restoredUnder040(1);
   await world.run(old);
-  expect(await world.obstacleTo(undefined, "", old.storeId)).toMatchObject({
+  expect(await world.blockerFor(undefined, "", old.storeId)).toMatchObject({
     detail: expect.stringContaining(`KEYHOLD_ABANDON_STORE=${copy.storeId}`),
   });
-  expect(await world.obstacleTo(undefined, old.storeId, old.storeId)).toBeUndefined();
+  expect(await world.blockerFor(undefined, old.storeId, old.storeId)).toBeUndefined();
 });
 
 test("a restore that is repeated before the first backup says how to take over", async () => {

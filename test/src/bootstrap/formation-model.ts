@@ -8,23 +8,23 @@ import type { Formation, FormationPhase, FormationPlan } from "../../../src/boot
 import {
   beginFormation,
   clusterIdOf,
+  clusterInfoResponseOf,
   decide,
   type FormationAction,
-  genesisResponseOf,
   lockedOn,
   sameSet,
   withoutResponse,
   withResponse,
 } from "../../../src/bootstrap/formation.ts";
 import { type NodeId, toNodeId } from "../../../src/raft/types.ts";
-import type { GenesisResponse, InstanceSet } from "../../../src/transport/cluster-info.ts";
+import type { ClusterInfo, InstanceSet } from "../../../src/transport/cluster-info.ts";
 
 /** The functions under test. A mutant replaces one. */
 export type Rules = {
   readonly decide: (formation: Formation) => FormationAction;
-  readonly genesisAnswerOf: (formation: Formation) => GenesisResponse;
+  readonly clusterInfoAnswerOf: (formation: Formation) => ClusterInfo;
 };
-export const realRules: Rules = { decide, genesisAnswerOf: genesisResponseOf };
+export const realRules: Rules = { decide, clusterInfoAnswerOf: clusterInfoResponseOf };
 
 export type Action =
   /** `who` queries `whom`, and the response is then in flight. */
@@ -46,8 +46,8 @@ type Node = {
   readonly forgot: InstanceSet | null;
   readonly refused: string | null;
   /** Lost in a crash. */
-  readonly responses: ReadonlyMap<NodeId, GenesisResponse>;
-  readonly inFlight: ReadonlyMap<NodeId, GenesisResponse>;
+  readonly responses: ReadonlyMap<NodeId, ClusterInfo>;
+  readonly inFlight: ReadonlyMap<NodeId, ClusterInfo>;
 };
 
 /** `made` counts the data directories created so far. */
@@ -157,7 +157,7 @@ function nodeText(node: Node): string {
   return text;
 }
 
-function answerText(response: GenesisResponse): string {
+function answerText(response: ClusterInfo): string {
   if (response.kind === "established") return `e${setText(response.first)}`;
   return response.kind === "new"
     ? `n${response.instanceId}`
@@ -211,9 +211,9 @@ function opened(world: World, who: number, set: InstanceSet): World {
   return changed(world, who, { open: set });
 }
 
-function answerOf(world: World, who: number, rules: Rules): GenesisResponse {
+function answerOf(world: World, who: number, rules: Rules): ClusterInfo {
   const { open, instanceId } = nodeAt(world, who);
-  if (open === null) return rules.genesisAnswerOf(formationOf(world, who));
+  if (open === null) return rules.clusterInfoAnswerOf(formationOf(world, who));
   const { members } = planOf(world.nodes.length, who, instanceId);
   const addresses = Object.fromEntries(members.map(({ id, ...address }) => [id, address]));
   const membership = {
@@ -247,7 +247,7 @@ function afterResponse(
   world: World,
   who: number,
   whom: number,
-  response: GenesisResponse,
+  response: ClusterInfo,
 ): Partial<Node> {
   return { responses: withResponse(formationOf(world, who), idAt(whom), response).responses };
 }

@@ -7,11 +7,11 @@ import { describe, expect, test } from "vitest";
 import {
   admissionError,
   beginFormation,
+  clusterInfoResponseOf,
   decide,
   type Formation,
   type FormationAction,
   type FormationPlan,
-  genesisResponseOf,
   lockedOn,
   waitingMessage,
   withResponse,
@@ -238,9 +238,9 @@ const mutants: readonly {
     name: "a node reports its lock before it is durable",
     rules: {
       ...realRules,
-      genesisAnswerOf: (formation) => {
+      clusterInfoAnswerOf: (formation) => {
         const order = decide(formation);
-        return genesisResponseOf(
+        return clusterInfoResponseOf(
           order.kind === "lock" ? lockedOn(formation, order.set) : formation,
         );
       },
@@ -291,7 +291,7 @@ describe("the message for the operator", () => {
   const textOfOrder = (formation: Formation) => {
     const order = decide(formation);
     if (order.kind === "refuse") return order.message;
-    return order.kind === "wait" ? waitingMessage(formation, order.obstacles) : order.kind;
+    return order.kind === "wait" ? waitingMessage(formation, order.blockers) : order.kind;
   };
 
   test("names a member with a different secret, and does not suggest removing it", () => {

@@ -2,7 +2,7 @@ import { afterEach, expect, test } from "vitest";
 import { findCluster } from "../../../src/bootstrap/join.ts";
 import { realPorts } from "../../../src/bootstrap/real-ports.ts";
 import type { NodeSettings } from "../../../src/settings/settings.ts";
-import type { Genesis } from "../../../src/transport/cluster-info.ts";
+import type { FormedCluster } from "../../../src/transport/cluster-info.ts";
 import { openRecorded, type Recorded } from "../transport/http-harness.ts";
 
 const secret = "known-to-all-nodes-of-the-test-cluster";
@@ -14,7 +14,7 @@ const membership = {
   addresses: {},
   removed: [],
 };
-const genesis: Genesis = {
+const genesis: FormedCluster = {
   kind: "established",
   clusterId: "test",
   membership,
@@ -35,7 +35,7 @@ afterEach(async () => {
 });
 
 /** Queries the URLs in order, as node n9. */
-function join(...joinUrls: string[]): Promise<Genesis> {
+function join(...joinUrls: string[]): Promise<FormedCluster> {
   // A query times out after one election timeout, and a retry would upset the request counts.
   const config = {
     nodeId: "n9",
@@ -57,7 +57,7 @@ const stranger = () =>
   open("n8", { access: { kind: "secret", secret: "another-secret-that-nobody-here-knows" } });
 
 test("a join succeeds if one URL rejects the node and another accepts it, in either order", async () => {
-  const [refusing, member] = [await stranger(), await open("n1", { onGenesis: () => genesis })];
+  const [refusing, member] = [await stranger(), await open("n1", { onClusterInfo: () => genesis })];
   expect(await join(refusing, member)).toEqual(genesis);
   expect(await join(member, refusing)).toEqual(genesis);
 });
@@ -65,7 +65,7 @@ test("a join succeeds if one URL rejects the node and another accepts it, in eit
 test("a starting member is retried although another URL rejects the node", async () => {
   let asked = 0;
   const member = await open("n1", {
-    onGenesis: () => {
+    onClusterInfo: () => {
       asked += 1;
       return asked > 2 ? genesis : undefined;
     },

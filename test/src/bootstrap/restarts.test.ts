@@ -28,7 +28,7 @@ const waits = "it waits";
  */
 function start(
   dataDir,
-  { restoreFrom = "", responses = [], ports = {}, settings = {}, obstacleToFounding } = {},
+  { restoreFrom = "", responses = [], ports = {}, settings = {}, foundingBlocker } = {},
 ) {
   const config = {
     nodeId: "a",
@@ -52,7 +52,7 @@ function start(
   let ownResponse = () => silence;
   return establish(config, {
     log,
-    obstacleToFounding,
+    foundingBlocker,
     signal: stopping.signal,
     ports: {
       ...realPorts(config, { clusterSize: () => 1, log }),
@@ -159,29 +159,26 @@ test("a removed member that crashes right after it has set its files aside found
 test.each([
   ["peers", {}],
   ["a fixed list", { discovery: undefined, members: [self] }],
-])(
-  "a node with %s agrees to nothing while there is an obstacle to founding",
-  async (_, settings) => {
-    const directory = memoryDirectory();
-    await expect(
-      start(directory, {
-        settings,
-        obstacleToFounding: () => ({ reason: "empty_beside_backups", detail: "there are backups" }),
-      }),
-    ).rejects.toBe(waits);
-    expect(readIdentity(directory).standing).toEqual({ kind: "new" });
-    expect(
-      (await start(directory, { settings, obstacleToFounding: () => undefined })).genesis.voters,
-    ).toEqual(["a"]);
-  },
-);
+])("a node with %s agrees to nothing while there is a blocker to founding", async (_, settings) => {
+  const directory = memoryDirectory();
+  await expect(
+    start(directory, {
+      settings,
+      foundingBlocker: () => ({ reason: "empty_beside_backups", detail: "there are backups" }),
+    }),
+  ).rejects.toBe(waits);
+  expect(readIdentity(directory).standing).toEqual({ kind: "new" });
+  expect(
+    (await start(directory, { settings, foundingBlocker: () => undefined })).genesis.voters,
+  ).toEqual(["a"]);
+});
 
-test("an obstacle to founding does not keep a node from joining", async () => {
+test("a blocker to founding does not keep a node from joining", async () => {
   const directory = memoryDirectory();
   await expect(
     start(directory, {
       responses: [member],
-      obstacleToFounding: () => ({ reason: "empty_beside_backups", detail: "there are backups" }),
+      foundingBlocker: () => ({ reason: "empty_beside_backups", detail: "there are backups" }),
     }),
   ).rejects.toBe(waits);
   expect(readIdentity(directory).standing).toEqual({ kind: "new", hasSeenCluster: true });

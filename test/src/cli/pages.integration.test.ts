@@ -27,7 +27,7 @@ const runnablePages = allPages().filter((page) =>
 async function startCluster(page: string, blocks: readonly Block[]): Promise<readonly number[]> {
   const commands = blocks.flatMap(({ language, text }) => (language === "sh" ? text : [])).join("");
   if (page !== "README.md" && !/\b700[23]\b/.test(commands)) {
-    const { port } = await startExampleNode({ etcdFace: commands.includes("/v3/") });
+    const { port } = await startExampleNode({ etcdApi: commands.includes("/v3/") });
     return [port, port, port];
   }
 

@@ -15,14 +15,14 @@ const empty = { a: "1", b: "2" };
 /** Resolves once the first listing has ended, if it ever does. */
 async function listed(list, settings = {}) {
   const earlier = new EarlierBackups({ url: "/backups", list }, { ...none, ...settings });
-  earlier.obstacleTo(undefined);
+  earlier.blockerFor(undefined);
   await nextIteration();
   return earlier;
 }
 
 test("empty nodes found a cluster if the location is empty, or if there is none", async () => {
-  expect((await listed(async () => [])).obstacleToFounding(empty)).toBeUndefined();
-  expect(new EarlierBackups(undefined, none).obstacleToFounding(empty)).toBeUndefined();
+  expect((await listed(async () => [])).foundingBlocker(empty)).toBeUndefined();
+  expect(new EarlierBackups(undefined, none).foundingBlocker(empty)).toBeUndefined();
 });
 
 test.each([
@@ -31,16 +31,16 @@ test.each([
 ])(
   "a listing that %s does not count as empty, even with a store to abandon",
   async (_, list, why) => {
-    expect(
-      (await listed(list, { abandonStore: first })).obstacleToFounding(empty)?.detail,
-    ).toContain(why);
+    expect((await listed(list, { abandonStore: first })).foundingBlocker(empty)?.detail).toContain(
+      why,
+    );
   },
 );
 
 test("a listing that hangs is not started again", async () => {
   let calls = 0;
   const earlier = await listed(() => new Promise(() => calls++));
-  earlier.obstacleToFounding(empty);
+  earlier.foundingBlocker(empty);
   expect(calls).toBe(1);
 });
 
@@ -55,15 +55,15 @@ test.each([
     const expected = isAllowed
       ? undefined
       : expect.stringContaining(`KEYHOLD_ABANDON_STORE=${second}`);
-    expect(earlier.obstacleToFounding(empty)?.detail).toEqual(expected);
-    expect(earlier.obstacleTo({ storeId: first, revision: 70 })?.detail).toEqual(expected);
+    expect(earlier.foundingBlocker(empty)?.detail).toEqual(expected);
+    expect(earlier.blockerFor({ storeId: first, revision: 70 })?.detail).toEqual(expected);
   },
 );
 
 test("any snapshot of the latest store may be restored, and one that is later than all backups", async () => {
   const earlier = await listed(async () => files);
-  expect(earlier.obstacleTo({ storeId: second, revision: 4_000 })).toBeUndefined();
-  expect(earlier.obstacleTo({ storeId: "3333333333333333", revision: 9_000 })).toBeUndefined();
+  expect(earlier.blockerFor({ storeId: second, revision: 4_000 })).toBeUndefined();
+  expect(earlier.blockerFor({ storeId: "3333333333333333", revision: 9_000 })).toBeUndefined();
 });
 
 test("nodes that are set to recover a store never start empty", () => {
@@ -72,11 +72,11 @@ test("nodes that are set to recover a store never start empty", () => {
     recoverStore: first,
     abandonStore: second,
   });
-  expect(earlier.obstacleToFounding({ a: "1-restoring" })?.detail).toContain(
+  expect(earlier.foundingBlocker({ a: "1-restoring" })?.detail).toContain(
     `no node has a log of store ${first}`,
   );
   expect(
-    earlier.obstacleToFounding({ a: "1", b: survivorMark({ storeId: first, term: 1, index: 1 }) }),
+    earlier.foundingBlocker({ a: "1", b: survivorMark({ storeId: first, term: 1, index: 1 }) }),
   ).toBeUndefined();
 });
 
@@ -86,19 +86,17 @@ test.each([
 ])("a takeover from store %s waits, and says why: %s", async (takeOverFrom, why) => {
   const outlived = { name: `keyhold-store-${first}-outlives-${second}`, bytes: 0 };
   const earlier = await listed(async () => [...files, outlived], { takeOverFrom });
-  expect(earlier.obstacleTo({ storeId: first, revision: 70 }).detail).toContain(why);
+  expect(earlier.blockerFor({ storeId: first, revision: 70 }).detail).toContain(why);
 });
 
 test("nodes with the setting of an earlier recovery name the store that a restore replaces", async () => {
   const own = files.filter(({ name }) => name.includes(second));
   const earlier = await listed(async () => own, { recoverStore: first });
-  expect(earlier.obstacleToFounding({ a: "1" }).detail).toContain(
-    `KEYHOLD_TAKE_OVER_FROM=${second}`,
-  );
+  expect(earlier.foundingBlocker({ a: "1" }).detail).toContain(`KEYHOLD_TAKE_OVER_FROM=${second}`);
 });
 
 test("nodes that wait because of a copy's backups also name the owner", async () => {
   const outlived = { name: `keyhold-store-${first}-outlives-${second}`, bytes: 0 };
   const earlier = await listed(async () => [...files, outlived], { abandonStore: "3".repeat(16) });
-  expect(earlier.obstacleToFounding(empty).detail).toMatch(new RegExp(`is a copy.*${first}`));
+  expect(earlier.foundingBlocker(empty).detail).toMatch(new RegExp(`is a copy.*${first}`));
 });

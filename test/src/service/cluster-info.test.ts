@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { readMeta } from "../../../src/machine/state/meta.ts";
 import { type MembershipChange, toNodeId } from "../../../src/raft/types.ts";
-import { genesisOf, isRemoved } from "../../../src/service/cluster/instances.ts";
+import { clusterInfoOf, isRemoved } from "../../../src/service/cluster/instances.ts";
 import { softwareVersion } from "../../../src/service/version-check.ts";
 import { MemoryTables } from "../../contracts/memory-tables.ts";
 import { DriverCluster, type Machine } from "../replica/driver-cluster.ts";
@@ -52,10 +52,10 @@ describe("a driver that lost its state", () => {
     expect(cluster.transfers).toEqual([]);
     // Every change is published again.
     expect(published(n3)).toBe(2 * before);
-    expect(genesisOf(n3.driver.tables)).toEqual(genesisOf(n1.driver.tables));
+    expect(clusterInfoOf(n3.driver.tables)).toEqual(clusterInfoOf(n1.driver.tables));
   });
 
-  test("receives a snapshot that includes the genesis if the others have compacted their logs", () => {
+  test("receives a snapshot that includes the cluster info if the others have compacted their logs", () => {
     const cluster = grown();
     const { n1, n3 } = cluster;
     cluster.fill(3, 40);
@@ -70,7 +70,7 @@ describe("a driver that lost its state", () => {
     cluster.tick(5);
     expect(n3.told).toContain("replaced");
     expectEqualAndWell(cluster);
-    expect(genesisOf(n3.driver.tables)?.membership).toEqual(cluster.genesis);
+    expect(clusterInfoOf(n3.driver.tables)?.membership).toEqual(cluster.genesis);
   });
 
   test("keeps the recovered state across the next restart", () => {
@@ -94,17 +94,17 @@ describe("a driver that lost its state", () => {
   });
 });
 
-describe("the genesis for a joining node", () => {
+describe("the cluster info for a joining node", () => {
   test("is undefined while the state is empty", () => {
     const tables = new MemoryTables();
-    expect(genesisOf(tables)).toBe(undefined);
+    expect(clusterInfoOf(tables)).toBe(undefined);
     expect(isRemoved(tables, n9)).toBe(false);
   });
 
   test("has the initial membership, the instance IDs and the removed nodes", () => {
     const cluster = grown();
     const { tables } = cluster.n3.driver;
-    expect(genesisOf(tables)).toEqual({
+    expect(clusterInfoOf(tables)).toEqual({
       membership: cluster.genesis,
       first: { n1: "of n1", n2: "of n2", n3: "of n3" },
       instances: { n1: "of n1", n2: "of n2", n3: "of n3" },

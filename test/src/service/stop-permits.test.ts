@@ -304,16 +304,16 @@ test("a leader that is stopping does not count itself", async () => {
 test("a voter's response does not count if it had a permit when it was queried", async () => {
   const { pass, stop } = leader("abc");
   await stop("b");
-  const obstacle = stop("c");
+  const blocker = stop("c");
   await pass(20_000);
-  expect(await obstacle).toMatch(/: b$/);
+  expect(await blocker).toMatch(/: b$/);
 });
 
 test("a leader that steps down while it queries the voters grants no permit", async () => {
   const { status, stop } = leader("abc");
-  const obstacle = stop("c");
+  const blocker = stop("c");
   status.role = "follower";
-  expect(await obstacle).toMatch(/stepped down/);
+  expect(await blocker).toMatch(/stepped down/);
 });
 
 test("a learner is promoted only if it responds that it is running, and is still needed then", async () => {
@@ -352,7 +352,7 @@ async function waiting(
   } = {},
 ) {
   let nowMs = 0;
-  const obstacles: string[] = [];
+  const blockers: string[] = [];
   const asked = new Set<string>();
   const ports = {
     resolve: async (url) =>
@@ -378,10 +378,8 @@ async function waiting(
     peerPort: 7101,
     discovery: { peerUrls: ["a", "b"], self: { id: name, peerUrl: "https://c:7101" } },
   };
-  const outcome = await run(config as never, ports as never, (obstacle) =>
-    obstacles.push(obstacle),
-  );
-  return { ...outcome, nowMs, obstacles, asked: [...asked] };
+  const outcome = await run(config as never, ports as never, (blocker) => blockers.push(blocker));
+  return { ...outcome, nowMs, blockers, asked: [...asked] };
 }
 
 test("a node waits for its permit for as long as a leader denies it, also through an election", async () => {
@@ -394,7 +392,7 @@ test("a node waits for its permit for as long as a leader denies it, also throug
   expect(result).toEqual({
     kind: "permitted",
     nowMs: 120_000,
-    obstacles: ["d is down"],
+    blockers: ["d is down"],
     asked: ["a", "b"],
   });
 });
@@ -418,7 +416,7 @@ test("a node that has a leader waits through an outage of DNS", async () => {
   expect(await waiting(ledByA, { dnsError })).toMatchObject({
     kind: "permitted",
     nowMs: 300_000,
-    obstacles: ["the leader at a has not answered the request"],
+    blockers: ["the leader at a has not answered the request"],
   });
 });
 
@@ -499,7 +497,7 @@ test.each([
     const result = await waiting((url) => (url === "a" ? { leaderUrl: "a" } : b), {
       stateOf: async (id, atMs) => (id === "b" && atMs < 5000 ? refused() : "running"),
     });
-    const obstacles = nowMs === 0 ? [] : [expect.stringContaining("http://b:7001 refuses")];
-    expect(result).toMatchObject({ kind: "permitted", nowMs, obstacles });
+    const blockers = nowMs === 0 ? [] : [expect.stringContaining("http://b:7001 refuses")];
+    expect(result).toMatchObject({ kind: "permitted", nowMs, blockers });
   },
 );

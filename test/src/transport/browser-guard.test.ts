@@ -1,7 +1,7 @@
 import { connect as connectTcp, type Socket } from "node:net";
 import { afterEach, describe, expect, test } from "vitest";
 import { toNodeId } from "../../../src/raft/types.ts";
-import { genesisPath } from "../../../src/transport/cluster-info.ts";
+import { clusterInfoPath } from "../../../src/transport/cluster-info.ts";
 import { streamPath } from "../../../src/transport/handshake.ts";
 import { until } from "../../kit/until.ts";
 import { connect, openRecorded, type Recorded } from "./http-harness.ts";
@@ -90,7 +90,7 @@ describe("a browser's request is rejected first, even in insecure mode,", () => 
       });
       for (const [method, path] of [
         ["POST", streamPath],
-        ["GET", genesisPath],
+        ["GET", clusterInfoPath],
       ] as const) {
         const answer = await bareRequest(node.address.peerUrl, {
           method,
@@ -108,14 +108,14 @@ describe("a browser's request is rejected first, even in insecure mode,", () => 
 
   test("a request without a host, or with two", async () => {
     const node = await open("n2", { access: { kind: "open" } });
-    expect(await talk(node, `GET ${genesisPath} HTTP/1.1\r\n\r\n`)).toMatch(
+    expect(await talk(node, `GET ${clusterInfoPath} HTTP/1.1\r\n\r\n`)).toMatch(
       /^HTTP\/1\.1 400 .*host_invalid/s,
     );
-    expect(await talk(node, `GET ${genesisPath} HTTP/1.0\r\n\r\n`)).toMatch(
+    expect(await talk(node, `GET ${clusterInfoPath} HTTP/1.0\r\n\r\n`)).toMatch(
       /^HTTP\/1\.1 400 .*host_invalid/s,
     );
     expect(
-      await talk(node, `GET ${genesisPath} HTTP/1.1\r\nhost: 127.0.0.1\r\nhost: evil\r\n\r\n`),
+      await talk(node, `GET ${clusterInfoPath} HTTP/1.1\r\nhost: 127.0.0.1\r\nhost: evil\r\n\r\n`),
     ).toMatch(/^HTTP\/1\.1 400 /);
   });
 });

@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, test } from "vitest";
 import { toNodeId, toTerm } from "../../../src/raft/types.ts";
 import { ChunkClient } from "../../../src/transport/chunk-client.ts";
-import { requestGenesis } from "../../../src/transport/cluster-info.ts";
+import { requestClusterInfo } from "../../../src/transport/cluster-info.ts";
 import type { ChunkHeader } from "../../../src/transport/snapshot-chunks.ts";
 import { awakeMsOf } from "../../kit/stopwatch.ts";
 import { until } from "../../kit/until.ts";
@@ -76,9 +76,9 @@ describe("a foreign server with an endless response", () => {
       expect(server.open()).toBeLessThanOrEqual(1);
     });
 
-    test(`with ${name} is no genesis`, async () => {
+    test(`with ${name} is no cluster info`, async () => {
       const server = await stranger(head, unit);
-      const asked = requestGenesis(server.url, {
+      const asked = requestClusterInfo(server.url, {
         nodeId: toNodeId("a"),
         access: testAccess,
         timeoutMs: 5_000,
@@ -130,7 +130,7 @@ describe("a foreign server with an endless response", () => {
       `HTTP/1.1 307 T\r\nLocation: ${target.url}/\r\nContent-Length: 0\r\n\r\n`,
       "",
     );
-    const asked = await requestGenesis(server.url, {
+    const asked = await requestClusterInfo(server.url, {
       nodeId: toNodeId("a"),
       access: testAccess,
       timeoutMs: 2_000,

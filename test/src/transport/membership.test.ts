@@ -1,6 +1,10 @@
 import { afterEach, expect, test } from "vitest";
 import { toNodeId } from "../../../src/raft/types.ts";
-import { type Genesis, genesisPath, requestGenesis } from "../../../src/transport/cluster-info.ts";
+import {
+  clusterInfoPath,
+  type FormedCluster,
+  requestClusterInfo,
+} from "../../../src/transport/cluster-info.ts";
 import { until } from "../../kit/until.ts";
 import { connect, numbered, openRecorded, type Recorded, testAccess } from "./http-harness.ts";
 import { rawRequest } from "./raw-peer.ts";
@@ -18,7 +22,7 @@ afterEach(async () => {
   await Promise.all(opened.splice(0).map(({ transport }) => transport.close()));
 });
 
-const genesis: Genesis = {
+const genesis: FormedCluster = {
   kind: "established",
   clusterId: "test",
   membership: {
@@ -36,8 +40,8 @@ const genesis: Genesis = {
 const caller = { nodeId: toNodeId("n4"), access: testAccess, timeoutMs: 2000, expected: null };
 
 test("a joining node receives the initial members, the instance ids and the removed ids", async () => {
-  const member = await open("n1", { onGenesis: () => genesis });
-  expect(await requestGenesis(member.address.peerUrl, caller)).toEqual({
+  const member = await open("n1", { onClusterInfo: () => genesis });
+  expect(await requestClusterInfo(member.address.peerUrl, caller)).toEqual({
     ok: true,
     value: genesis,
   });
@@ -45,14 +49,14 @@ test("a joining node receives the initial members, the instance ids and the remo
 
 test("a release that ignores the requirements is rejected, and a current one receives them", async () => {
   const { address } = await open("n1", {
-    onGenesis: () => ({ ...genesis, requires: ["encryption"] }),
-    obstacleToEarlierRelease: () => "upgrade it",
+    onClusterInfo: () => ({ ...genesis, requires: ["encryption"] }),
+    earlierReleaseBlocker: () => "upgrade it",
   });
   const asEarlierRelease = async (more: Record<string, string>) => {
     const headers = { "keyhold-from": "n4", "keyhold-protocol": "3", ...more };
     const { status, body } = await rawRequest(address.peerUrl, {
       method: "GET",
-      path: genesisPath,
+      path: clusterInfoPath,
       headers,
     });
     return [status, JSON.parse(body).detail];
@@ -61,7 +65,7 @@ test("a release that ignores the requirements is rejected, and a current one rec
   expect(await asEarlierRelease({})).toEqual([403, "upgrade it"]);
   expect(await asEarlierRelease(join)).toEqual([403, "upgrade it"]);
   expect(await asEarlierRelease({ "keyhold-discovery": "stop" })).toEqual([200, undefined]);
-  expect(await requestGenesis(address.peerUrl, caller)).toMatchObject({
+  expect(await requestClusterInfo(address.peerUrl, caller)).toMatchObject({
     value: { requires: ["encryption"] },
   });
 });
@@ -73,13 +77,13 @@ test("a forming node reports its state, and the responder must be the expected n
     { kind: "new", ...forming } as const,
     { kind: "locked", ...forming, set: { n1: "folder-1" } } as const,
   ]) {
-    const member = await open("n1", { onGenesis: () => answer });
+    const member = await open("n1", { onClusterInfo: () => answer });
     const { peerUrl } = member.address;
-    expect(await requestGenesis(peerUrl, { ...caller, expected: n1 })).toEqual({
+    expect(await requestClusterInfo(peerUrl, { ...caller, expected: n1 })).toEqual({
       ok: true,
       value: answer,
     });
-    const another = await requestGenesis(peerUrl, { ...caller, expected: n2 });
+    const another = await requestClusterInfo(peerUrl, { ...caller, expected: n2 });
     expect(another.ok ? "" : another.error.detail).toContain(
       "expected node n2 at this address, but found n1",
     );
@@ -88,14 +92,14 @@ test("a forming node reports its state, and the responder must be the expected n
 });
 
 test("a client without the secret, with the server's own id or with another protocol learns nothing", async () => {
-  const member = await open("n1", { onGenesis: () => genesis });
+  const member = await open("n1", { onClusterInfo: () => genesis });
   const url = member.address.peerUrl;
   for (const [wrong, reason] of [
     [{ ...caller, access: { kind: "secret", secret: "guessed" } }, "401"],
     [{ ...caller, access: { kind: "open" } }, "401"],
     [{ ...caller, nodeId: n1 }, "sender_invalid"],
   ] as const) {
-    const refused = await requestGenesis(url, wrong);
+    const refused = await requestClusterInfo(url, wrong);
     expect(refused).toMatchObject({
       ok: false,
       error: { kind: reason === "401" ? "unauthorized" : "refused" },
@@ -104,7 +108,7 @@ test("a client without the secret, with the server's own id or with another prot
   }
   const answer = await rawRequest(url, {
     method: "GET",
-    path: genesisPath,
+    path: clusterInfoPath,
     headers: { "keyhold-from": "n4", "keyhold-protocol": "9" },
   });
   expect([answer.status, answer.body.includes("protocol_version_unsupported")]).toEqual([
@@ -115,20 +119,20 @@ test("a client without the secret, with the server's own id or with another prot
 
 test("a node that does not know its cluster yet, or does not listen, causes a retryable failure", async () => {
   const starting = await open("n1");
-  expect(await requestGenesis(starting.address.peerUrl, caller)).toMatchObject({
+  expect(await requestClusterInfo(starting.address.peerUrl, caller)).toMatchObject({
     ok: false,
     error: { kind: "unreachable" },
   });
   await starting.transport.close();
-  expect(await requestGenesis(starting.address.peerUrl, caller)).toMatchObject({
+  expect(await requestClusterInfo(starting.address.peerUrl, caller)).toMatchObject({
     ok: false,
     error: { kind: "unreachable" },
   });
 });
 
 test("a response that does not name its own cluster is rejected", async () => {
-  const member = await open("n1", { onGenesis: () => ({ ...genesis, clusterId: "another" }) });
-  expect(await requestGenesis(member.address.peerUrl, caller)).toMatchObject({
+  const member = await open("n1", { onClusterInfo: () => ({ ...genesis, clusterId: "another" }) });
+  expect(await requestClusterInfo(member.address.peerUrl, caller)).toMatchObject({
     ok: false,
     error: { kind: "refused" },
   });
@@ -196,9 +200,9 @@ test("an address that no header can carry fails the requests without crashing th
   expect(callee.received).toEqual([]);
 });
 
-test("a genesis request to an unusable address fails with the reason", async () => {
+test("a cluster info request to an unusable address fails with the reason", async () => {
   for (const peerUrl of ["https://127.0.0.1:9", "http://300.1.1.1:9"]) {
-    const answer = await requestGenesis(peerUrl, caller);
+    const answer = await requestClusterInfo(peerUrl, caller);
     expect(answer.ok ? "" : answer.error.kind).toBe("unreachable");
   }
 });

@@ -3,7 +3,7 @@ import { connect as connectTls, createServer, type TLSSocket } from "node:tls";
 import { afterEach, expect, test } from "vitest";
 import { toNodeId, toTerm } from "../../../src/raft/types.ts";
 import { createAuthority, type Issued, issue } from "../../../src/security/ca/issuer.ts";
-import { requestGenesis } from "../../../src/transport/cluster-info.ts";
+import { requestClusterInfo } from "../../../src/transport/cluster-info.ts";
 import { PeerAgents } from "../../../src/transport/peer-connection.ts";
 import type { HttpTransportOptions } from "../../../src/transport/transport.ts";
 import { until } from "../../kit/until.ts";
@@ -130,7 +130,7 @@ test("a node sends nothing to a server that has the certificate of another node"
       agents: await agentsOf("n1"),
       timeoutMs: 20_000,
     } as const;
-    const asked = await requestGenesis(peerUrl, { ...asker, expected: n2 });
+    const asked = await requestClusterInfo(peerUrl, { ...asker, expected: n2 });
     expect(asked.ok ? "" : asked.error.detail).toContain("instead of n2");
     expect(Buffer.concat(sent).toString()).toBe("");
   } finally {
@@ -139,10 +139,10 @@ test("a node sends nothing to a server that has the certificate of another node"
   }
 });
 
-test("chunks and genesis requests use TLS too", async () => {
+test("chunks and cluster info requests use TLS too", async () => {
   const genesis = { kind: "new", instanceId: "i", clusterName: "c", members: [] } as const;
   const receiver = await open("n2", {
-    onGenesis: () => genesis,
+    onClusterInfo: () => genesis,
     peerTimeoutMs: 10_000,
     onSnapshotChunk: async (_, { sequence }) => ({
       kind: "next",
@@ -162,14 +162,14 @@ test("chunks and genesis requests use TLS too", async () => {
     timeoutMs: 20_000,
     expected: null,
   } as const;
-  const asked = await requestGenesis(receiver.address.peerUrl, {
+  const asked = await requestClusterInfo(receiver.address.peerUrl, {
     ...asker,
     agents: await agentsOf("n9"),
   });
   expect(asked).toEqual({ ok: true, value: genesis });
-  const without = await requestGenesis(receiver.address.peerUrl, asker);
+  const without = await requestClusterInfo(receiver.address.peerUrl, asker);
   expect(without.ok ? "" : without.error.detail).toContain("has no peer certificate");
-  const other = await requestGenesis(receiver.address.peerUrl, {
+  const other = await requestClusterInfo(receiver.address.peerUrl, {
     ...asker,
     agents: await agentsOf("n8"),
   });
@@ -244,7 +244,7 @@ test("a node sends nothing to a member whose certificate is for another host", a
 test("a joining node's certificate must be valid for the URL that it advertises", async () => {
   const genesis = { kind: "new", instanceId: "i", clusterName: "c", members: [] } as const;
   const credentials = await hostCredentials("*.keyhold.default.svc");
-  const receiver = await open("n2", { credentials, onGenesis: () => genesis });
+  const receiver = await open("n2", { credentials, onClusterInfo: () => genesis });
   const asker = {
     nodeId: n1,
     access: { kind: "closed" },
@@ -252,7 +252,7 @@ test("a joining node's certificate must be valid for the URL that it advertises"
     timeoutMs: 20_000,
   } as const;
   const ask = (ownUrl?: string) =>
-    requestGenesis(receiver.address.peerUrl, { ...asker, ownUrl, expected: null });
+    requestClusterInfo(receiver.address.peerUrl, { ...asker, ownUrl, expected: null });
   expect(await ask("https://n1.keyhold.default.svc:7101")).toEqual({ ok: true, value: genesis });
   expect(await ask()).toEqual({ ok: true, value: genesis });
   expect(await ask("https://n1.keyhold.other.svc:7101")).toMatchObject({

@@ -15,7 +15,7 @@ const connect = (token: string) =>
   createClient({ endpoints: [api.on.url], token, requestTimeoutMs: 50_000 });
 
 beforeAll(async () => {
-  api = await startGuardedApi({ etcdFace: true });
+  api = await startGuardedApi({ etcdApi: true });
   await until("the version", () => api.on.service.status().clusterVersion >= purgeSinceVersion);
   admin = connect(api.admin);
   config = admin.config;
