@@ -1,17 +1,18 @@
 #!/usr/bin/env node
 import { readFileSync } from "node:fs";
 import { Command } from "commander";
+import { messageOf } from "../base/assert.ts";
 import { addConnectionFlags, connectionFlags } from "./cluster/connection-flags.ts";
 import { setupGroup, subcommands } from "./subcommands.ts";
 import { exitCodes } from "./terminal/exit-codes.ts";
 import { rejectUnsupportedDashes } from "./terminal/file-arguments.ts";
-import { fail, reasonOf, supportsColor } from "./terminal/messages.ts";
+import { fail, supportsColor } from "./terminal/messages.ts";
 import { forTerminal } from "./terminal/text.ts";
 
 process.stdout.on("error", exitOnOutputError);
 const keyhold = await program(process.argv.slice(2));
 await keyhold.parseAsync().catch((error: unknown) => {
-  process.exitCode = exitCodes[fail("failed", reasonOf(error))];
+  process.exitCode = exitCodes[fail("failed", messageOf(error))];
 });
 
 async function program(args: readonly string[]): Promise<Command> {

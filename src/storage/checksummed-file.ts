@@ -7,6 +7,7 @@ import { createHash } from "node:crypto";
 import { readFileSync, renameSync } from "node:fs";
 import { rename } from "node:fs/promises";
 import { dirname } from "node:path";
+import { messageOf } from "../base/assert.ts";
 import { syncDirectory, syncPath, writePrivate, writePrivateAsync } from "./durable-writes.ts";
 import { DiskFull, isOutOfSpace, StorageError } from "./errors.ts";
 
@@ -30,7 +31,7 @@ export function readChecksummed(path: string): FileContent {
   } catch (cause) {
     if (cause instanceof Error && "code" in cause && cause.code === "ENOENT")
       return { kind: "absent" };
-    const why = cause instanceof Error ? cause.message : String(cause);
+    const why = messageOf(cause);
     throw new StorageError(
       "unreadable",
       `${path} cannot be read (${why}). Check that it is a file and that this user has permission to read it.`,
@@ -49,7 +50,7 @@ export function readChecksummed(path: string): FileContent {
       return { kind: "otherFormat", why: `its format is ${String(format)}, not ${fileFormat}` };
     return { kind: "present", body };
   } catch (error) {
-    return { kind: "damaged", why: error instanceof Error ? error.message : String(error) };
+    return { kind: "damaged", why: messageOf(error) };
   }
 }
 

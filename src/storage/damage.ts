@@ -4,6 +4,7 @@
  */
 import { readFileSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import { messageOf } from "../base/assert.ts";
 import { syncDirectory, writePrivate } from "./durable-writes.ts";
 import type { CorruptRecord } from "./errors.ts";
 
@@ -38,7 +39,7 @@ export function markDamage(directory: string, damage: Damage): string | null {
     writeMarker(directory, damage);
     return null;
   } catch (error) {
-    return `This could not be recorded for the next start: ${error instanceof Error ? error.message : String(error)}.`;
+    return `This could not be recorded for the next start: ${messageOf(error)}.`;
   }
 }
 

@@ -37,7 +37,7 @@ import {
 } from "node:fs";
 import { mkdir, open, readdir, rename, rm } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
-import { assert } from "../base/assert.ts";
+import { assert, messageOf } from "../base/assert.ts";
 import { syncDirectory, syncPath } from "./durable-writes.ts";
 import { StorageError } from "./errors.ts";
 
@@ -69,7 +69,7 @@ export function ensureDirectory(directory: string): void {
       rmSync(probe, { force: true });
     }
   } catch (cause) {
-    const why = cause instanceof Error ? cause.message : String(cause);
+    const why = messageOf(cause);
     const advice =
       "Set KEYHOLD_DATA_DIR to a directory that this user can write to, on a local disk with free space.";
     throw new StorageError(

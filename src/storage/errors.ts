@@ -3,6 +3,7 @@
  * corrupt record is repaired silently.
  */
 import { dirname } from "node:path";
+import { messageOf } from "../base/assert.ts";
 
 /** Why a data directory was rejected. `beyondRepair` means that its node must be replaced. */
 export type StorageErrorCode =
@@ -109,7 +110,7 @@ export class DiskFull extends Error {
     bytes: { readonly now: number; readonly needed: number },
     cause: unknown,
   ) {
-    const why = cause instanceof Error ? cause.message : String(cause);
+    const why = messageOf(cause);
     const advice = `Free at least ${bytes.needed - bytes.now} bytes of disk space for ${dirname(file)} and restart the node. No acknowledged write is lost.`;
     super(
       `${file} cannot grow beyond ${bytes.now} bytes, and this write may need ${bytes.needed} (${why}). ${advice}`,

@@ -2,7 +2,7 @@
  * Builds a state from the chunks of a snapshot, beside the current one. It takes effect only when
  * the storage installs it.
  */
-import { assert, unreachable } from "../base/assert.ts";
+import { assert, messageOf, unreachable } from "../base/assert.ts";
 import { type TableName, tableNames } from "../machine/state/tables.ts";
 import type { SnapshotMeta } from "../raft/types.ts";
 import { beginState, discardState, type StateDirectory } from "./directory.ts";
@@ -112,7 +112,7 @@ export class SnapshotSink {
     try {
       return snapshotChunk(decodeChecked(bytes, "snapshot", sequence));
     } catch (cause) {
-      throw bad(sequence, cause instanceof Error ? cause.message : String(cause), cause);
+      throw bad(sequence, messageOf(cause), cause);
     }
   }
 }

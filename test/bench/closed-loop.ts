@@ -2,6 +2,7 @@
  * A closed-loop load generator: each client starts its next operation when the last one completes.
  */
 import { setTimeout as delay } from "node:timers/promises";
+import { messageOf } from "../../src/base/assert.ts";
 
 /** One operation by the numbered client. Rejects on failure. */
 export type Operation = (client: number) => Promise<void>;
@@ -51,7 +52,7 @@ export async function closedLoop<Use>(
         bySecond[second] = (bySecond[second] ?? 0) + 1;
       } catch (error) {
         if (counting) errors += 1;
-        firstError ??= error instanceof Error ? error.message : String(error);
+        firstError ??= messageOf(error);
         // An operation that fails immediately must not starve the event loop.
         await delay(1);
       }

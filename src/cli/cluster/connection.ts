@@ -6,9 +6,10 @@ import {
   createClient,
   type KeyholdClient,
 } from "../../../openapi/client/index.ts";
+import { messageOf } from "../../base/assert.ts";
 import { jsonAsWritten } from "../../base/exact-json.ts";
 import { err, ok, type Result } from "../../base/result.ts";
-import { reasonOf, say } from "../terminal/messages.ts";
+import { say } from "../terminal/messages.ts";
 import type { ConnectionFlags } from "./connection-flags.ts";
 import { type Context, contextsFile, type Environment, readContexts } from "./contexts.ts";
 import { loginFileOf, readLogin } from "./login-file.ts";
@@ -64,7 +65,7 @@ export function resolveConnection(
       `the token file ${tokenFile}`,
     );
   } catch (error) {
-    return err(`cannot read the token file ${tokenFile}: ${reasonOf(error)}`);
+    return err(`cannot read the token file ${tokenFile}: ${messageOf(error)}`);
   }
 }
 
@@ -159,7 +160,7 @@ export function tlsOf({ ca }: Connection): Result<ClientTls, string> {
     try {
       tls[name] = readFileSync(path, "utf8");
     } catch (error) {
-      return err(`cannot read ${path}: ${reasonOf(error)}`);
+      return err(`cannot read ${path}: ${messageOf(error)}`);
     }
   }
   return ok(tls);

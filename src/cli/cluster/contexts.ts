@@ -2,8 +2,8 @@
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { dirname, join } from "node:path";
+import { messageOf } from "../../base/assert.ts";
 import { err, ok, type Result } from "../../base/result.ts";
-import { reasonOf } from "../terminal/messages.ts";
 
 export type Context = {
   readonly endpoints: readonly string[];
@@ -38,7 +38,7 @@ export function readContexts(file: string): Result<Contexts, string> {
   } catch (error) {
     if (error instanceof Error && "code" in error && error.code === "ENOENT")
       return ok({ current: null, contexts: {} });
-    return err(`cannot read ${file}: ${reasonOf(error)}`);
+    return err(`cannot read ${file}: ${messageOf(error)}`);
   }
   try {
     const parsed: unknown = JSON.parse(text);

@@ -4,8 +4,9 @@ import { mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } 
 import { dirname, join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Login } from "../../access/sign-on.ts";
+import { messageOf } from "../../base/assert.ts";
 import type { Result } from "../../base/result.ts";
-import { reasonOf, say } from "../terminal/messages.ts";
+import { say } from "../terminal/messages.ts";
 
 /** Longer than a request to the provider may take. An older lock is that of a dead process. */
 const lockMsMax = 40_000;
@@ -68,7 +69,7 @@ function tryLock(lock: string): boolean {
 
 /** Renews the login if that is due, now and for as long as the process runs. Never rejects. */
 export async function keepRenewed(file: string, renew: Renew, lastFailure?: string): Promise<void> {
-  const failure = await renewIfDue(file, renew).catch(reasonOf);
+  const failure = await renewIfDue(file, renew).catch(messageOf);
   if (failure !== undefined && failure !== lastFailure) say(`Cannot renew your login: ${failure}.`);
   setTimeout(() => void keepRenewed(file, renew, failure), checkMs).unref();
 }

@@ -9,10 +9,10 @@ import {
   throughNode,
 } from "../../access/sign-on.ts";
 import { parseProvider, type SignOnSettings } from "../../access/sign-on-settings.ts";
+import { messageOf } from "../../base/assert.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import { fetchOutgoing, requestText } from "../../system/http-client.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
-import { reasonOf } from "../terminal/messages.ts";
 import { type Connection, tlsOf } from "./connection.ts";
 
 /** `send` takes a path of the node that has these settings. */
@@ -62,7 +62,7 @@ export async function findSignOn(
       return err({ exit: "usage", message });
     }
     const failures = (error as AggregateError).errors.map(
-      (each, i) => `${connection.endpoints[i]}: ${reasonOf(each)}`,
+      (each, i) => `${connection.endpoints[i]}: ${messageOf(each)}`,
     );
     return err({ exit: "unavailable", message: `no node offers sign-on: ${failures.join("; ")}` });
   } finally {

@@ -1,6 +1,7 @@
 import { resolve } from "node:path";
 import { type Command, Option } from "commander";
 import { defined } from "../../../openapi/client/options.ts";
+import { messageOf } from "../../base/assert.ts";
 import {
   type Context,
   type Contexts,
@@ -11,7 +12,7 @@ import {
 import { setExit } from "../cluster/session.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { urls } from "../terminal/flag-values.ts";
-import { examples, fail, reasonOf, say } from "../terminal/messages.ts";
+import { examples, fail, say } from "../terminal/messages.ts";
 import { type Format, formats, print } from "../terminal/output.ts";
 
 export function defineContext(command: Command): void {
@@ -125,7 +126,7 @@ function changed(file: string, next: (contexts: Contexts) => Contexts | string):
   try {
     writeContexts(file, contexts);
   } catch (error) {
-    return fail("cannotWrite", `cannot write ${file}: ${reasonOf(error)}`);
+    return fail("cannotWrite", `cannot write ${file}: ${messageOf(error)}`);
   }
   return "ok";
 }

@@ -1,10 +1,11 @@
 import { readFileSync } from "node:fs";
 import type { Command } from "commander";
+import { messageOf } from "../../base/assert.ts";
 import { urlHost } from "../../settings/discovery.ts";
 import { readSettings } from "../../settings/settings.ts";
 import { requestText } from "../../system/http-client.ts";
 import { exitCodes } from "../terminal/exit-codes.ts";
-import { examples, fail, reasonOf } from "../terminal/messages.ts";
+import { examples, fail } from "../terminal/messages.ts";
 
 /** Shorter than the timeout of the image's HEALTHCHECK, so that Docker records the cause. */
 const timeoutMs = 2_500;
@@ -24,7 +25,7 @@ export function defineHealthcheck(command: Command): void {
     .action(async ({ config }: { readonly config?: string }) => {
       // Docker reserves exit code 2, so every failure has code 1.
       await checkReady(config).catch((error: unknown) => {
-        process.exitCode = exitCodes[fail("failed", reasonOf(error))];
+        process.exitCode = exitCodes[fail("failed", messageOf(error))];
       });
     });
 }
@@ -58,7 +59,7 @@ async function checkReady(configFile: string | undefined): Promise<void> {
     if (status === 200) return;
     reason = `HTTP ${status} ${detailOf(text)}`.trim();
   } catch (error) {
-    reason = reasonOf(error);
+    reason = messageOf(error);
   }
   throw new Error(`the node at ${url} is not ready: ${reason}`);
 }

@@ -10,6 +10,7 @@ import {
   type Login,
   revokeLogin,
 } from "../../access/sign-on.ts";
+import { messageOf } from "../../base/assert.ts";
 import { authorOf } from "../../machine/caller.ts";
 import {
   type Connection,
@@ -23,7 +24,7 @@ import { findSignOn, senderFor } from "../cluster/provider-calls.ts";
 import { setExit } from "../cluster/session.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { integer } from "../terminal/flag-values.ts";
-import { examples, fail, failWith, reasonOf, say } from "../terminal/messages.ts";
+import { examples, fail, failWith, say } from "../terminal/messages.ts";
 
 type Flags = { readonly port: number; readonly browser: boolean };
 
@@ -67,7 +68,7 @@ async function logIn(connection: Connection, flags: Flags): Promise<Exit> {
   try {
     await once(server, "listening");
   } catch (error) {
-    return fail("usage", `cannot listen on port ${flags.port}: ${reasonOf(error)}`);
+    return fail("usage", `cannot listen on port ${flags.port}: ${messageOf(error)}`);
   }
   const redirectUri = `http://127.0.0.1:${(server.address() as AddressInfo).port}/callback`;
   const { attempt, url } = await beginSignOn(settings, { redirectUri });
@@ -155,6 +156,6 @@ function update(connection: Connection, next: Parameters<typeof updateLogin>[1])
   const file = loginFileFor(connection, process.env);
   return updateLogin(file, next).then(
     () => "ok",
-    (error: unknown) => fail("cannotWrite", `cannot write ${file}: ${reasonOf(error)}`),
+    (error: unknown) => fail("cannotWrite", `cannot write ${file}: ${messageOf(error)}`),
   );
 }

@@ -1,8 +1,9 @@
 import { readFileSync, statSync } from "node:fs";
 import type { Command } from "commander";
+import { messageOf } from "../../base/assert.ts";
 import { isEnvironmentFile, parseEnvironmentFile } from "../node/environment-file.ts";
 import { type Exit, exitCodes } from "../terminal/exit-codes.ts";
-import { examples, fail, reasonOf, say } from "../terminal/messages.ts";
+import { examples, fail, say } from "../terminal/messages.ts";
 
 type Flags = { readonly config?: string; readonly shutdown?: boolean };
 
@@ -25,7 +26,9 @@ export function defineOkToStop(command: Command): void {
     )
     .action(async (flags: Flags) => {
       process.exitCode =
-        exitCodes[await okToStop(flags).catch((error: unknown) => fail("failed", reasonOf(error)))];
+        exitCodes[
+          await okToStop(flags).catch((error: unknown) => fail("failed", messageOf(error)))
+        ];
     });
 }
 

@@ -1,4 +1,5 @@
 import type { Command } from "commander";
+import { messageOf } from "../../base/assert.ts";
 import { becomeOwner } from "../node/directory-owner.ts";
 import {
   type KeyFlags,
@@ -9,7 +10,7 @@ import {
   withNewClusterFlags,
 } from "../snapshot/flags.ts";
 import { type Exit, exitCodes } from "../terminal/exit-codes.ts";
-import { examples, fail, reasonOf, say } from "../terminal/messages.ts";
+import { examples, fail, say } from "../terminal/messages.ts";
 import { writeLines } from "../terminal/output.ts";
 
 type Flags = KeyFlags & NewClusterFlags & { readonly dryRun?: true; readonly freeLocks?: true };
@@ -65,6 +66,6 @@ async function recover(directory: string, flags: Flags, isNameGiven: boolean): P
     say(takeOverAdvice(recovered.storeId));
     return "ok";
   } catch (error) {
-    return fail("usage", `the cluster was not recovered: ${named(reasonOf(error))}`);
+    return fail("usage", `the cluster was not recovered: ${named(messageOf(error))}`);
   }
 }

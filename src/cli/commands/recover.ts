@@ -1,9 +1,10 @@
 import { readFile } from "node:fs/promises";
 import { type Command, Option } from "commander";
+import { messageOf } from "../../base/assert.ts";
 import { becomeOwner } from "../node/directory-owner.ts";
 import { type Exit, exitCodes } from "../terminal/exit-codes.ts";
 import { principalName } from "../terminal/flag-values.ts";
-import { examples, fail, reasonOf, say } from "../terminal/messages.ts";
+import { examples, fail, say } from "../terminal/messages.ts";
 import { writeLines } from "../terminal/output.ts";
 
 type Flags = { readonly principal: string; readonly approve?: string; readonly tokenFile?: string };
@@ -73,6 +74,6 @@ async function recover(
     }
     return "ok";
   } catch (error) {
-    return fail("usage", `recovery was not approved: ${named(reasonOf(error))}`);
+    return fail("usage", `recovery was not approved: ${named(messageOf(error))}`);
   }
 }

@@ -5,6 +5,7 @@
 
 import type { Command } from "commander";
 import { originsOf, parentsOf } from "../../../openapi/client/live/layers.ts";
+import { messageOf } from "../../base/assert.ts";
 import { fileBytesMax } from "../../formats/reading.ts";
 import { decodeText, guessedEncodingWarning, utf8Of } from "../../formats/text.ts";
 import { createMerge, type LayerFlags, reportOrigins, withLayerFlags } from "../cluster/layers.ts";
@@ -17,7 +18,7 @@ import { Latest } from "../programs/latest.ts";
 import { SupervisedProgram } from "../programs/supervisor.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { timeOption } from "../terminal/flag-values.ts";
-import { examples, fail, failWith, reasonOf, say } from "../terminal/messages.ts";
+import { examples, fail, failWith, say } from "../terminal/messages.ts";
 import { writeData } from "../terminal/output.ts";
 import { formatDuration } from "../terminal/text.ts";
 
@@ -127,7 +128,7 @@ async function publish(text: string, { flags, reload, signal }: Publishing): Pro
   try {
     if (!replaceFile(flags.out, text) || reload.length === 0) return "ok";
   } catch (error) {
-    return fail("cannotWrite", `cannot write ${flags.out}: ${reasonOf(error)}`);
+    return fail("cannotWrite", `cannot write ${flags.out}: ${messageOf(error)}`);
   }
   const program = new SupervisedProgram(reload, { isHook: true });
   const stopProgram = () => void program.stop(reloadGraceMs);

@@ -1,10 +1,10 @@
 import { stat } from "node:fs/promises";
 import { resolve } from "node:path";
 import { openLocation, readCatalog } from "../../backup/catalog.ts";
+import { messageOf } from "../../base/assert.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import type { Listing } from "../../doctor/procedure.ts";
 import { type S3Flags, s3SettingsFrom } from "../snapshot/flags.ts";
-import { reasonOf } from "../terminal/messages.ts";
 import { formatDuration } from "../terminal/text.ts";
 
 /** Lists the backups in a directory or under an `s3://` prefix, or says why it cannot. */
@@ -27,6 +27,6 @@ export async function listLocation(
     return { location: location.url, backups, names };
   };
   return Promise.race([list(), timeout]).then(ok, (error: unknown) =>
-    err(signal.aborted ? `no response within ${formatDuration(flags.timeout)}` : reasonOf(error)),
+    err(signal.aborted ? `no response within ${formatDuration(flags.timeout)}` : messageOf(error)),
   );
 }

@@ -5,9 +5,10 @@
 import { createHash } from "node:crypto";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
+import { messageOf } from "../../base/assert.ts";
 import type { Document } from "../../formats/document.ts";
 import { contextsFile } from "../cluster/contexts.ts";
-import { reasonOf, say } from "../terminal/messages.ts";
+import { say } from "../terminal/messages.ts";
 
 /** The base revisions of one exported file. */
 export type Applied = {
@@ -40,7 +41,7 @@ export function appliedOf(
         );
       } catch (error) {
         say(
-          `Export again before you next edit ${path}, because this apply could not be recorded: ${reasonOf(error)}`,
+          `Export again before you next edit ${path}, because this apply could not be recorded: ${messageOf(error)}`,
         );
       }
     },

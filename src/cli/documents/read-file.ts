@@ -1,6 +1,6 @@
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
+import { messageOf } from "../../base/assert.ts";
 import { err, ok, type Result } from "../../base/result.ts";
-import { reasonOf } from "../terminal/messages.ts";
 
 export function fileLabel(path: string): string {
   return path === "-" ? "standard input" : path;
@@ -30,7 +30,7 @@ export function readFileWithin(
     }
     return tooLarge;
   } catch (error) {
-    return err(`cannot read ${fileLabel(path)}: ${reasonOf(error)}`);
+    return err(`cannot read ${fileLabel(path)}: ${messageOf(error)}`);
   } finally {
     if (descriptor !== undefined && path !== "-") closeSync(descriptor);
   }

@@ -5,12 +5,12 @@
 import { extname } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { isJson } from "../../../openapi/client/config/value.ts";
+import { messageOf } from "../../base/assert.ts";
 import { containsExactNumber, exactJson, jsonAsWritten } from "../../base/exact-json.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import type { Document } from "../../formats/document.ts";
 import type { Typed } from "../../formats/reading.ts";
 import { decodeText, textInBytes, utf8Of } from "../../formats/text.ts";
-import { reasonOf } from "../terminal/messages.ts";
 
 export type { Typed };
 
@@ -36,7 +36,7 @@ export function typedArgument(text: string): Result<Typed, string> {
   } catch (error) {
     if (!/^\s*[[{"]/.test(text)) return ok({ value: text });
     return err(
-      `the value looks like JSON but is not valid (${reasonOf(error)}); use --string to store it as text`,
+      `the value looks like JSON but is not valid (${messageOf(error)}); use --string to store it as text`,
     );
   }
 }
@@ -66,7 +66,7 @@ export function typedFile(
   try {
     return ok({ value: jsonAsWritten.parse(decoded.value.text), contentType: type });
   } catch (error) {
-    return err(`${name} is not valid JSON: ${reasonOf(error)}`);
+    return err(`${name} is not valid JSON: ${messageOf(error)}`);
   }
 }
 

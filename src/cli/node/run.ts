@@ -1,6 +1,7 @@
+import { messageOf } from "../../base/assert.ts";
 import type { NodeRetired, RunningNode } from "../../server/host.ts";
 import { exitCodes } from "../terminal/exit-codes.ts";
-import { fail, reasonOf, say } from "../terminal/messages.ts";
+import { fail, say } from "../terminal/messages.ts";
 import { createLogger, type NodeLog } from "./logger.ts";
 import { describeTakenPort } from "./ports.ts";
 import { settingsOf } from "./settings.ts";
@@ -78,7 +79,7 @@ function exitOnFatalError({
     (error: unknown): never => {
       logger.fatal(fieldsOf(error), message);
       output.finish();
-      fail("failed", `stopping: ${reasonOf(error)}`);
+      fail("failed", `stopping: ${messageOf(error)}`);
       // After a failed LMDB write, a normal exit may itself crash. Nothing is lost by skipping it.
       if (error instanceof Error && "atOnce" in error && error.atOnce === true)
         process.kill(process.pid, "SIGKILL");
@@ -207,5 +208,5 @@ function describeStartFailure(error: unknown): string {
       return describeTakenPort(Number(cause.port));
     }
   }
-  return reasonOf(error);
+  return messageOf(error);
 }

@@ -1,11 +1,12 @@
 import { readFileSync } from "node:fs";
 import { homedir, hostname } from "node:os";
+import { messageOf } from "../../base/assert.ts";
 import type { Result } from "../../base/result.ts";
 import { reachabilityWarning } from "../../settings/address-warnings.ts";
 import { type OptionName, options } from "../../settings/options.ts";
 import type { SettingsError } from "../../settings/settings.ts";
 import { loadSettings, type NodeSettings } from "../../settings/settings.ts";
-import { fail, reasonOf, say } from "../terminal/messages.ts";
+import { fail, say } from "../terminal/messages.ts";
 import { writeLines } from "../terminal/output.ts";
 
 /** Loads a node's settings from the parsed flags, the environment and the settings file. */
@@ -71,7 +72,7 @@ async function fileWarnings(settings: NodeSettings): Promise<readonly string[]> 
     async () => void readSuppliedToken(settings),
   ])
     await read().catch((error: unknown) =>
-      warnings.push(`the node would not start on this machine: ${reasonOf(error)}`),
+      warnings.push(`the node would not start on this machine: ${messageOf(error)}`),
     );
   return warnings;
 }

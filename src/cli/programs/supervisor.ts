@@ -12,9 +12,10 @@ import { once } from "node:events";
 import { accessSync, constants, existsSync, statSync } from "node:fs";
 import { delimiter, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
+import { messageOf } from "../../base/assert.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import { exitCodes } from "../terminal/exit-codes.ts";
-import { fail, reasonOf, say } from "../terminal/messages.ts";
+import { fail, say } from "../terminal/messages.ts";
 import { type Members, ownSession, sharedGroup } from "./members.ts";
 import { exitCodeOf, hasTerminal } from "./signals.ts";
 import { Watchdog } from "./watchdog.ts";
@@ -110,7 +111,7 @@ export class SupervisedProgram {
       child = spawnProgram(path.value, args, { argv0: file, stdio, env, detached: !isShared });
       if (child.pid === undefined) throw (await once(child, "error"))[0];
     } catch (error) {
-      return exitCodes[fail("notExecutable", `cannot start ${file}: ${reasonOf(error)}`)];
+      return exitCodes[fail("notExecutable", `cannot start ${file}: ${messageOf(error)}`)];
     }
     const members = isShared ? sharedGroup(child.pid, marker) : ownSession(child.pid);
     this.#members = members;

@@ -1,4 +1,5 @@
 import { Redis } from "ioredis";
+import { messageOf } from "../../base/assert.ts";
 
 /** Retrying cannot help: the URL or a flag must change. */
 export class RedisMisconfigured extends Error {}
@@ -122,5 +123,5 @@ async function openDatabase(redis: Redis, database: number): Promise<void> {
 export function reasonOf(error: unknown): string {
   // A host with several addresses fails with an AggregateError, whose own message is empty.
   if (error instanceof AggregateError) return error.errors.map(reasonOf).join("; ");
-  return error instanceof Error ? error.message : String(error);
+  return messageOf(error);
 }

@@ -3,10 +3,10 @@ import { type Command, InvalidArgumentError, Option } from "commander";
 import { firstRevisionMax } from "../../backup/first-revision.ts";
 import { takeOverCommand } from "../../backup/ownership.ts";
 import type { S3Settings } from "../../backup/s3-location.ts";
+import { messageOf } from "../../base/assert.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import { type Keyring, parseKeyFile } from "../../security/encryption.ts";
 import { awsVariablesOf } from "../../settings/aws.ts";
-import { reasonOf } from "../terminal/messages.ts";
 
 export type KeyFlags = { readonly encryptionKeyFile?: string };
 export type SourceFlags = KeyFlags & S3Flags;
@@ -93,6 +93,6 @@ export function masterKeysOf({
     const keys = parseKeyFile(readFileSync(path, "utf8"));
     return keys.ok ? keys : err(`${path}: ${keys.error}`);
   } catch (error) {
-    return err(`cannot read ${path}: ${reasonOf(error)}`);
+    return err(`cannot read ${path}: ${messageOf(error)}`);
   }
 }

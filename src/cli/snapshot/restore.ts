@@ -8,9 +8,10 @@ import {
 import { DirectoryExists, restoreCluster } from "../../backup/restore.ts";
 import { checkSnapshot, InvalidSnapshot } from "../../backup/snapshot-reader.ts";
 import { verifyByRestoring } from "../../backup/verify.ts";
+import { messageOf } from "../../base/assert.ts";
 import { parseMembers } from "../../settings/settings.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
-import { fail, reasonOf, say } from "../terminal/messages.ts";
+import { fail, say } from "../terminal/messages.ts";
 import { writeLines } from "../terminal/output.ts";
 import { plural } from "../terminal/text.ts";
 import {
@@ -64,10 +65,10 @@ export async function verify(file: string, flags: VerifyFlags): Promise<Exit> {
   } catch (error) {
     if (error instanceof InvalidSnapshot) return fail("usage", `${snapshot.url} ${error.message}`);
     if (isOutage(error))
-      return fail("unavailable", `cannot read ${snapshot.url}: ${reasonOf(error)}`);
+      return fail("unavailable", `cannot read ${snapshot.url}: ${messageOf(error)}`);
     return fail(
       "cannotWrite",
-      `the trial restore failed: ${reasonOf(error)}. --temp-dir chooses another directory for it`,
+      `the trial restore failed: ${messageOf(error)}. --temp-dir chooses another directory for it`,
     );
   }
 }
@@ -121,10 +122,10 @@ export async function restore(file: string, flags: RestoreFlags): Promise<Exit> 
       );
     if (error instanceof InvalidSnapshot)
       return fail("usage", `nothing was restored: ${snapshot.url} ${error.message}`);
-    if (isOutage(error)) return fail("unavailable", `nothing was restored: ${reasonOf(error)}`);
+    if (isOutage(error)) return fail("unavailable", `nothing was restored: ${messageOf(error)}`);
     return fail(
       error instanceof RangeError ? "usage" : "cannotWrite",
-      `nothing was restored: ${reasonOf(error)}`,
+      `nothing was restored: ${messageOf(error)}`,
     );
   }
 }
@@ -167,7 +168,7 @@ async function open(
       isOutage(error) ? "unavailable" : "usage",
       error instanceof InvalidSnapshot
         ? `${url} ${error.message}`
-        : `cannot read ${url}: ${reasonOf(error)}`,
+        : `cannot read ${url}: ${messageOf(error)}`,
     );
   }
 }

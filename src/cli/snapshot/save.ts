@@ -7,12 +7,13 @@ import {
   readSnapshot,
   type SnapshotReader,
 } from "../../backup/snapshot-reader.ts";
+import { messageOf } from "../../base/assert.ts";
 import { encryptStream } from "../../security/encrypted-stream.ts";
 import { syncPath } from "../../storage/durable-writes.ts";
 import { tlsOf } from "../cluster/connection.ts";
 import { onCluster } from "../cluster/session.ts";
 import { exitCodes } from "../terminal/exit-codes.ts";
-import { fail, failWith, reasonOf, say } from "../terminal/messages.ts";
+import { fail, failWith, say } from "../terminal/messages.ts";
 import { plural } from "../terminal/text.ts";
 import { fetchSnapshot } from "./download.ts";
 import { type KeyFlags, masterKeysOf } from "./flags.ts";
@@ -83,7 +84,7 @@ export const save = onCluster<SaveFlags, [string]>(async ({ client, connection, 
         "the node closed the connection or went down; check its log. A busy cluster drops snapshot downloads that are too slow";
       return fail("unavailable", `no snapshot was saved: the download ${error.message}; ${why}`);
     }
-    return fail("cannotWrite", `no snapshot was saved: cannot write ${file}: ${reasonOf(error)}`);
+    return fail("cannotWrite", `no snapshot was saved: cannot write ${file}: ${messageOf(error)}`);
   }
 });
 

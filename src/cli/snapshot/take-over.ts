@@ -1,8 +1,9 @@
 import { isOutage, openLocation } from "../../backup/catalog.ts";
 import { roleTexts } from "../../backup/ownership.ts";
 import { TakeoverRejected, takeOver } from "../../backup/takeover.ts";
+import { messageOf } from "../../base/assert.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
-import { fail, reasonOf, say } from "../terminal/messages.ts";
+import { fail, say } from "../terminal/messages.ts";
 import { writeLines } from "../terminal/output.ts";
 import { type S3Flags, s3SettingsFrom } from "./flags.ts";
 
@@ -27,7 +28,7 @@ export async function takeOverLocation(url: string, flags: TakeOverFlags): Promi
     if (error instanceof TakeoverRejected) return fail("usage", error.message);
     return fail(
       isOutage(error) ? "unavailable" : "cannotWrite",
-      `the takeover of ${url} is not complete: ${reasonOf(error)}. Correct that, and run this command again`,
+      `the takeover of ${url} is not complete: ${messageOf(error)}. Correct that, and run this command again`,
     );
   }
 }

@@ -137,7 +137,3 @@ export async function confirm(question: string): Promise<boolean> {
   lines.close();
   return /^y(es)?$/i.test(String(value).trim());
 }
-
-export function reasonOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
-}

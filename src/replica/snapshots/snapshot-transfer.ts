@@ -1,3 +1,4 @@
+import { messageOf } from "../../base/assert.ts";
 import type { NodeId, SnapshotMeta, Term } from "../../raft/types.ts";
 import type { Clock, Snapshots, Timers } from "../ports.ts";
 
@@ -227,7 +228,7 @@ export class SnapshotTransfer implements Snapshots {
 
   async #run(sending: Sending): Promise<boolean> {
     const { to, source, ended } = sending;
-    const reason = await this.#sendAll(sending).catch((error: unknown) => textOf(error));
+    const reason = await this.#sendAll(sending).catch((error: unknown) => messageOf(error));
     source.close();
     sending.isOver = true;
     this.#events.onEvent?.({ kind: "sendingEnded", ...sending.progress, reason });
@@ -403,7 +404,7 @@ export class SnapshotTransfer implements Snapshots {
 
   /** Discards the partial snapshot after a disk error or invalid data. */
   async #abortReceiving(error: unknown): Promise<ChunkResponse> {
-    const reason = textOf(error);
+    const reason = messageOf(error);
     if (this.#receiving.kind === "receiving") {
       this.#endReceiving(reason);
       await this.#discard();
@@ -456,8 +457,4 @@ function unlessAborted<T>(signal: AbortSignal, promise: Promise<T>): Promise<T> 
     signal.addEventListener("abort", abort, { once: true });
     promise.then(resolve, reject).finally(() => signal.removeEventListener("abort", abort));
   });
-}
-
-function textOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

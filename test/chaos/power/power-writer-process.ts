@@ -9,7 +9,7 @@
 import { randomInt } from "node:crypto";
 import fs, { constants, writeSync } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
-import { at } from "../../../src/base/assert.ts";
+import { at, messageOf } from "../../../src/base/assert.ts";
 import { toNodeId } from "../../../src/raft/types.ts";
 import type { LogWrite } from "../../../src/replica/ports.ts";
 import { LmdbStorage } from "../../../src/storage/lmdb-storage.ts";
@@ -139,7 +139,7 @@ function say(what: string, value: unknown = null): void {
 
 /** Exits immediately, as in production: after a failed write, LMDB may not survive a clean exit. */
 function end(error: unknown): never {
-  say("ends", error instanceof Error ? error.message : String(error));
+  say("ends", messageOf(error));
   process.kill(process.pid, "SIGKILL");
   throw error;
 }

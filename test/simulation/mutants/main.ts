@@ -10,6 +10,7 @@
 
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
+import { messageOf } from "../../../src/base/assert.ts";
 import { authorizationMutants } from "./authorization.ts";
 import { configMutants } from "./config.ts";
 import { exhaustiveMutants } from "./exhaustive.ts";
@@ -79,7 +80,7 @@ async function work(): Promise<void> {
       outcome = await run(mutant, copy);
       passed += 1;
     } catch (error) {
-      outcome = `FAILED: ${error instanceof Error ? error.message : error}`;
+      outcome = `FAILED: ${messageOf(error)}`;
     }
     const seconds = ((performance.now() - startedMs) / 1000).toFixed(0);
     process.stdout.write(`${mutant.name.padEnd(38)} ${seconds.padStart(3)} s  ${outcome}\n`);

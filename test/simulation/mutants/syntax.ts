@@ -5,6 +5,7 @@
  */
 import { transformSync } from "esbuild";
 import ts from "typescript";
+import { messageOf } from "../../../src/base/assert.ts";
 
 type Token = { readonly text: string; readonly start: number; readonly end: number };
 
@@ -44,7 +45,7 @@ export function syntaxErrorIn(source: string): string | undefined {
     transformSync(source, { loader: "ts", logLevel: "silent" });
     return undefined;
   } catch (error) {
-    return error instanceof Error ? error.message : String(error);
+    return messageOf(error);
   }
 }
 

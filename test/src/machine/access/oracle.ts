@@ -2,7 +2,7 @@
  * Runs random requests under random roles, and compares what is returned and changed with what the
  * role grants. It inspects only results and changes, so it catches a leak by any path.
  */
-import { at } from "../../../../src/base/assert.ts";
+import { at, messageOf } from "../../../../src/base/assert.ts";
 import { applyEntries } from "../../../../src/machine/apply.ts";
 import {
   nameOfScope,
@@ -58,10 +58,7 @@ export function tryAccess(pairs: number, random: () => number): Tried {
       const text = JSON.stringify({ grants, attempt }, (_, value) =>
         value instanceof Uint8Array ? "bytes" : value,
       );
-      throw new Error(
-        `pair ${pair}: ${text}: ${cause instanceof Error ? cause.message : String(cause)}`,
-        { cause },
-      );
+      throw new Error(`pair ${pair}: ${text}: ${messageOf(cause)}`, { cause });
     }
   }
   return { pairs, denied };
