@@ -1,4 +1,5 @@
 import { setTimeout as delay } from "node:timers/promises";
+import { backoffMs } from "../base/backoff.ts";
 
 /** A flat set of files: a directory, or a prefix in a bucket. Names have no slash. */
 export type Location = {
@@ -43,13 +44,13 @@ export async function whenAvailable<T>(
     onWaiting,
   }: { readonly signal: AbortSignal; readonly onWaiting: (why: string) => void },
 ): Promise<T> {
-  for (let pauseMs = 500; ; pauseMs = Math.min(2 * pauseMs, 30_000)) {
+  for (let retry = 0; ; retry++) {
     try {
       return await action();
     } catch (error) {
       if (!(error instanceof LocationUnavailable) || signal.aborted) throw error;
       onWaiting(error.message);
     }
-    await delay(pauseMs, undefined, { signal });
+    await delay(backoffMs(retry, 500, 30_000), undefined, { signal });
   }
 }

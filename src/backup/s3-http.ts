@@ -1,6 +1,7 @@
 // What object stores and their credential services need on top of HTTP: retries, and a little XML.
 import { setTimeout as delay } from "node:timers/promises";
 import { messageOf } from "../base/assert.ts";
+import { backoffMs } from "../base/backoff.ts";
 import { type HttpRequest, type HttpResponse, readText, send } from "../system/http-client.ts";
 import { LocationUnavailable } from "./location.ts";
 
@@ -42,7 +43,7 @@ export async function backOff(
     signal?.aborted
   )
     throw error;
-  await delay(100 * 2 ** failures * (0.5 + Math.random()), undefined, { signal });
+  await delay(backoffMs(failures, 100) * (0.5 + Math.random()), undefined, { signal });
 }
 
 const entities: Readonly<Record<string, string>> = {

@@ -2,6 +2,7 @@ import { createHash } from "node:crypto";
 import { setTimeout as delay, setImmediate as nextIteration } from "node:timers/promises";
 import type { BackupStatus, Logger } from "../../api/ports.ts";
 import { messageOf } from "../base/assert.ts";
+import { backoffMs } from "../base/backoff.ts";
 import { encryptStream } from "../security/encrypted-stream.ts";
 import type { Keyring } from "../security/encryption.ts";
 import type { StateVerdict } from "../service/types.ts";
@@ -184,8 +185,7 @@ export class ScheduledBackups {
     if (!(await this.#isOutdated())) return;
     await this.#attempt({ isExtra: true });
     this.#outdatedSinceMs = undefined;
-    this.#nextExtraMs =
-      performance.now() + Math.min(extraPauseMs * 2 ** this.#extras++, intervalMs);
+    this.#nextExtraMs = performance.now() + backoffMs(this.#extras++, extraPauseMs, intervalMs);
   }
 
   /** Without any backup, a regular one is due instead. */

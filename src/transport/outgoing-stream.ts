@@ -7,6 +7,7 @@ import { Buffer } from "node:buffer";
 import type { Agent, ClientRequest, IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
 import { messageOf } from "../base/assert.ts";
+import { backoffMs } from "../base/backoff.ts";
 import { type Route, routeOf } from "../codec/message-codec.ts";
 import { buffers } from "../flow/buffer-pool.ts";
 import { type ResponseGuard, UnexpectedResponse } from "../flow/net/response-guard.ts";
@@ -128,7 +129,7 @@ export class OutgoingStream {
   #outbox: Buffer[] = [];
   #outboxBytes = 0;
   #delayTimer: NodeJS.Timeout | undefined;
-  #backoffMs = backoffMsMin;
+  #retries = 0;
   #sentFrames = 0;
   #sentFramesAtTick = 0;
   #sentBytes = 0;
@@ -232,7 +233,7 @@ export class OutgoingStream {
     } else if (isOpen && this.#mustAnnounce(attempt)) {
       this.#fail(attempt, "reconnecting to announce this node's URL");
     } else if (isOpen) {
-      if (attempt.ticks >= intervalsPerTimeout) this.#backoffMs = backoffMsMin;
+      if (attempt.ticks >= intervalsPerTimeout) this.#retries = 0;
       attempt.guard?.allow(intervalBytesMax);
       if (this.#sentFrames === this.#sentFramesAtTick) attempt.request?.write(pingFrame);
       this.#sentFramesAtTick = this.#sentFrames;
@@ -469,7 +470,7 @@ export class OutgoingStream {
     endAttempt(attempt);
     if (this.#state.kind !== "trying" || this.#state.attempt !== attempt) return;
     // The server at this address is not a node, so retry as rarely as possible.
-    if (unwanted) this.#backoffMs = this.#backoffMsMax;
+    if (unwanted) this.#retries = Number.POSITIVE_INFINITY;
     this.#lastError = reason;
     this.#droppedFrames += this.#outbox.length;
     const wasOpen = this.#open !== null;
@@ -485,8 +486,8 @@ export class OutgoingStream {
   }
 
   #retryLater(): void {
-    const delayMs = this.#backoffMs * (0.5 + this.#options.random() / 2);
-    this.#backoffMs = Math.min(2 * this.#backoffMs, this.#backoffMsMax);
+    const ceilingMs = backoffMs(this.#retries++, backoffMsMin, this.#backoffMsMax);
+    const delayMs = ceilingMs * (0.5 + this.#options.random() / 2);
     this.#state = { kind: "waiting", timer: setTimeout(() => this.#connect(), delayMs) };
   }
 }

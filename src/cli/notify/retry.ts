@@ -1,3 +1,4 @@
+import { backoffMs } from "../../base/backoff.ts";
 import type { Result } from "../../base/result.ts";
 import { pause } from "../cluster/standby.ts";
 import { formatDuration } from "../terminal/text.ts";
@@ -16,7 +17,7 @@ const delayMsMax = 60_000;
 export async function retry<Value>(
   what: string,
   attempt: () => Promise<Result<Value, FailedAttempt>>,
-  { say, backoffMs, over }: RetryOptions & { readonly over: AbortSignal },
+  { say, backoffMs: firstMs, over }: RetryOptions & { readonly over: AbortSignal },
 ): Promise<Value | undefined> {
   for (let failures = 0; !over.aborted; failures++) {
     const result = await attempt();
@@ -27,7 +28,7 @@ export async function retry<Value>(
     if (over.aborted) break;
     const { detail, retryAfterMs = 0 } = result.error;
     const delayMs = Math.max(
-      Math.min(delayMsMax, backoffMs * 2 ** failures) * (1 - Math.random() / 4),
+      backoffMs(failures, firstMs, delayMsMax) * (1 - Math.random() / 4),
       retryAfterMs,
     );
     say(`Cannot ${what}: ${detail.replace(/\.$/, "")}. Retrying in ${formatDuration(delayMs)}.`);

@@ -13,6 +13,7 @@ import { accessSync, constants, existsSync, statSync } from "node:fs";
 import { delimiter, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { messageOf } from "../../base/assert.ts";
+import { backoffMs } from "../../base/backoff.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import { exitCodes } from "../terminal/exit-codes.ts";
 import { fail, say } from "../terminal/messages.ts";
@@ -129,13 +130,9 @@ export class SupervisedProgram {
     );
     // One scan can miss a process that forks and exits while the table is read. The next scan sees
     // its child.
-    for (
-      let pollMs = 5;
-      members.isAlive() || members.isAlive();
-      pollMs = Math.min(2 * pollMs, pollMsMax)
-    ) {
+    for (let polls = 0; members.isAlive() || members.isAlive(); polls++) {
       if (this.#isKilled) members.signal("SIGKILL");
-      await delay(pollMs);
+      await delay(backoffMs(polls, 5, pollMsMax));
     }
     clearTimeout(explain);
   }

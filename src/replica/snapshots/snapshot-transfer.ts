@@ -1,4 +1,5 @@
 import { messageOf } from "../../base/assert.ts";
+import { backoffMs } from "../../base/backoff.ts";
 import type { NodeId, SnapshotMeta, Term } from "../../raft/types.ts";
 import type { Clock, Snapshots, Timers } from "../ports.ts";
 
@@ -256,10 +257,7 @@ export class SnapshotTransfer implements Snapshots {
   #failureDelayMs(to: NodeId): number {
     const failures = this.#failures.get(to) ?? 0;
     this.#failures.set(to, failures + 1);
-    return Math.min(
-      this.#options.retryDelayMs * 2 ** Math.min(failures, 16),
-      this.#options.failureDelayMsMax,
-    );
+    return backoffMs(failures, this.#options.retryDelayMs, this.#options.failureDelayMsMax);
   }
 
   /** Returns null once the receiver has the whole snapshot, or else the reason for the failure. */
