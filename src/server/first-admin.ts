@@ -19,7 +19,8 @@ import {
   tokenText,
 } from "../service/service.ts";
 import type { NodeSettings } from "../settings/settings.ts";
-import { syncPath, writePrivateAsync } from "../storage/durable-writes.ts";
+import { syncPath } from "../storage/durable-writes.ts";
+import { writeNewAsync } from "../system/write-file.ts";
 import { UnusableKeys } from "./host.ts";
 import { newSecret } from "./real-ports.ts";
 
@@ -139,7 +140,7 @@ async function tryGenerated({
     if (found.value !== null) return true;
     // Persist before proposing. If the proposal committed and a crash lost the file, no one could
     // ever authenticate.
-    await writePrivateAsync(proposedPath, `${newToken()}\n`);
+    await writeNewAsync(proposedPath, `${newToken()}\n`);
     await syncPath(dataDir);
   }
   const token = (await readFile(proposedPath, "utf8")).trim();

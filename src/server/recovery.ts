@@ -17,7 +17,7 @@ import {
   tokenText,
   toNodeId,
 } from "../service/service.ts";
-import { syncDirectory, writePrivate } from "../storage/durable-writes.ts";
+import { syncDirectory } from "../storage/durable-writes.ts";
 import { StorageError } from "../storage/errors.ts";
 import { readIdentity } from "../storage/identity-file.ts";
 import { type Ownership, takeOwnership } from "../storage/ownership.ts";
@@ -27,6 +27,7 @@ import {
   type WantedToken,
   writeRecovery,
 } from "../storage/recovery-file.ts";
+import { writeNew } from "../system/write-file.ts";
 import { newSecret } from "./real-ports.ts";
 
 /** In the data directory where the token was created. */
@@ -103,7 +104,7 @@ function createToken(
   const [id, secret] = [randomBytes(8).toString("hex"), newSecret()];
   const tokenPath = resolve(join(directory, recoveredTokenFile));
   // Persist before any approval. Otherwise a crash could leave a valid token that no one has.
-  writePrivate(tokenPath, `${tokenText(id, secret)}\n`);
+  writeNew(tokenPath, `${tokenText(id, secret)}\n`);
   syncDirectory(directory);
   return { tokenPath, wanted: { principal, id, digest: digestOf(secret) } };
 }

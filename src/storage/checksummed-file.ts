@@ -4,11 +4,11 @@
  * damage.
  */
 import { createHash } from "node:crypto";
-import { readFileSync, renameSync } from "node:fs";
-import { rename } from "node:fs/promises";
+import { readFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { messageOf } from "../base/assert.ts";
-import { syncDirectory, syncPath, writePrivate, writePrivateAsync } from "./durable-writes.ts";
+import { writeAtomically, writeAtomicallyAsync } from "../system/write-file.ts";
+import { syncDirectory, syncPath } from "./durable-writes.ts";
 import { DiskFull, isOutOfSpace, StorageError } from "./errors.ts";
 
 /** `otherFormat` is an intact file from another version of Keyhold. */
@@ -61,20 +61,18 @@ export function readChecksummed(path: string): FileContent {
  */
 export function writeChecksummed(path: string, body: object): void {
   try {
-    writePrivate(`${path}.new`, encode(body));
+    writeAtomically(path, encode(body));
   } catch (error) {
     throw writeError(path, error);
   }
-  renameSync(`${path}.new`, path);
   syncDirectory(dirname(path));
 }
 
 /** As `writeChecksummed`. Await one write of a path before the next. */
 export async function writeChecksummedAsync(path: string, body: object): Promise<void> {
-  await writePrivateAsync(`${path}.new`, encode(body)).catch((error: unknown) =>
+  await writeAtomicallyAsync(path, encode(body)).catch((error: unknown) =>
     Promise.reject(writeError(path, error)),
   );
-  await rename(`${path}.new`, path);
   await syncPath(dirname(path));
 }
 

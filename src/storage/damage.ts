@@ -2,10 +2,11 @@
  * The DAMAGED marker records corruption across restarts. It names the state with a corrupt record,
  * which is never used again.
  */
-import { readFileSync, renameSync, rmSync } from "node:fs";
+import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { messageOf } from "../base/assert.ts";
-import { syncDirectory, writePrivate } from "./durable-writes.ts";
+import { writeAtomically } from "../system/write-file.ts";
+import { syncDirectory } from "./durable-writes.ts";
 import type { CorruptRecord } from "./errors.ts";
 
 const markerName = "DAMAGED";
@@ -25,8 +26,7 @@ export function damageOf(error: CorruptRecord, state: number): Damage {
 /** Durable when it returns. It is synchronous because the process is about to exit. */
 export function writeMarker(directory: string, damage: Damage): void {
   const path = join(directory, markerName);
-  writePrivate(`${path}.new`, `${JSON.stringify(damage)}\n`);
-  renameSync(`${path}.new`, path);
+  writeAtomically(path, `${JSON.stringify(damage)}\n`);
   syncDirectory(directory);
 }
 

@@ -6,17 +6,8 @@
  * flushes that. libuv passes the flag through unchanged, but its fdatasync uses F_FULLFSYNC there.
  * So every system but Linux gets an explicit sync.
  */
-import {
-  closeSync,
-  constants,
-  fdatasync,
-  fdatasyncSync,
-  fsyncSync,
-  openSync,
-  rmSync,
-  writeFileSync,
-} from "node:fs";
-import { open, rm } from "node:fs/promises";
+import { closeSync, constants, fdatasync, fdatasyncSync, fsyncSync, openSync } from "node:fs";
+import { open } from "node:fs/promises";
 import { promisify } from "node:util";
 
 function writesThrough(): boolean {
@@ -54,33 +45,4 @@ export function syncDirectory(path: string): void {
 export async function syncPath(path: string, flags: "r" | "r+" = "r"): Promise<void> {
   const handle = await open(path, flags);
   await handle.sync().finally(() => handle.close());
-}
-
-/** `writePrivate` for a node that is serving. */
-export async function writePrivateAsync(path: string, text: string): Promise<void> {
-  await rm(path, { force: true });
-  const handle = await open(path, "wx", 0o600);
-  try {
-    await handle.writeFile(text);
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
-}
-
-/**
- * Writes a new file with mode 0600, replacing any leftover from a crash. The content is durable
- * when this returns, and the name once the directory is synced.
- */
-export function writePrivate(path: string, text: string): void {
-  // An existing file would keep its mode.
-  rmSync(path, { force: true });
-  const fd = openSync(path, "wx", 0o600);
-  try {
-    // Continues after a short write, which is what a nearly full disk returns first.
-    writeFileSync(fd, text);
-    fsyncSync(fd);
-  } finally {
-    closeSync(fd);
-  }
 }

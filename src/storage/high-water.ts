@@ -6,8 +6,9 @@ import { constants, existsSync, readFileSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { join } from "node:path";
 import { crc32 } from "node:zlib";
+import { writeNew } from "../system/write-file.ts";
 import type { StateDirectory } from "./directory.ts";
-import { flush, syncDirectory, writePrivate, writeThroughFlag } from "./durable-writes.ts";
+import { flush, syncDirectory, writeThroughFlag } from "./durable-writes.ts";
 import { CorruptRecord, DiskFull, isOutOfSpace } from "./errors.ts";
 import type { RecordPosition } from "./log/record-positions.ts";
 import { beyondRepair, type Owner } from "./node-records.ts";
@@ -52,7 +53,7 @@ export class HighWater {
   async begin(end: LogEnd): Promise<void> {
     if (this.#found !== undefined) return this.#write(end);
     try {
-      writePrivate(this.#path, textOf(end));
+      writeNew(this.#path, textOf(end));
     } catch (error) {
       throw isOutOfSpace(error)
         ? new DiskFull(this.#path, { now: 0, needed: markBytes }, error)

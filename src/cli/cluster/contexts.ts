@@ -1,9 +1,10 @@
 // The file in which `keyhold context` saves the user's clusters.
-import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { dirname, join } from "node:path";
 import { messageOf } from "../../base/assert.ts";
 import { err, ok, type Result } from "../../base/result.ts";
+import { writeAtomically } from "../../system/write-file.ts";
 
 export type Context = {
   readonly endpoints: readonly string[];
@@ -54,9 +55,9 @@ export function readContexts(file: string): Result<Contexts, string> {
 /** Replaces the file atomically, readable only by its owner. Throws if it cannot be written. */
 export function writeContexts(file: string, contexts: Contexts): void {
   mkdirSync(dirname(file), { recursive: true });
-  const draft = `${file}.${process.pid}`;
-  writeFileSync(draft, `${JSON.stringify(contexts, null, 2)}\n`, { mode: 0o600 });
-  renameSync(draft, file);
+  writeAtomically(file, `${JSON.stringify(contexts, null, 2)}\n`, {
+    temporary: `${file}.${process.pid}`,
+  });
 }
 
 function isContexts(value: unknown): value is Contexts {

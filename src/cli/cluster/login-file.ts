@@ -1,11 +1,12 @@
 /** Keeps the result of `keyhold login`, one file for each cluster, and renews it. */
 import { hash } from "node:crypto";
-import { mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Login } from "../../access/sign-on.ts";
 import { messageOf } from "../../base/assert.ts";
 import type { Result } from "../../base/result.ts";
+import { writeAtomically } from "../../system/write-file.ts";
 import { say } from "../terminal/messages.ts";
 
 /** Longer than a request to the provider may take. An older lock is that of a dead process. */
@@ -45,9 +46,7 @@ export async function updateLogin(
   try {
     const login = await next(readLogin(file));
     if (login === undefined) return rmSync(file, { force: true });
-    const draft = `${file}.${process.pid}`;
-    writeFileSync(draft, JSON.stringify(login), { mode: 0o600 });
-    renameSync(draft, file);
+    writeAtomically(file, JSON.stringify(login), { temporary: `${file}.${process.pid}` });
   } finally {
     process.off("exit", unlock);
     unlock();

@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import * as fs from "node:fs";
 import { dirname, isAbsolute, join } from "node:path";
+import { writeAtomically } from "../../system/write-file.ts";
 
 /**
  * Writes `text` to the file that `path` names or links to, and keeps that file's owner and mode.
@@ -27,23 +28,20 @@ export function replaceFile(path: string, text: string): boolean {
 }
 
 function renameInto(path: string, text: string, old: fs.Stats | undefined): void {
-  const draft = join(
+  const temporary = join(
     fs.realpathSync.native(dirname(path)),
     `.keyhold-${randomBytes(6).toString("hex")}`,
   );
-  const fd = fs.openSync(draft, "wx", old === undefined ? 0o644 : 0o600);
+  const onWritten = (fd: number) => {
+    if (old === undefined) return;
+    // In this order, because chown clears the setuid and setgid bits.
+    fs.fchownSync(fd, old.uid, old.gid);
+    fs.fchmodSync(fd, old.mode & 0o7777);
+  };
   try {
-    fs.writeFileSync(fd, text);
-    if (old !== undefined) {
-      // In this order, because chown clears the setuid and setgid bits.
-      fs.fchownSync(fd, old.uid, old.gid);
-      fs.fchmodSync(fd, old.mode & 0o7777);
-    }
-    fs.fsyncSync(fd);
-    fs.renameSync(draft, path);
+    writeAtomically(path, text, { temporary, mode: old === undefined ? 0o644 : 0o600, onWritten });
   } finally {
-    fs.closeSync(fd);
-    fs.rmSync(draft, { force: true });
+    fs.rmSync(temporary, { force: true });
   }
 }
 

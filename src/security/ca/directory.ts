@@ -2,8 +2,9 @@
  * Keeps a CA and its certificates in one directory: `ca.crt` and `ca.key`, `node-n1.crt` and
  * `node-n1.key`, and so on.
  */
-import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { writeAtomically } from "../../system/write-file.ts";
 import type { Issued, Subject, Validity } from "./issuer.ts";
 
 type Paths = { readonly cert: string; readonly key: string };
@@ -52,9 +53,6 @@ function validFor(days: number): Validity {
  * pair and retries.
  */
 function write(paths: Paths, issued: Issued): void {
-  for (const name of ["key", "cert"] as const) {
-    const temporary = `${paths[name]}.new`;
-    writeFileSync(temporary, issued[name], { mode: name === "key" ? 0o600 : 0o644 });
-    renameSync(temporary, paths[name]);
-  }
+  writeAtomically(paths.key, issued.key);
+  writeAtomically(paths.cert, issued.cert, { mode: 0o644 });
 }
