@@ -21,8 +21,8 @@ import type { NodeSettings } from "../settings/settings.ts";
 import { UnusableKeys } from "./host.ts";
 
 /**
- * Returns `settings` with the secret from its `localSecretFile`. Throws if the node has peers and the
- * file is unusable.
+ * Returns `settings` with the secret from its `localSecretFile`. Throws if the node has peers and
+ * the file is unusable.
  */
 export function withLocalSecret(
   settings: NodeSettings,

@@ -86,8 +86,8 @@ export type NodeSettings = Values & {
 };
 
 /**
- * What `loadSettings` reads: flags by option name, the environment, and how to read a file (it throws
- * when it cannot).
+ * What `loadSettings` reads: flags by option name, the environment, and how to read a file (it
+ * throws when it cannot).
  */
 export type SettingsSources = {
   readonly flags: Readonly<Partial<Record<string, unknown>>>;

@@ -64,30 +64,34 @@ async function okToStop({ config: path, shutdown = false }: Flags): Promise<Exit
     warn: ignore,
     error: (_: object, message: string) => say(message),
   };
-  const config = withLocalSecret(loaded.value, log);
-  const certificates = await openCertificates(config, log);
-  const ports = realPorts(config, {
+  const settings = withLocalSecret(loaded.value, log);
+  const certificates = await openCertificates(settings, log);
+  const ports = realPorts(settings, {
     credentials: certificates.peers,
     clusterSize: () => discovery.clusterSize,
     log,
   });
-  const stateOf = realMemberState(config, certificates.peers);
-  const onWaiting = (blocker: string) => say(`${config.nodeId} must not stop yet: ${blocker}`);
+  const stateOf = realMemberState(settings, certificates.peers);
+  const onWaiting = (blocker: string) => say(`${settings.nodeId} must not stop yet: ${blocker}`);
   const request = shutdown ? announceShutdown : awaitStopPermit;
-  const outcome = await request({ ...config, discovery }, { ...ports, stateOf }, onWaiting).finally(
-    certificates.close,
-  );
+  const outcome = await request(
+    { ...settings, discovery },
+    { ...ports, stateOf },
+    onWaiting,
+  ).finally(certificates.close);
 
   switch (outcome.kind) {
     case "permitted":
       say(
-        shutdown ? "all members may stop within the next minute" : `${config.nodeId} may stop now`,
+        shutdown
+          ? "all members may stop within the next minute"
+          : `${settings.nodeId} may stop now`,
       );
       return "ok";
     case "notMember":
       return fail(
         "notFound",
-        `${config.nodeId} is not a member of this cluster, whose members are ${outcome.names.join(", ")}. ` +
+        `${settings.nodeId} is not a member of this cluster, whose members are ${outcome.names.join(", ")}. ` +
           "Run this command with the settings of the node, including KEYHOLD_NODE_ID",
       );
     case "unavailable":

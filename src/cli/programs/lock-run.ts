@@ -1,10 +1,11 @@
 /**
- * Runs a program under a lock. The lock is released only after all of the program's processes are gone.
+ * Runs a program under a lock, which is released only after all of the program's processes are
+ * gone.
  *
- * The program must not run while another client may hold the lock. If renewals fail, it gets SIGTERM
- * `--grace` before the client's deadline, and SIGKILL at that deadline, which is earlier than the
- * cluster's. If the lock is already lost, it is killed at once. Only the fencing token in its
- * environment protects against a pause of the whole machine.
+ * The program must not run while another client may hold the lock. If renewals fail, it gets
+ * SIGTERM `--grace` before the client's deadline, and SIGKILL at that deadline, which is earlier
+ * than the cluster's. If the lock is already lost, it is killed at once. Only the fencing token in
+ * its environment protects against a pause of the whole machine.
  */
 import { hostname } from "node:os";
 import type { Hold, HoldOfAll, KeyholdClient, OnceOptions } from "../../../openapi/client/index.ts";
@@ -233,8 +234,8 @@ async function untilEnded(
 ): Promise<Exit | number> {
   let isLost = false;
   let deadline = performance.now() + hold.remainingMs();
-  // While this process is suspended, the watchdog kills the program at the last deadline that it was
-  // told, even if a renewal has arrived since.
+  // While this process is suspended, the watchdog kills the program at the last deadline that it
+  // was told, even if a renewal has arrived since.
   const isPastDeadline = () => performance.now() >= deadline;
   const checking = setInterval(() => {
     const leftMs = hold.remainingMs();

@@ -1,6 +1,6 @@
 /**
- * Finds and signals the processes of a program. A program can span several process groups: timeout(1) and
- * shells with job control create their own.
+ * Finds and signals the processes of a program. A program can span several process groups:
+ * timeout(1) and shells with job control create their own.
  */
 import { hasVariable, listProcesses, type ProcessRow } from "./process-table.ts";
 
@@ -35,9 +35,9 @@ export function ownSession(leader: number): Members {
 }
 
 /**
- * A program that shares the CLI's process group, which may also contain the calling script and the rest
- * of a pipeline. Its members are the program, the program's descendants in the CLI's session, and
- * orphans there that inherited the variable `marker`.
+ * A program that shares the CLI's process group, which may also contain the calling script and the
+ * rest of a pipeline. Its members are the program, the program's descendants in the CLI's session,
+ * and orphans there that inherited the variable `marker`.
  */
 export function sharedGroup(leader: number, marker: string): Members {
   let known = new Set([leader]);

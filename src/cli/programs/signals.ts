@@ -38,8 +38,8 @@ export class SignalRelay {
   program: { signal(name: NodeJS.Signals, reachedOurGroup?: boolean): void } | undefined;
   readonly #stop = new AbortController();
   /**
-   * Aborted at the first stop request, with the signal's name as its reason. No program may be started
-   * after that.
+   * Aborted at the first stop request, with the signal's name as its reason. No program may be
+   * started after that.
    */
   readonly stopped: AbortSignal = this.#stop.signal;
   readonly #listeners = new Map<NodeJS.Signals, () => void>();
@@ -87,9 +87,9 @@ export class SignalRelay {
 type Witness = () => Promise<number | undefined>;
 
 /**
- * On a terminal the program shares our process group, so Ctrl-C reaches it directly, and many programs
- * treat a second SIGINT as "abort now". Node.js does not say who sent a signal. An idle process in
- * the group does: it dies only of signals that were sent to the whole group.
+ * On a terminal the program shares our process group, so Ctrl-C reaches it directly, and many
+ * programs treat a second SIGINT as "abort now". Node.js does not say who sent a signal. An idle
+ * process in the group does: it dies only of signals that were sent to the whole group.
  */
 function startWitness(): Witness {
   const child = spawn("/bin/sh", ["-c", "trap 'exit 131' QUIT; read -r line"], {

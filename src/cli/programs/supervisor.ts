@@ -2,9 +2,9 @@
  * The supervisor behind `lock run`, `job`, `elect run`, `group join`, `env` and `render`.
  *
  * A program includes the processes that it starts, other than daemons that move to a session of
- * their own. Normally the program gets its own session. That takes away the controlling terminal, so on
- * a terminal the program stays in the CLI's process group, as under flock(1): prompts, Ctrl-C and
- * Ctrl-Z then work as they do without Keyhold.
+ * their own. Normally the program gets its own session. That takes away the controlling terminal,
+ * so on a terminal the program stays in the CLI's process group, as under flock(1): prompts, Ctrl-C
+ * and Ctrl-Z then work as they do without Keyhold.
  */
 import { type ChildProcess, type SpawnOptions, spawn, spawnSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
@@ -65,8 +65,8 @@ export class SupervisedProgram {
   }
 
   /**
-   * Sends a signal to all of the program's processes. With `reachedOurGroup`, skips those that got it
-   * together with the CLI.
+   * Sends a signal to all of the program's processes. With `reachedOurGroup`, skips those that got
+   * it together with the CLI.
    */
   signal(name: NodeJS.Signals, reachedOurGroup = false): void {
     this.#isKilled ||= name === "SIGKILL";

@@ -3,9 +3,9 @@ import { say } from "../terminal/messages.ts";
 
 /**
  * Reads one instruction per line. End of input means that the CLI died. Until it is told a session,
- * it finds the program by its marker variable, in several passes because a process may fork during one.
- * The timer reaps its `sleep`, which would otherwise stay a zombie in a container without an init
- * process.
+ * it finds the program by its marker variable, in several passes because a process may fork during
+ * one. The timer reaps its `sleep`, which would otherwise stay a zombie in a container without an
+ * init process.
  */
 const script = `
 marked() {
@@ -43,8 +43,8 @@ export class Watchdog {
   readonly #input: NodeJS.WritableStream;
 
   /**
-   * Start it before the program. `marker` is the name of the environment variable that identifies the
-   * program's processes.
+   * Start it before the program. `marker` is the name of the environment variable that identifies
+   * the program's processes.
    */
   constructor(marker: string) {
     // In a session of its own, so that signals to the CLI's process group do not reach it.

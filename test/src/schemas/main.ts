@@ -1,7 +1,7 @@
 // Runs the JSON Schema Test Suite (github.com/json-schema-org/JSON-Schema-Test-Suite) through a
-// node's checker process. Usage: node --import tsx test/src/schemas/main.ts DIRECTORY, where DIRECTORY
-// contains draft2020-12/ and draft7/. Exits with 1 if a value gets the wrong verdict, or if fewer
-// than 97% of a draft's cases are right.
+// node's checker process. Usage: node --import tsx test/src/schemas/main.ts DIRECTORY, where
+// DIRECTORY contains draft2020-12/ and draft7/. Exits with 1 if a value gets the wrong verdict, or
+// if fewer than 97% of a draft's cases are right.
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { exactJson } from "../../../src/base/exact-json.ts";

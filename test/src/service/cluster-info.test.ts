@@ -55,7 +55,7 @@ describe("a driver that lost its state", () => {
     expect(clusterInfoOf(n3.driver.tables)).toEqual(clusterInfoOf(n1.driver.tables));
   });
 
-  test("receives a snapshot that includes the cluster info if the others have compacted their logs", () => {
+  test("receives a snapshot that includes the initial members if the others have compacted their logs", () => {
     const cluster = grown();
     const { n1, n3 } = cluster;
     cluster.fill(3, 40);

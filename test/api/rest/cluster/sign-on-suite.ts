@@ -1,4 +1,5 @@
-// The sign-on routes, with a stand-in for the relay. test/api/ui has the flows against a real provider.
+// The sign-on routes, with a stand-in for the relay. test/api/ui has the flows against a real
+// provider.
 import { expect, onTestFinished, test } from "vitest";
 import { err, ok } from "../../../../src/base/result.ts";
 import { send, startApi, type TestApi } from "../../../kit/api/harness.ts";
