@@ -10,7 +10,7 @@ test.each([
   "home",
   "keys",
   "compare",
-  "review",
+  "change-requests",
   "rollouts",
   "activity",
   "jobs",
