@@ -14,7 +14,7 @@ export const progressMutants: readonly Mutant[] = [
     name: "abort-awaits-cleanup",
     why: "During an outage, a call outlasts its signal.",
     caughtBy,
-    edits: [{ file: "openapi/client/locks/cleanup.ts", find: "if (!signal)", replace: "" }],
+    edits: [{ file: "openapi/client/locks/cleanup.ts", find: "!signal &&", replace: "" }],
   },
   {
     name: "shutdown-denies-job-its-locks",
