@@ -17,16 +17,22 @@ test("every relative link leads to a file, and to a heading of it where it names
 });
 
 test("every source file that a page names exists", () => {
-  const files = ["api", "deploy", "docs", "openapi", "src", "test"].flatMap((top) =>
+  const tops = ["api", "deploy", "docs", "openapi", "src", "test"];
+  const files = tops.flatMap((top) =>
     readdirSync(join(root, top), { recursive: true }).map((file) => `/${top}/${file}`),
   );
+  // `test` mirrors the source, so a path from the root must match as a whole.
+  const exists = (path: string) =>
+    tops.some((top) => path.startsWith(`${top}/`))
+      ? files.includes(`/${path}`)
+      : files.some((file) => file.endsWith(`/${path}`));
   const missing = pages.flatMap((page) =>
     [
       ...readFileSync(join(root, page), "utf8").matchAll(
         /`(\w[\w.-]*\/[\w./-]+\.(?:ts|mjs|sh)|(?:api|src|test)\/[\w./-]*\w)\/?`/g,
       ),
     ]
-      .filter(([, path]) => !files.some((file) => file.endsWith(`/${path}`)))
+      .filter(([, path = ""]) => !exists(path))
       .map(([, path]) => `${page}: ${path}`),
   );
   expect(missing).toEqual([]);
