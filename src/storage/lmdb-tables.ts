@@ -107,9 +107,8 @@ export class LmdbTables implements TableReader {
           inclusiveEnd: true,
         }
       : { start: lowest, ...(below === undefined ? {} : { end: below }) };
-    if (range.isKeysOnly && limit === 1) {
-      const key = this.#firstKey(table, bounds);
-      if (key !== undefined) yield [key, undefined as never];
+    if (range.isKeysOnly && limit !== undefined) {
+      for (const key of this.#readKeys(table, bounds, limit)) yield [key, undefined as never];
       return;
     }
     let rowsLeft = limit ?? Number.POSITIVE_INFINITY;
@@ -139,11 +138,10 @@ export class LmdbTables implements TableReader {
     }
   }
 
-  #firstKey(table: TableName, bounds: RangeOptions): string | undefined {
+  #readKeys(table: TableName, bounds: RangeOptions, limit: number): readonly string[] {
     const { tables, pin } = this.#environment;
     try {
-      const [key] = tables[table].getKeys({ limit: 1, ...bounds, ...pin });
-      return key;
+      return [...tables[table].getKeys({ limit, ...bounds, ...pin })];
     } catch (error) {
       throw this.#failed(error, table, bounds.start ?? "");
     }

@@ -3,10 +3,10 @@
 // members in each tick. The cache is limited by size, in two generations.
 import { detached } from "../text.ts";
 import { memoryBytesOf } from "../types.ts";
+import { keyAfter } from "./keys.ts";
 import {
   compareKeys,
   type KeyRange,
-  seekKey,
   type TableName,
   type TableReader,
   type Tables,
@@ -36,8 +36,9 @@ type CachedName = (typeof cachedNames)[number];
 /** `null` says that there is no such row. */
 type Generation = { readonly [Name in CachedName]: Map<string, Tables[Name] | null> };
 
-/** The disk has no row between these keys. Without `next`, it has none from `from` on. */
-type Seek = { readonly from: string; readonly next: string | undefined };
+/** The first keys on disk at or after `from`. With `isAll`, there are no further ones. */
+type Seek = { readonly from: string; readonly keys: readonly string[]; readonly isAll: boolean };
+const keysPerSeekMax = 32;
 /** Deadlines are added in one place for each TTL that is in use. */
 const seeksPerTableMax = 4;
 
@@ -73,16 +74,26 @@ export class CachedTables implements TableReader {
 
   /**
    * The first key at or after `from`. The rows of short locks come and go between the same two rows
-   * on disk, so one seek serves them all.
+   * on disk, so one seek serves them all. A clean-up deletes rows in order, so a seek that continues
+   * another reads twice as many keys.
    */
   firstKey(table: TableName, from: string): string | undefined {
     const seeks = this.#seeks.get(table) ?? [];
-    for (const seek of seeks)
-      if (compareKeys(seek.from, from) <= 0 && compareKeys(from, seek.next ?? from) <= 0)
-        return seek.next;
-    const next = seekKey(this.#base, table, { from });
-    this.#seeks.set(table, [{ from, next }, ...seeks.slice(0, seeksPerTableMax - 1)]);
-    return next;
+    const isAhead = (key: string): boolean => compareKeys(from, key) <= 0;
+    let continued: Seek | undefined;
+    for (const seek of seeks) {
+      if (compareKeys(from, seek.from) < 0) continue;
+      const last = seek.keys.at(-1) ?? "";
+      if (seek.isAll || isAhead(last)) return seek.keys.find(isAhead);
+      if (from === keyAfter(last)) continued = seek;
+    }
+
+    const limit = continued ? Math.min(2 * continued.keys.length, keysPerSeekMax) : 1;
+    const rows = this.#base.range(table, { from, limit, isKeysOnly: true });
+    const keys = Array.from(rows, ([key]) => key);
+    const others = seeks.filter((seek) => seek !== continued).slice(0, seeksPerTableMax - 1);
+    this.#seeks.set(table, [{ from, keys, isAll: keys.length < limit }, ...others]);
+    return keys[0];
   }
 
   /** Reports rows that are now on disk. An undefined `record` is a deletion. */

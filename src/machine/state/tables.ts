@@ -106,7 +106,7 @@ export type KeyRange = {
   readonly reverse?: boolean;
   /** How many rows at most; default all. */
   readonly limit?: number;
-  /** The reader may leave the records out. Only `seekKey` sets it. */
+  /** The reader may leave the records out. It needs a small `limit`. */
   readonly isKeysOnly?: true;
 };
 

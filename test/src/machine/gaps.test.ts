@@ -77,6 +77,15 @@ test.each(["ascending", "descending", "alternating"])(
   },
 );
 
+test("rows that are deleted in order share their seeks", () => {
+  const base = new CountingTables();
+  for (let number = 1_000; number < 3_000; number++) base.put(table, String(number), "row");
+  const staged = new StagedTables(base);
+  for (let number = 1_000; number < 2_000; number++) staged.delete(table, String(number));
+  expect(base.touched).toBeLessThan(1_100);
+  expect([...staged.range(table, { limit: 1 })]).toEqual([["2000", "row"]]);
+});
+
 test("exactly the keys with a prefix lie between it and its end", () => {
   const unit = fc.constantFrom("a", "b", "\ud7ff", "\ue000", "\uffff", "😀", "\u{10FFFF}");
   const text = fc.string({ unit, maxLength: 3 });
