@@ -567,7 +567,8 @@ export const options = {
     max: 4096 * MIB,
     unit: "bytes",
     default: 32 * MIB,
-    description: "Cache of recent log entries, for followers that are nearly caught up.",
+    description:
+      "Cache of up to 4,096 recent log entries, for followers that are nearly caught up.",
   },
   stateCheckIntervalMs: {
     kind: "integer",

@@ -15,6 +15,7 @@ import { runLearners } from "./learners.ts";
 import { runLiveChanges } from "./live-changes.ts";
 import { runLiveness } from "./liveness.ts";
 import { runLoad } from "./load.ts";
+import { runMemory } from "./recovery/memory.ts";
 import { runRecovery, troubleNames } from "./recovery/recovery.ts";
 import { runSizes } from "./sizes.ts";
 import { runSizing } from "./sizing.ts";
@@ -161,6 +162,15 @@ bench
   .option("--wait-seconds <count>", "how long a cluster may take to become normal", count, 60)
   .option("--json <file>", "write all measurements there, second by second")
   .action(runRecovery);
+
+bench
+  .command("memory")
+  .description("the memory of a node under the applications of `recovery`, minute by minute")
+  .option("--applications <count>", "separate clients", count, 100)
+  .option("--rate <count>", "lock cycles a second, from all applications together", count, 250)
+  .option("--minutes <count>", "how long", count, 20)
+  .option("--etcd", "measure etcd instead")
+  .action(runMemory);
 
 bench
   .command("store-size")

@@ -8,6 +8,8 @@ import { type Entry, entryBytes } from "../../raft/types.ts";
 
 /** Dropped slots are freed once they exceed this number and half of all slots. */
 export const droppedSlotsMax = 1024;
+/** The objects of a small entry take several times its bytes, which the byte limit does not see. */
+export const tailEntriesMax = 4096;
 
 /** The last entries of the log, without a gap. */
 export class LogTail {
@@ -50,7 +52,10 @@ export class LogTail {
       this.#bytes += bytesBeside(entry, last);
     }
     // The newest entry is kept, however large: the next append needs its term.
-    while (this.#bytes > this.#bytesMax && this.#entries.length - this.#dropped > 1)
+    while (
+      this.#entries.length - this.#dropped >
+      (this.#bytes > this.#bytesMax ? 1 : tailEntriesMax)
+    )
       this.#dropFirst();
   }
 

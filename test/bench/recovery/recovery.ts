@@ -72,7 +72,7 @@ const troubles: Readonly<Record<TroubleName, Trouble>> = {
   },
 };
 
-const ttlSeconds = 15;
+export const ttlSeconds = 15;
 
 const header = [
   "| Trouble | System | Held locks lost | Normal after | New connections (whole machine) | Requests failed | Generator saturated (sent late) |",
@@ -185,7 +185,7 @@ function signalAll({ nodes }: System, signal: NodeJS.Signals): void {
 }
 
 /** The first and the last core that this process may use. */
-function twoCores(): { readonly nodes: number; readonly generator: number } {
+export function twoCores(): { readonly nodes: number; readonly generator: number } {
   const status = readFileSync("/proc/self/status", "utf8");
   const [, first, last] = /^Cpus_allowed_list:\s+(\d+)\S*[,-](\d+)$/m.exec(status) ?? [];
   if (last === undefined) throw new Error("this benchmark needs two cores");

@@ -2,7 +2,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { type Entry, toClusterTimeMs, toLogIndex, toTerm } from "../../../../src/raft/types.ts";
-import { LogTail } from "../../../../src/storage/log/log-tail.ts";
+import { LogTail, tailEntriesMax } from "../../../../src/storage/log/log-tail.ts";
 
 const poolBytes = 8 * 1024;
 
@@ -30,6 +30,13 @@ test("a small command counts with all the memory that it is a view of", () => {
   for (let index = 1; index <= 100; index++)
     tail.append([entryIn(new ArrayBuffer(poolBytes), index)]);
   expect(tail.firstIndex).toBe(91);
+});
+
+test("tiny entries are limited by their number", () => {
+  const tail = new LogTail({ bytesMax: 2 ** 30 });
+  for (let index = 1; index <= tailEntriesMax + 10; index++)
+    tail.append([entryIn(undefined, index)]);
+  expect(tail.firstIndex).toBe(11);
 });
 
 test("memory that neighbours share counts once", () => {
