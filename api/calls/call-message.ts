@@ -2,7 +2,14 @@
 // fail the others.
 import { err, ok, type Result } from "../../src/base/result.ts";
 import { hasLoneSurrogate, type Schemas } from "../contract/contract.ts";
-import { emptyDeeperThan, isDeeperThan, jsonDepthMax, parseParts } from "../contract/json-text.ts";
+import {
+  emptyDeeperThan,
+  isDeeperThan,
+  jsonDepthMax,
+  mayBeDeeperThan,
+  parseParts,
+  parseShallow,
+} from "../contract/json-text.ts";
 import { noteSpelling } from "../contract/number-spelling.ts";
 import { invalidRequest, type Problem } from "../contract/problem.ts";
 import { fullPollMs } from "../operations/long-poll.ts";
@@ -32,10 +39,10 @@ export function parseCalls(
   check: OperationCheck<Call["operation"]>,
 ): CallMessage | undefined {
   if (typeof text !== "string" || hasLoneSurrogate(text)) return undefined;
-  const bytes = Buffer.from(text);
-  const hasDeepValue = isDeeperThan(bytes, jsonDepthMax + nestingAroundValues);
-  if (hasDeepValue) emptyDeeperThan(bytes, jsonDepthMax + nestingAroundValues);
-  const parsed = parseParts(bytes, nestingAroundValues + 1);
+  const emptied = withoutDeepValues(text);
+  const hasDeepValue = emptied !== undefined;
+  const parsed =
+    emptied === undefined ? parseShallow(text) : parseParts(emptied, nestingAroundValues + 1);
   if (!parsed.ok) return undefined;
   const { value: body, isUnicode } = parsed.value;
   if (!isObject(body)) return undefined;
@@ -46,7 +53,7 @@ export function parseCalls(
   if (error !== undefined)
     return { token: undefined, calls: calls.map(({ id }) => ({ id, checked: error })), cancel: [] };
 
-  noteSpelling(body, bytes, nestingAroundValues);
+  noteSpelling(body, emptied ?? text, nestingAroundValues);
   const checkCall = (call: Fields): Result<Call, Problem> => {
     if (!isUnicode && hasLoneSurrogate(call)) return err(notUnicode);
     if (hasDeepValue && exceedsDepth(call["operation"], jsonDepthMax + 1))
@@ -62,6 +69,16 @@ export function parseCalls(
     calls: calls.map((call) => ({ id: call.id, checked: checkCall(call) })),
     cancel: cancel as readonly number[],
   };
+}
+
+/** Returns undefined if no value is too deep. */
+function withoutDeepValues(text: string): Buffer | undefined {
+  const depthMax = jsonDepthMax + nestingAroundValues;
+  if (!mayBeDeeperThan(text, depthMax)) return undefined;
+  const bytes = Buffer.from(text);
+  if (!isDeeperThan(bytes, depthMax)) return undefined;
+  emptyDeeperThan(bytes, depthMax);
+  return bytes;
 }
 
 function messageError(body: Fields): Result<never, Problem> | undefined {

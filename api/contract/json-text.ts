@@ -54,10 +54,15 @@ export function parseParts(
   bytes: Buffer,
   outerLevels: number,
   { keepsSpelling } = { keepsSpelling: false },
-): Result<{ readonly value: unknown; readonly isUnicode: boolean }, Problem> {
+): Result<Parts, Problem> {
   const problem = checkDepth(bytes, jsonDepthMax + outerLevels) ?? checkEncoding(bytes);
-  if (problem !== null) return err(problem);
-  const text = bytes.toString("utf8");
+  return problem === null ? parseShallow(bytes.toString("utf8"), keepsSpelling) : err(problem);
+}
+
+type Parts = { readonly value: unknown; readonly isUnicode: boolean };
+
+/** As `parseParts`, for a text whose depth has been checked. */
+export function parseShallow(text: string, keepsSpelling = false): Result<Parts, Problem> {
   let value: unknown;
   try {
     value = keepsSpelling ? jsonAsWritten.parse(text) : parseWithin(text, exactItemsMax);
@@ -84,6 +89,15 @@ function messageOf(cause: unknown): string {
 const [quote, backslash, openBracket, closeBracket, openBrace, closeBrace] = [
   0x22, 0x5c, 0x5b, 0x5d, 0x7b, 0x7d,
 ];
+
+/** A quick test before `isDeeperThan`: whether `text` has enough opening brackets at all. */
+export function mayBeDeeperThan(text: string, depthMax: number): boolean {
+  let count = 0;
+  for (const bracket of ["{", "["])
+    for (let at = text.indexOf(bracket); at >= 0; at = text.indexOf(bracket, at + 1))
+      if (++count > depthMax) return true;
+  return false;
+}
 
 /** Counts brackets outside strings. The result is meaningless for invalid JSON. */
 export function isDeeperThan(bytes: Buffer, depthMax: number): boolean {

@@ -23,10 +23,10 @@ type Holder = { readonly value?: unknown; [spelling]?: string };
 
 /**
  * Notes the spelling of each `value` that lies inside `depth` arrays and objects of `body`, which
- * was parsed from `bytes`.
+ * was parsed from `json`.
  */
-export function noteSpelling(body: unknown, bytes: Buffer, depth: number): void {
-  for (const { path, text } of spelledValues(bytes.toString(), depth, valuesMax)) {
+export function noteSpelling(body: unknown, json: Buffer | string, depth: number): void {
+  for (const { path, text } of spelledValues(json.toString(), depth, valuesMax)) {
     const holder = path.reduce(
       (outer, step) => (isHolder(outer) ? own(outer, String(step)) : undefined),
       body,

@@ -12,6 +12,8 @@ const messagesPerTask = 8;
  * time has only one.
  */
 const renewalsMax = 2;
+/** This much of a connection's input may be left out of the backlog's accounting. */
+const handledBytesMax = 1024;
 
 export type InboundMessage = {
   readonly isRenewal: boolean;
@@ -123,8 +125,11 @@ export class InboundBacklog {
   }
 
   received(bytes: number): void {
-    const { budget, soon } = this.#options;
+    const { budget, soon, unfinishedBytes } = this.#options;
     if (this.#isClosed) return;
+    // The usual case: a small message was handled while it was read.
+    const isHandled = bytes <= handledBytesMax && !this.hasQueuedMessages && this.bytes === 0;
+    if (isHandled && unfinishedBytes() === 0) return;
     budget.add(this, bytes);
     if (this.#isCheckPending) return;
     this.#isCheckPending = true;
