@@ -73,7 +73,10 @@ export async function runCall<Operation extends keyof operations>(
   const { cancellation, retries } = run;
   const unlink = cancelOnAbort(parts, call, cancellation);
   try {
-    for (let sentAt = firstSentAt; !cancellation.isCancelled; sentAt = momentOf(clock)) {
+    const opening = parts.connection.firstLink(call, run.callMs, cancellation);
+    if (opening !== undefined) await opening;
+    let sentAt = opening === undefined ? firstSentAt : momentOf(clock);
+    for (; !cancellation.isCancelled; sentAt = momentOf(clock)) {
       const plan = planAttempt(run, sentAt);
       const endHedge = startHedge(run, plan);
       const outcome = await attempt(parts, call, plan);

@@ -37,6 +37,8 @@ type JobFollower = { readonly name: string; readonly onChange: () => void };
 
 /** How often the links are reviewed. A client that is done sooner opens none for its calls. */
 const reviewMs = 1_000;
+/** Calls wait this long for a client's first socket. A proxy may never pass it. */
+const firstLinkMs = 250;
 /** Fewer calls than this are not worth a socket. */
 const callsMin = 10;
 /** A client without work for this long gives up its link, and one without a lock its standby. */
@@ -117,12 +119,32 @@ export class Connection {
    * worth waiting for, because a request would need a handshake too.
    */
   route(call: AnyCall, mayUseLink: boolean): { readonly endpoint: string; readonly link?: Link } {
-    const { settings, endpoints, stopped } = this.#parts;
+    const { endpoints } = this.#parts;
     if (call.endpoint !== undefined) return { endpoint: call.endpoint };
-    const isEligible = mayUseLink && settings.callsOver === "socket" && call.batched !== undefined;
-    const link = isEligible && !stopped.aborted ? this.#linkFor(call) : undefined;
+    const link = mayUseLink && this.#isEligible(call) ? this.#linkFor(call) : undefined;
     if (link !== undefined) return { endpoint: link.endpoint, link };
     return { endpoint: call.mutates ? endpoints.forWrites() : endpoints.current() };
+  }
+
+  /**
+   * If a watch has just begun the client's first handshake, returns a promise for its end. The call
+   * then needs no connection of its own.
+   */
+  firstLink(call: AnyCall, callMs: number, cancellation: Cancellation): Promise<void> | undefined {
+    if (this.links.takesCalls !== undefined) return undefined;
+    const { settings, endpoints, seen } = this.#parts;
+    const { clock } = settings.environment;
+    const link = this.links.connecting(endpoints.current());
+    // A client that has seen a position has a connection for REST already.
+    if (link === undefined || seen.text !== undefined || !this.#isEligible(call)) return undefined;
+    const leftMs = link.createdAtMs + Math.min(firstLinkMs, callMs / 10) - clock.monotonicMs();
+    if (leftMs <= 0) return undefined;
+    return this.links.changed((wake) => {
+      const unlinks = [clock.setTimer(leftMs, wake), onAbort(cancellation.signal, wake)];
+      return () => {
+        for (const unlink of unlinks) unlink();
+      };
+    });
   }
 
   /** Waits for the handshake of `link`. Returns another link to its node if that is ready first. */
@@ -150,6 +172,11 @@ export class Connection {
     if (this.#parts.settings.callsOver !== "socket") return;
     this.#calls += 1;
     if (this.#cancelReview === undefined) this.#scheduleReview();
+  }
+
+  #isEligible({ batched }: AnyCall): boolean {
+    const { settings, stopped } = this.#parts;
+    return settings.callsOver === "socket" && batched !== undefined && !stopped.aborted;
   }
 
   #linkFor(call: AnyCall): Link | undefined {

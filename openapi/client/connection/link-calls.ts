@@ -74,12 +74,12 @@ export class LinkCalls {
   #lastId = 0;
   /** Renewals and long polls, which do not count toward the window. */
   #urgent: Pending[] = [];
-  readonly #queued = new Set<Pending>();
+  #queued = new Set<Pending>();
   /** Stale reads need no leader, so they do not wait for slow rounds. */
-  readonly #stale = new Set<Pending>();
+  #stale = new Set<Pending>();
   /** Those in flight, oldest first. */
-  readonly #rounds = new Set<Round>();
-  readonly #sent = new Map<number, Pending>();
+  #rounds = new Set<Round>();
+  #sent = new Map<number, Pending>();
   #cancelled: number[] = [];
   readonly #window = { calls: 0, characters: 0 };
   #longPolls = 0;
@@ -268,6 +268,15 @@ export class LinkCalls {
       this.#callers -= 1;
     }
     if (this.#queued.size + this.#stale.size > 0) this.#scheduleFlush();
+    else if (this.#sent.size === 0) this.#renewCollections();
+  }
+
+  /** Old collections would keep finished calls alive, for the reason that `LinkedList` gives. */
+  #renewCollections(): void {
+    this.#sent = new Map();
+    this.#rounds = new Set();
+    this.#queued = new Set();
+    this.#stale = new Set();
   }
 }
 

@@ -440,7 +440,8 @@ class LiveConfigRunner<Schema extends StandardSchema> {
   /** Resolves when the live config is closed. Never rejects. */
   async follow(): Promise<void> {
     const { settings, backoffMs } = this.#transport;
-    await this.#loadCache();
+    // Without a cache, the socket opens at once, so that the calls that follow can share it.
+    if (this.#cache !== undefined) await this.#loadCache(this.#cache);
     for (let failures = 0; !this.#signal.aborted; failures++) {
       if (await this.#watchOnce()) failures = 0;
       await pause(settings.environment.clock, backoffMs(failures), this.#signal);
@@ -451,9 +452,7 @@ class LiveConfigRunner<Schema extends StandardSchema> {
     await this.#cache?.idle();
   }
 
-  async #loadCache(): Promise<void> {
-    const store = this.#cache;
-    if (store === undefined) return;
+  async #loadCache(store: CacheStore): Promise<void> {
     const cached = await store.read();
     if (!this.#signal.aborted) this.#failures.note("cache read", store.failure);
     if (cached !== undefined) {

@@ -33,6 +33,19 @@ describe("a client opens", () => {
     expect([opened(), open(), clock.dueInMs()]).toEqual([["a"], [], []]);
   });
 
+  test.each([
+    ["no further connection for a call that starts with a watch", false, "a"],
+    ["a connection for that call soon, if a proxy holds the socket", true, "rest"],
+  ])("%s", async (_, isForgotten, way) => {
+    const { client, finish, sockets, calls, clock } = startSocketNodes();
+    const beganMs = clock.monotonicMs();
+    client.config.live("");
+    sockets[0].isForgotten = isForgotten;
+    await must(finish(client.locks.acquire("x", { ttlMs: 15_000 })));
+    expect(ways(calls)).toEqual([way]);
+    expect(clock.monotonicMs() - beganMs).toBeLessThan(500);
+  });
+
   test("a standby only while it holds a lock", async () => {
     const { hold, finish, pass, open } = await startApplication();
     expect(open()).toEqual(["a", "b"]);
