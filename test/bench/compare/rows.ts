@@ -70,10 +70,10 @@ const rate: Verdict = { metric: "perSecond", better: "more" };
 const latency: Verdict = { metric: "p50Ms", better: "less" };
 
 /**
- * A short warmup with the same load. The system is already warm, but only from a shared client, and
- * separate clients must also connect.
+ * A short warmup with the same load. The system is already warm, but only from a shared client.
+ * Separate clients must also connect, and Node.js must compile the code for single calls.
  */
-const warmupSeconds = { shared: 0.5, separate: 2 };
+const warmupSeconds = { shared: 0.5, separate: 6 };
 
 /** One workload with a number of concurrent callers. */
 export type Load = {

@@ -1,7 +1,12 @@
 /** An application on Keyhold, written as a user would write it. */
-import { createClient, type Hold } from "../../../openapi/client/index.ts";
+import type { Hold } from "../../../openapi/client/index.ts";
 import type { Tally } from "./tally.ts";
 import { type Application, type ApplicationPlan, configPrefix, markName } from "./workload.ts";
+
+/** The variable names the `index.js` of a released SDK, which must find our socket.io-client. */
+const { createClient } = await import(
+  process.env["FLEET_SDK"] ?? "../../../openapi/client/index.ts"
+);
 
 export function startSdkApplication(plan: ApplicationPlan, tally: Tally): Application {
   // With a `ca`, a client has its own connection pool, also for plain HTTP.
