@@ -70,10 +70,11 @@ test("a light socket sends a node what the SDK's own socket sends", async () => 
     const { request, messages } = recorded;
     write.mockRestore();
     // How often a message repeats, and whether the first one names the lease, depends on timing.
-    // So do pings, and the numbers in a call.
+    // So do pings, and whether the first call on the socket is the acquire or a renewal.
     const kinds = messages
       .filter((text) => !text.includes('["ping"'))
-      .map((text) => text.replace(/,"leaseIds":\[.+?\]/, "").replace(/(?<=\["calls".*)\d+/g, "N"));
+      .map((text) => text.replace(/,"leaseIds":\[.+?\]/, ""))
+      .map((text) => text.replace(/\[\{\\"id\\":.*(acquireLock|keepAliveLease).*\}\]/, "[CALL]"));
     return { request, messages: [...new Set(kinds)].sort() };
   };
 
