@@ -2946,7 +2946,10 @@ paths:
       x-permission: read:config
       tags: [config]
       summary: Approve a staged change
+      deprecated: true
       description: |
+        Use `approveChangeRequest` instead. This operation keeps working.
+
         Under a policy with `approvalRequired`, one principal writes the new value to `_staged/{key}`. To stage a deletion, it
         writes `null` with the content type `application/vnd.keyhold.deletion+json`. A second principal approves by sending the
         modRevision that it reviewed. One transaction then changes the key and deletes the staged change. To reject a change,

@@ -1605,7 +1605,10 @@ export interface paths {
         readonly put?: never;
         /**
          * Approve a staged change
-         * @description Under a policy with `approvalRequired`, one principal writes the new value to `_staged/{key}`. To stage a deletion, it
+         * @deprecated
+         * @description Use `approveChangeRequest` instead. This operation keeps working.
+         *
+         *     Under a policy with `approvalRequired`, one principal writes the new value to `_staged/{key}`. To stage a deletion, it
          *     writes `null` with the content type `application/vnd.keyhold.deletion+json`. A second principal approves by sending the
          *     modRevision that it reviewed. One transaction then changes the key and deletes the staged change. To reject a change,
          *     delete its staged key. A change that was proposed with others, or with a rollout, needs `approveChangeRequest`. From
