@@ -1,3 +1,9 @@
+/**
+ * Feature flags for the OpenFeature server SDK.
+ *
+ * @category Optional
+ * @module
+ */
 import {
   ErrorCode,
   type EvaluationContext,

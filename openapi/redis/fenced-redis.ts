@@ -1,3 +1,9 @@
+/**
+ * Redis writes that check the fencing token.
+ *
+ * @category Optional
+ * @module
+ */
 import { conditionOrTtlIn } from "../client/arguments/option-names.ts";
 import { err, ok, type Result } from "../client/result.ts";
 

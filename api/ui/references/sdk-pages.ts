@@ -49,7 +49,12 @@ export async function buildSdkPages(to: string): Promise<void> {
     lightHighlightTheme: "github-light-high-contrast",
     darkHighlightTheme: "github-dark-high-contrast",
     navigationLinks: { Console: `${nodeRoot}ui`, API: `${nodeRoot}docs` },
-    navigation: { includeFolders: false },
+    navigation: { includeFolders: false, includeCategories: true },
+    // The three tiers. A declaration without a `@category` belongs to the core.
+    defaultCategory: "Core",
+    categoryOrder: ["Core", "Optional", "Deprecated"],
+    // `createClient` and `unwrap` come before the many types.
+    kindSortOrder: ["Function", "Class", "Variable", "TypeAlias"],
     visibilityFilters: {},
     customCss: "api/ui/references/sdk.css",
     customJs: "api/ui/references/sdk-accessibility.js",

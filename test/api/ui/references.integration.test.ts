@@ -32,6 +32,15 @@ test("every link in the SDK's pages has a target, also under a path prefix", () 
   expect(broken.map(String)).toEqual([]);
 });
 
+test.each(["modules/_keyhold_client", "types/_keyhold_client.ConfigClient"])(
+  "the SDK's page %s lists the core first, and the deprecated forms last",
+  (name) => {
+    const html = String(gunzipSync(pages.get(`/sdk/${name}.html`).gzipped));
+    const tiers = html.match(/(Core|Optional|Deprecated)(?=<\/summary>)/g);
+    expect(tiers).toEqual(["Core", "Optional", "Deprecated"]);
+  },
+);
+
 describe.skipIf(!hasBrowser)("in a browser", () => {
   let api: GuardedApi;
   let browser: Browser;
