@@ -7,10 +7,10 @@ import { root } from "../../docs/pages.ts";
 
 /** What the examples use without an import. */
 const prelude = `
-import { createClient, type HoldToken, type KeyholdClient, KeyholdError, movedKeys, pagesOf, unwrap, valueFor } from "../../../openapi/client/index.ts";
-import { cacheFile } from "../../../openapi/node/cache-file.ts";
-import { fencedRedis } from "../../../openapi/redis/fenced-redis.ts";
-import { KeyholdProvider } from "../../../openapi/openfeature/provider.ts";
+import { createClient, type HoldToken, type KeyholdClient, KeyholdError, movedKeys, pagesOf, unwrap, valueFor } from "../../openapi/client/index.ts";
+import { cacheFile } from "../../openapi/node/cache-file.ts";
+import { fencedRedis } from "../../openapi/redis/fenced-redis.ts";
+import { KeyholdProvider } from "../../openapi/openfeature/provider.ts";
 import { OpenFeature } from "@openfeature/server-sdk";
 import { Redis } from "ioredis";
 declare const client: KeyholdClient;
