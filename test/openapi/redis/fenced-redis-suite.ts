@@ -1,0 +1,120 @@
+import type { Redis } from "ioredis";
+import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
+import { fencedRedis } from "../../../openapi/redis/fenced-redis.ts";
+
+export const first = { name: "stock/17", fence: 3, storeId: "store-a" };
+const later = { ...first, fence: 4_294_967_296 };
+
+/** The tests that must pass both on a real Redis and on ioredis-mock. */
+export function fencedRedisSuite(
+  open: () => Promise<{ readonly redis: Redis; readonly close: () => Promise<void> }>,
+): void {
+  let opened: Awaited<ReturnType<typeof open>>;
+  let redis: Redis;
+  beforeAll(async () => {
+    opened = await open();
+    redis = opened.redis;
+  });
+  afterAll(() => opened.close());
+  beforeEach(async () => void (await redis.flushall()));
+
+  test("a holder writes, and a later one writes after it", async () => {
+    const guarded = fencedRedis(redis);
+    expect(await guarded.set(first, "stock:17", "12 left")).toEqual({ ok: true, value: undefined });
+    expect(await guarded.set(later, "stock:17", 11)).toEqual({ ok: true, value: undefined });
+    expect(await redis.get("stock:17")).toBe("11");
+  });
+
+  test("a paused holder's late write is rejected, whatever its key", async () => {
+    const guarded = fencedRedis(redis);
+    await guarded.set(first, "stock:17", "12 left");
+    await guarded.set(later, "stock:17", "11 left");
+    const refused = { ok: false, error: { code: "stale_fence", seen: 4_294_967_296 } };
+    expect(await guarded.set(first, "stock:17", "10 left")).toMatchObject(refused);
+    expect(await guarded.set(first, "another", "x")).toMatchObject(refused);
+    expect(await guarded.del(first, "stock:17")).toMatchObject(refused);
+    expect(await guarded.hset(first, "hash", { field: 1 })).toMatchObject(refused);
+    expect(
+      await guarded.eval(first, 'return redis.call("SET", KEYS[1], "x")', ["another"]),
+    ).toMatchObject(refused);
+    expect(await redis.get("stock:17")).toBe("11 left");
+    expect(await redis.keys("*")).toEqual(
+      expect.arrayContaining(["stock:17", "keyhold:fence:stock/17"]),
+    );
+    expect(await redis.dbsize()).toBe(2);
+  });
+
+  test("a claim fences off earlier holders before anything is written", async () => {
+    const guarded = fencedRedis(redis);
+    await guarded.set(first, "stock:17", "12 left");
+    expect(await guarded.claim(later)).toEqual({ ok: true, value: undefined });
+    expect(await guarded.set(first, "stock:17", "late")).toMatchObject({
+      error: { code: "stale_fence" },
+    });
+    expect(await redis.get("stock:17")).toBe("12 left");
+  });
+
+  test("fencing tokens of one lock do not apply to another", async () => {
+    const guarded = fencedRedis(redis);
+    await guarded.claim(later);
+    expect(await guarded.set({ ...first, name: "stock/18" }, "stock:18", "5")).toEqual({
+      ok: true,
+      value: undefined,
+    });
+  });
+
+  test("another store's token is rejected until it is adopted, and the old store's from then on", async () => {
+    const guarded = fencedRedis(redis);
+    await guarded.claim(later);
+    const remade = { ...first, fence: 1, storeId: "store-b" };
+    expect(await guarded.set(remade, "stock:17", "x")).toMatchObject({
+      error: { code: "store_changed", seen: "store-a" },
+    });
+    expect(await guarded.claim(remade, { adoptStore: true })).toEqual({
+      ok: true,
+      value: undefined,
+    });
+    expect(await guarded.set(remade, "stock:17", "new")).toEqual({ ok: true, value: undefined });
+    expect(await guarded.set(later, "stock:17", "old")).toMatchObject({
+      error: { code: "store_changed", seen: "store-b" },
+    });
+    expect(await redis.get("stock:17")).toBe("new");
+  });
+
+  test("del and hset return what Redis does, and a TTL is applied", async () => {
+    const guarded = fencedRedis(redis);
+    expect(await guarded.hset(first, "hash", { a: 1, b: "two" })).toEqual({ ok: true, value: 2 });
+    expect(await guarded.hset(first, "hash", { b: "three", c: 4 })).toEqual({ ok: true, value: 1 });
+    expect(await redis.hgetall("hash")).toEqual({ a: "1", b: "three", c: "4" });
+    expect(await guarded.del(first, "hash", "missing")).toEqual({ ok: true, value: 1 });
+    await guarded.set(first, "brief", "x", { ttlMs: 60_000 });
+    expect(await redis.pttl("brief")).toBeGreaterThan(50_000);
+    expect(await redis.pttl("keyhold:fence:stock/17")).toBe(-1);
+  });
+
+  test("the caller's script sees its own keys and arguments", async () => {
+    const guarded = fencedRedis(redis);
+    const script =
+      'redis.call("SET", KEYS[1], ARGV[1]) return redis.call("APPEND", KEYS[1], ARGV[2])';
+    expect(await guarded.eval(first, script, ["text"], ["ab", "cd"])).toEqual({
+      ok: true,
+      value: 4,
+    });
+    expect(await redis.get("text")).toBe("abcd");
+  });
+
+  test("a Redis failure is a result that says the write may have taken effect", async () => {
+    const failed = await fencedRedis(redis).eval(first, "this is no Lua", []);
+    expect(failed).toMatchObject({ ok: false, error: { code: "redis_failed" } });
+    const gone = { eval: () => Promise.reject(new Error("Connection is closed.")) };
+    expect(await fencedRedis(gone).set(first, "text", "x")).toMatchObject({
+      error: { code: "redis_failed", detail: expect.stringContaining("may have taken effect") },
+    });
+  });
+
+  test("the fencing token is stored under the caller's fenceKey", async () => {
+    const guarded = fencedRedis(redis, { fenceKey: () => "{stock}:fence" });
+    await guarded.set(first, "{stock}:17", "12");
+    expect(await redis.hgetall("{stock}:fence")).toEqual({ storeId: "store-a", fence: "3" });
+  });
+}
