@@ -111,7 +111,7 @@ unused: document
 	@$(bin)/knip --production
 
 sbom: $(installed) ## Write a CycloneDX SBOM of the runtime dependencies to dist/sbom.cdx.json
-	@mkdir -p dist && npm sbom --sbom-format cyclonedx --omit dev > dist/sbom.cdx.json
+	@mkdir -p dist && node --import tsx deploy/sbom.ts > dist/sbom.cdx.json
 
 signatures: $(installed) ## Verify the registry signatures of the installed packages
 	@.ci/signatures
