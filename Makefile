@@ -24,6 +24,8 @@ PAIRS ?= 10000000
 BENCH ?= load
 # For `test-power`: power cuts on each file system.
 CUTS ?= 20
+# For `release`: a Git tag that the version must match.
+TAG :=
 
 bin := node_modules/.bin
 # The native compiler is ten times faster. The generator and tests need the API of `typescript`.
@@ -35,7 +37,7 @@ installed := node_modules/.package-lock.json
 # The Node.js versions for tests. npm installs only the builds for this platform, if any.
 pinned := test/versions/node_modules/.package-lock.json
 
-.PHONY: document test-integration test-deploy test-long test-versions test-load test-power test-mutants test-soak build-tools chaos
+.PHONY: document test-integration test-deploy test-long test-versions test-load test-power test-mutants test-soak build-tools chaos audit release
 .PHONY: help run demo cluster test check types contract lint unused sbom signatures versions fix generate build bench simulate soak access fuzz clean packages packages-long node
 
 help: ## List the targets
@@ -115,6 +117,13 @@ sbom: $(installed) ## Write a CycloneDX SBOM of the runtime dependencies to dist
 
 signatures: $(installed) ## Verify the registry signatures of the installed packages
 	@.ci/signatures
+
+audit: | node ## Fail on a known vulnerability: any in a runtime package, or a severe one in a tool
+	@npm audit --package-lock-only --omit dev
+	@npm audit --package-lock-only --include dev --audit-level high
+
+release: | node ## Build and test the four files of a release, into dist/artifacts (publishes nothing)
+	@.ci/release "$(TAG)"
 
 fix: $(installed) ## Format the code and apply automatic lint fixes
 	@$(bin)/biome check --write .

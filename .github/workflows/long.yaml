@@ -39,3 +39,15 @@ jobs:
       - run: git config --global --add safe.directory '*'
       - run: make ${{ (matrix.target == 'test-power' || matrix.target == 'test-load') && 'packages-long' || 'packages' }}
       - run: make ${{ matrix.target }}
+
+  # Not in CI, where a new advisory would fail a change that has nothing to do with it.
+  audit:
+    name: make audit
+    runs-on: ubuntu-latest
+    timeout-minutes: 10
+    container: node:24-bookworm
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - run: make audit

@@ -7,9 +7,11 @@ import { parse, parseAllDocuments } from "yaml";
 import { loadSettings } from "../../src/settings/settings.ts";
 import { freePorts } from "../kit/ports.ts";
 import { lacks } from "../programs.ts";
+import { artifacts } from "./artifacts.ts";
 import { allFeatures, chart, type Helm, helmFor, image, writeKubeconfig } from "./helm.ts";
 import { environmentOf } from "./kubelet.ts";
 
+const testedChart = artifacts?.chart ?? chart;
 const read = (path: string) => readFileSync(new URL(`../../${path}`, import.meta.url), "utf8");
 
 describe.skipIf(lacks("helm"))("the Helm chart", () => {
@@ -23,7 +25,7 @@ describe.skipIf(lacks("helm"))("the Helm chart", () => {
   });
   afterAll(() => rmSync(home, { recursive: true }));
 
-  async function render(values: object, source = chart) {
+  async function render(values: object, source = testedChart) {
     const text = await helm(["template", "keyhold", source, "--namespace", "prod"], {
       image,
       ...values,
@@ -36,9 +38,9 @@ describe.skipIf(lacks("helm"))("the Helm chart", () => {
 
   test("passes strict linting, and has the package's version", async () => {
     for (const values of [{ image }, allFeatures])
-      expect(await helm(["lint", "--strict", chart], values)).toContain("0 chart(s) failed");
+      expect(await helm(["lint", "--strict", testedChart], values)).toContain("0 chart(s) failed");
     const { version } = JSON.parse(read("package.json"));
-    expect(parse(read("deploy/helm/keyhold/Chart.yaml"))).toMatchObject({
+    expect(parse(await helm(["show", "chart", testedChart]))).toMatchObject({
       version,
       appVersion: version,
     });

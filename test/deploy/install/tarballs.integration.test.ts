@@ -16,6 +16,7 @@ import { freePorts } from "../../kit/ports.ts";
 import { projectRoot } from "../../kit/test-node.ts";
 import { lacks, program } from "../../programs.ts";
 import { Running, startDev } from "../../src/cli/command.ts";
+import { artifacts } from "../artifacts.ts";
 import {
   cleanUp,
   emptyProject,
@@ -34,19 +35,24 @@ import { vitePageText } from "./vite-page.ts";
 const project = emptyProject();
 const cli = join(project, "node_modules/.bin/keyhold");
 const write = (name: string, text: string) => writeFileSync(join(project, name), text);
-let tarballs: { filename: string; files: { path: string }[] }[];
+let tarballs: string[];
 
-beforeAll(async () => {
+async function pack(): Promise<string[]> {
   // The suite has built the checkout already.
   const which = ["--include-workspace-root", "--workspaces", "--ignore-scripts"];
-  tarballs = JSON.parse(
+  const packed: { filename: string }[] = JSON.parse(
     await npm(projectRoot(), "pack", "--json", "--pack-destination", project, ...which),
   );
+  return packed.map(({ filename }) => join(project, filename));
+}
+
+beforeAll(async () => {
+  tarballs = artifacts?.tarballs ?? (await pack());
   // TypeScript 5 is the last version that supports `node10` without a deprecation error.
   await npm(
     project,
     "install",
-    ...tarballs.map(({ filename }) => `./${filename}`),
+    ...tarballs,
     "jest@30",
     "@openfeature/server-sdk@1",
     "typescript@5",
@@ -56,19 +62,19 @@ beforeAll(async () => {
 afterAll(cleanUp);
 
 test("publint and arethetypeswrong accept both tarballs", async () => {
-  const files = tarballs.map(({ filename }) => filename);
-  expect(files).toHaveLength(2);
+  expect(tarballs).toHaveLength(2);
   expect(
     await run(project, [
       "node",
       join(projectRoot(), "test/deploy/install/lint-package.mjs"),
-      ...files,
+      ...tarballs,
     ]),
   ).toBe("");
 });
 
-test("the tarballs hold no tests, sources or source maps, and the SDK's only page is its user README", () => {
-  const paths = tarballs.flatMap(({ files }) => files.map(({ path }) => path));
+test("the tarballs hold no tests, sources or source maps, and the SDK's only page is its user README", async () => {
+  const listings = await Promise.all(tarballs.map((file) => run(project, ["tar", "-tzf", file])));
+  const paths = listings.flatMap((listing) => listing.match(/(?<=^package\/).*/gm) ?? []);
   expect(
     paths.filter((path) => /(^|\/)(test|node_modules)\/|\.map$|(?<!\.d)\.ts$/.test(path)),
   ).toEqual([]);
@@ -76,6 +82,12 @@ test("the tarballs hold no tests, sources or source maps, and the SDK's only pag
   expect(readFileSync(join(project, "node_modules/@keyhold/client/README.md"), "utf8")).toBe(
     readFileSync(join(projectRoot(), "openapi/README.md"), "utf8"),
   );
+});
+
+// `npm publish --dry-run` does not check this.
+test.each(["keyhold", "@keyhold/client"])("%s is not private, so npm can publish it", (name) => {
+  const manifest = readFileSync(join(project, "node_modules", name, "package.json"), "utf8");
+  expect(JSON.parse(manifest)).not.toHaveProperty("private");
 });
 
 describe("on a cluster started by the installed CLI", () => {
@@ -117,8 +129,7 @@ describe("on a cluster started by the installed CLI", () => {
     await npm(tools, "install", "pnpm@12");
     const manual = readFileSync(join(projectRoot(), "docs/getting-started.md"), "utf8");
     writeFileSync(join(own, "pnpm-workspace.yaml"), /`(allowBuilds: .*?)`/.exec(manual)?.[1] ?? "");
-    const files = tarballs.map(({ filename }) => join(project, filename));
-    await run(own, [join(tools, "node_modules/.bin/pnpm"), "add", ...files, "tsx"]);
+    await run(own, [join(tools, "node_modules/.bin/pnpm"), "add", ...tarballs, "tsx"]);
     const { urls } = await startDev(1, [], {
       cwd: own,
       main: join(own, "node_modules/keyhold/dist/bin/keyhold.js"),
