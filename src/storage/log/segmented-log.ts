@@ -15,9 +15,9 @@ import {
 import type { Cipher } from "../../security/encryption.ts";
 import type { Identity } from "../records.ts";
 import type { LogChange } from "./indexed-log.ts";
+import { OldRecords } from "./old-records.ts";
 import { encodeRecord, type LogRecord, sectorBytes, sectorsFor } from "./record.ts";
 import type { RecordPosition } from "./record-positions.ts";
-import { RecordReader } from "./record-reader.ts";
 import { type Replayed, replay } from "./replay.ts";
 import { firstSector, type Segment } from "./segment.ts";
 import { createSegmentDirectory, openSegments, SegmentFiles } from "./segment-files.ts";
@@ -41,9 +41,6 @@ export type LogOptions = {
 export type LogSettings = Pick<LogOptions, "segmentBytes" | "cipher"> & {
   readonly identity: Identity;
 };
-
-/** Sectors that are read at once for an old entry: most records are no longer. */
-const sectorsAhead = 16;
 
 /**
  * Creates a log with this content. When it resolves, all but the name of its directory is durable.
@@ -80,6 +77,7 @@ export async function createLog(
 /** What a log holds, and its files. */
 type OpenLog = Pick<Replayed, "held" | "bytes"> & {
   readonly files: SegmentFiles;
+  readonly oldRecords: OldRecords;
   hardState: HardState;
   end: Replayed["end"];
 };
@@ -193,7 +191,8 @@ export class SegmentedLog implements LogReader {
 
   /** Reads see `written` from now on. */
   completed(written: Written): void {
-    const { held, files } = this.#open;
+    const { held, files, oldRecords } = this.#open;
+    oldRecords.forget();
     held.written(written);
     this.#open.hardState = written.hardState;
     this.#open.end = written.end;
@@ -209,11 +208,12 @@ export class SegmentedLog implements LogReader {
 function openLog(directory: string, options: LogOptions, repair?: typeof repairEnd): OpenLog {
   const { segmentBytes, cacheBytesMax, cipher, accept, onFailedRead } = options;
   const segments = openSegments(directory);
+  const oldRecords = new OldRecords(cipher);
   let files: SegmentFiles | undefined;
   const readRecord = ({ segment, sector }: RecordPosition): readonly Entry[] => {
     assert(files !== undefined, "an old entry was read before the log was open");
     try {
-      return readEntries(files.get(segment), sector, cipher);
+      return oldRecords.entriesAt(files.get(segment), sector);
     } catch (error) {
       onFailedRead(error);
       throw error;
@@ -224,7 +224,7 @@ function openLog(directory: string, options: LogOptions, repair?: typeof repairE
     const { last, ...replayed } = replay(segments, { cacheBytesMax, readRecord, cipher });
     repair?.(segments, last, replayed.end);
     files = new SegmentFiles(directory, { segments, current: replayed.end.segment, segmentBytes });
-    return { ...replayed, files };
+    return { ...replayed, files, oldRecords };
   } catch (error) {
     for (const segment of segments) segment.close();
     throw error;
@@ -243,16 +243,6 @@ function repairEnd(segments: readonly Segment[], last: RecordPosition, end: Reco
     if (segment.number >= end.segment)
       segment.clearFrom(segment.number === end.segment ? end.sector : firstSector);
   }
-}
-
-function readEntries(
-  segment: Segment,
-  sector: number,
-  cipher: Cipher | undefined,
-): readonly Entry[] {
-  const found = new RecordReader(segment, { sectorsAhead, cipher }).read(sector);
-  if (found.kind !== "record") throw segment.damaged(sector, "the record is missing");
-  return found.content.entries;
 }
 
 /**

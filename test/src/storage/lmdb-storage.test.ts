@@ -74,6 +74,18 @@ test("cached and uncached entries are read as one log", async () => {
   ]);
 });
 
+test("uncached entries share their reads, and later writes are not hidden by those", async () => {
+  const options = { ...optionsFor(temporaryDirectory()), logCacheBytesMax: 0 };
+  await using storage = await LmdbStorage.open(options);
+  for (const from of [1, 21]) {
+    const entries = Array.from({ length: 20 }, (_, offset) => command(from + offset, 1, 36));
+    for (const entry of entries) await written(storage, { entries: [entry] });
+    const read = storage.log.entries({ from, to: from + 19, bytesMax: 100_000 });
+    expect(read).toEqual(entries);
+    expect(new Set(read.map(({ payload }) => payload.command.buffer)).size).toBeLessThan(6);
+  }
+});
+
 test("a commit that LMDB has made and not yet reported is not seen by reads", async () => {
   await using storage = await LmdbStorage.open(optionsFor(temporaryDirectory()));
   const row = (record: string) => ({ table: "requestOrder", key: "k", record }) as const;
