@@ -47,8 +47,11 @@ const idleMs = 60_000;
 const surplusMs = 10_000;
 /** A quiet link is pinged before a proxy's usual idle timeout, and sooner if a job relies on it. */
 const pingAfterMs = { quiet: 25_000, followingJobs: 5_000 };
-/** The chance that a review opens a missing standby, so that a fleet does not do so at once. */
-const standbyChance = 1 / 8;
+/**
+ * The chance that a review opens a missing standby, so that a fleet does not do so at once. When a
+ * node stops, most of the fleet needs a replacement at the same moment.
+ */
+const standbyChance = { first: 1 / 8, replacement: 1 / 64 };
 /** Watches return home after 10 to 40 seconds, and after up to 11 minutes if that keeps failing. */
 const returns = { delayMsMin: 40_000, delayMsMax: 640_000, shareMin: 1 / 4 };
 /** This long at home resets that backoff. */
@@ -68,6 +71,7 @@ export class Connection {
   #callsAtReview = 0;
   #busyAtMs = 0;
   #heldAtMs = Number.NEGATIVE_INFINITY;
+  #standbyChance = standbyChance.first;
   readonly #neededAtMs = new WeakMap<Link, number>();
   readonly #writeRequests = new WeakMap<Link, Backoff>();
   readonly #return: Backoff;
@@ -276,11 +280,13 @@ export class Connection {
     const { random } = settings.environment;
     const others = [...this.links.all].filter(({ endpoint }) => endpoint !== primary.endpoint);
     const ready = others.filter(isReady);
+    if (ready.length > 0) this.#standbyChance = standbyChance.replacement;
+    if (leases.isEmpty) this.#standbyChance = standbyChance.first;
     if (others.length > 0) return ready.find(({ hasWatches }) => hasWatches) ?? ready[0];
 
     const isTroubled =
       primary.isSlow || primary.isFar || endpoints.failureOf(primary.endpoint) !== undefined;
-    if (leases.isEmpty || isTroubled || random() >= standbyChance) return undefined;
+    if (leases.isEmpty || isTroubled || random() >= this.#standbyChance) return undefined;
     const due = settings.endpoints.filter(
       (url) => url !== primary.endpoint && this.links.historyOf(url).forCalls.isDue,
     );

@@ -151,6 +151,11 @@ export class Link {
     return this.#watchesOpened === 0 && !this.#wasPinged;
   }
 
+  /** Whether the handshake is at the one step at which a proxy may hold only WebSockets. */
+  get awaitsUpgrade(): boolean {
+    return !(this.socket.isDialing?.() || this.socket.isUpgraded?.());
+  }
+
   get hasWatches(): boolean {
     return this.#watches.size > 0;
   }

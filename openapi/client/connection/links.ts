@@ -18,8 +18,8 @@ type History = {
   /** Also counts those that took no calls. Calls have REST, so they retry rarely. */
   readonly forCalls: Backoff;
   failure: LinkFailure;
-  /** Whether the last one that failed had passed the WebSocket handshake. */
-  wasUpgraded: boolean;
+  /** Whether the last one that failed was waiting for its upgrade, which a proxy may hold. */
+  awaitedUpgrade: boolean;
 };
 
 /**
@@ -64,7 +64,7 @@ export class Links {
       forWatches: new Backoff(environment, retry),
       forCalls: new Backoff(environment, rareRetries),
       failure: { detail: "no response", cause: "timeout" },
-      wasUpgraded: false,
+      awaitedUpgrade: true,
     };
     this.#histories.set(endpoint, history);
     return history;
@@ -168,14 +168,14 @@ export class Links {
     else forCalls.reset();
   }
 
-  #onNotConnected({ endpoint, failure, socket }: Link): void {
+  #onNotConnected({ endpoint, failure, awaitsUpgrade }: Link): void {
     const history = this.historyOf(endpoint);
     history.forCalls.failed();
     // The next socket may have another token.
     if (failure.code !== undefined) return;
     history.forWatches.failed();
     history.failure = failure;
-    history.wasUpgraded = socket.isUpgraded?.() === true;
+    history.awaitedUpgrade = awaitsUpgrade;
   }
 }
 

@@ -78,6 +78,8 @@ export type WatchSocket<Sent = ClientEvents, Received = NodeEvents> = {
    * the node rejected the token.
    */
   readonly onClose: (handler: CloseHandler<"unauthenticated">) => void;
+  /** Whether the TCP or TLS handshake is still under way. */
+  readonly isDialing?: () => boolean;
   /** Whether the WebSocket handshake has succeeded, even if the node has sent nothing yet. */
   readonly isUpgraded?: () => boolean;
   /** The bytes that have arrived so far, including those of an incomplete message. */
@@ -133,6 +135,10 @@ export function openWatchSocket(options: WatchSocketOptions): WatchSocket {
       failed = handler;
     },
     isUpgraded: () => connection?.readyState === 1,
+    isDialing: () => {
+      const { connecting, secureConnecting } = connection?._req?.socket ?? {};
+      return connecting === true || secureConnecting === true;
+    },
     bytesReceived: () => connection?._socket?.bytesRead ?? 0,
     close: () => {
       isClosed = true;
@@ -173,10 +179,13 @@ function failureIn(cause: string): ConnectFailure | undefined {
     : undefined;
 }
 
-/** A WebSocket. `terminate` and `_socket` exist in Node.js only. */
+/** A WebSocket. `terminate`, `_req` and `_socket` exist in Node.js only. */
 type Connection = PacketSocket & {
   readonly close: () => void;
   readonly terminate?: () => void;
+  readonly _req?: {
+    readonly socket: { readonly connecting?: boolean; readonly secureConnecting?: boolean } | null;
+  } | null;
   readonly _socket?: { readonly bytesRead: number; readonly unref?: () => void } | null;
 };
 

@@ -446,6 +446,8 @@ class LiveConfigRunner<Schema extends StandardSchema> {
       if (await this.#watchOnce()) failures = 0;
       await pause(settings.environment.clock, backoffMs(failures), this.#signal);
     }
+    // No listener is called before the caller has the live config, even if it was closed before.
+    await Promise.resolve();
     this.#unlink();
     this.#updateStatus({ state: "closed" });
     this.#loaded.abort();

@@ -55,17 +55,18 @@ export async function connect(
 }
 
 /**
- * Whether there is evidence that WebSockets do not get through. A node that is down is no evidence.
- * A handshake without a response may only be slow, so the stream then races another socket.
+ * Whether there is evidence that WebSockets do not get through. A node that is down is no evidence,
+ * nor is a slow TCP or TLS handshake. An upgrade without a response may only be slow too, so the
+ * stream then races another socket.
  */
 function isBlocked(
   { settings, connection: { links } }: Transport,
   endpoint: string,
   socket: Link | undefined,
 ): boolean {
-  const { forWatches, failure, wasUpgraded } = links.historyOf(endpoint);
+  const { forWatches, failure, awaitedUpgrade } = links.historyOf(endpoint);
   if (settings.environment.openSocket !== undefined || failure.cause === "down") return false;
-  if (failure.cause === "timeout" ? wasUpgraded : socket?.state === "connecting") return false;
+  if (failure.cause === "timeout" ? !awaitedUpgrade : socket?.state === "connecting") return false;
   if (failure.cause === "timeout" && !forWatches.isDue) return false;
   // Where a socket has worked, a busy node is the likelier cause of one failure.
   const isDoubtful = failure.cause === "busy" || links.takesCalls !== undefined;

@@ -70,6 +70,7 @@ class LightSocket {
       onread: { buffer: readBuffer, callback },
     };
     this.#connection = url.protocol === "https:" ? tls.connect(to) : net.connect(to);
+    Object.assign(this.#ws, { _req: { socket: this.#connection } });
     this.#connection.setNoDelay();
     this.#connection.on("error", (error) => this.#end(error.message));
     this.#connection.on("close", () => this.#end("socket hang up"));

@@ -17,6 +17,8 @@ export function startSdkApplication(plan: ApplicationPlan, tally: Tally): Applic
       endpoints,
       ca,
       token,
+      // The report counts the same events.
+      environment: { warn: () => undefined },
       hooks: {
         call: ({ operation }) => {
           if (operation === "keepAliveLease") tally.count("renewalCalls");

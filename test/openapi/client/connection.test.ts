@@ -46,6 +46,16 @@ describe("a client opens", () => {
     expect(clock.monotonicMs() - beganMs).toBeLessThan(500);
   });
 
+  test("a replacement for its standby with a lower chance than the first one", async () => {
+    const { sockets, pass, open, chance } = await startApplication();
+    sockets[1].send("close", "transport close");
+    await pass(20_000);
+    expect(open()).toEqual(["a"]);
+    chance.value = 0.01;
+    await pass(2_000);
+    expect(open()).toHaveLength(2);
+  });
+
   test("a standby only while it holds a lock", async () => {
     const { hold, finish, pass, open } = await startApplication();
     expect(open()).toEqual(["a", "b"]);
@@ -91,6 +101,15 @@ test.each([
   const { client, finish, calls } = await startApplication({ a }, options);
   await must(finish(client.config.get("k")));
   expect(ways(calls)).toEqual(["rest"]);
+});
+
+test("a live config of a closed client reports its end only after it was returned", async () => {
+  const { client, pass } = startSocketNodes();
+  const states = [];
+  client.close();
+  client.config.live("").onStatus(({ state }) => states.push(state));
+  await pass(50);
+  expect(states).toEqual(["closed"]);
 });
 
 test("an unknown value of callsOver is a TypeError", () => {

@@ -114,9 +114,10 @@ export function startSocketNodes(
     return Response.json(body, { status, headers: { "keyhold-position": "s1.7" } });
   };
 
+  const chance = { value: 0.1 };
   const client = createClient({
     endpoints: Object.keys(nodes).map((name) => `http://${name}`),
-    environment: { clock, fetch, openSocket, random: () => 0.1 },
+    environment: { clock, fetch, openSocket, random: () => chance.value },
     callsOver: "socket",
     ...options,
   });
@@ -129,7 +130,7 @@ export function startSocketNodes(
     await settled();
   };
   return {
-    ...{ client, clock, nodes, sockets, calls, rest, grant, pass },
+    ...{ client, clock, nodes, sockets, calls, rest, grant, chance, pass },
     opened: () => sockets.map(({ name }) => name),
     open: () => sockets.filter(({ isOpen }) => isOpen).map(({ name }) => name),
     pause(ms: number, names = Object.keys(nodes)) {
