@@ -203,6 +203,30 @@ test("a node that accepts the WebSocket and is slow after that is not asked for 
   expect(streams).toEqual([]);
 });
 
+test("a node that is slow at TLS handshakes is not asked for an event stream", async () => {
+  let hellos = 0;
+  const silent = createTcpServer((socket) =>
+    socket.on("error", () => {}).once("data", () => hellos++),
+  );
+  await once(silent.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => void silent.close());
+  const [clock, streams] = [new ManualClock(), []];
+  const fetch = async (sent: Request) => {
+    streams.push(sent.url);
+    return Response.error();
+  };
+  const url = `https://127.0.0.1:${(silent.address() as AddressInfo).port}`;
+  follow(url, { prefix: "" }, { environment: { clock, fetch, random: () => 0 } });
+  for (let attempt = 1; attempt <= 5; attempt++) {
+    await until(() => {
+      clock.advance(0);
+      return hellos === attempt || streams.length > 0;
+    });
+    clock.advance(12_000);
+  }
+  expect(streams).toEqual([]);
+});
+
 test("a node that is down is not asked for an event stream", async () => {
   const closed = createTcpServer();
   await once(closed.listen(0, "127.0.0.1"), "listening");
