@@ -6,7 +6,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { rmSync } from "node:fs";
 import { expect, test } from "vitest";
-import { createClient, type KeyholdClient } from "../../openapi/client/index.ts";
+import { createClient, type KeyholdClient, unwrap } from "../../openapi/client/index.ts";
 import { at } from "../../src/base/assert.ts";
 import { TestCluster } from "../kit/test-cluster.ts";
 import { keyholdMain, type TestNode } from "../kit/test-node.ts";
@@ -199,7 +199,7 @@ test("three of four voters serve when one missed the addition of another that ha
   using client = clientOf(cluster, n3);
   await n3.stop();
   const { node: n4, member } = await cluster.newcomer("n4");
-  expect((await client.cluster.addLearner(member)).ok).toBe(true);
+  await unwrap(client.cluster.addLearner(member));
   n4.start();
   await n4.untilReady();
   await promote(client, "n4");

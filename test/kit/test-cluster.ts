@@ -82,6 +82,7 @@ export class TestCluster {
     );
     try {
       await cluster.startAll();
+      await cluster.#untilVersionIsRaised();
       if (options.steady === true) await cluster.#transferToSecond();
     } catch (error) {
       await cluster[Symbol.asyncDispose]();
@@ -204,6 +205,17 @@ export class TestCluster {
     const logs = nodes.map((node) => node.output);
     if (this.#directory !== undefined) rmSync(this.#directory, { recursive: true, force: true });
     for (const log of logs) refuseSecretsIn(log);
+  }
+
+  /**
+   * A voter is ready before it has published its version. If a test stopped it then, the cluster
+   * would stay at version 1. Nodes that require a token do not report the version here.
+   */
+  async #untilVersionIsRaised(): Promise<void> {
+    await until("the cluster version is raised", 3 * leaderMsMax, async () => {
+      const statuses = await Promise.all(this.nodes.map(statusOf));
+      return statuses.every((status) => status["clusterVersion"] !== 1) || undefined;
+    });
   }
 
   /** Transfers leadership to the second node, and waits until all nodes know it. */
