@@ -18,7 +18,7 @@ export function traced(tracer: Tracer): ClientHooks {
       const span = tracer.startSpan(`keyhold ${operation}`, { kind: SpanKind.CLIENT });
       if (name !== undefined) span.setAttribute("keyhold.name", name);
       return ({ code, detail, retries }) => {
-        span.setAttribute("keyhold.setbacks", retries);
+        span.setAttribute("keyhold.retries", retries);
         if (code !== null && !routine.has(`${operation} ${code}`))
           span.setStatus({ code: SpanStatusCode.ERROR, message: `${code}: ${detail}` });
         span.end();

@@ -54,7 +54,7 @@ export function defineLock(command: Command): void {
       "make the lock reentrant: callers with the same key, such as nested scripts, share it",
     )
     .addOption(
-      new Option("--also <names...>", "more locks to acquire atomically: all or none").conflicts([
+      new Option("--also <names...>", "more locks, all of which must be acquired").conflicts([
         "limit",
         "lockDelay",
         "reentryKey",

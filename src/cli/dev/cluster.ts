@@ -206,7 +206,7 @@ function announce(nodes: readonly DevNode[], { dataDir, auth, tookMs, tokenFile 
     "",
     `  ${curl} -X PUT ${first}/v1/config/app/color -H 'content-type: application/json' -d '"green"'`,
     `  ${curl} ${last}/v1/config/app/color`,
-    `  ${curl} -X POST ${first}/v1/locks/deploy/acquire -H 'content-type: application/json' -d '{"ttlMs":30000,"owner":"me"}'`,
+    `  ${curl} -X POST ${first}/v1/locks/example/acquire -H 'content-type: application/json' -d '{"ttlMs":30000,"owner":"me"}'`,
     "",
     ...(defaultEndpoints.includes(first)
       ? []

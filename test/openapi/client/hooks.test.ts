@@ -121,9 +121,9 @@ test("each call is an OpenTelemetry span, with its error", async () => {
   await client.config.put("k", 1);
   await client.config.get("k");
   expect(spans).toEqual([
-    ["keyhold putConfig", 2, true, "keyhold.name", "k", "keyhold.setbacks", 0, "end"],
+    ["keyhold putConfig", 2, true, "keyhold.name", "k", "keyhold.retries", 0, "end"],
     [
-      ...["keyhold getConfig", 2, true, "keyhold.name", "k", "keyhold.setbacks", 0],
+      ...["keyhold getConfig", 2, true, "keyhold.name", "k", "keyhold.retries", 0],
       { code: SpanStatusCode.ERROR, message: "key_not_found: key_not_found" },
       "end",
     ],
