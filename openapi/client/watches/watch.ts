@@ -267,14 +267,15 @@ class WatchRunner {
 
   /**
    * The backoff spaces the attempts that reach a node. So it includes the time that a failed one
-   * took, and a node that is down does not delay the way to another that has a link.
+   * took. A node that is down does not delay the way to another that has a link, or that the watch
+   * has not tried yet.
    */
   #pauseMs({ endpoint, ending }: AttemptEnd, tookMs: number): number {
     const { settings, connection, backoffMs } = this.#transport;
     if (this.#failures === 0) return backoffMs(0);
-    const hasOther = settings.endpoints.some(
-      (url) => url !== endpoint && connection.links.ready(url),
-    );
+    const hasOther =
+      this.#failures < settings.endpoints.length ||
+      settings.endpoints.some((url) => url !== endpoint && connection.links.ready(url));
     const isDown = ending.kind === "disconnected" && !connection.links.ready(endpoint);
     return isDown && hasOther ? 0 : Math.max(0, backoffMs(this.#failures) - tookMs);
   }

@@ -412,3 +412,12 @@ test("closing the client does not prolong an acquire beyond its timeout", async 
   expect((await finish(acquired)).error.code).toBe("aborted");
   expect(clock.monotonicMs() - beganMs).toBeLessThanOrEqual(10_100);
 });
+
+test("a watch tries each endpoint once before it backs off", async () => {
+  const nodes = { a: { isDown: true }, b: { isDown: true }, c: {} };
+  const retry = { delayMsMin: 20_000, delayMsMax: 20_000 };
+  const { client, pass, opened } = startSocketNodes(nodes, { retry });
+  const live = client.config.live("");
+  await pass(1_000);
+  expect([opened(), live.status.state]).toEqual([["a", "b", "c"], "live"]);
+});
