@@ -15,7 +15,7 @@ import { type BodySize, mayHaveBody, readRequestBody } from "./request-body.ts";
 
 export type AdmitContext = RouteContext &
   AuthContext &
-  Pick<FlowControl, "bodies" | "rateLimiter" | "bulkQueue" | "shedding" | "newcomers">;
+  Pick<FlowControl, "bodies" | "rateLimiter" | "bulkQueue" | "shedding">;
 
 /** How the requests of one route are admitted. It is built once, when the route is bound. */
 export type Endpoint<Head, Body> = {
@@ -71,7 +71,6 @@ export async function admit<Head, Body>(
 ): Promise<Result<Admitted<Head, Body>, Problem> | null> {
   const { ports, rateLimiter, shedding } = context;
   const { headers } = request;
-  const isNewcomer = context.newcomers.isServing;
   let timeoutMs = requestTimeoutOf(request, context.limits);
 
   // Authenticate first, so that an unauthenticated client learns nothing from validation errors.
@@ -115,14 +114,6 @@ export async function admit<Head, Body>(
     else if (parsed.ok) body = parsed.value;
     else return parsed;
   } else if (mayHaveBody(request)) request.resume();
-
-  // Let the writes of new connections share a commit.
-  const pause = isNewcomer && request.method !== "GET" ? context.newcomers.pause() : undefined;
-  if (pause !== undefined) {
-    const pausedAtMs = ports.clock.monotonicMs();
-    await pause;
-    timeoutMs = Math.max(1, timeoutMs - Math.floor(ports.clock.monotonicMs() - pausedAtMs));
-  }
 
   // Shed load.
   const isShed = shedding.isShedding();

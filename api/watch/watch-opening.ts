@@ -64,11 +64,7 @@ export async function openForCaller(
   const { clock } = context.ports;
   const timeoutMs = respondWithinMs(request.timeoutMs, context.limits.watch.futureWaitMs);
   const deadlineMs = clock.monotonicMs() + timeoutMs;
-  const pause = context.newcomers.pause();
-  if (pause !== undefined) await pause;
-  const confirmed = await context.service.confirmCurrent({
-    timeoutMs: pause === undefined ? timeoutMs : deadlineMs - clock.monotonicMs(),
-  });
+  const confirmed = await context.service.confirmCurrent({ timeoutMs });
   if (!confirmed.ok) return err(watchErrorFor(request, confirmed.error));
   const visible = await visibleTargetsOf(request.targets.map(targetOf), opener);
   if (!visible.ok) return visible;

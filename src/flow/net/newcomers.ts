@@ -15,10 +15,6 @@ const periodMs = 1_000;
  */
 const crowdMin = 64;
 const roundMs = 50;
-/**
- * Fewer newcomers than this need no `pause`: they are served in one or two event-loop iterations.
- */
-const pauseWaitingMin = 16;
 
 /**
  * Paces the first messages of new connections while many clients connect at once, as after a deploy
@@ -31,11 +27,7 @@ export class Newcomers {
   #current = { period: 0, open: 0 };
   #previous = { period: -1, open: 0 };
   #gathered: Task[] = [];
-  /** Called at the start of the next round. */
-  #paused: (() => void)[] = [];
-  #hasTimer = false;
   #waiting = 0;
-  #isServing = false;
 
   constructor(ports: Ports) {
     this.#ports = ports;
@@ -44,11 +36,6 @@ export class Newcomers {
   /** The number of deferred tasks that have not run. */
   get waiting(): number {
     return this.#waiting;
-  }
-
-  /** Whether the caller runs inside a deferred task. */
-  get isServing(): boolean {
-    return this.#isServing;
   }
 
   get isCrowded(): boolean {
@@ -71,35 +58,12 @@ export class Newcomers {
     this.#waiting += 1;
     this.#gathered.push(() => {
       this.#waiting -= 1;
-      this.#isServing = true;
-      try {
-        task();
-      } finally {
-        this.#isServing = false;
-      }
+      task();
     });
-    this.#setTimer();
-  }
-
-  /**
-   * A long round spans many event-loop iterations, and each would start a commit or a ReadIndex of
-   * its own. So while many newcomers wait, this returns a promise for the next round, which the
-   * caller awaits before it involves the leader.
-   */
-  pause(): Promise<void> | undefined {
-    if (this.#waiting < pauseWaitingMin) return undefined;
-    this.#setTimer();
-    return new Promise((resolve) => this.#paused.push(resolve));
-  }
-
-  #setTimer(): void {
-    if (!this.#hasTimer) this.#ports.timers.after(roundMs, this.#startRound);
-    this.#hasTimer = true;
+    if (this.#gathered.length === 1) this.#ports.timers.after(roundMs, this.#startRound);
   }
 
   readonly #startRound = (): void => {
-    this.#hasTimer = false;
-    for (const resume of this.#paused.splice(0)) resume();
     for (const task of this.#gathered.splice(0)) this.#ports.scheduler.schedule("newcomer", task);
   };
 

@@ -79,25 +79,6 @@ describe("newcomers", () => {
   });
 });
 
-test("what newcomers ask of the leader starts together, but only while 16 wait", async () => {
-  const { iterate, world, ...ports } = manualScheduler();
-  const newcomers = new Newcomers(ports);
-  const startedAtMs: number[] = [];
-  const serve = async () => {
-    world.nowMs += 1;
-    expect(newcomers.isServing).toBe(true);
-    await newcomers.pause();
-    startedAtMs.push(world.nowMs);
-  };
-  for (let i = 0; i < 20; i++) newcomers.defer(() => void serve());
-  world.nowMs = 50;
-  while (startedAtMs.length < 16) await iterate();
-  expect([startedAtMs.at(0), startedAtMs.at(-1), newcomers.isServing]).toEqual([55, 70, false]);
-  world.nowMs = 101;
-  await iterate();
-  expect(startedAtMs.slice(16)).toEqual([101, 101, 101, 101]);
-});
-
 test("a socket's output has the priority of newcomers until its watch is synced", async () => {
   const { api } = await start();
   const client = await WatchClient.connect(api);
