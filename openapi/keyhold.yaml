@@ -8084,6 +8084,13 @@ components:
       required: [position, answers]
       properties:
         position: { type: string, description: As the `Keyhold-Position` header. }
+        window:
+          type: integer
+          format: int64
+          minimum: 1
+          description: |
+            Present while several clients keep the node busy. Until the next `answers`, this client should keep its unanswered calls within this
+            number too, and queue the rest. Long polls, renewals, releases and stale reads need not wait. The node enforces only `inFlightMax`.
         answers: { type: array, minItems: 1, items: { $ref: "#/components/schemas/SocketAnswer" } }
     SocketAnswer:
       type: object

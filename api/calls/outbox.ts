@@ -2,6 +2,7 @@ import type { KeyholdService } from "../../src/service/service.ts";
 import type { Reply } from "../contract/reply.ts";
 import type { RouteContext } from "../http/context.ts";
 import type { CallSocket } from "../watch/context.ts";
+import type { CallWindows } from "./call-windows.ts";
 
 /** The value of the `Keyhold-Position` header. */
 export function positionOf(service: Pick<KeyholdService, "position">): string {
@@ -19,12 +20,14 @@ export function positionOf(service: Pick<KeyholdService, "position">): string {
 export class Outbox {
   readonly #socket: CallSocket;
   readonly #context: RouteContext;
+  readonly #windows: CallWindows;
   #answers: string[] = [];
   readonly #changedJobs = new Set<string>();
   #bytes = 0;
   #isScheduled = false;
 
-  constructor(socket: CallSocket, context: RouteContext) {
+  constructor(socket: CallSocket, windows: CallWindows, context: RouteContext) {
+    this.#windows = windows;
     this.#socket = socket;
     this.#context = context;
   }
@@ -63,7 +66,9 @@ export class Outbox {
     if (this.#changedJobs.size > 0) writer.cork();
     if (answers.length > 0) {
       const position = JSON.stringify(positionOf(this.#context.service));
-      writer.sendRequested("answers", `{"position":${position},"answers":[${answers.join(",")}]}`);
+      const { window } = this.#windows;
+      const head = `"position":${position}${window === undefined ? "" : `,"window":${window}`}`;
+      writer.sendRequested("answers", `{${head},"answers":[${answers.join(",")}]}`);
     }
     for (const name of this.#changedJobs)
       writer.sendRequested("job:changed", JSON.stringify({ name }));

@@ -32,6 +32,7 @@ import { isAlwaysServed } from "../rest/router.ts";
 import type { CallServer, CallSession, CallSocket, WatchContext } from "../watch/context.ts";
 import type { NoticeSink } from "../watch/lock-notices.ts";
 import { type Call, parseCalls } from "./call-message.ts";
+import { CallWindows } from "./call-windows.ts";
 import { type JobRead, JobSubscriptions } from "./job-subscriptions.ts";
 import { Outbox, positionOf } from "./outbox.ts";
 
@@ -43,6 +44,7 @@ type Host = {
   readonly check: OperationCheck<Call["operation"]>;
   readonly jobSlots: Semaphore<{ readonly max: number }>;
   readonly sessions: Map<string, SocketCalls>;
+  readonly windows: CallWindows;
   callCount: number;
 };
 
@@ -52,6 +54,8 @@ export function createCallServer(context: Context): CallServer {
     check: compileOperationCheck(context.contract, socketSchemas),
     jobSlots: new Semaphore({ count: { max: context.limits.calls.jobsMax } }),
     sessions: new Map(),
+    // Each of these calls may be followed by a release, which no window holds back.
+    windows: new CallWindows(context.shedding.backlogMax / 2, context.ports.clock),
     callCount: 0,
   };
   context.metrics.add({ name: "keyhold_socket_calls_total", value: () => host.callCount });
@@ -129,7 +133,7 @@ class SocketCalls implements CallSession {
     this.#host = host;
     this.#context = context;
     this.#connectionId = context.ports.newId();
-    this.#outbox = new Outbox(socket, context);
+    this.#outbox = new Outbox(socket, host.windows, context);
     this.#jobs = new JobSubscriptions(this.#outbox, host.jobSlots, context);
     this.#noticeSink = {
       caller: socket.caller,
@@ -196,6 +200,7 @@ class SocketCalls implements CallSession {
       if (pending.ok) accepted.push(pending.value);
       else this.#reject(checked.ok ? checked.value : { id }, pending.error, receivedAtMs);
     }
+    this.#host.windows.note(this.#connectionId, this.#inFlight.ordinary);
     for (const id of message.cancel) this.#longPolls.get(id)?.poll?.abort();
     if (accepted.length === 0) return this.#checkDrained();
 
@@ -304,6 +309,7 @@ class SocketCalls implements CallSession {
 
   #finish(pending: Pending, caller: Caller | undefined, result: RouteResult): void {
     const { call, kind, job, receivedAtMs } = pending;
+    this.#host.windows.note(this.#connectionId, this.#inFlight.ordinary);
     this.#inFlight[kind] -= 1;
     if (kind === "longPoll") this.#longPolls.delete(call.id);
     const reply = result.ok ? result.value : problemReply(result.error);

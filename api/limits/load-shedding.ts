@@ -50,6 +50,10 @@ export class LoadShedding {
     this.#ports = ports;
   }
 
+  get backlogMax(): number {
+    return this.#limits.backlogMax;
+  }
+
   get rejected(): number {
     return this.#rejected;
   }

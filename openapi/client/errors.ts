@@ -276,6 +276,20 @@ export function outcomeUnknown(detail: string): wire.OutcomeUnknownProblem {
   };
 }
 
+/** The client's own `overloaded`, for a call that it has queued and never sent. */
+export function overloaded(max: number): wire.OverloadedProblem {
+  return {
+    type: "urn:keyhold:problem:overloaded",
+    title: "Node is overloaded",
+    status: 503,
+    code: "overloaded",
+    detail: "This client makes calls faster than the node serves them. The call was not sent.",
+    limit: "callsInFlight",
+    max,
+    retryAfterMs: 1_000,
+  };
+}
+
 /** The client's own `store_changed`, for a response from a different store. */
 export function storeChanged(): wire.StoreChangedProblem {
   return {

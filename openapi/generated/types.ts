@@ -5554,6 +5554,12 @@ export interface components {
         readonly SocketAnswers: {
             /** @description As the `Keyhold-Position` header. */
             readonly position: string;
+            /**
+             * Format: int64
+             * @description Present while several clients keep the node busy. Until the next `answers`, this client should keep its unanswered calls within this
+             *     number too, and queue the rest. Long polls, renewals, releases and stale reads need not wait. The node enforces only `inFlightMax`.
+             */
+            readonly window?: number;
             readonly answers: readonly components["schemas"]["SocketAnswer"][];
         };
         /**

@@ -30,10 +30,12 @@ export type LaneName = "stale" | "renewal";
 export type BatchedCall = {
   readonly operation: EncodedOperation;
   readonly lane: LaneName | undefined;
+  /** Whether it may pass the calls that a link has queued. */
+  readonly mayPass?: boolean | undefined;
   readonly idempotencyKey: IdempotencyKey | undefined;
   /** The only store that may execute the call. */
   readonly storeId: string | undefined;
-  /** When the node must have responded, on the monotonic clock. */
+  /** When the node must have responded, on the monotonic clock. `onSend` may postpone it. */
   readonly deadlineMs: number;
   /** Cancelled when the attempt stops waiting for a response. */
   readonly cancellation: Cancellation;

@@ -14,7 +14,7 @@ import {
 } from "../errors.ts";
 import { callTimeoutMs } from "../options.ts";
 import { err, ok } from "../result.ts";
-import { type AttemptOutcome, type AttemptParts, type AttemptPlan, attempt } from "./attempt.ts";
+import { type AttemptOutcome, attempt } from "./attempt.ts";
 import type { AnyCall, Call, CallOutcome, ResponseOf } from "./call-types.ts";
 import { Cancellation } from "./cancellation.ts";
 import type { Endpoints } from "./endpoints.ts";
@@ -28,6 +28,7 @@ import {
   type RetryBudget,
   type RetryState,
 } from "./retries.ts";
+import type { AttemptParts, AttemptPlan } from "./sending.ts";
 import type { TokenGrace } from "./token-grace.ts";
 
 export type CallParts = AttemptParts & {
@@ -68,7 +69,7 @@ export async function runCall<Operation extends keyof operations>(
 ): Promise<CallOutcome<Operation>> {
   type Failure = ProblemOf<Operation> | ClientError;
   const { clock } = parts.settings.environment;
-  const firstSentAt = momentOf(clock);
+  let firstSentAt = momentOf(clock);
   const run = newRun(parts, call, firstSentAt);
   const { cancellation, retries } = run;
   const unlink = cancelOnAbort(parts, call, cancellation);
@@ -83,9 +84,15 @@ export async function runCall<Operation extends keyof operations>(
       const wasHedged = endHedge?.() === true;
       recordOutcome(run, plan, outcome);
 
-      // Contract tests check responses against the spec, so the client does not.
-      if (outcome.kind === "succeeded")
+      if (outcome.kind === "succeeded") {
+        // A lock's TTL counts from `firstSentAt`, and a wait in the client must not use it up.
+        if (outcome.queuedMs > 0 && retries.attempts === 0) {
+          sentAt = after(sentAt, outcome.queuedMs);
+          firstSentAt = sentAt;
+        }
+        // Contract tests check responses against the spec, so the client does not.
         return ok({ data: outcome.data as ResponseOf<Operation>, firstSentAt, sentAt });
+      }
       if (outcome.kind === "badResponse")
         return err(unlessUnknown(outcome.error, retries) as Failure);
       if (outcome.kind === "rejected" && isFinal(outcome.problem)) {
@@ -103,6 +110,10 @@ export async function runCall<Operation extends keyof operations>(
   } finally {
     unlink();
   }
+}
+
+function after({ monotonicMs, wallTimeMs }: Moment, ms: number): Moment {
+  return { monotonicMs: monotonicMs + ms, wallTimeMs: wallTimeMs + ms };
 }
 
 function newRun(parts: CallParts, call: AnyCall, beganAt: Moment): Run {

@@ -38,6 +38,8 @@ export type Call<Operation extends keyof operations> = {
   /** The same request for a socket or a batch, or undefined if it needs a request of its own. */
   readonly batched?: EncodedOperation | undefined;
   readonly lane?: LaneName | undefined;
+  /** A request of a waiter that has its queue position, and may already have the lock. */
+  readonly isWaiter?: boolean | undefined;
   /** Whether an attempt without a response may have changed something. */
   readonly mutates: boolean;
   readonly idempotencyKey?: IdempotencyKey;

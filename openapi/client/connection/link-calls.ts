@@ -56,9 +56,11 @@ const configWrites: ReadonlySet<OperationName> = new Set([
 const messageCharactersMax = 20 * 1024;
 /** Limits what a renewal can have ahead of it on the way to the node. */
 const windowCharactersMax = 128 * 1024;
+/** Ordinary calls take at most this part of the window while others wait to pass them. */
+const ordinaryPartMax = 3 / 4;
 /**
- * While two rounds have been in flight for this long, further calls gather for the next one. The
- * queue of an overloaded node then forms in its clients, where renewals can pass it.
+ * While two rounds have been in flight for this long, further calls gather for the next one. A slow
+ * node then gets fewer messages, also from clients that are far from filling their window.
  */
 const slowRoundMs = 100;
 const cancelsPerMessageMax = 1_000;
@@ -69,25 +71,34 @@ const cancelsPerMessageMax = 1_000;
  */
 export class LinkCalls {
   isOpen = true;
+  /** How many ordinary calls the node wants in flight, which it says with each answer. */
+  share: number;
+  /** When the node last served an ordinary call while others were queued. */
+  movedAtMs = Number.NEGATIVE_INFINITY;
   readonly #parts: LinkCallsParts;
   #isWritable = false;
   #lastId = 0;
   /** Renewals and long polls, which do not count toward the window. */
   #urgent: Pending[] = [];
   #queued = new Set<Pending>();
-  /** Stale reads need no leader, so they do not wait for slow rounds. */
+  /** Those of `#queued` that `mayPass`. */
+  #passing = new Set<Pending>();
+  /** Stale reads need no leader, so they do not wait for slow rounds either. */
   #stale = new Set<Pending>();
   /** Those in flight, oldest first. */
   #rounds = new Set<Round>();
   #sent = new Map<number, Pending>();
   #cancelled: number[] = [];
   readonly #window = { calls: 0, characters: 0 };
+  /** The part of the window that calls without `mayPass` have. */
+  readonly #ordinary = { calls: 0, characters: 0 };
   #longPolls = 0;
   #callers = 0;
   #isFlushScheduled = false;
 
   constructor(parts: LinkCallsParts) {
     this.#parts = parts;
+    this.share = Number(parts.offer.inFlightMax);
     parts.socket.on("answers", (message) => this.#onAnswers(message));
     parts.socket.on("job:changed", ({ name }) => parts.onJobNotice(name));
     parts.socket.on("calls:writable", () => {
@@ -122,7 +133,11 @@ export class LinkCalls {
       cancellation.onCancel = () => this.#cancel(pending);
       this.#callers += 1;
       if (isUrgent(pending)) this.#urgent.push(pending);
-      else (call.lane === "stale" ? this.#stale : this.#queued).add(pending);
+      else if (call.lane === "stale") this.#stale.add(pending);
+      else {
+        this.#queued.add(pending);
+        if (pending.call.mayPass) this.#passing.add(pending);
+      }
       this.#scheduleFlush();
     });
   }
@@ -141,12 +156,18 @@ export class LinkCalls {
     }
     this.#sent.clear();
     this.#stale.clear();
+    this.#passing.clear();
     this.#queued.clear();
   }
 
-  #cancel(pending: Pending): void {
-    this.#stale.delete(pending);
+  #dequeue(pending: Pending): void {
     this.#queued.delete(pending);
+    this.#passing.delete(pending);
+    this.#stale.delete(pending);
+  }
+
+  #cancel(pending: Pending): void {
+    this.#dequeue(pending);
     // The node renews a waiter's lease for as long as its poll lasts.
     if (pending.holdMs > 0 && this.#sent.has(pending.id)) {
       this.#cancelled.push(pending.id);
@@ -179,8 +200,10 @@ export class LinkCalls {
     const texts: string[] = [];
     const round = { sentAtMs: this.#parts.settings.environment.clock.monotonicMs(), unanswered: 0 };
     const [, second = round] = this.#rounds;
-    if (round.sentAtMs - second.sentAtMs < slowRoundMs)
+    if (round.sentAtMs - second.sentAtMs < slowRoundMs) {
       this.#fillWindow(this.#queued, texts, round);
+      this.#fillWindow(this.#passing, texts, round);
+    }
     if (round.unanswered > 0) this.#rounds.add(round);
     this.#fillWindow(this.#stale, texts);
     this.#emit(texts);
@@ -206,10 +229,19 @@ export class LinkCalls {
     for (const pending of queue) {
       const { calls, characters } = this.#window;
       if (calls >= this.#parts.offer.inFlightMax || characters >= windowCharactersMax) return;
-      queue.delete(pending);
+      if (!pending.call.mayPass && !this.#takesOrdinary()) return;
+      this.#dequeue(pending);
       if (round !== undefined) pending.round = round;
       texts.push(this.#take(pending));
     }
+  }
+
+  #takesOrdinary(): boolean {
+    const { calls, characters } = this.#ordinary;
+    const used = Math.max(calls / this.#parts.offer.inFlightMax, characters / windowCharactersMax);
+    return (
+      calls < this.share && (this.#passing.size + this.#stale.size === 0 || used < ordinaryPartMax)
+    );
   }
 
   /** A token that has rotated since the handshake goes with each message. */
@@ -244,20 +276,26 @@ export class LinkCalls {
     this.#window.calls += sign;
     this.#window.characters += sign * pending.call.operation.length;
     const { round } = pending;
-    if (round === undefined) return;
-    round.unanswered += sign;
-    if (round.unanswered === 0) this.#rounds.delete(round);
+    if (round !== undefined) round.unanswered += sign;
+    if (round?.unanswered === 0) this.#rounds.delete(round);
+    if (pending.call.mayPass) return;
+    this.#ordinary.calls += sign;
+    this.#ordinary.characters += sign * pending.call.operation.length;
   }
 
-  #onAnswers({ position, answers }: wire.SocketAnswers): void {
-    this.#parts.seen.note(position);
+  #onAnswers({ position, window, answers }: wire.SocketAnswers): void {
+    const { seen, offer, settings } = this.#parts;
+    seen.note(position);
+    // The caller's JSON parser may wrap numbers.
+    this.share = Number(window ?? offer.inFlightMax);
+    let hasMoved = false;
     for (const answer of answers) {
-      // The caller's JSON parser may wrap numbers.
       const pending = this.#sent.get(Number(answer.id));
       if (pending === undefined) continue;
       const { id, call, resolve } = pending;
       this.#sent.delete(id);
       this.#count(pending, -1);
+      hasMoved ||= Number(answer.status) < 429 && !isUrgent(pending) && !pending.call.mayPass;
       if (call.cancellation.isCancelled) continue;
 
       call.cancellation.onCancel = undefined;
@@ -267,6 +305,8 @@ export class LinkCalls {
       else resolve(answer.notifies === true ? { ...fetched, notifier: this } : fetched);
       this.#callers -= 1;
     }
+    if (this.#queued.size > 0 && hasMoved)
+      this.movedAtMs = settings.environment.clock.monotonicMs();
     if (this.#queued.size + this.#stale.size > 0) this.#scheduleFlush();
     else if (this.#sent.size === 0) this.#renewCollections();
   }
@@ -274,9 +314,10 @@ export class LinkCalls {
   /** Old collections would keep finished calls alive, for the reason that `LinkedList` gives. */
   #renewCollections(): void {
     this.#sent = new Map();
-    this.#rounds = new Set();
     this.#queued = new Set();
+    this.#passing = new Set();
     this.#stale = new Set();
+    this.#rounds = new Set();
   }
 }
 

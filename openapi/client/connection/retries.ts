@@ -7,8 +7,8 @@ import { type RetryOptions, timeMsMax } from "../options.ts";
 
 /** An attempt that got no final response. */
 export type FailedAttempt =
-  /** A node returned a retryable error. */
-  | { readonly kind: "rejected"; readonly problem: Problem }
+  /** A retryable error. `isLast`: the call has too little time left for a retry. */
+  | { readonly kind: "rejected"; readonly problem: Problem; readonly isLast?: true }
   /**
    * `wasSent`: the request may have reached a node. `gateway` is set if a proxy responded in the
    * node's place.
@@ -77,7 +77,9 @@ export function planRetry(
   const isDefinite = (failure.kind === "rejected" || !failure.wasSent) && !retries.mayHaveHappened;
   const neededMs = isDefinite ? Math.min(lastAttemptMsMin, callMs / 10) : 0;
   const isLast =
-    retries.attempts >= options.attemptsMax || nowMs + pauseMs + neededMs >= deadlineMs;
+    "isLast" in failure ||
+    retries.attempts >= options.attemptsMax ||
+    nowMs + pauseMs + neededMs >= deadlineMs;
   return isLast
     ? { kind: "giveUp", error: finalError(retries, failure) }
     : { kind: "retry", pauseMs };

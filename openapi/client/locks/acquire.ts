@@ -267,6 +267,7 @@ class Waiter {
     this.#pollMs = this.#usesLongPolls && !withRelease ? Math.round(longPollMs) : 0;
     return requestAcquire(this.#shared.transport, {
       holdMs: this.#pollMs,
+      isWaiter: this.#queuedAt !== undefined,
       timeoutMs: Math.min(timeMsMax, Math.max(0, this.#deadlineMs - this.#clock.monotonicMs())),
       signal,
       onNotifier: (notifier) => {

@@ -31,6 +31,7 @@ export function requestAcquire(
     readonly timeoutMs: number;
     readonly signal: AbortSignal | undefined;
     readonly isCleanup?: true;
+    readonly isWaiter?: boolean;
     readonly onNotifier?: (notifier: Notifier) => void;
   },
 ): Promise<
@@ -54,6 +55,7 @@ export function requestAcquire(
     onNotifier: request.onNotifier,
     signal: request.signal,
     isCleanup: request.isCleanup === true,
+    isWaiter: request.isWaiter,
     storeId: request.storeId,
     closed: request.isCleanup ? undefined : transport.closed,
   });

@@ -15,6 +15,12 @@ type Node = {
   rejects?: string;
   /** Calls take this long, and pings do not. */
   commitMs?: number;
+  /** The `window` of its answers. */
+  window?: number;
+  /** Replaces its next answer to an acquire. */
+  nextAcquire?: object;
+  /** Collects the timeouts of its calls. */
+  timeoutsMs?: number[];
 };
 
 /** A client of scripted nodes that take calls on sockets, in virtual time. Its home is the first. */
@@ -74,15 +80,21 @@ export function startSocketNodes(
       calls: (text) => {
         if (node.breaksSockets) return later(() => send("close", "transport close"));
         const message = JSON.parse(text);
-        for (const { id, operation, traceparent } of message.calls) {
+        for (const { id, operation, traceparent, timeoutMs } of message.calls) {
           calls.push({
             via: name,
             operation: operation.operation,
             token: message.token,
             traceparent,
           });
-          const answers = [{ id, notifies: true, ...answerOf(node) }];
-          later(() => send("answers", { position: "s1.7", answers }), node.commitMs);
+          const scripted = operation.operation === "acquireLock" && node.nextAcquire;
+          if (scripted) node.nextAcquire = undefined;
+          const answers = [{ id, notifies: true, ...(scripted || answerOf(node)) }];
+          node.timeoutsMs?.push(timeoutMs);
+          later(
+            () => send("answers", { position: "s1.7", window: node.window, answers }),
+            node.commitMs,
+          );
         }
       },
     };

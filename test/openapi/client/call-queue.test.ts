@@ -1,0 +1,93 @@
+// A client that makes more calls than its node wants, against scripted nodes in virtual time.
+import { expect, test } from "vitest";
+import { startSocketNodes } from "./socket-nodes.ts";
+import { must } from "./test-cluster-clients.ts";
+
+/** A holder whose node serves one window of calls in half a second. */
+async function start(window = 4) {
+  const node = { window };
+  const world = startSocketNodes({ a: node, b: {}, c: {} });
+  const { client, finish, pass, calls, clock } = world;
+  client.config.live("");
+  const hold = await must(finish(client.locks.acquire("x", { ttlMs: 15_000 })));
+  await pass(3_000);
+  calls.length = 0;
+  Object.assign(node, { commitMs: 500, timeoutsMs: [] });
+  const flood = (count: number, options = {}) =>
+    Promise.all(Array.from({ length: count }, () => client.config.get("k", options)));
+  const msOf = async (promise) => {
+    const beganMs = clock.monotonicMs();
+    await must(finish(promise));
+    return clock.monotonicMs() - beganMs;
+  };
+  return { ...world, node, hold, flood, msOf };
+}
+
+const codes = (results) => [...new Set(results.map(({ error }) => error?.code ?? "ok"))];
+
+test("calls beyond the window wait in the client, and are each sent once with a full timeout", async () => {
+  const { flood, pass, finish, calls, node } = await start();
+  const results = flood(40);
+  await pass(400);
+  expect(calls).toHaveLength(4);
+  expect(codes(await finish(results))).toEqual(["ok"]);
+  expect(calls.map(({ via }) => via)).toEqual(Array(40).fill("a"));
+  expect(Math.min(...node.timeoutsMs)).toBeGreaterThan(2_900);
+});
+
+test.each([10_000, 2_400])(
+  "with a timeout of %i ms, a call that would be sent too late fails as overloaded",
+  async (timeoutMs) => {
+    const { flood, finish, calls, node } = await start();
+    const results = await finish(flood(200, { timeoutMs }));
+    expect(codes(results)).toEqual(["ok", "overloaded"]);
+    expect(calls).toHaveLength(results.filter(({ ok }) => ok).length);
+    expect(Math.min(...node.timeoutsMs)).toBeGreaterThanOrEqual(timeoutMs / 4);
+  },
+);
+
+test.each([10_000, 4_400])(
+  "with a timeout of %i ms, calls fail over from a queue that stops moving",
+  async (timeoutMs) => {
+    const { flood, pass, finish, node } = await start();
+    const results = flood(40, { timeoutMs });
+    await pass(100);
+    node.commitMs = 60_000;
+    expect(codes(await finish(results))).toEqual(["ok"]);
+  },
+);
+
+test.each([4, 512])(
+  "a release and a stale read pass a queue of ten windows of %i",
+  async (size) => {
+    const { client, hold, flood, msOf } = await start(size);
+    void flood(10 * size);
+    expect(await msOf(hold.release())).toBeLessThan(1_200);
+    expect(await msOf(client.config.get("k", { consistency: "stale" }))).toBeLessThan(1_200);
+  },
+);
+
+test("a lock is handed to the client's next waiter ahead of the queue", async () => {
+  const { client, hold, node, flood, pass, msOf } = await start();
+  node.nextAcquire = { status: 202, body: { ticket: 8 } };
+  const next = client.locks.acquire("x", { ttlMs: 15_000, waitMs: 30_000 });
+  await pass(1_000);
+  void flood(40);
+  void hold.release();
+  expect(await msOf(next)).toBeLessThan(700);
+});
+
+test("a lock's TTL counts from when its acquire left the queue", async () => {
+  const { client, flood, finish, grant, pause, pass } = await start();
+  grant.ttlMs = 3_000;
+  void flood(40);
+  const acquiring = client.locks.acquire("y", { ttlMs: 3_000 });
+  await pass(5_200);
+  // The acquire was sent at 5 s. No renewal will be answered.
+  pause(60_000);
+  const hold = await must(finish(acquiring));
+  await pass(1_500);
+  expect(hold.signal.aborted).toBe(false);
+  await pass(950);
+  expect(hold.signal.aborted).toBe(true);
+});
