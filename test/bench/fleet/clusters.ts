@@ -52,7 +52,6 @@ export async function startKeyhold(options: ClusterOptions): Promise<FleetCluste
     KEYHOLD_AUTH: auth ? "required" : "off",
     // As docs/operations/sizing.md advises for a large fleet.
     KEYHOLD_SHUTDOWN_GRACE_MS: "50000",
-    NODE_OPTIONS: `--max-old-space-size=512 --max-semi-space-size=16 ${process.env["NODE_OPTIONS"] ?? ""}`,
   };
   if (dataDir !== undefined) mkdirSync(dataDir, { recursive: true });
   const kept = dataDir === undefined ? {} : { dataDir, keepData: true };

@@ -1,0 +1,30 @@
+/** The limits rely on how V8 reads its flags, so `make test-versions` runs this on each Node.js. */
+import { execFile } from "node:child_process";
+import { promisify } from "node:util";
+import { expect, test } from "vitest";
+
+const program = `
+  import { setImmediate } from "node:timers/promises";
+  import { getHeapSpaceStatistics } from "node:v8";
+  import { limitHeapGrowth } from "${new URL("../../../src/cli/node/heap.ts", import.meta.url)}";
+  limitHeapGrowth();
+  const kept = [];
+  let most = 0;
+  for (let round = 0; round < 2_000; round++) {
+    for (let i = 0; i < 100; i++) kept[(100 * round + i) % 40_000] = new Array(200).fill(i);
+    await setImmediate();
+    const young = getHeapSpaceStatistics().find(({ space_name }) => space_name === "new_space");
+    most = Math.max(most, young.space_used_size + young.space_available_size);
+  }
+  process.stdout.write(String(Math.round(Math.log2(most)) - 20));
+`;
+
+test.each([
+  [16, []],
+  [32, ["--max-semi-space-size=32"]],
+])("a semi-space grows to %i MiB with the flags %j", async (mebibytes, flags) => {
+  const args = [...flags, "--import", "tsx", "--input-type=module"];
+  const running = promisify(execFile)(process.execPath, args);
+  running.child.stdin.end(program);
+  expect(2 ** Number((await running).stdout)).toBe(mebibytes);
+});
