@@ -6,8 +6,13 @@
 import { PerformanceObserver } from "node:perf_hooks";
 import { getHeapSpaceStatistics, setFlagsFromString } from "node:v8";
 
-/** The young generation consists of two semi-spaces. */
-const semiSpaceBytesMax = 16 * 1024 * 1024;
+const MIB = 1024 * 1024;
+/**
+ * The young generation consists of two semi-spaces. A node with a large old generation has many
+ * clients or a backlog, and then needs its CPU time more than the memory.
+ */
+const semiSpaceBytesMax = { small: 8 * MIB, large: 16 * MIB };
+const largeFromBytes = 64 * MIB;
 const oldGrowthPercent = 60;
 
 /** Does nothing if the operator has tuned the same with V8's flags. */
@@ -18,8 +23,7 @@ export function limitHeapGrowth(): void {
   // A changed flag disables cached code, so none is set before the node has had some load.
   let wasFull = false;
   new PerformanceObserver(() => {
-    // A semi-space doubles when it grows, and shrinks again while the node is idle.
-    const isFull = 2 * semiSpaceBytes() > 1.25 * semiSpaceBytesMax;
+    const isFull = isSemiSpaceFull();
     if (isFull === wasFull) return;
     wasFull = isFull;
     setFlagsFromString(`--semi-space-growth-factor=${isFull ? 1 : 2}`);
@@ -27,7 +31,12 @@ export function limitHeapGrowth(): void {
   }).observe({ type: "gc" });
 }
 
-function semiSpaceBytes(): number {
-  const young = getHeapSpaceStatistics().find(({ space_name }) => space_name === "new_space");
-  return young === undefined ? 0 : young.space_used_size + young.space_available_size;
+/** A semi-space doubles when it grows, and shrinks again while the node is idle. */
+function isSemiSpaceFull(): boolean {
+  const spaces = getHeapSpaceStatistics();
+  const young = spaces.find(({ space_name }) => space_name === "new_space");
+  const old = spaces.find(({ space_name }) => space_name === "old_space");
+  if (young === undefined || old === undefined) return false;
+  const bytesMax = semiSpaceBytesMax[old.space_used_size < largeFromBytes ? "small" : "large"];
+  return 2 * (young.space_used_size + young.space_available_size) > 1.25 * bytesMax;
 }

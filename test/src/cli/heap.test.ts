@@ -3,7 +3,7 @@ import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
 
-const program = `
+const program = (arrays: number) => `
   import { setImmediate } from "node:timers/promises";
   import { getHeapSpaceStatistics } from "node:v8";
   import { limitHeapGrowth } from "${new URL("../../../src/cli/node/heap.ts", import.meta.url)}";
@@ -11,7 +11,7 @@ const program = `
   const kept = [];
   let most = 0;
   for (let round = 0; round < 2_000; round++) {
-    for (let i = 0; i < 100; i++) kept[(100 * round + i) % 40_000] = new Array(200).fill(i);
+    for (let i = 0; i < 100; i++) kept[(100 * round + i) % ${arrays}] = new Array(200).fill(i);
     await setImmediate();
     const young = getHeapSpaceStatistics().find(({ space_name }) => space_name === "new_space");
     most = Math.max(most, young.space_used_size + young.space_available_size);
@@ -20,11 +20,15 @@ const program = `
 `;
 
 test.each([
-  [16, []],
-  [32, ["--max-semi-space-size=32"]],
-])("a semi-space grows to %i MiB with the flags %j", async (mebibytes, flags) => {
-  const args = [...flags, "--import", "tsx", "--input-type=module"];
-  const running = promisify(execFile)(process.execPath, args);
-  running.child.stdin.end(program);
-  expect(2 ** Number((await running).stdout)).toBe(mebibytes);
-});
+  [8, 2_000, []],
+  [16, 60_000, []],
+  [32, 60_000, ["--max-semi-space-size=32"]],
+])(
+  "a semi-space grows to %i MiB for %i live arrays and the flags %j",
+  async (mebibytes, arrays, flags) => {
+    const args = [...flags, "--import", "tsx", "--input-type=module"];
+    const running = promisify(execFile)(process.execPath, args);
+    running.child.stdin.end(program(arrays));
+    expect(2 ** Number((await running).stdout)).toBe(mebibytes);
+  },
+);
