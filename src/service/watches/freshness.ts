@@ -9,6 +9,12 @@ const staleElectionTimeouts = 3;
 /** A short election timeout must not make every pause of the process end all watches. */
 const staleMsMin = 3_000;
 const probesPerStaleMs = 10;
+/**
+ * A process that was paused for this long gets as long again for a probe before it ends its watches.
+ * Otherwise all of its clients would reopen them just when it has a backlog. `currentForMs` is not
+ * extended.
+ */
+const pauseMs = 1_000;
 
 type Parts = {
   readonly driver: Pick<Driver, "readIndex">;
@@ -37,6 +43,9 @@ export class Freshness {
   #asOfMs = 0;
   #probedAtMs = Number.NEGATIVE_INFINITY;
   #hasLastProbeFailed = false;
+  #tickedAtMs = Number.POSITIVE_INFINITY;
+  /** The end of the first pause since `#asOfMs`, or of an earlier one. */
+  #resumedAtMs = Number.NEGATIVE_INFINITY;
   /**
    * Probing outlasts the last client, so that a node that is stale knows it when the next one
    * comes.
@@ -93,12 +102,15 @@ export class Freshness {
    */
   tick(isAwaited: boolean): boolean {
     const nowMs = this.#parts.clock.monotonicMs();
+    const lateMs = nowMs - this.#tickedAtMs - this.#parts.timing.tickMs;
+    if (lateMs >= pauseMs && this.#resumedAtMs <= this.#asOfMs) this.#resumedAtMs = nowMs;
+    this.#tickedAtMs = nowMs;
     const isStale = (isAwaited || this.#watches.size > 0) && this.currentForMs() <= 0;
     if (this.#wantedAtMs === undefined) return false;
     if (nowMs - this.#wantedAtMs > 2 * this.#staleMs) this.#wantedAtMs = undefined;
     else if (nowMs - this.#probedAtMs >= this.#staleMs / probesPerStaleMs)
       this.#probe(this.#staleMs);
-    if (isStale) this.endWatches();
+    if (isStale && nowMs - this.#resumedAtMs >= pauseMs) this.endWatches();
     return isStale;
   }
 

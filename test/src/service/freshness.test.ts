@@ -1,6 +1,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import { anyone } from "../../../src/machine/caller.ts";
 import type { KeyholdNode } from "../../../src/service/node.ts";
+import { Freshness } from "../../../src/service/watches/freshness.ts";
 import { NodeCluster } from "./node-cluster.ts";
 
 // A tick is 10 ms, and a node is stale after 3 s.
@@ -133,4 +134,30 @@ test("a node without watchers stops probing, and is not stale for the next one",
   const errors = errorsOfWatch(member.node);
   await cluster.tick(300);
   expect({ errors, probes }).toEqual({ errors: [], probes: 10 });
+});
+
+test.each([
+  ["keeps its watches if a probe succeeds", true, [100, 900], [false, false]],
+  ["ends them after a second if none does", false, [900, 100], [false, true]],
+  ["gets no more time from a further pause", false, [4_000], [true]],
+])("a node that was paused %s", (_, isConfirmed, stepsMs, expected) => {
+  let [nowMs, isEnded] = [0, false];
+  const probes = [];
+  const freshness = new Freshness({
+    driver: { readIndex: ({ settle }) => probes.push(settle) },
+    clock: { monotonicMs: () => nowMs },
+    timing: { tickMs: 100, electionTicks: 10 },
+  });
+  freshness.guard({}, () => {
+    isEnded = true;
+  });
+  const isEndedAfter = (ms: number) => {
+    nowMs += ms;
+    freshness.tick(false);
+    return isEnded;
+  };
+  expect([0, 4_000].map(isEndedAfter)).toEqual([false, false]);
+  expect(freshness.currentForMs()).toBe(-1_000);
+  if (isConfirmed) probes.at(-1)({ kind: "ready" });
+  expect(stepsMs.map(isEndedAfter)).toEqual(expected);
 });
