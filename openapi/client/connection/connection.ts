@@ -56,6 +56,8 @@ const standbyChance = { first: 1 / 8, replacement: 1 / 64 };
 const returns = { delayMsMin: 40_000, delayMsMax: 640_000, shareMin: 1 / 4 };
 /** This long at home resets that backoff. */
 const settledMs = 300_000;
+/** A lease that hedges sooner has a TTL under 9 s, and cannot wait for congestion to pass. */
+const patientHedgeMs = 1_500;
 
 export class Connection {
   readonly links: Links;
@@ -187,7 +189,8 @@ export class Connection {
     const { links } = this;
     const endpoint = this.#parts.endpoints.current();
     this.noteWork();
-    if (call.lane === "renewal") return this.#linkForRenewal(endpoint);
+    if (call.lane === "renewal")
+      return this.#linkForRenewal(endpoint) ?? this.#linkInCongestion(call);
     const ready = links.ready(endpoint) ?? this.#linkOfMajority();
     if (ready !== undefined) return ready;
 
@@ -226,6 +229,14 @@ export class Connection {
     if (!ready.isCarryingBulk) return ready;
     return [...this.links.all].find(
       (link) => isReady(link) && !link.isCarryingBulk && !endpoints.failureOf(link.endpoint),
+    );
+  }
+
+  /** The handshakes of a fleet's hedged renewals would keep a congested cluster so. */
+  #linkInCongestion({ hedge }: AnyCall): Link | undefined {
+    if ((hedge?.afterMs ?? 0) < patientHedgeMs || !this.links.areCongested()) return undefined;
+    return [...this.links.all].find(
+      (link) => isReady(link) && link.hadSlowPing && !link.isCarryingBulk,
     );
   }
 
@@ -319,7 +330,7 @@ export class Connection {
   #followLeases(): void {
     const { settings, endpoints, leases } = this.#parts;
     const calls = this.#linkForRenewal(endpoints.current())?.calls;
-    if (calls === undefined || settings.callsOver !== "socket") return;
+    if (calls === undefined || settings.callsOver !== "socket" || this.links.areCongested()) return;
     const healthy = [...this.links.all].filter(
       (link) => isReady(link) && (link.isSlow || !endpoints.failureOf(link.endpoint)),
     );

@@ -51,6 +51,8 @@ export type LinkParts = Omit<LinkCallsParts, "socket" | "offer" | "expect"> & {
   /** The client's latest measurement on any link. A handshake is compared with it. */
   readonly lastRoundTrip: { ms: number };
   readonly onChange: (link: Link, from: LinkState) => void;
+  /** See `Links.areCongested`. */
+  readonly areCongested: () => boolean;
   /** A lock of this lease was lost or requested. */
   readonly onLeaseNotice: (leaseId: string) => void;
 };
@@ -70,6 +72,8 @@ const stepsPerTimeout = 8;
 /** A node that has responded only after `slowResponseMs` counts as slow for `slowForMs`. */
 const slowResponseMs = timeoutMsMin / 3;
 const slowForMs = 2 * timeoutMsMin;
+/** A node that is cut off, or has a slow disk, still answers a ping sooner than this. */
+const slowPingMs = 500;
 
 export class Link {
   readonly endpoint: string;
@@ -101,7 +105,9 @@ export class Link {
   #roundTripMs = 0;
   /** Of the handshake or the latest ping. Other responses include the time of a commit. */
   #measuredMs: number;
-  #isPinging = false;
+  /** When the unanswered ping was sent. */
+  #pingedAtMs: number | undefined;
+  #slowPingUntilMs = Number.NEGATIVE_INFINITY;
   #wasPinged = false;
   #slowUntilMs = Number.NEGATIVE_INFINITY;
   #isSuspect = false;
@@ -134,6 +140,21 @@ export class Link {
   /** Whether the node has lately responded after a silence. It is then slow, and not out of reach. */
   get isSlow(): boolean {
     return this.#clock.monotonicMs() < this.#slowUntilMs;
+  }
+
+  get hadSlowPing(): boolean {
+    return this.#clock.monotonicMs() < this.#slowPingUntilMs;
+  }
+
+  /** Whether the ping in flight is already slow. */
+  get owesPing(): boolean {
+    const sentAtMs = this.#pingedAtMs;
+    return sentAtMs !== undefined && this.#clock.monotonicMs() - sentAtMs >= slowPingMs;
+  }
+
+  /** Whether the node responds slowly, and the others are no better. It is then worth waiting for. */
+  get isCongested(): boolean {
+    return this.hadSlowPing && this.#parts.areCongested();
   }
 
   /** Whether the timeout is longer than usual. Only a quick exchange shortens it again. */
@@ -226,13 +247,14 @@ export class Link {
 
   /** Measures the round trip. It also distinguishes a slow commit from a silent node. */
   ping(): void {
-    if (this.calls?.isOpen !== true || this.#isPinging) return;
+    if (this.calls?.isOpen !== true || this.#pingedAtMs !== undefined) return;
     const sentAtMs = this.#clock.monotonicMs();
-    this.#isPinging = true;
+    this.#pingedAtMs = sentAtMs;
     this.#wasPinged = true;
     this.expect();
     this.socket.emit("ping", {}, () => {
-      this.#isPinging = false;
+      this.#slowPingUntilMs = this.#clock.monotonicMs() + (this.owesPing ? slowForMs : 0);
+      this.#pingedAtMs = undefined;
       this.#measureSince(sentAtMs);
       this.heard();
     });
@@ -296,8 +318,8 @@ export class Link {
   }
 
   #isOwed(): boolean {
-    if (this.state !== "open" || this.#isPinging || this.#isSuspect || this.calls?.isOwed === true)
-      return true;
+    if (this.state !== "open" || this.#pingedAtMs !== undefined || this.#isSuspect) return true;
+    if (this.calls?.isOwed === true) return true;
     for (const watch of this.#watches.values()) if (watch.isOwed()) return true;
     return false;
   }
@@ -335,6 +357,6 @@ export class Link {
     this.failure = { detail: `no ${awaited} within ${Math.round(timeoutMs)} ms`, cause: "timeout" };
     if (silentMs >= deadAfterTimeouts * timeoutMs) this.close(this.failure);
     else if (this.state === "connecting") this.#enter("stalled");
-    else if (this.state === "open") this.#enter("late");
+    else if (this.state === "open" && !this.isCongested) this.#enter("late");
   }
 }

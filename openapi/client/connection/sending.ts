@@ -90,6 +90,9 @@ export class Sending {
       const passedMs = Math.max(dueMs, clock.monotonicMs() - nowMs);
       const isQueued = this.queuedMs > 0 && !this.isSent;
       dueMs = Math.min(this.queuedMs + timeoutMs, isQueued ? queuedMsMax : callMs);
+      // The node answers a call once it gets to it. A waiter's lease depends on its next poll.
+      if (this.isSent && !this.#request.longPollMs && link?.isCongested)
+        dueMs = Math.min(callMs, passedMs + this.#nodeMs / 4);
       if (dueMs > passedMs) stop = clock.setTimer(dueMs - passedMs, check);
       else onTimeout();
     };

@@ -421,3 +421,36 @@ test("a watch tries each endpoint once before it backs off", async () => {
   await pass(1_000);
   expect([opened(), live.status.state]).toEqual([["a", "b", "c"], "live"]);
 });
+
+describe("if even pings are slow", () => {
+  async function start(lagging: string[]) {
+    const world = await startApplication();
+    for (const name of lagging) Object.assign(world.nodes[name], { lagMs: 2_500, commitMs: 7_000 });
+    void world.client.config.get("k", { timeoutMs: 3_000 });
+    await world.pass(6_000);
+    world.calls.length = 0;
+    return world;
+  }
+
+  test("on every node, a call is sent once, and renewals open no connection", async () => {
+    const { client, finish, calls, opened, hold, sockets } = await start(["a", "b", "c"]);
+    sockets[0].send("lock:asked", { leaseId: "l1" });
+    await must(finish(client.config.get("k")));
+    expect(calls.filter(({ operation }) => operation === "getConfig")).toHaveLength(1);
+    expect(ways(calls)).not.toContain("rest");
+    expect([opened(), hold.signal.aborted]).toEqual([["a", "b"], false]);
+  });
+
+  test("on one node, calls fail over", async () => {
+    const { client, finish, calls } = await start(["a"]);
+    await must(finish(client.config.get("k", { timeoutMs: 1_000 })));
+    expect(ways(calls)).toEqual(["b"]);
+  });
+
+  test("a client still leaves links that then go silent", async () => {
+    const { client, finish, nodes, sockets } = await start(["a", "b", "c"]);
+    for (const socket of sockets) socket.isForgotten = true;
+    for (const node of Object.values(nodes)) Object.assign(node, { lagMs: 0, commitMs: 0 });
+    expect(await finish(client.config.get("k", { timeoutMs: 14_000 }))).toMatchObject({ ok: true });
+  });
+});

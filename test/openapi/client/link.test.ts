@@ -15,7 +15,13 @@ function start({ handshakeMs = 0, lastRoundTrip = { ms: 0 } } = {}) {
     close() {},
   };
   const settings = toSettings({ endpoints: ["http://a"], environment: { clock } });
-  const link = new Link({ settings, socket, lastRoundTrip, onChange() {} });
+  const link = new Link({
+    settings,
+    socket,
+    lastRoundTrip,
+    areCongested: () => false,
+    onChange() {},
+  });
   clock.advance(handshakeMs);
   handlers.hello({ limits: {}, calls: {} });
   link.ping();

@@ -15,6 +15,8 @@ type Node = {
   rejects?: string;
   /** Calls take this long, and pings do not. */
   commitMs?: number;
+  /** Everything else on a socket takes this long. */
+  lagMs?: number;
   /** The `window` of its answers. */
   window?: number;
   /** Replaces its next answer to an acquire. */
@@ -53,7 +55,7 @@ export function startSocketNodes(
     const handlers = new Map();
     const send = (event, message) => handlers.get(event)?.(message);
     const socket = { name, send, isOpen: true, isForgotten: false, pings: 0 };
-    const later = (act, delayMs) =>
+    const later = (act, delayMs = node.lagMs) =>
       when(node, () => socket.isOpen && !socket.isForgotten && act(), delayMs);
     const hello = {
       storeId: "s1",
