@@ -235,9 +235,10 @@ export class Connection {
   /** The handshakes of a fleet's hedged renewals would keep a congested cluster so. */
   #linkInCongestion({ hedge }: AnyCall): Link | undefined {
     if ((hedge?.afterMs ?? 0) < patientHedgeMs || !this.links.areCongested()) return undefined;
-    return [...this.links.all].find(
-      (link) => isReady(link) && link.hadSlowPing && !link.isCarryingBulk,
-    );
+    // One of them may have gone silent since.
+    return [...this.links.all]
+      .sort((a, b) => b.heardAtMs - a.heardAtMs)
+      .find((link) => isReady(link) && !link.isCarryingBulk);
   }
 
   #dial(endpoint: string): Link | undefined {

@@ -51,8 +51,8 @@ export type LinkParts = Omit<LinkCallsParts, "socket" | "offer" | "expect"> & {
   /** The client's latest measurement on any link. A handshake is compared with it. */
   readonly lastRoundTrip: { ms: number };
   readonly onChange: (link: Link, from: LinkState) => void;
-  /** See `Links.areCongested`. */
-  readonly areCongested: () => boolean;
+  /** All links of the client. */
+  readonly links: { readonly all: Iterable<Link>; readonly areCongested: () => boolean };
   /** A lock of this lease was lost or requested. */
   readonly onLeaseNotice: (leaseId: string) => void;
 };
@@ -154,7 +154,7 @@ export class Link {
 
   /** Whether the node responds slowly, and the others are no better. It is then worth waiting for. */
   get isCongested(): boolean {
-    return this.hadSlowPing && this.#parts.areCongested();
+    return this.hadSlowPing && this.#parts.links.areCongested();
   }
 
   /** Whether the timeout is longer than usual. Only a quick exchange shortens it again. */
@@ -351,6 +351,9 @@ export class Link {
     const leftMs = silentMs < timeoutMs ? Math.ceil(timeoutMs - silentMs) : timeoutMs;
     this.#checkIn(Math.min(leftMs, timeoutMs / stepsPerTimeout));
     if (silentMs >= timeoutMs / 3) this.ping();
+    // Congestion excuses this silence only if the other nodes are still slow.
+    if (silentMs >= (2 / 3) * timeoutMs && this.isCongested)
+      for (const link of this.#parts.links.all) link.ping();
     if (silentMs < timeoutMs) return;
 
     const awaited = this.hello === undefined ? "hello message" : "response";

@@ -62,7 +62,7 @@ export class Links {
    * Whether even pings are slow on all links, which reach most of several endpoints, and a node has
    * lately answered one. A retry, a failover or a handshake would then only add to the load.
    */
-  readonly areCongested = (): boolean => {
+  areCongested(): boolean {
     const links = [...this.all].filter(({ calls }) => calls !== undefined);
     const reached = () => new Set(links.map(({ endpoint }) => endpoint)).size;
     return (
@@ -70,7 +70,7 @@ export class Links {
       links.every(({ hadSlowPing, owesPing }) => hadSlowPing || owesPing) &&
       reached() > Math.max(1, this.#parts.settings.endpoints.length / 2)
     );
-  };
+  }
 
   historyOf(endpoint: string): History {
     const { environment, retry } = this.#parts.settings;
@@ -118,7 +118,7 @@ export class Links {
       socket,
       isStream,
       lastRoundTrip: this.#lastRoundTrip,
-      areCongested: this.areCongested,
+      links: this,
       onChange,
     });
     this.all.add(link);

@@ -447,6 +447,17 @@ describe("if even pings are slow", () => {
     expect(ways(calls)).toEqual(["b"]);
   });
 
+  test("only for a moment, a node that then goes silent is left in the usual time", async () => {
+    const { client, finish, pass, pause, sockets, calls } = await startApplication();
+    void client.config.get("k");
+    pause(4_000);
+    await pass(4_100);
+    calls.length = 0;
+    await must(finish(client.config.get("k")));
+    sockets.find(({ name }) => name === calls.at(-1).via).isForgotten = true;
+    expect(await finish(client.config.get("k", { timeoutMs: 4_000 }))).toMatchObject({ ok: true });
+  });
+
   test("a client still leaves links that then go silent", async () => {
     const { client, finish, nodes, sockets } = await start(["a", "b", "c"]);
     for (const socket of sockets) socket.isForgotten = true;

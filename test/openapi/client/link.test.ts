@@ -19,7 +19,7 @@ function start({ handshakeMs = 0, lastRoundTrip = { ms: 0 } } = {}) {
     settings,
     socket,
     lastRoundTrip,
-    areCongested: () => false,
+    links: { areCongested: () => false },
     onChange() {},
   });
   clock.advance(handshakeMs);

@@ -301,7 +301,7 @@ export const lockMutants: readonly Mutant[] = [
     caughtBy: "test/openapi/client/hold.test.ts",
     edits: [
       {
-        file: "openapi/client/connection/attempt.ts",
+        file: "openapi/client/connection/sending.ts",
         find: '...idempotencyHeaders(this.#request.idempotencyKey), ...(storeId === undefined ? {} : { "Keyhold-Store": storeId }),',
         replace: "...idempotencyHeaders(this.#request.idempotencyKey),",
       },
