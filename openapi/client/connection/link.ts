@@ -40,6 +40,8 @@ export type WatchMessage = {
 export type LinkedWatch = {
   /** Whether the node owes it a message. */
   readonly isOwed: () => boolean;
+  /** Whether the node has accepted it, so that a large message may follow. */
+  readonly isAccepted: () => boolean;
   readonly receive: (message: WatchMessage) => void;
   readonly onLinkChange: () => void;
 };
@@ -103,6 +105,8 @@ export class Link {
   #watchesOpened = 0;
   /** The shorter of the last two measurements, because a pause delays only one. */
   #roundTripMs = 0;
+  /** The latest measurement, if it was behind a large message. The next may take as long. */
+  #bulkTripMs = 0;
   /** Of the handshake or the latest ping. Other responses include the time of a commit. */
   #measuredMs: number;
   /** When the unanswered ping was sent. */
@@ -134,7 +138,11 @@ export class Link {
   /** How long the node may be silent while it owes a response: two round trips, within limits. */
   get timeoutMs(): number {
     if (this.hello === undefined) return this.#parts.settings.attemptTimeoutMs;
-    return Math.min(timeoutMsMax, Math.max(timeoutMsMin, 2 * this.#roundTripMs));
+    const mayGetBulk =
+      this.#bulkTripMs > 0 &&
+      (this.isCarryingBulk || [...this.#watches.values()].some(({ isAccepted }) => isAccepted()));
+    const tripMs = mayGetBulk ? this.#bulkTripMs : this.#roundTripMs;
+    return Math.min(timeoutMsMax, Math.max(timeoutMsMin, 2 * tripMs));
   }
 
   /** Whether the node has lately responded after a silence. It is then slow, and not out of reach. */
@@ -159,7 +167,7 @@ export class Link {
 
   /** Whether the timeout is longer than usual. Only a quick exchange shortens it again. */
   get isFar(): boolean {
-    return 2 * this.#roundTripMs > timeoutMsMin;
+    return 2 * Math.max(this.#roundTripMs, this.#bulkTripMs) > timeoutMsMin;
   }
 
   /** Whether a response might have to wait behind a snapshot or a backlog of changes. */
@@ -235,6 +243,7 @@ export class Link {
   /** An exchange took this long, so a round trip takes no longer. */
   limitRoundTrip(tookMs: number): void {
     this.#roundTripMs = Math.min(this.#roundTripMs, tookMs);
+    this.#bulkTripMs = Math.min(this.#bulkTripMs, tookMs);
     this.#measuredMs = Math.min(this.#measuredMs, tookMs);
   }
 
@@ -273,8 +282,8 @@ export class Link {
 
   #measureSince(sentAtMs: number): void {
     const tookMs = this.#clock.monotonicMs() - sentAtMs;
-    // The next large message will take as long as this one.
-    this.#roundTripMs = this.isCarryingBulk ? tookMs : Math.min(this.#measuredMs, tookMs);
+    this.#bulkTripMs = this.isCarryingBulk ? tookMs : 0;
+    this.#roundTripMs = Math.min(this.#measuredMs, tookMs);
     this.#measuredMs = tookMs;
     this.#parts.lastRoundTrip.ms = tookMs;
   }

@@ -71,6 +71,7 @@ export class WatchSession {
     this.#openedAtMs = this.#clock.monotonicMs();
     this.#watchId = link.addWatch({
       isOwed: () => this.#isOwed(),
+      isAccepted: () => this.#phase !== "opening",
       receive: (message) => this.#receive(message),
       onLinkChange: () => this.#leaveIfGone(),
     });

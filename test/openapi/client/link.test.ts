@@ -52,6 +52,13 @@ test("after a large message that took 8 s, the timeout is long enough for anothe
   handlers["watch:events"]({ ack: true, batches: ["x".repeat(100_000)] });
   pings.shift()();
   expect([link.state, link.timeoutMs, pings]).toEqual(["open", 16_000, []]);
+
+  clock.advance(4_000);
+  const timeouts = [false, true].map((isAccepted) => {
+    link.addWatch({ isAccepted: () => isAccepted });
+    return link.timeoutMs;
+  });
+  expect(timeouts, "only an accepted watch can get one").toEqual([3_000, 16_000]);
 });
 
 test("one slow ping is taken for a pause, and two for distance", () => {
