@@ -96,7 +96,11 @@ export class Links {
     const connecting = isExclusive ? undefined : this.connecting(endpoint);
     if (connecting !== undefined || !history[purpose].isDue) return connecting;
     const silent = [...this.all].filter((link) => link.endpoint === endpoint && isSilent(link));
-    if (silent.length >= silentPerEndpointMax) return undefined;
+    if (silent.length >= silentPerEndpointMax) {
+      // A node that has served a request since is not slow, so these links are broken.
+      if (this.#parts.endpoints.failureOf(endpoint) === "silent") return undefined;
+      silent[0]?.close(silent[0].failure);
+    }
     const { openSocket = openWatchSocket } = this.#parts.settings.environment;
     return this.open(endpoint, openSocket, false);
   }

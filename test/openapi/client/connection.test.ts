@@ -465,3 +465,16 @@ describe("if even pings are slow", () => {
     expect(await finish(client.config.get("k", { timeoutMs: 14_000 }))).toMatchObject({ ok: true });
   });
 });
+
+test("two silent sockets do not keep a watch from a node that serves over REST", async () => {
+  const { client, finish, pass, pause, sockets, open } = startSocketNodes({ a: {} });
+  pause(7_000);
+  const live = client.config.live("");
+  await pass(6_900);
+  for (const socket of sockets) socket.isForgotten = true;
+  await pass(1_000);
+  expect(open()).toEqual(["a", "a"]);
+  await must(finish(client.config.get("k")));
+  await pass(1_200);
+  expect([live.status.state, open()]).toEqual(["live", ["a", "a"]]);
+});
