@@ -307,9 +307,22 @@ export class Link {
 
   readonly #on: NodeSocket["on"] = (name, handler) =>
     this.socket.on(name, (body) => {
-      this.heard();
+      if (name === "watch:events") this.#heardUnasked();
+      else this.heard();
       handler(body);
     });
+
+  /**
+   * Changes do not show that the node hears this client. While a ping is unanswered, the gaps between
+   * them therefore add up as silence. A backlog that delays the answer has no gaps.
+   */
+  #heardUnasked(): void {
+    if (this.#pingedAtMs !== undefined && this.#silence !== undefined && this.state === "open") {
+      this.heardAtMs = this.#clock.monotonicMs();
+      this.#silence.untilMs = this.heardAtMs;
+      this.#bytesReceived = this.socket.bytesReceived?.() ?? 0;
+    } else this.heard();
+  }
 
   #onHello(hello: wire.Hello): void {
     if (this.hello !== undefined || this.state === "closed") return;

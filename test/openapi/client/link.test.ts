@@ -92,3 +92,16 @@ test.each([
   clock.advance(2_500);
   expect([link.state, pings.length]).toEqual([state, pinged]);
 });
+
+test.each([
+  [10, "open"],
+  [900, "late"],
+])("with changes every %i ms and no response to a ping, a link ends up %s", (gapMs, state) => {
+  const { clock, link, handlers, network } = start();
+  for (let ms = 0; ms < 6_000 && link.state === "open"; ms += gapMs) {
+    network.bytes += 100;
+    handlers["watch:events"]({ batches: [] });
+    clock.advance(gapMs);
+  }
+  expect(link.state).toBe(state);
+});
