@@ -374,11 +374,12 @@ export class JobRunner<Value> {
     // A write that was rejected because the lock is gone is no failure of the job.
     if (ending?.outcome === "failed" && forced === undefined)
       await hold.verify({ signal: stop.signal });
+    // This read may notice the loss too, and its listener must still set `forced`.
+    const latest = hold.signal.aborted ? forced : ending;
     for (const cleanUp of cleanUps) cleanUp();
     if (ending?.outcome === "succeeded" && forcedDuringRun === undefined)
       return (await lossSinceRenewal(hold)) ?? ending;
-    if (forcedDuringRun === undefined)
-      return this.#unlessStopping((hold.signal.aborted ? forced : ending) as Ending<Value>);
+    if (forcedDuringRun === undefined) return this.#unlessStopping(latest as Ending<Value>);
     // A job may have returned early if it has its signal or its caller's, or was refused a lock.
     const mayHaveStopped =
       hasSignal ||

@@ -292,6 +292,21 @@ describe("an interrupted run", { timeout: 60_000 }, () => {
     expect([starts, replicas.reported()]).toEqual([["ada 01T12:00", ...again], errors]);
   });
 
+  test("is recorded if the lock runs out while a failure is being checked", async () => {
+    const { open, opened } = gate();
+    const { replicas, ada, outcomes } = await adaRuns(async (hold) => {
+      await opened;
+      hold.verify = async () => ada.clock.skip(hold.ttlMs);
+      throw new Error("failed");
+    });
+    const stopped: Promise<void> = ada.stop();
+    open();
+    await stopped;
+    await replicas.pass(5_000);
+    expect(await outcomes()).toEqual(["interrupted", "succeeded"]);
+    expect(replicas.reported()).toEqual(["ada job_interrupted"]);
+  });
+
   test("is no failure of a job whose write was rejected for its lost lock", async () => {
     const { open, opened } = gate();
     const { replicas, ada, admin, name, outcomes } = await adaRuns(async (hold) => {
