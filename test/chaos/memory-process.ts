@@ -13,6 +13,8 @@ const mib = 1024 * 1024;
 
 function report(): void {
   globalThis.gc?.();
+  // `external` counts dead buffers until a background thread has freed them. This waits for it.
+  globalThis.gc?.();
   const { heapUsed, external } = process.memoryUsage();
   const residentKib = Number(
     /^RssAnon:\s+(\d+) kB$/m.exec(readFileSync("/proc/self/status", "utf8"))?.[1],
