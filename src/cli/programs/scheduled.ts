@@ -2,6 +2,7 @@
  * Runs a program as a scheduled job. The SDK decides which host has a tick, and `runHeld`
  * supervises the program. This file connects the two, and turns outcomes into exit codes.
  */
+import { setTimeout as delay } from "node:timers/promises";
 import type { Hold, JobContext, JobError, KeyholdClient } from "../../../openapi/client/index.ts";
 import { defined, timeMsMax } from "../../../openapi/client/options.ts";
 import { describeRun, tickText } from "../../doctor/jobs.ts";
@@ -34,6 +35,7 @@ export type OnceFlags = RunnerFlags & {
 };
 
 const ttlMsMin = 500;
+const signalLagMsMax = 1_000;
 
 const retryable: readonly string[] = ["job_failed", "job_timed_out", "job_interrupted"];
 
@@ -223,9 +225,7 @@ class Runner {
 
     // The work is not done, whatever the exit code, and a rerun needs the run to be interrupted.
     if (end === "lockLost") await hold.release({ timeoutMs: 1_000 });
-    // A process manager may have sent the signal that stops the CLI to the program too.
-    else if (this.stopping.aborted && typeof end === "number" && signalOf(end) !== undefined)
-      this.#handOver.abort();
+    else if (await this.#wasStoppedWithUs(end, signal)) this.#handOver.abort();
     signal.throwIfAborted();
     if (end !== 0) throw new ProgramError(this.#command[0] ?? "", end);
   }
@@ -263,6 +263,17 @@ class Runner {
   close(): void {
     clearTimeout(this.#draining);
     this.#relay.close();
+  }
+
+  /**
+   * A terminal or a process manager signals the CLI and the program together, and the CLI can learn
+   * of the program's end before it gets its own signal.
+   */
+  async #wasStoppedWithUs(end: Exit | number, runEnded: AbortSignal): Promise<boolean> {
+    if (typeof end !== "number" || signalOf(end) === undefined) return false;
+    const signal = AbortSignal.any([this.stopping, runEnded]);
+    await delay(signalLagMsMax, undefined, { signal }).catch(() => {});
+    return this.stopping.aborted;
   }
 
   #onSignal(name: NodeJS.Signals, reachedOurGroup?: boolean): void {

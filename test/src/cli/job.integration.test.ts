@@ -160,6 +160,24 @@ describe("job once", { timeout: 90_000 }, () => {
     expect(await outcomes("broken")).toEqual(["interrupted"]);
   });
 
+  test.for(["INT", "TERM"])("hands its run over if SIG%s ends its program first", async (name) => {
+    // The daemon signals the CLI once that has reaped the program.
+    script("daemon", `: >ready; while kill -0 $1; do :; done 2>&-; kill -${name} $2`);
+    const detach = `child_process.spawn("./daemon", process.argv.slice(1), { detached: true, stdio: "ignore", env: {} }).unref()`;
+    script(
+      "first",
+      `"${process.execPath}" -e '${detach}' $$ $PPID
+      until [ -e ready ]; do sleep 0.05; done; kill -${name} $$`,
+    );
+    expect((await start(`job once ${name} --tick 1 -- ./first`).ended()).status).toBe(75);
+    expect(await outcomes(name)).toEqual(["interrupted"]);
+  });
+
+  test("fails its run if a signal ends only its program", async () => {
+    expect((await start("job once alone --tick 1 -- sh -c", "kill $$").ended()).status).toBe(143);
+    expect(await outcomes("alone")).toEqual(["failed"]);
+  });
+
   test("hands its run over at Ctrl-C", async (context) => {
     script("nap", "echo napping; exec sleep 300");
     script(
