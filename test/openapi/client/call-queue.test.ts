@@ -91,3 +91,13 @@ test("a lock's TTL counts from when its acquire left the queue", async () => {
   await pass(950);
   expect(hold.signal.aborted).toBe(true);
 });
+
+test("a shutdown waits for a release but not for a full queue, whose calls it ends", async () => {
+  const { client, hold, flood, pass, finish } = await start();
+  const results = flood(400);
+  await pass(100);
+  const released = hold.release();
+  await finish(client.shutdown({ timeoutMs: 120_000 }));
+  expect(codes([await released])).toEqual(["ok"]);
+  expect(codes(await results)).toEqual(["ok", "aborted"]);
+});
