@@ -7,36 +7,40 @@ import { PerformanceObserver } from "node:perf_hooks";
 import { getHeapSpaceStatistics, setFlagsFromString } from "node:v8";
 
 const MIB = 1024 * 1024;
+/** The young generation consists of two semi-spaces. */
+const semiSpaceBytesMax = 16 * MIB;
 /**
- * The young generation consists of two semi-spaces. A node with a large old generation has many
- * clients or a backlog, and then needs its CPU time more than the memory.
+ * A node with a large old generation has many clients or a backlog, and then needs its CPU time
+ * more than the memory.
  */
-const semiSpaceBytesMax = { small: 8 * MIB, large: 16 * MIB };
-const largeFromBytes = 64 * MIB;
-const oldGrowthPercent = 60;
+const oldGrowthPercent = { small: 25, large: 60 };
+const largeFromBytes = 96 * MIB;
 
 /** Does nothing if the operator has tuned the same with V8's flags. */
 export function limitHeapGrowth(): void {
-  const flags = [...process.execArgv, process.env["NODE_OPTIONS"]].join(" ");
-  if (/semi[-_]space|heap[-_]growing/.test(flags)) return;
+  const given = [...process.execArgv, process.env["NODE_OPTIONS"]].join(" ");
+  if (/semi[-_]space|heap[-_]growing/.test(given)) return;
 
-  // A changed flag disables cached code, so none is set before the node has had some load.
-  let wasFull = false;
+  let current: string | undefined;
   new PerformanceObserver(() => {
-    const isFull = isSemiSpaceFull();
-    if (isFull === wasFull) return;
-    wasFull = isFull;
-    setFlagsFromString(`--semi-space-growth-factor=${isFull ? 1 : 2}`);
-    setFlagsFromString(`--heap-growing-percent=${oldGrowthPercent}`);
+    const { isYoungFull, isOldLarge } = inspectHeap();
+    // A changed flag disables cached code, so none is set before the node has had some load.
+    if (current === undefined && !isYoungFull) return;
+    const percent = oldGrowthPercent[isOldLarge ? "large" : "small"];
+    const flags = `--semi-space-growth-factor=${isYoungFull ? 1 : 2} --heap-growing-percent=${percent}`;
+    if (flags !== current) setFlagsFromString(flags);
+    current = flags;
   }).observe({ type: "gc" });
 }
 
-/** A semi-space doubles when it grows, and shrinks again while the node is idle. */
-function isSemiSpaceFull(): boolean {
+function inspectHeap(): { readonly isYoungFull: boolean; readonly isOldLarge: boolean } {
   const spaces = getHeapSpaceStatistics();
   const young = spaces.find(({ space_name }) => space_name === "new_space");
   const old = spaces.find(({ space_name }) => space_name === "old_space");
-  if (young === undefined || old === undefined) return false;
-  const bytesMax = semiSpaceBytesMax[old.space_used_size < largeFromBytes ? "small" : "large"];
-  return 2 * (young.space_used_size + young.space_available_size) > 1.25 * bytesMax;
+  const semiSpaceBytes = young ? young.space_used_size + young.space_available_size : 0;
+  return {
+    // A semi-space doubles when it grows, and shrinks again while the node is idle.
+    isYoungFull: 2 * semiSpaceBytes > 1.25 * semiSpaceBytesMax,
+    isOldLarge: (old?.space_used_size ?? 0) >= largeFromBytes,
+  };
 }

@@ -20,13 +20,20 @@ const program = (arrays: number) => `
 `;
 
 test.each([
-  [8, 2_000, []],
+  [16, 2_000, []],
   [16, 60_000, []],
   [32, 60_000, ["--max-semi-space-size=32"]],
 ])(
   "a semi-space grows to %i MiB for %i live arrays and the flags %j",
   async (mebibytes, arrays, flags) => {
-    const args = [...flags, "--import", "tsx", "--input-type=module"];
+    // V8 may otherwise allocate the arrays in the old generation, and the young one stops growing.
+    const args = [
+      ...flags,
+      "--no-allocation-site-pretenuring",
+      "--import",
+      "tsx",
+      "--input-type=module",
+    ];
     const running = promisify(execFile)(process.execPath, args);
     running.child.stdin.end(program(arrays));
     expect(2 ** Number((await running).stdout)).toBe(mebibytes);
