@@ -35,6 +35,7 @@ export type OnceFlags = RunnerFlags & {
 };
 
 const ttlMsMin = 500;
+const stopSignals: readonly string[] = ["SIGINT", "SIGQUIT", "SIGTERM", "SIGHUP"];
 const signalLagMsMax = 1_000;
 
 const retryable: readonly string[] = ["job_failed", "job_timed_out", "job_interrupted"];
@@ -270,9 +271,11 @@ class Runner {
    * of the program's end before it gets its own signal.
    */
   async #wasStoppedWithUs(end: Exit | number, runEnded: AbortSignal): Promise<boolean> {
-    if (typeof end !== "number" || signalOf(end) === undefined) return false;
+    const name = typeof end === "number" ? signalOf(end) : undefined;
+    if (name === undefined) return false;
     const signal = AbortSignal.any([this.stopping, runEnded]);
-    await delay(signalLagMsMax, undefined, { signal }).catch(() => {});
+    if (stopSignals.includes(name))
+      await delay(signalLagMsMax, undefined, { signal }).catch(() => {});
     return this.stopping.aborted;
   }
 
