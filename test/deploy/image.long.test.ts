@@ -98,10 +98,11 @@ class Site {
     return runbooks.get(name).replaceAll("5f0c2a9e41d7b368", this.storeId);
   }
 
-  /** Starts all nodes with the setting of a runbook. */
+  /** Starts all nodes with the settings of a runbook. */
   async startWith(runbook) {
-    const [, name, value] = /^(\w+)=(\S+) keyhold server$/m.exec(this.runbook(runbook));
-    this.compose.settings[name] = value;
+    const [, settings] = /^(.+) keyhold server$/m.exec(this.runbook(runbook));
+    for (const [, name, value] of settings.matchAll(/(\w+)=(\S+)/g))
+      this.compose.settings[name] = value;
     await this.up(...nodes);
   }
 
