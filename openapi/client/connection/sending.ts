@@ -84,7 +84,7 @@ export class Sending {
     const { clock } = this.#parts.settings.environment;
     const { link, nowMs, deadlineMs } = this.#plan;
     const callMs = deadlineMs - nowMs;
-    const queuedMsMax = callMs - Math.min(this.#nodeMs, sendingShareMin * callMs);
+    const queuedMsMax = this.#queuedMsMax(callMs);
     let dueMs = link === undefined ? timeoutMs : Math.min(timeoutMs, queuedMsMax);
     const check = (): void => {
       const passedMs = Math.max(dueMs, clock.monotonicMs() - nowMs);
@@ -106,6 +106,16 @@ export class Sending {
     if (queue === undefined || this.queuedMs === 0) return notSent;
     if (nowMs - queue.movedAtMs >= this.#nodeMs / 2) return notSent;
     return { kind: "rejected", problem: overloaded(queue.share), isLast: true };
+  }
+
+  /**
+   * An acquire may stay queued for its wait, or for as long as other calls, but not for the sum. The
+   * backlog of a surge would otherwise outlast it by that sum.
+   */
+  #queuedMsMax(callMs: number): number {
+    const { waitMs = 0 } = this.#request;
+    const latestMs = callMs - Math.min(this.#nodeMs, sendingShareMin * callMs);
+    return Math.min(latestMs, Math.max(waitMs, latestMs - waitMs));
   }
 
   get #nodeDeadlineMs(): number {

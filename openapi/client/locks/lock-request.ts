@@ -56,6 +56,7 @@ export function requestAcquire(
     signal: request.signal,
     isCleanup: request.isCleanup === true,
     isWaiter: request.isWaiter,
+    waitMs: request.isWaiter || request.isCleanup ? 0 : body.waitMs,
     storeId: request.storeId,
     closed: request.isCleanup ? undefined : transport.closed,
   });

@@ -101,3 +101,13 @@ test("a shutdown waits for a release but not for a full queue, whose calls it en
   expect(codes([await released])).toEqual(["ok"]);
   expect(codes(await results)).toEqual(["ok", "aborted"]);
 });
+
+test.each([
+  [5_000, "overloaded"],
+  [20_000, "ok"],
+])("behind a queue of 10 s, an acquire that may wait for %i ms is %s", async (waitMs, code) => {
+  const { client, flood, finish } = await start();
+  void flood(80, { timeoutMs: 60_000 });
+  const acquired = await finish(client.locks.acquire("y", { ttlMs: 15_000, waitMs }));
+  expect(codes([acquired])).toEqual([code]);
+});
