@@ -8,3 +8,8 @@ test.each(["no fault", "a pause of all nodes", "a leader kill", "a tenfold surge
     expect(exceededBounds(await runOverload(fault, seed))).toEqual([]);
   },
 );
+
+test("in a surge, clients leave a crowded node for one that is idle", async () => {
+  // This seed spreads the fleet unevenly.
+  expect(exceededBounds(await runOverload("a tenfold surge", 13))).toEqual([]);
+});

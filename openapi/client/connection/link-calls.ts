@@ -73,7 +73,7 @@ export class LinkCalls {
   isOpen = true;
   /** How many ordinary calls the node wants in flight, which it says with each answer. */
   share: number;
-  /** When the node last served an ordinary call while others were queued. */
+  /** When the node last served an ordinary call while others did not fit in the window. */
   movedAtMs = Number.NEGATIVE_INFINITY;
   readonly #parts: LinkCallsParts;
   #isWritable = false;
@@ -288,6 +288,10 @@ export class LinkCalls {
     seen.note(position);
     // The caller's JSON parser may wrap numbers.
     this.share = Number(window ?? offer.inFlightMax);
+    // Calls that only wait for slow rounds must time out, because another node may be idle.
+    const isOverfull =
+      this.#window.calls + this.#queued.size > this.share ||
+      this.#window.characters >= ordinaryPartMax * windowCharactersMax;
     let hasMoved = false;
     for (const answer of answers) {
       const pending = this.#sent.get(Number(answer.id));
@@ -305,7 +309,7 @@ export class LinkCalls {
       else resolve(answer.notifies === true ? { ...fetched, notifier: this } : fetched);
       this.#callers -= 1;
     }
-    if (this.#queued.size > 0 && hasMoved)
+    if (this.#queued.size > 0 && isOverfull && hasMoved)
       this.movedAtMs = settings.environment.clock.monotonicMs();
     if (this.#queued.size + this.#stale.size > 0) this.#scheduleFlush();
     else if (this.#sent.size === 0) this.#renewCollections();
