@@ -4,6 +4,8 @@ import { requestShareBytes } from "../../../src/machine/state/usage.ts";
 import type { Cluster } from "../world/cluster.ts";
 import { isFull } from "./bulk-writers.ts";
 
+type Put = Extract<CommandBody, { readonly kind: "configPut" }>;
+
 /**
  * Writes that must succeed soon, which show that part of the cluster is available. If the quota is
  * full, space is freed first, as an operator would.
@@ -20,14 +22,17 @@ export class ProbeWrites {
     let written = false;
     const nodes = [...core];
     let attempts = 0;
+    let rejections = 0;
     const write = (): void => {
       if (attempts++ >= attemptsMax) return;
       const node = streams.checks.pick(nodes);
-      const body = markOf(`mark${++this.#count}`);
+      const mark = markOf(`mark${++this.#count}`);
+      const body = (rejections >= 2 && shrinkingPut(cluster, `m${this.#count}`)) || mark;
       clients.execute<"configPut">(
         body,
         { node, requestId: null, timeoutMs: 2 * electionMs },
         (answer) => {
+          if (isFull(answer)) rejections++;
           if (answer.kind === "ok" || (isFull(answer) && isFullOfRequests(cluster))) written = true;
           else if (isFull(answer)) bulkWriters.freeSpace(node, write);
           else clients.after(10, write);
@@ -51,7 +56,18 @@ function isFullOfRequests(cluster: Cluster): boolean {
   return (requestNext - requestFirst) * requestShareBytes > 0.95 * quotaBytes;
 }
 
-function markOf(text: string): Extract<CommandBody, { readonly kind: "configPut" }> {
+/**
+ * Requests and audit records together can fill a tiny quota too. A full store must still take a put
+ * that does not enlarge its key, so this writes a short text to a key of the workloads.
+ */
+function shrinkingPut(cluster: Cluster, text: string): Put | undefined {
+  const tables = cluster.leader()?.process?.service.inside.tables;
+  for (const [key] of tables?.range("config", { from: "k0", limit: 1 }) ?? [])
+    if (/^k\d+$/.test(key)) return { ...markOf(text), key };
+  return undefined;
+}
+
+function markOf(text: string): Put {
   const value = new TextEncoder().encode(text);
   const rest = { contentType: "text/plain", leaseId: null, author: null, comment: null };
   return { kind: "configPut", key: "mark", value, precondition: { kind: "none" }, ...rest };
