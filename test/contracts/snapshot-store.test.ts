@@ -1,4 +1,5 @@
 /** The contract for every `SnapshotStore`: on LMDB, and on the simulator's disk. */
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { LmdbStorage } from "../../src/storage/lmdb-storage.ts";
 import { temporaryDirectory } from "../kit/temporary-directory.ts";
@@ -60,6 +61,23 @@ describe.each([
     await written(disk, {
       tableWrites: [{ table: "requestOrder", key: "k119", record: "later" }],
     });
+    expect(await install(await open(), chunksOf(source))).toEqual(rowsOf(20));
+  });
+
+  test("lack a checkpoint until its callback has run, even in a process that is blocked", async () => {
+    let { disk, store, source } = await sender(20);
+    let isDone = false;
+    disk.writeTables(
+      [appliedAt(meta), { table: "requestOrder", key: "k119", record: "later" }],
+      () => {
+        isDone = true;
+      },
+    );
+    for (; !isDone; await nextTurn()) {
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50);
+      source.close();
+      source = store.openSnapshot({ meta, chunkBytesMax: 1000 });
+    }
     expect(await install(await open(), chunksOf(source))).toEqual(rowsOf(20));
   });
 

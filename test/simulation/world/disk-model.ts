@@ -117,6 +117,8 @@ export class DiskModel implements Disk {
   /** The tables before their last transaction. Kept only after `keepBefore`. */
   #before: Pick<StateImage, "tables" | "hash"> | null = null;
   #keepsBefore = false;
+  /** The rows as they were before a transaction that the process has not seen complete. */
+  #hidden: readonly TableWrite[] = [];
   #willRollBack = false;
 
   constructor(world: DiskWorld, options: { readonly start: DiskStart; readonly rates: DiskRates }) {
@@ -295,6 +297,27 @@ export class DiskModel implements Disk {
     return { meta, tables: this.#tables.copy(), hash: this.#hash.copy() };
   }
 
+  /** Copies the state that the process knows to be durable. */
+  knownImage(meta: SnapshotMeta): StateImage {
+    const image = this.image(meta);
+    writeRows(image, this.#hidden);
+    return image;
+  }
+
+  /**
+   * Keeps `writes` out of `knownImage` until the returned function is called, or the process
+   * crashes. A blocked process learns late that a checkpoint is durable, and production reads the
+   * earlier state until then.
+   */
+  hide(writes: readonly TableWrite[]): () => void {
+    this.#hidden = writes.map(
+      ({ table, key }) => ({ table, key, record: this.#tables.get(table, key) }) as TableWrite,
+    );
+    return () => {
+      this.#hidden = [];
+    };
+  }
+
   /** Copies the whole disk, without the writes in flight. */
   wholeImage(): DiskImage {
     const { base, entriesHeld } = this.#image;
@@ -333,6 +356,7 @@ export class DiskModel implements Disk {
    * yet.
    */
   crash(): void {
+    this.#hidden = [];
     for (const slot of slots) {
       const inFlight = this.#inFlight[slot];
       this.#inFlight[slot] = null;
@@ -422,11 +446,18 @@ export class DiskModel implements Disk {
 
   #writeTables(writes: readonly TableWrite[]): void {
     if (this.#keepsBefore) this.#before = { tables: this.#tables.copy(), hash: this.#hash.copy() };
-    for (const write of writes) {
-      if (write.record === undefined) this.#tables.delete(write.table, write.key);
-      else this.#tables.put(write.table, write.key, write.record);
-      this.#hash.update(write);
-    }
+    writeRows({ tables: this.#tables, hash: this.#hash }, writes);
     this.#world.afterTablesWrite(writes);
+  }
+}
+
+function writeRows(
+  { tables, hash }: Omit<StateImage, "meta">,
+  writes: readonly TableWrite[],
+): void {
+  for (const write of writes) {
+    if (write.record === undefined) tables.delete(write.table, write.key);
+    else tables.put(write.table, write.key, write.record);
+    hash.update(write);
   }
 }

@@ -1,4 +1,5 @@
 import type { Disk } from "../../../src/replica/ports.ts";
+import type { DiskModel } from "./disk-model.ts";
 
 /** Starts a write, and calls `done` only if the process that issued it is still alive. */
 type Guard = (begin: (done: () => void) => void, done: () => void) => void;
@@ -6,10 +7,10 @@ type Guard = (begin: (done: () => void) => void, done: () => void) => void;
 /** One process's view of the machine's disk. Write completions reach that process only. */
 export class GuardedDisk implements Disk {
   readonly tables: Disk["tables"];
-  readonly #disk: Disk;
+  readonly #disk: DiskModel;
   readonly #guard: Guard;
 
-  constructor(disk: Disk, guard: Guard, tables = disk.tables) {
+  constructor(disk: DiskModel, guard: Guard, tables = disk.tables) {
     this.tables = tables;
     this.#disk = disk;
     this.#guard = guard;
@@ -31,8 +32,16 @@ export class GuardedDisk implements Disk {
   readonly markDiverged = (): void => this.#disk.markDiverged?.();
   readonly writeLog: Disk["writeLog"] = (write, done) =>
     this.#guard((end) => this.#disk.writeLog(write, end), done);
-  readonly writeTables: Disk["writeTables"] = (writes, done) =>
-    this.#guard((end) => this.#disk.writeTables(writes, end), done);
+  readonly writeTables: Disk["writeTables"] = (writes, done) => {
+    const reveal = this.#disk.hide(writes);
+    this.#guard(
+      (end) => this.#disk.writeTables(writes, end),
+      () => {
+        reveal();
+        done();
+      },
+    );
+  };
   readonly installSnapshot: Disk["installSnapshot"] = (batch, done) =>
     this.#guard((end) => this.#disk.installSnapshot(batch, end), done);
 }

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { toClusterTimeMs, toLogIndex, toTerm } from "../../../src/raft/types.ts";
 import { calmDisk, DiskModel } from "./disk-model.ts";
+import { GuardedDisk } from "./guarded-disk.ts";
 import { randomStreams } from "./random.ts";
 import { Scheduler } from "./scheduler.ts";
 import { SimSnapshotStore } from "./snapshot-store.ts";
@@ -37,7 +38,7 @@ function store(leases: number) {
     return { table: "deadlines", key: `d${number}`, record } as const;
   });
   disk.seed({ hardState: undefined, entries: [], tableWrites, compactTo: undefined });
-  return { disk, snapshots: new SimSnapshotStore(disk, () => Promise.resolve()) };
+  return { disk, scheduler, snapshots: new SimSnapshotStore(disk, () => Promise.resolve()) };
 }
 
 function chunksOf(from: ReturnType<typeof store>): readonly Uint8Array[] {
@@ -60,6 +61,19 @@ test("a snapshot is transferred in chunks without change", async () => {
   expect(sink.meta).toEqual(meta);
   expect(receiver.disk.received?.hash.value()).toBe(sender.disk.stateHash);
   expect(sender.snapshots.openSources).toBe(0);
+});
+
+test("a snapshot lacks a durable checkpoint until the process has learned of it", () => {
+  const { disk, scheduler } = store(3);
+  const before = disk.stateHash;
+  const delayed = [];
+  const blocked = new GuardedDisk(disk, (begin, done) => begin(() => delayed.push(done)));
+  blocked.writeTables([{ table: "deadlines", key: "d1", record: undefined }], nothing);
+  while (scheduler.next(60_000));
+  expect(disk.stateHash).not.toBe(before);
+  expect(disk.knownImage(meta).hash.value()).toBe(before);
+  delayed[0]();
+  expect(disk.knownImage(meta).hash.value()).toBe(disk.stateHash);
 });
 
 test("a mix of two snapshots is rejected", async () => {

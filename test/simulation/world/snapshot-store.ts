@@ -47,7 +47,7 @@ export class SimSnapshotStore implements SnapshotStore {
   openSnapshot({ meta }: { readonly meta: SnapshotMeta }): SnapshotSource {
     const disk = this.#disk;
     const { installs } = disk.counts;
-    const chunks = chunksOf(disk.image(meta));
+    const chunks = chunksOf(disk.knownImage(meta));
     const source: SnapshotSource = {
       read: (sequence) => {
         assert(this.#sources.has(source), "read of a closed snapshot");
