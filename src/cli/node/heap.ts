@@ -3,7 +3,7 @@
  * Node.js 24 the young generation grows to 128 MiB, and the old one to four times its live data.
  * V8 reads the flags for those sizes only at its start, but the two growth factors at each use.
  */
-import { PerformanceObserver } from "node:perf_hooks";
+import { constants, type NodeGCPerformanceDetail, PerformanceObserver } from "node:perf_hooks";
 import { getHeapSpaceStatistics, setFlagsFromString } from "node:v8";
 
 const MIB = 1024 * 1024;
@@ -13,8 +13,11 @@ const semiSpaceBytesMax = 16 * MIB;
  * A node with a large old generation has many clients or a backlog, and then needs its CPU time
  * more than the memory.
  */
-const oldGrowthPercent = { small: 25, large: 60 };
+const growthPercentMin = { small: 25, large: 60 };
 const largeFromBytes = 96 * MIB;
+const growthPercentMax = 200;
+/** Under heavy writes, the smallest growth would cost more than one full collection a second. */
+const fullCollectionEveryMs = 3_000;
 
 /** Does nothing if the operator has tuned the same with V8's flags. */
 export function limitHeapGrowth(): void {
@@ -22,15 +25,29 @@ export function limitHeapGrowth(): void {
   if (/semi[-_]space|heap[-_]growing/.test(given)) return;
 
   let current: string | undefined;
-  new PerformanceObserver(() => {
+  let paced = growthPercentMin.small;
+  let collectedAtMs = Number.NEGATIVE_INFINITY;
+  new PerformanceObserver((list) => {
+    for (const { detail, startTime } of list.getEntries()) {
+      const { kind } = detail as NodeGCPerformanceDetail;
+      if (kind !== constants.NODE_PERFORMANCE_GC_MAJOR) continue;
+      paced = pacedGrowth(paced, startTime - collectedAtMs);
+      collectedAtMs = startTime;
+    }
     const { isYoungFull, isOldLarge } = inspectHeap();
     // A changed flag disables cached code, so none is set before the node has had some load.
     if (current === undefined && !isYoungFull) return;
-    const percent = oldGrowthPercent[isOldLarge ? "large" : "small"];
+    const percent = isOldLarge ? Math.max(paced, growthPercentMin.large) : paced;
     const flags = `--semi-space-growth-factor=${isYoungFull ? 1 : 2} --heap-growing-percent=${percent}`;
     if (flags !== current) setFlagsFromString(flags);
     current = flags;
   }).observe({ type: "gc" });
+}
+
+/** The old generation's next growth in percent, after full collections `intervalMs` apart. */
+export function pacedGrowth(percent: number, intervalMs: number): number {
+  const wanted = Math.round(percent * Math.min(2, fullCollectionEveryMs / intervalMs));
+  return Math.min(growthPercentMax, Math.max(growthPercentMin.small, wanted));
 }
 
 function inspectHeap(): { readonly isYoungFull: boolean; readonly isOldLarge: boolean } {

@@ -2,6 +2,7 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
+import { pacedGrowth } from "../../../src/cli/node/heap.ts";
 
 const program = (arrays: number) => `
   import { setImmediate } from "node:timers/promises";
@@ -37,5 +38,18 @@ test.each([
     const running = promisify(execFile)(process.execPath, args);
     running.child.stdin.end(program(arrays));
     expect(2 ** Number((await running).stdout)).toBe(mebibytes);
+  },
+);
+
+test.each([
+  [[5_000, 5_000], 25],
+  [[0], 50],
+  [[500, 1_000, 3_000], 100],
+  [[500, 500, 500, 500], 200],
+  [[500, 500, 500, 30_000], 25],
+])(
+  "after full collections %j ms apart, the heap may grow by %i percent",
+  (intervalsMs, percent) => {
+    expect(intervalsMs.reduce(pacedGrowth, 25)).toBe(percent);
   },
 );
