@@ -3,8 +3,10 @@
  * Node.js 24 the young generation grows to 128 MiB, and the old one to four times its live data.
  * V8 reads the flags for those sizes only at its start, but the two growth factors at each use.
  */
-import { constants, type NodeGCPerformanceDetail, PerformanceObserver } from "node:perf_hooks";
+import { constants, type PerformanceEntry, PerformanceObserver } from "node:perf_hooks";
 import { getHeapSpaceStatistics, setFlagsFromString } from "node:v8";
+
+type Collection = PerformanceEntry & { readonly detail: { readonly kind: number } };
 
 const MIB = 1024 * 1024;
 /** The young generation consists of two semi-spaces. */
@@ -28,9 +30,8 @@ export function limitHeapGrowth(): void {
   let paced = growthPercentMin.small;
   let collectedAtMs = Number.NEGATIVE_INFINITY;
   new PerformanceObserver((list) => {
-    for (const { detail, startTime } of list.getEntries()) {
-      const { kind } = detail as NodeGCPerformanceDetail;
-      if (kind !== constants.NODE_PERFORMANCE_GC_MAJOR) continue;
+    for (const { detail, startTime } of list.getEntries() as Collection[]) {
+      if (detail.kind !== constants.NODE_PERFORMANCE_GC_MAJOR) continue;
       paced = pacedGrowth(paced, startTime - collectedAtMs);
       collectedAtMs = startTime;
     }
