@@ -4,7 +4,7 @@ import { createClient, unwrap } from "../../../openapi/client/index.ts";
 import { createTestCluster } from "../../../src/server/test-cluster.ts";
 import { until } from "../../kit/until.ts";
 import { useLightSockets } from "./light-socket.ts";
-import { checkLive, checkLocks, checkMemory } from "./report.ts";
+import { checkLive, checkLocks, checkMemory, limitsOf } from "./report.ts";
 import { startSdkApplication } from "./sdk-application.ts";
 import { Tally } from "./tally.ts";
 import { nowMs } from "./workload.ts";
@@ -118,4 +118,14 @@ test("a run fails with a lost, expired or regranted lock, too much memory, or no
   expect(passed(0, [["a", 8]])).toBe(false);
   expect([checkMemory(512, 512).passed, checkMemory(512.1, 512).passed]).toEqual([true, false]);
   expect(checkLive({}).passed).toBe(false);
+});
+
+test("a phase names a saturated machine and a stalled generator as its limits", () => {
+  const nodes = [{ cpuSeconds: 4 }, { cpuSeconds: 5 }];
+  const costs = { nodes, seconds: 10, generatorCpuSeconds: 9, generatorStallMs: 100 };
+  expect(limitsOf(costs, 4)).toEqual([]);
+  expect(limitsOf(costs, 2)).toEqual([expect.stringMatching(/saturated.* 50 %/)]);
+  expect(limitsOf({ ...costs, generatorStallMs: 4_000 }, 4)).toEqual([
+    expect.stringContaining("the generator stalled"),
+  ]);
 });
