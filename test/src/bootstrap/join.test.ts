@@ -14,7 +14,7 @@ const membership = {
   addresses: {},
   removed: [],
 };
-const genesis: FormedCluster = {
+const formed: FormedCluster = {
   kind: "established",
   clusterId: "test",
   membership,
@@ -57,9 +57,9 @@ const stranger = () =>
   open("n8", { access: { kind: "secret", secret: "another-secret-that-nobody-here-knows" } });
 
 test("a join succeeds if one URL rejects the node and another accepts it, in either order", async () => {
-  const [refusing, member] = [await stranger(), await open("n1", { onClusterInfo: () => genesis })];
-  expect(await join(refusing, member)).toEqual(genesis);
-  expect(await join(member, refusing)).toEqual(genesis);
+  const [refusing, member] = [await stranger(), await open("n1", { onClusterInfo: () => formed })];
+  expect(await join(refusing, member)).toEqual(formed);
+  expect(await join(member, refusing)).toEqual(formed);
 });
 
 test("a starting member is retried although another URL rejects the node", async () => {
@@ -67,10 +67,10 @@ test("a starting member is retried although another URL rejects the node", async
   const member = await open("n1", {
     onClusterInfo: () => {
       asked += 1;
-      return asked > 2 ? genesis : undefined;
+      return asked > 2 ? formed : undefined;
     },
   });
-  expect(await join(await stranger(), member)).toEqual(genesis);
+  expect(await join(await stranger(), member)).toEqual(formed);
   expect(asked).toBe(3);
 });
 
