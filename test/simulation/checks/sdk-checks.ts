@@ -6,7 +6,13 @@
 import type { CommittedFact } from "./committed-log.ts";
 import type { Finding } from "./finding.ts";
 import { checkSdkCopies } from "./sdk-copy-checks.ts";
-import type { SdkCall, SdkHold, SdkMutation, SdkRecords, SdkStall } from "./sdk-records.ts";
+import {
+  type SdkCall,
+  type SdkHold,
+  type SdkMutation,
+  type SdkRecords,
+  stalledMs,
+} from "./sdk-records.ts";
 import { checkSdkWatches } from "./sdk-watch-checks.ts";
 
 /**
@@ -220,13 +226,4 @@ export function checkSdkCalls(
     findings.push({ check: "SDK promises settle", detail });
   }
   return findings.slice(0, findingsMax);
-}
-
-/** How long a process was paused or suspended between two times. */
-function stalledMs(stalls: readonly SdkStall[], fromMs: number, toMs: number): number {
-  return stalls.reduce(
-    (sum, stall) =>
-      sum + Math.max(0, Math.min(stall.untilMs, toMs) - Math.max(stall.fromMs, fromMs)),
-    0,
-  );
 }

@@ -13,6 +13,15 @@ export type SdkStall = {
   readonly suspended: boolean;
 };
 
+/** How long a process was paused or suspended between two times. */
+export function stalledMs(stalls: readonly SdkStall[], fromMs: number, toMs: number): number {
+  return stalls.reduce(
+    (sum, stall) =>
+      sum + Math.max(0, Math.min(stall.untilMs, toMs) - Math.max(stall.fromMs, fromMs)),
+    0,
+  );
+}
+
 /** A program, for the lifetime of its one SDK client. */
 export type SdkProgram = {
   readonly name: string;

@@ -26,7 +26,7 @@ const pauseMsMean = 400;
 const probeMs = 60_000;
 /**
  * After a close, a client's calls and watches end at once. Only giving up a lock or a queue
- * position takes longer.
+ * position takes longer. Both limits count only the time in which the process runs.
  */
 const closedMs = 5;
 const cleanupMs = 5_100;
@@ -367,20 +367,12 @@ export class SdkClients {
     this.counts.closes++;
     each.closing = true;
     this.network.scheduler.touched();
-    harness.client.close();
-    this.network.scheduler.after(closedMs, () => this.#closed(each, harness));
+    harness.close();
+    machine.afterRunning(closedMs, () => this.#closed(each, harness));
   }
 
   #closed(each: Machine, harness: SdkHarness, earlier: readonly (readonly unknown[])[] = []): void {
     if (each.harness !== harness) return;
-    // A process that was paused in the meantime gets more time.
-    if (
-      each.machine.isStalled ||
-      each.machine.stalls.some(({ untilMs }) => untilMs > this.network.scheduler.nowMs - closedMs)
-    ) {
-      this.network.scheduler.after(closedMs, () => this.#closed(each, harness));
-      return;
-    }
     const left = [...harness.process.left(), ...harness.openCalls.map(({ what }) => what)];
     const isCleaningUp =
       harness.process.sockets.size === 0 &&
@@ -393,9 +385,7 @@ export class SdkClients {
         calls.length > 0 &&
         calls.every((call) => !earlier.flat().includes(call)));
     if (left.length > 0 && isCleaningUp && mayCleanUp) {
-      this.network.scheduler.after(cleanupMs, () =>
-        this.#closed(each, harness, [...earlier, calls]),
-      );
+      each.machine.afterRunning(cleanupMs, () => this.#closed(each, harness, [...earlier, calls]));
       return;
     }
     if (left.length > 0)

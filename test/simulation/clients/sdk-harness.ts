@@ -31,6 +31,8 @@ const slackMs = 100;
 export const requestTimeoutMs = 10_000;
 /** The time in which an aborted acquire leaves the queue or gives up trying. */
 export const cancelMs = 5_000;
+/** The time that a closed client gives a release, as the manual states it. */
+const closedReleaseMs = 2_000;
 
 /**
  * One SDK program's client and random stream, with helpers that record its results for the checks.
@@ -47,6 +49,7 @@ export class SdkHarness {
   /** The number of operations in flight. */
   rounds = 0;
   #marks = 0;
+  #isClosed = false;
 
   constructor(given: {
     readonly number: number;
@@ -99,7 +102,19 @@ export class SdkHarness {
     };
     world.sdk.calls.push(call);
     this.#open.add(call);
+    if (this.#isClosed) this.#limitRelease(call);
     return call;
+  }
+
+  /** Closes the client. That shortens the deadline of each release, whether open or still to come. */
+  close(): void {
+    this.#isClosed = true;
+    for (const call of this.#open) this.#limitRelease(call);
+    this.client.close();
+  }
+
+  #limitRelease(call: SdkCall): void {
+    if (call.what.startsWith("release ")) this.hurry(call, closedReleaseMs);
   }
 
   /** The caller has aborted, so the promise must settle within `boundMs` from now. */

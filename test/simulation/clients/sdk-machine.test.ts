@@ -72,3 +72,19 @@ test("events during a pause run on resume, and cancelled timers do not", () => {
   simulate(1000);
   expect([seen, firedAtMs]).toEqual([["an answer"], []]);
 });
+
+test.each([
+  { stall: "a pause within the wait", atMs: 40, durationMs: 30, suspended: false, dueAtMs: 130 },
+  { stall: "a suspend within the wait", atMs: 40, durationMs: 30, suspended: true, dueAtMs: 130 },
+  { stall: "a suspend past its end", atMs: 40, durationMs: 5000, suspended: true, dueAtMs: 5100 },
+  { stall: "a pause after the wait", atMs: 101, durationMs: 30, suspended: false, dueAtMs: 100 },
+])(
+  "only the time in which the process runs counts, given $stall",
+  ({ atMs, durationMs, suspended, dueAtMs }) => {
+    const { scheduler, machine, firedAtMs, simulate } = start();
+    machine.afterRunning(100, () => firedAtMs.push(scheduler.nowMs));
+    scheduler.after(atMs, () => machine.stall({ durationMs, suspended }));
+    simulate(10_000);
+    expect(firedAtMs).toEqual([dueAtMs]);
+  },
+);

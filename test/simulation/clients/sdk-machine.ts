@@ -1,5 +1,5 @@
 import type { Clock } from "../../../openapi/client/environment.ts";
-import type { SdkStall } from "../checks/sdk-records.ts";
+import { type SdkStall, stalledMs } from "../checks/sdk-records.ts";
 import { ClockModel } from "../world/clock-model.ts";
 import type { RandomStream } from "../world/random.ts";
 import type { Scheduler, Timer } from "../world/scheduler.ts";
@@ -111,6 +111,16 @@ export class SdkMachine {
     }
     this.scheduler.touched();
     act();
+  }
+
+  /** Calls `act` once the process has had `durationMs` of real time without a stall. */
+  afterRunning(durationMs: number, act: () => void): void {
+    const fromMs = this.scheduler.nowMs;
+    this.scheduler.after(durationMs, () => {
+      const owedMs = stalledMs(this.stalls, fromMs, this.scheduler.nowMs);
+      if (owedMs === 0 && !this.isStalled) act();
+      else this.run(() => this.afterRunning(owedMs, act));
+    });
   }
 
   /** Adds a timer. Used by `TimerSet`. */

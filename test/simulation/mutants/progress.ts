@@ -17,6 +17,18 @@ export const progressMutants: readonly Mutant[] = [
     edits: [{ file: "openapi/client/locks/cleanup.ts", find: "!signal &&", replace: "" }],
   },
   {
+    name: "closed-client-lingers",
+    why: "A release keeps the process of a closed client alive for more than two seconds.",
+    caughtBy: "test/simulation/schedules.test.ts",
+    edits: [
+      {
+        file: "openapi/client/connection/call-loop.ts",
+        find: "cleanupMsMax = 2_000",
+        replace: "cleanupMsMax = 2_500",
+      },
+    ],
+  },
+  {
     name: "shutdown-denies-job-its-locks",
     why: "A job that may finish is refused its locks.",
     caughtBy,
