@@ -67,7 +67,7 @@ export function parseShallow(text: string, keepsSpelling = false): Result<Parts,
   try {
     value = keepsSpelling ? jsonAsWritten.parse(text) : parseWithin(text, exactItemsMax);
   } catch (cause) {
-    return err(invalidRequest(`The body is not valid JSON: ${messageOf(cause)}.`, "body"));
+    return err(invalidRequest(`The body is not valid JSON: ${parserExcerptOf(cause)}.`, "body"));
   }
   return value === undefined
     ? err(tooManyItems)
@@ -80,7 +80,7 @@ function checkDepth(bytes: Buffer, depthMax: number): Problem | null {
     : null;
 }
 
-function messageOf(cause: unknown): string {
+function parserExcerptOf(cause: unknown): string {
   // V8 quotes the text that it could not parse, and the quote may split a surrogate pair.
   const message = cause instanceof Error ? cause.message.slice(0, 200) : "";
   return message.replaceAll(/\p{Surrogate}/gu, "\ufffd");

@@ -58,14 +58,14 @@ export function normalizeKeyPath(method: string, url: string): Result<string, st
 /** Returns an error message, or null if `key` is valid. */
 export function keyError(key: string): string | null {
   const error = nameTextError(key);
-  if (error !== null) return messageOf(error);
+  if (error !== null) return describeTextError(error);
   if (!dotSegment.test(key)) return null;
   return "A key or lock name must not contain a `.` or `..` segment, because clients and proxies resolve them.";
 }
 
 const dotSegment = /(?:^|\/)\.\.?(?:\/|$)/;
 
-function messageOf(error: TextError): string {
+function describeTextError(error: TextError): string {
   switch (error.kind) {
     case "length":
       if (error.bytes === 0) return "A key or lock name must not be empty.";

@@ -127,7 +127,7 @@ export const rangeDeleteKeyBytesMax = 128 * 1024;
  * log. Further deletions in the revision carry only the mark of an override, with `…` as its
  * reason.
  */
-export const changeReviewBytesMax = 32 * 1024;
+export const deletionNotesBytesMax = 32 * 1024;
 /** Versions that one command purges. Each may rewrite a chunk. */
 export const purgedTogether = 64;
 /** Each put scans all schemas. The node that receives a write checks this limit; apply does not. */

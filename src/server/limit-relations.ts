@@ -81,7 +81,7 @@ function peerRelations(): readonly Relation[] {
       [
         "a snapshot chunk and a row of changes",
         sentChunkBytesMax +
-          machine.numbersPerRow * (machine.rangeDeleteKeyBytesMax + machine.changeReviewBytesMax),
+          machine.numbersPerRow * (machine.rangeDeleteKeyBytesMax + machine.deletionNotesBytesMax),
       ],
       ["the chunk limit", chunkBytesMax],
     ],

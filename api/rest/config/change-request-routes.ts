@@ -147,11 +147,11 @@ async function propose(
   const body = context.contract.part("Proposal")(parsed.value);
   if (!body.ok) return err(validationProblem(body.error));
   noteSpelling(body.value, exchange.bytes, nestingAroundValues);
-  const proposal = proposeCommandOf(body.value, context);
-  if (!proposal.ok) return proposal;
+  const drafted = proposeCommandOf(body.value, context);
+  if (!drafted.ok) return drafted;
 
   const call = compoundCallOf(exchange, context);
-  let command = proposal.value;
+  let command = drafted.value;
   const notes: string[] = [];
   if (body.value.amends !== undefined) {
     const name = nameOf(body.value.amends);

@@ -210,7 +210,7 @@ export function checked<Call extends (...args: never[]) => unknown>(
   const kinds = Object.values(parameters);
   const optionsAt = names.indexOf("options");
   const warned = new Set<string>();
-  const messageOf = (mistake: Mistake): string => {
+  const describeMistake = (mistake: Mistake): string => {
     const { path, severity } = mistake;
     if ("option" in mistake) {
       const where = path === "options" ? "" : ` in ${path}`;
@@ -227,14 +227,14 @@ export function checked<Call extends (...args: never[]) => unknown>(
         ({ severity }) => severity === "throw" || (severity === "condition" && effect === "write"),
       ) ?? mistakes.find(({ severity }) => severity === "invalid");
     if (fatal !== undefined) {
-      const message = messageOf(fatal);
+      const message = describeMistake(fatal);
       if (effect === "stream") throw new TypeError(message);
       return fatal.severity === "invalid"
         ? Promise.resolve(err(invalidRequest(message)))
         : Promise.reject(new TypeError(message));
     }
 
-    for (const message of mistakes.map(messageOf)) {
+    for (const message of mistakes.map(describeMistake)) {
       if (warned.has(message) || warned.size >= warningsMax) continue;
       warned.add(message);
       warn?.(message);

@@ -460,7 +460,7 @@ async function endingOf<Value>(call: () => Value | Promise<Value>): Promise<Endi
   } catch (error) {
     cause = error;
   }
-  return { outcome: "failed", error: messageOf(cause), cause };
+  return { outcome: "failed", error: describeFailure(cause), cause };
 }
 
 type Returned = {
@@ -489,7 +489,7 @@ function failureIn(returned: unknown): Returned | undefined {
 }
 
 /** Describes an Error, the error of a `Result`, a failed `Response`, or any other thrown value. */
-function messageOf(cause: unknown): string {
+function describeFailure(cause: unknown): string {
   if (typeof cause !== "object" || cause === null) return String(cause) || "an empty string";
   const { message, code, detail, status, name } = cause as Readonly<Record<string, unknown>>;
   if (typeof message === "string" && message !== "") return message;

@@ -53,7 +53,7 @@ export function withAdvice<Denied extends Failure>(error: Denied, blocker?: stri
   const { code, verb, name = "" }: Failure & { verb?: string; name?: string } = error;
   const advised = (hint: string) => ({ ...error, hint });
   if (code === "approval_required") {
-    const proposal = blocker
+    const advice = blocker
       ? `this cannot be proposed: ${blocker}`
       : "add --propose to make a change request, whose approval requires authentication and a second principal";
     // The node's detail advises a proposal, even of a write that cannot be proposed.
@@ -61,7 +61,7 @@ export function withAdvice<Denied extends Failure>(error: Denied, blocker?: stri
       "prefix" in error
         ? `The policy for ${JSON.stringify(error.prefix)} requires approval for every change.`
         : error.detail;
-    return { ...advised(`${proposal}; in an emergency, pass --override REASON`), detail };
+    return { ...advised(`${advice}; in an emergency, pass --override REASON`), detail };
   }
   if (code !== "permission_denied") return error;
   if (verb === "override")

@@ -103,8 +103,8 @@ export function reportsOf(events: readonly ConfigEvent[], context: Context): rea
     if (key.startsWith(stagedRoot)) {
       const step = stepOf(event, revision);
       if (step === undefined) continue;
-      const proposal = { ...change, ...replacedBy(event), ...sourcesOf(event, revision) };
-      add(`change_request.${step.state}`, proposal, { request: step.request });
+      const proposed = { ...change, ...replacedBy(event), ...sourcesOf(event, revision) };
+      add(`change_request.${step.state}`, proposed, { request: step.request });
       continue;
     }
     const rule = ruleOf(event);

@@ -44,7 +44,7 @@ export function slackMessage(notifications: readonly Notification[]): {
   let count = 0;
   for (const notification of notifications) {
     const longer = appended(parts, notification);
-    const { text, blocks } = messageOf(longer);
+    const { text, blocks } = slackMessageOf(longer);
     const fits =
       text.length <= textLengthMax &&
       blocks.length <= blocksMax &&
@@ -53,7 +53,7 @@ export function slackMessage(notifications: readonly Notification[]): {
     parts = longer;
     count++;
   }
-  return { message: messageOf(parts), count };
+  return { message: slackMessageOf(parts), count };
 }
 
 function appended(parts: readonly Part[], next: Notification): readonly Part[] {
@@ -78,7 +78,7 @@ function isPlain({ type, data }: Notification): boolean {
   return type === "config.changed" && data.override === undefined;
 }
 
-function messageOf(parts: readonly Part[]) {
+function slackMessageOf(parts: readonly Part[]) {
   const titles = parts.map(({ members }) => titleOf(members));
   const blocks = parts.flatMap(({ sections }, i) => [
     { type: "section", text: { type: "mrkdwn", text: at(titles, i), verbatim: true } },

@@ -9,7 +9,7 @@ import { ChunkAppender } from "../../bytes/chunks.ts";
 import { allPermissions, type Permissions } from "../caller.ts";
 import type { Change, ChangeBatch, Expiry } from "../change.ts";
 import type { Command } from "../command.ts";
-import { changeReviewBytesMax, numbersPerRow } from "../limits.ts";
+import { deletionNotesBytesMax, numbersPerRow } from "../limits.ts";
 import {
   type ConfigRecord,
   type Override,
@@ -71,7 +71,7 @@ export type Transaction = {
   readonly changes: Change[];
   readonly stored: StoredChange[];
   /** Of the reviews, overrides and authors of its deletions so far. */
-  reviewBytes?: number;
+  deletionNotesBytes?: number;
 };
 
 type PlainChange = Exclude<Change, { readonly kind: "configPut" | "configDeleted" }>;
@@ -152,10 +152,11 @@ export function addDelete(
 ): void {
   const { review, override, author, ...plain } = given;
   if (review !== undefined || override !== undefined || author !== undefined)
-    transaction.reviewBytes = (transaction.reviewBytes ?? 0) + deletionNoteBytes(given);
+    transaction.deletionNotesBytes =
+      (transaction.deletionNotesBytes ?? 0) + deletionNoteBytes(given);
   // Without its mark, watchers would take an override for an ordinary deletion.
   const short = override === undefined ? plain : { ...plain, override: { reason: "…" } };
-  const deletion = (transaction.reviewBytes ?? 0) <= changeReviewBytesMax ? given : short;
+  const deletion = (transaction.deletionNotesBytes ?? 0) <= deletionNotesBytesMax ? given : short;
   const { superseded: _, ...shown } = deletion;
   transaction.changes.push({ kind: "configDeleted", ...shown });
   transaction.stored.push({ kind: "configDeleted", ...deletion });
