@@ -24,7 +24,7 @@ async function program(args: readonly string[]): Promise<Command> {
     .showSuggestionAfterError()
     .showHelpAfterError("(run with --help for usage)")
     .configureOutput({
-      outputError: (text, write) => write(forTerminal(text)),
+      outputError: (text, write) => write(forTerminal(withoutCredentials(text))),
       getOutHasColors: () => supportsColor(process.stdout),
       getErrHasColors: () => supportsColor(process.stderr),
     })
@@ -72,6 +72,11 @@ function subcommandHint(command: Command): string {
   const names = command.commands.map((inner) => inner.name()).join(", ");
   const keys = command.name() === "config" ? "; for keys, use `keyhold get` and `keyhold put`" : "";
   return `(subcommands: ${names}${keys}; run with --help for usage)`;
+}
+
+/** Commander repeats an invalid argument, which may be a URL with a password or without a scheme. */
+function withoutCredentials(text: string): string {
+  return text.replace(/(\w+:\/\/)\S*@|(?<=[\s'])[^\s'/]+@(?=[\w.-]+:\d)/g, "$1***@");
 }
 
 function withSubcommands(command: Command): readonly Command[] {

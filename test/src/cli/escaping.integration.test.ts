@@ -116,3 +116,15 @@ test("an owner cannot forge a line of output or of an error", async () => {
     /^keyhold: .*me\\nforged.*\n$/,
   );
 });
+
+test.for([
+  ["status", "--endpoints", "http://user:secret@127.0.0.1:99999"],
+  ["status", "--endpoints", "user:secret@127.0.0.1:1"],
+  ["status", "--no-such-flag=http://user:secret@127.0.0.1:1", "--json"],
+  ["bridge", "redis", "--to=redis://:secret/1@127.0.0.1:1"],
+])("a usage error does not repeat the password of a URL: %s %s %s", async (args) => {
+  const { status, stderr } = await keyhold(args);
+  expect(status).toBe(2);
+  expect(stderr).toContain("***@127.0.0.1");
+  expect(stderr).not.toContain("secret");
+});
