@@ -316,14 +316,16 @@ class WatchRunner {
   /**
    * The backoff spaces the attempts that reach a node. So it includes the time that a failed one
    * took. A node that is down does not delay the way to another that has a link, or that the watch
-   * has not tried yet.
+   * has not tried yet. Refused connections cost the nodes nothing, so a round of them backs off once.
    */
   #pauseMs({ endpoint, ending }: AttemptEnd, tookMs: number): number {
     const { settings, connection, backoffMs } = this.#transport;
     if (this.#failures === 0) return backoffMs(0);
+    const { endpoints } = settings;
+    const isRefused = ending.kind === "disconnected" && ending.cause === "down";
     const hasOther =
-      this.#failures < settings.endpoints.length ||
-      settings.endpoints.some((url) => url !== endpoint && connection.health.readyLink(url));
+      (isRefused ? this.#failures % endpoints.length > 0 : this.#failures < endpoints.length) ||
+      endpoints.some((url) => url !== endpoint && connection.health.readyLink(url));
     const isDown = ending.kind === "disconnected" && !connection.health.readyLink(endpoint);
     return isDown && hasOther ? 0 : Math.max(0, backoffMs(this.#failures) - tookMs);
   }

@@ -405,6 +405,29 @@ test("a watch tries each endpoint once before it backs off", async () => {
   expect([opened(), live.status.state]).toEqual([["a", "b", "c"], "live"]);
 });
 
+describe("in a long outage, a watch backs off", () => {
+  async function startOutage(cause: "down" | "busy") {
+    const nodes = Object.fromEntries([..."abcde"].map((name) => [name, { isDown: true, cause }]));
+    const world = startSocketNodes(nodes, { retry: { delayMsMin: 2_000, delayMsMax: 2_000 } });
+    world.chance.value = 0.99;
+    const live = world.client.config.live("");
+    await world.pass(20_000);
+    return { ...world, live };
+  }
+
+  test.for([..."abcde"])("once for all nodes that are down, and so soon finds %s", async (name) => {
+    const { nodes, pass, live, sockets } = await startOutage("down");
+    expect(sockets.length).toBeLessThanOrEqual(5 * 11);
+    nodes[name].isDown = false;
+    await pass(3_000);
+    expect(live.status.state).toBe("live");
+  });
+
+  test("for each node that is busy", async () => {
+    expect((await startOutage("busy")).sockets.length).toBeLessThanOrEqual(5 + 10);
+  });
+});
+
 describe("if even pings are slow", () => {
   async function start(lagging: string[]) {
     const world = await startApplication();

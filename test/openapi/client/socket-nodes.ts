@@ -7,6 +7,8 @@ type Node = {
   /** It handles nothing until then, as if its process were stopped. */
   pausedUntilMs?: number;
   isDown?: boolean;
+  /** What its socket reports while it is down. */
+  cause?: "down" | "busy";
   /** A socket breaks at its first call. */
   breaksSockets?: boolean;
   /** Its `hello` offers no calls. */
@@ -55,7 +57,7 @@ export function startSocketNodes(
     const name = new URL(endpoint).hostname;
     const node = nodes[name];
     const handlers = new Map();
-    const send = (event, message) => handlers.get(event)?.(message);
+    const send = (event, ...message) => handlers.get(event)?.(...message);
     const socket = { name, send, isOpen: true, isForgotten: false, pings: 0, bytes: 0 };
     const later = (act, delayMs = node.lagMs) =>
       when(node, () => socket.isOpen && !socket.isForgotten && act(), delayMs);
@@ -102,7 +104,9 @@ export function startSocketNodes(
       },
     };
     sockets.push(socket);
-    later(() => (node.isDown ? send("close", "refused") : send("hello", hello)));
+    later(() =>
+      node.isDown ? send("close", "refused", undefined, node.cause) : send("hello", hello),
+    );
     return {
       emit: (event, message, ack) => receive[event]?.(message, ack),
       on: (event, handler) => void handlers.set(event, handler),

@@ -1,4 +1,5 @@
 import { type PacketSocket, Packets } from "../../../openapi/client/connection/packets.ts";
+import type { CloseHandler, ConnectFailure } from "../../../openapi/client/connection/socket.ts";
 import type { WatchSocket, WatchSocketOptions } from "../../../openapi/client/index.ts";
 import { violated } from "../../../src/base/assert.ts";
 import type { Work } from "../world/client-work.ts";
@@ -27,7 +28,7 @@ export class SdkSocket {
     // In production, socket.io-client gets what `Packets` leaves. A simulated node sends none of it.
     onmessage: ({ data }) => violated(`the SDK cannot read the packet ${data}`),
   };
-  #onClose: (detail: string) => void = () => undefined;
+  #onClose: CloseHandler = () => undefined;
   /** The node's end, once connected. */
   #far: SimSocket | null = null;
   readonly #lanes: { readonly up: Lane; readonly down: Lane };
@@ -168,7 +169,7 @@ export class SdkSocket {
       const running = this.#network.listenerFor(this.#process.machine.number, this.#node);
       if (running === null) {
         this.#broken = true;
-        this.#notifyClosed("cannot connect: refused", this.#network.delayMs());
+        this.#notifyClosed("cannot connect: refused", this.#network.delayMs(), "down");
         return;
       }
       const gone = (): void => this.#break();
@@ -214,12 +215,12 @@ export class SdkSocket {
   }
 
   /** Notifies the client of the close, once. */
-  #notifyClosed(detail: string, afterMs: number): void {
+  #notifyClosed(detail: string, afterMs: number, cause?: ConnectFailure): void {
     this.#network.scheduler.after(afterMs, () =>
       this.#process.run(() => {
         if (this.#over) return;
         this.#closeNear();
-        this.#onClose(detail);
+        this.#onClose(detail, undefined, cause);
       }),
     );
   }
