@@ -277,10 +277,11 @@ export class Health<Link extends LinkStatus> {
     if (this.current === endpoint) this.current = this.#next();
     if (verdict === "slow") return;
 
-    // The endpoint's other connections may be as dead.
+    // The endpoint's other connections may be as dead, and so may the links that nothing has tried.
     if (verdict === "silent") this.#effects.push({ kind: "closeIdle", endpoint });
     for (const link of this.links) {
-      if (link.endpoint !== endpoint || !link.takesCalls) continue;
+      const isUntried = verdict === "silent" && link.unusedReviews > 0;
+      if (!link.takesCalls || !(link.endpoint === endpoint || isUntried)) continue;
       link.isInDoubt = true;
       if (!link.owesPong) this.#ping(link);
     }

@@ -284,3 +284,13 @@ test.each(["breaks", "goes silent"])("a link that %s ends the unused links", (wa
       : review(4);
   expect(effects.filter((effect) => effect.startsWith("close "))).toEqual(["close b"]);
 });
+
+test("after a timeout, an unused link to another node gets no call until it answers a ping", () => {
+  const { health, open, review, note, observe } = start();
+  const [used, unused] = ["a", "b"].map(open);
+  review();
+  expect(note("timedOut", "a", { link: used })).toContain("ping b");
+  expect(health.route()).toEqual({ endpoint: "b", link: undefined });
+  observe({ kind: "ponged", link: unused });
+  expect(health.route().link).toBe(unused);
+});
