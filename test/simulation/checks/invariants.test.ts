@@ -379,3 +379,28 @@ describe("each violation is detected", () => {
     });
   }
 });
+
+// Figure 8 of the Raft paper: the entry of term 1 is committed in term 3, without node 1.
+test.for([
+  { before: 1, by: 2, isViolation: false },
+  { before: 3, by: 2, isViolation: true },
+  { before: 1, by: 3, isViolation: true },
+])(
+  "a node that goes from term $before to 3 and replaces a committed entry with one of term $by",
+  ({ before, by, isViolation }) => {
+    const { findings, invariants, a, b, c, write, lead } = setUp();
+    lead(b, 1);
+    for (const node of [a, b, c]) write(node, { entries: [entry(1, 1)] });
+    lead(a, 3);
+    for (const node of [a, c]) write(node, { entries: [entry(2, 3)] });
+    a.commitIndex = 2;
+    invariants.afterEvent(a);
+    Object.assign(b, { role: "follower", term: before });
+    invariants.afterEvent(b);
+
+    Object.assign(b, { term: 3, terms: [0, by] });
+    invariants.afterEvent(b);
+    const overwritten = "commit and apply: node 1: committed entry 1 is overwritten";
+    expect(findings).toEqual(isViolation ? [overwritten] : []);
+  },
+);

@@ -75,10 +75,11 @@ export class Invariants {
     if (node.term < observed.term)
       this.#report(node, "commit and apply", `term fell from ${observed.term} to ${node.term}`);
     if (node.term > observed.term) this.#checkBegun(node);
+    const termBefore = observed.term;
     observed.term = node.term;
     this.#checkLeader(node, observed);
     this.#checkCommit(node, observed);
-    this.#checkHeld(node, observed);
+    this.#checkHeld(node, observed, termBefore);
     if (node.appliedIndex > node.commitIndex)
       this.#report(
         node,
@@ -442,18 +443,20 @@ export class Invariants {
 
   /**
    * A log that holds a committed entry keeps it. Only a node that has not seen the term of the
-   * commit may still replace the entry at an older leader's request.
+   * commit may still replace the entry at an older leader's request. One event can step that request
+   * and then a message of a later term, so the node's term after the event does not count.
    */
-  #checkHeld(node: NodeView, observed: NodeObservations): void {
+  #checkHeld(node: NodeView, observed: NodeObservations, termBefore: number): void {
     const first = node.disk.bare.base.lastIncludedIndex;
     const { heldTo } = observed;
     const heldTerm = heldTo > first ? node.termAt(heldTo) : undefined;
+    const termOfChange = Math.max(termBefore, heldTerm ?? node.termAt(node.lastIndex) ?? node.term);
     if (heldTerm !== undefined && heldTerm !== this.#committedTerms[heldTo]) {
-      if (node.term >= at(this.#committedIn, heldTo))
+      if (termOfChange >= at(this.#committedIn, heldTo))
         this.#report(node, "commit and apply", `committed entry ${heldTo} is overwritten`);
       observed.heldTo = 0;
     } else if (heldTo > node.lastIndex) {
-      if (node.term >= at(this.#committedIn, heldTo))
+      if (termOfChange >= at(this.#committedIn, heldTo))
         this.#report(
           node,
           "commit and apply",
