@@ -40,7 +40,12 @@ export class UnsupportedClusterVersion extends Error {
 }
 
 type NodeState = {
-  readonly raft: { readonly status: Pick<RaftStatus, "role" | "currentTerm" | "membership"> };
+  readonly raft: {
+    readonly status: Pick<
+      RaftStatus,
+      "role" | "currentTerm" | "commitIndex" | "membership" | "memberships"
+    >;
+  };
   readonly tables: TableReader;
 };
 
@@ -78,9 +83,15 @@ export class VersionCheck {
     if (needs <= clusterVersion) return undefined;
     // A single node raises the version before it writes anything else, so it can accept every
     // command from the start.
-    const isAlone =
-      membersOf(raft.status.membership).length === 1 && needs <= this.#software.supported;
-    return isAlone ? undefined : { kind: "upgradeInProgress", needs, clusterVersion };
+    if (this.#isAlone(raft) && needs <= this.#software.supported) return undefined;
+    return { kind: "upgradeInProgress", needs, clusterVersion };
+  }
+
+  /** Until the removal of the last other member is committed, that one may still be the leader. */
+  #isAlone({ status: { membership, memberships, commitIndex } }: NodeState["raft"]): boolean {
+    const members = membersOf(membership);
+    const isCommitted = memberships.every(({ index }) => index <= commitIndex);
+    return members.length === 1 && members[0] === this.#self && isCommitted;
   }
 
   /** The command's origin, once all members can read it. */
