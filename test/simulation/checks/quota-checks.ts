@@ -105,6 +105,7 @@ export class QuotaAudit {
       checkRejection(rejection, {
         body,
         steps,
+        before,
         after: { ...after, revision: toRevision(after.revision - puts) },
         report,
       });
@@ -248,9 +249,16 @@ function checkRejection(
   {
     body,
     steps,
+    before,
     after,
     report,
-  }: { body: CommandBody; steps: number; after: MetaRecord; report: (what: string) => void },
+  }: {
+    body: CommandBody;
+    steps: number;
+    before: MetaRecord;
+    after: MetaRecord;
+    report: (what: string) => void;
+  },
 ): void {
   if (!growing.includes(body.kind)) report(`${body.kind} was refused for want of room`);
   if (limit !== after.quotaBytes)
@@ -258,10 +266,12 @@ function checkRejection(
   const valueBytes = valueBytesOf(body);
   if (used + valueBytes + putsOf(body) * besideValueBytes <= limit)
     report(`${body.kind} of ${valueBytes} was refused at ${used} of ${limit}`);
+  // A rollout step may lift history above its reserve after the rejection, which then did not count it.
+  const hasExcess = after.pastBytes > reserveOf(after) && used > liveBytes(before);
   if (
     steps < compactedPerRejectionMax &&
     after.compactRevision < after.revision &&
-    (reserveOf(after) === 0 || after.pastBytes > reserveOf(after))
+    (reserveOf(after) === 0 || hasExcess)
   )
     report(`${body.kind} was refused, and the past from ${after.compactRevision} on was kept`);
 }
