@@ -43,7 +43,7 @@ type NodeState = {
   readonly raft: {
     readonly status: Pick<
       RaftStatus,
-      "role" | "currentTerm" | "commitIndex" | "membership" | "memberships"
+      "role" | "currentTerm" | "commitIndex" | "membership" | "memberships" | "lostLog"
     >;
   };
   readonly tables: TableReader;
@@ -87,11 +87,15 @@ export class VersionCheck {
     return { kind: "upgradeInProgress", needs, clusterVersion };
   }
 
-  /** Until the removal of the last other member is committed, that one may still be the leader. */
-  #isAlone({ status: { membership, memberships, commitIndex } }: NodeState["raft"]): boolean {
+  /**
+   * Until the removal of the last other member is committed, that one may still be the leader. A
+   * quarantined node knows only its first membership.
+   */
+  #isAlone({ status }: NodeState["raft"]): boolean {
+    const { membership, memberships, commitIndex, lostLog } = status;
     const members = membersOf(membership);
-    const isCommitted = memberships.every(({ index }) => index <= commitIndex);
-    return members.length === 1 && members[0] === this.#self && isCommitted;
+    const isSettled = lostLog === null && memberships.every(({ index }) => index <= commitIndex);
+    return isSettled && members.length === 1 && members[0] === this.#self;
   }
 
   /** The command's origin, once all members can read it. */

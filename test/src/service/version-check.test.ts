@@ -201,11 +201,13 @@ test.for([
   { member: "n1", commitIndex: 4, error: "upgradeInProgress" },
   // This node has been removed, and the other may run an older release.
   { member: "n2", commitIndex: 5, error: "upgradeInProgress" },
+  // A quarantined founder is back at its first membership, although the cluster has grown.
+  { member: "n1", commitIndex: 5, lostLog: { term: 3 }, error: "upgradeInProgress" },
 ])(
   "if entry 5 leaves only $member and $commitIndex is committed, n1 answers a new command with $error",
-  ({ member, commitIndex, error }) => {
+  ({ member, commitIndex, lostLog = null, error }) => {
     const membership = { voters: [member], votersOutgoing: [], learners: [], learnersNext: [] };
-    const status = { membership, memberships: [{ index: 5, membership }], commitIndex };
+    const status = { membership, memberships: [{ index: 5, membership }], commitIndex, lostLog };
     const node = { raft: { status }, tables: MachineFixture.at(1).tables };
     const check = new VersionCheck(toNodeId("n1"), newer);
     expect(check.refusal({ caller: null, body: breakLock }, node)?.kind).toBe(error);
