@@ -404,3 +404,19 @@ test.for([
     expect(findings).toEqual(isViolation ? [overwritten] : []);
   },
 );
+
+test("a node that drops a committed entry as it enters the term of the commit is detected", () => {
+  const { findings, invariants, a, b, c, write, lead } = setUp();
+  lead(b, 1);
+  for (const node of [a, b, c]) write(node, { entries: [entry(1, 1)] });
+  lead(a, 3);
+  for (const node of [a, c]) write(node, { entries: [entry(2, 3)] });
+  a.commitIndex = 2;
+  for (const node of [a, b]) invariants.afterEvent(node);
+
+  Object.assign(b, { role: "follower", term: 3, terms: [0] });
+  invariants.afterEvent(b);
+  expect(findings).toEqual([
+    "commit and apply: node 1: committed entry 1 is overwritten or cut off",
+  ]);
+});

@@ -450,7 +450,11 @@ export class Invariants {
     const first = node.disk.bare.base.lastIncludedIndex;
     const { heldTo } = observed;
     const heldTerm = heldTo > first ? node.termAt(heldTo) : undefined;
-    const termOfChange = Math.max(termBefore, heldTerm ?? node.termAt(node.lastIndex) ?? node.term);
+    const changedAt = Math.min(heldTo, node.lastIndex);
+    const newTerm = node.termAt(changedAt) ?? node.term;
+    // An older leader leaves an entry of its own, so nothing excuses a log that is only shorter.
+    const isReplaced = changedAt > first && newTerm !== this.#committedTerms[changedAt];
+    const termOfChange = isReplaced ? Math.max(termBefore, newTerm) : node.term;
     if (heldTerm !== undefined && heldTerm !== this.#committedTerms[heldTo]) {
       if (termOfChange >= at(this.#committedIn, heldTo))
         this.#report(node, "commit and apply", `committed entry ${heldTo} is overwritten`);

@@ -99,6 +99,13 @@ describe("the quota checks", () => {
     ).toMatch(/was kept/);
   });
 
+  test("accept history above its reserve after a rejection only if a rollout step put it there", () => {
+    const after = { pastBytes: limit / 8, revision: toRevision(5), clusterVersion: 7 };
+    const isBlamed = (puts: number) =>
+      /was kept/.test(audit(put, full(0, limit), after, puts).join());
+    expect([isBlamed(0), isBlamed(1)]).toEqual([true, false]);
+  });
+
   test("detect a quota that no member has announced", () => {
     expect(audit(put, done, { quotaBytes: 7 }).join()).toMatch(/the limit is 7/);
   });

@@ -105,7 +105,8 @@ export class QuotaAudit {
       checkRejection(rejection, {
         body,
         steps,
-        before,
+        // A rollout step may lift history above its reserve after a rejection that counted none.
+        hadExcess: puts === 0 || rejection.used > liveBytes(before),
         after: { ...after, revision: toRevision(after.revision - puts) },
         report,
       });
@@ -249,13 +250,13 @@ function checkRejection(
   {
     body,
     steps,
-    before,
+    hadExcess,
     after,
     report,
   }: {
     body: CommandBody;
     steps: number;
-    before: MetaRecord;
+    hadExcess: boolean;
     after: MetaRecord;
     report: (what: string) => void;
   },
@@ -266,12 +267,10 @@ function checkRejection(
   const valueBytes = valueBytesOf(body);
   if (used + valueBytes + putsOf(body) * besideValueBytes <= limit)
     report(`${body.kind} of ${valueBytes} was refused at ${used} of ${limit}`);
-  // A rollout step may lift history above its reserve after the rejection, which then did not count it.
-  const hasExcess = after.pastBytes > reserveOf(after) && used > liveBytes(before);
   if (
     steps < compactedPerRejectionMax &&
     after.compactRevision < after.revision &&
-    (reserveOf(after) === 0 || hasExcess)
+    (reserveOf(after) === 0 || (hadExcess && after.pastBytes > reserveOf(after)))
   )
     report(`${body.kind} was refused, and the past from ${after.compactRevision} on was kept`);
 }
