@@ -60,7 +60,8 @@ function markOf(body: CommandBody, program: string | undefined): string | null {
     case "reviewDecide":
       return `decide ${folderOf(body.changes[0]?.key)}`;
     case "configPurge":
-      return `purge ${body.key}`;
+      // A node first sends an empty one, which only checks the permissions.
+      return body.versions.length === 0 ? null : `purge ${body.key}`;
     case "leaseGrant":
       return `grant ${body.owner}`;
     case "leaseRevoke":

@@ -11,6 +11,7 @@ import {
   requestTimeoutMs,
   type SdkFailure,
   type SdkHarness,
+  settleMutation,
 } from "./sdk-harness.ts";
 
 const contentType = "text/plain";
@@ -94,7 +95,14 @@ async function purgeValue(harness: SdkHarness): Promise<void> {
     return;
   const versions = random.chance(0.5) ? "all" : [first.value.modRevision];
   const purging = track(harness, `purge ${key}`, client.config.purge(key, versions));
-  if (!(await harness.mutate({ mark: `purge ${key}`, mayRepeat: true }, purging)).ok) return;
+  const mutation = harness.newMutation({ mark: `purge ${key}`, mayRepeat: true });
+  const purged = await purging;
+  settleMutation(mutation, purged);
+  if (["bad_response", "invalid_request"].includes(mutation.code))
+    world.report("purges", `the purge of ${key} failed with ${mutation.code}`);
+  if (!purged.ok) return;
+  // Either an earlier attempt has erased the versions, or compaction has.
+  if (purged.value.purged === 0) mutation.outcome = "unknown";
   world.sdk.administered.purges++;
   const history = await track(harness, `history ${key}`, client.config.history(key));
   if (JSON.stringify(history).includes(secret))
