@@ -76,7 +76,7 @@ function subcommandHint(command: Command): string {
 
 /** Commander repeats an invalid argument, which may be a URL with a password or without a scheme. */
 function withoutCredentials(text: string): string {
-  return text.replace(/(\w+:\/\/)\S*@|(?<=[\s'])[^\s'/]+@(?=[\w.-]+:\d)/g, "$1***@");
+  return text.replace(/\b(\w+:\/\/)\S*@|(?<=[\s'])[^\s'/]+@(?=[\w.-]+:\d)/g, "$1***@");
 }
 
 function withSubcommands(command: Command): readonly Command[] {
