@@ -380,7 +380,19 @@ describe("each violation is detected", () => {
   }
 });
 
-// Figure 8 of the Raft paper: the entry of term 1 is committed in term 3, without node 1.
+/** Figure 8 of the Raft paper: all hold an entry of term 1, which is committed in term 3. */
+function committedWithoutB() {
+  const world = setUp();
+  const { invariants, a, b, c, write, lead } = world;
+  lead(b, 1);
+  for (const node of [a, b, c]) write(node, { entries: [entry(1, 1)] });
+  lead(a, 3);
+  for (const node of [a, c]) write(node, { entries: [entry(2, 3)] });
+  a.commitIndex = 2;
+  for (const node of [a, b]) invariants.afterEvent(node);
+  return world;
+}
+
 test.for([
   { before: 1, by: 2, isViolation: false },
   { before: 3, by: 2, isViolation: true },
@@ -388,13 +400,7 @@ test.for([
 ])(
   "a node that goes from term $before to 3 and replaces a committed entry with one of term $by",
   ({ before, by, isViolation }) => {
-    const { findings, invariants, a, b, c, write, lead } = setUp();
-    lead(b, 1);
-    for (const node of [a, b, c]) write(node, { entries: [entry(1, 1)] });
-    lead(a, 3);
-    for (const node of [a, c]) write(node, { entries: [entry(2, 3)] });
-    a.commitIndex = 2;
-    invariants.afterEvent(a);
+    const { findings, invariants, b } = committedWithoutB();
     Object.assign(b, { role: "follower", term: before });
     invariants.afterEvent(b);
 
@@ -406,14 +412,7 @@ test.for([
 );
 
 test("a node that drops a committed entry as it enters the term of the commit is detected", () => {
-  const { findings, invariants, a, b, c, write, lead } = setUp();
-  lead(b, 1);
-  for (const node of [a, b, c]) write(node, { entries: [entry(1, 1)] });
-  lead(a, 3);
-  for (const node of [a, c]) write(node, { entries: [entry(2, 3)] });
-  a.commitIndex = 2;
-  for (const node of [a, b]) invariants.afterEvent(node);
-
+  const { findings, invariants, b } = committedWithoutB();
   Object.assign(b, { role: "follower", term: 3, terms: [0] });
   invariants.afterEvent(b);
   expect(findings).toEqual([
