@@ -39,6 +39,7 @@ const releases = [
   { release: "0.3.0", commit: "3398e793", clusterVersion: 7 },
   { release: "0.4.0", commit: "c00a11f8", clusterVersion: 8 },
   { release: "0.5.0", commit: "944fc84b", clusterVersion: 9 },
+  { release: "0.6.0", commit: "a1f7e72d", clusterVersion: 10 },
 ];
 
 function expectSameRows(ours, theirs, released) {

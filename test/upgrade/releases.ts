@@ -12,6 +12,7 @@ const commands: Readonly<Record<string, string>> = {
   "3398e793": "dist/bin/keyhold.js",
   c00a11f8: "dist/bin/keyhold.js",
   "944fc84b": "dist/bin/keyhold.js",
+  a1f7e72d: "dist/bin/keyhold.js",
 };
 
 export const releases = Object.keys(commands);
