@@ -9,7 +9,7 @@
  * The newest cluster version that this release can apply. A new command or rule of apply requires
  * an unreleased version.
  */
-export const clusterVersionSupported = 10;
+export const clusterVersionSupported = 11;
 
 /**
  * Commands may carry their caller. A rule that only affects principals therefore needs no version
