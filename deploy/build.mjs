@@ -95,15 +95,7 @@ const parts = {
     },
   },
   ui: {
-    inputs: [
-      "api/ui",
-      "src/access",
-      "src/base",
-      "src/changes",
-      "src/doctor",
-      "src/formats",
-      "src/machine",
-    ],
+    inputs: ["api/ui", "src/base", "src/isomorphic", "src/machine"],
     outputs: ["dist/ui"],
     async build() {
       await node("--import tsx api/ui/build.ts dist/ui");

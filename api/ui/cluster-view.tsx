@@ -1,7 +1,7 @@
 /** Shows the cluster's health, its members, doctor's findings, and this node's activity. */
 
 import { useEffect } from "preact/hooks";
-import { viewFrom } from "../../src/doctor/view.ts";
+import { viewFrom } from "../../src/isomorphic/doctor/view.ts";
 import { Doctor } from "./admin/doctor.tsx";
 import { Members } from "./admin/members.tsx";
 import { base, followRates, history, nodes } from "./cluster.ts";

@@ -1,8 +1,8 @@
 import { useEffect, useState } from "preact/hooks";
 import { withMovedReferences } from "../../openapi/client/config/references.ts";
 import { ok, type Result } from "../../src/base/result.ts";
-import type { LeftOut } from "../../src/changes/left-out.ts";
-import { planOf } from "../../src/changes/plan.ts";
+import type { LeftOut } from "../../src/isomorphic/changes/left-out.ts";
+import { planOf } from "../../src/isomorphic/changes/plan.ts";
 import { type Change, isSameAsShown, type Outcome, readPrefix } from "./changes/changes.ts";
 import { ContentDiff, Excerpt } from "./changes/diff.tsx";
 import { LeftOutList } from "./changes/left-out.tsx";

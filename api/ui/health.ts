@@ -1,6 +1,6 @@
 // Summarizes a cluster: how many failures it tolerates, and what to do.
 import type { ClusterNodes } from "../../openapi/client/index.ts";
-import { isReady, notReadyAmong, notReadyText } from "../../src/doctor/readiness.ts";
+import { isReady, notReadyAmong, notReadyText } from "../../src/isomorphic/doctor/readiness.ts";
 
 /** A member and its own status, which is null if it does not respond. */
 export type NodeView = ClusterNodes["nodes"][number];

@@ -1,6 +1,7 @@
 /** Single sign-on. It is loaded only on a cluster that has it, because of its library's size. */
 import { signal } from "@preact/signals";
 import { useEffect, useState } from "preact/hooks";
+import type { Result } from "../../src/base/result.ts";
 import {
   type Attempt,
   beginSignOn,
@@ -12,9 +13,8 @@ import {
   revokeLogin,
   type Send,
   throughNode,
-} from "../../src/access/sign-on.ts";
-import type { SignOnSettings } from "../../src/access/sign-on-settings.ts";
-import type { Result } from "../../src/base/result.ts";
+} from "../../src/isomorphic/access/sign-on.ts";
+import type { SignOnSettings } from "../../src/isomorphic/access/sign-on-settings.ts";
 import { base, request } from "./cluster.ts";
 import { Problem } from "./parts.tsx";
 import { loginName, signIn, signOut, token } from "./session.ts";

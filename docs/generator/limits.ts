@@ -4,7 +4,7 @@ import { batchBytesMax } from "../../api/limits/work-queues.ts";
 import { batchOperationsMax } from "../../api/rest/batches/batch-routes.ts";
 import { windowSharesMax } from "../../api/watch/watch-credit.ts";
 import { narrowedTargetsMax, targetsMax } from "../../api/watch/watch-opening.ts";
-import { depthMax, fileBytesMax } from "../../src/formats/reading.ts";
+import { depthMax, fileBytesMax } from "../../src/isomorphic/formats/reading.ts";
 import * as machine from "../../src/machine/limits.ts";
 import { membersMax } from "../../src/raft/limits.ts";
 import { bytes, count, duration, table } from "./markdown.ts";

@@ -4,9 +4,9 @@
  */
 
 import { readFile } from "node:fs/promises";
-import { dialectOf } from "../access/sign-on-settings.ts";
 import { messageOf } from "../base/assert.ts";
 import { LogThrottle } from "../flow/log-throttle.ts";
+import { dialectOf } from "../isomorphic/access/sign-on-settings.ts";
 import type { Issuer } from "../security/jwt/issuer.ts";
 import { FetchedKeys, fileOrigin, parseKeySet, urlOrigin } from "../security/jwt/key-set.ts";
 import { readSecret, SignOnRelay } from "../security/jwt/provider-client.ts";

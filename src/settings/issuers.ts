@@ -1,8 +1,8 @@
 /** The settings of JWT issuers, and the rules that keep their principals apart. */
 
-import { isSecureUrl } from "../access/sign-on-settings.ts";
 import { err, ok, type Result } from "../base/result.ts";
-import { isFields } from "../formats/reading.ts";
+import { isSecureUrl } from "../isomorphic/access/sign-on-settings.ts";
+import { isFields } from "../isomorphic/formats/reading.ts";
 import { groupPrefix } from "../machine/caller.ts";
 import { type Issuer, prefixesOf } from "../security/jwt/issuer.ts";
 import { type OptionName, options } from "./options.ts";

@@ -6,8 +6,8 @@
 import { messageOf, unreachable } from "../base/assert.ts";
 import { ExactNumber } from "../base/exact-json.ts";
 import { err, ok, type Result } from "../base/result.ts";
-import { parseFile } from "../formats/parse.ts";
-import { isFields } from "../formats/reading.ts";
+import { parseFile } from "../isomorphic/formats/parse.ts";
+import { isFields } from "../isomorphic/formats/reading.ts";
 import { membersMax } from "../raft/limits.ts";
 import { validateTiming } from "../raft/options.ts";
 import { isNodeId } from "../raft/types.ts";

@@ -1,6 +1,6 @@
 // Part of `make lint`: fails if modules import each other, directly or through other modules. Biome
-// finds only cycles between files. A module is a directory or a file directly in `src` or `api`.
-// The optional argument is the root of the project to check.
+// finds only cycles between files. A module is a directory or a file directly in `src`,
+// `src/isomorphic` or `api`. The optional argument is the root of the project to check.
 import { readdirSync, readFileSync } from "node:fs";
 import { dirname, join, sep } from "node:path";
 
@@ -9,7 +9,10 @@ const root = process.argv[2] ?? join(import.meta.dirname, "../..");
 /** Matches static and dynamic imports and re-exports of a relative path, also those of types. */
 const relativeImport = /\b(?:from|import)\s*\(?\s*"(\.\.?\/[^"]+)"/g;
 
-const moduleOf = (path: string) => path.split(sep).slice(0, 2).join("/");
+function moduleOf(path: string): string {
+  const parts = path.split(sep);
+  return parts.slice(0, parts[1] === "isomorphic" ? 3 : 2).join("/");
+}
 
 /** For each module, the modules that it imports, and the imports that do so. */
 const graph = new Map<string, Map<string, string[]>>();

@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from "preact/hooks";
-import type { LeftOut } from "../../../src/changes/left-out.ts";
+import type { LeftOut } from "../../../src/isomorphic/changes/left-out.ts";
 import type { Outcome } from "../changes/changes.ts";
 import { KeyDiff } from "../changes/diff.tsx";
 import { useParts } from "../changes/in-parts.tsx";

@@ -1,13 +1,13 @@
 import type { PartsOptions } from "../../../openapi/client/index.ts";
 import { err, ok, type Result } from "../../../src/base/result.ts";
-import type { LeftOut } from "../../../src/changes/left-out.ts";
+import type { LeftOut } from "../../../src/isomorphic/changes/left-out.ts";
 import {
   changesOf,
   optionsOf,
   planRollback as planPrefixRollback,
   type RollbackPlan,
-} from "../../../src/changes/rollback.ts";
-import { expectationOf } from "../../../src/changes/writes.ts";
+} from "../../../src/isomorphic/changes/rollback.ts";
+import { expectationOf } from "../../../src/isomorphic/changes/writes.ts";
 import { type Change, type Failure, failureOf, isSame, type Override } from "../changes/changes.ts";
 import { proposeOthers } from "../changes/left-out.tsx";
 import { client } from "../cluster.ts";

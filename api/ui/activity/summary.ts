@@ -3,8 +3,8 @@
 import { isJson, isSameValue } from "../../../openapi/client/config/value.ts";
 import type { ConfigItem } from "../../../openapi/client/index.ts";
 import { jsonAsWritten } from "../../../src/base/exact-json.ts";
-import { threeWay } from "../../../src/changes/three-way.ts";
-import { textInBytes } from "../../../src/formats/text.ts";
+import { threeWay } from "../../../src/isomorphic/changes/three-way.ts";
+import { textInBytes } from "../../../src/isomorphic/formats/text.ts";
 import { differenceText, policyDifferences } from "../../../src/machine/activity.ts";
 import { nameOf } from "../../../src/machine/caller.ts";
 import { deletionType, policyScope } from "../../../src/machine/rule-keys.ts";

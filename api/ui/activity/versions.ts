@@ -1,6 +1,6 @@
 import { type ConfigChange, type ConfigEntry, pagesOf } from "../../../openapi/client/index.ts";
 import { err, ok, type Result } from "../../../src/base/result.ts";
-import { versionAt as readVersion } from "../../../src/changes/rollback.ts";
+import { versionAt as readVersion } from "../../../src/isomorphic/changes/rollback.ts";
 import { stagedRoot } from "../changes/changes.ts";
 import { client } from "../cluster.ts";
 import type { KeyChange } from "./filter.ts";

@@ -1,5 +1,5 @@
 import type { BackupStatus, ClusterStatus } from "../../../openapi/client/index.ts";
-import { backupFindings } from "../../../src/doctor/backup-findings.ts";
+import { backupFindings } from "../../../src/isomorphic/doctor/backup-findings.ts";
 import { client, pageOn } from "../cluster.ts";
 import { Ago, Badge } from "../design/labels.tsx";
 import { useDenial } from "../design/permitted.tsx";

@@ -1,8 +1,8 @@
 import { useEffect, useState } from "preact/hooks";
-import { type Finding, needsAction } from "../../../src/doctor/finding.ts";
-import { findingsOf } from "../../../src/doctor/findings.ts";
-import { jobFindings } from "../../../src/doctor/jobs.ts";
-import type { ClusterView } from "../../../src/doctor/view.ts";
+import { type Finding, needsAction } from "../../../src/isomorphic/doctor/finding.ts";
+import { findingsOf } from "../../../src/isomorphic/doctor/findings.ts";
+import { jobFindings } from "../../../src/isomorphic/doctor/jobs.ts";
+import type { ClusterView } from "../../../src/isomorphic/doctor/view.ts";
 import { client, repeat } from "../cluster.ts";
 import { mayRead } from "../design/permitted.tsx";
 import { quoted } from "../words.ts";

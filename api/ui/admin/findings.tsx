@@ -1,4 +1,4 @@
-import type { Finding } from "../../../src/doctor/finding.ts";
+import type { Finding } from "../../../src/isomorphic/doctor/finding.ts";
 import { Badge } from "../design/labels.tsx";
 import { Text } from "../design/text.tsx";
 

@@ -1,5 +1,9 @@
 import { useState } from "preact/hooks";
-import { type ClusterView, failuresLeft, type MemberView } from "../../../src/doctor/view.ts";
+import {
+  type ClusterView,
+  failuresLeft,
+  type MemberView,
+} from "../../../src/isomorphic/doctor/view.ts";
 import { client, pageOn } from "../cluster.ts";
 import { Badge } from "../design/labels.tsx";
 import { useDenial } from "../design/permitted.tsx";

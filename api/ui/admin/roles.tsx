@@ -1,6 +1,6 @@
 import { useState } from "preact/hooks";
 import type { Grant, Role } from "../../../openapi/generated/types.ts";
-import { grantText } from "../../../src/access/permission-syntax.ts";
+import { grantText } from "../../../src/isomorphic/access/permission-syntax.ts";
 import {
   adminRole,
   type ResourceKind,

@@ -1,9 +1,9 @@
 import { useId, useRef, useState } from "preact/hooks";
 import type { ChangeRecord, RecordedVersion } from "../../../openapi/client/index.ts";
 import { ok } from "../../../src/base/result.ts";
-import { decidersOf } from "../../../src/changes/deciders.ts";
-import { mergeOf } from "../../../src/changes/merge.ts";
-import { versionAt } from "../../../src/changes/rollback.ts";
+import { decidersOf } from "../../../src/isomorphic/changes/deciders.ts";
+import { mergeOf } from "../../../src/isomorphic/changes/merge.ts";
+import { versionAt } from "../../../src/isomorphic/changes/rollback.ts";
 import { principalOf } from "../../../src/machine/caller.ts";
 import { amending, draft, stagedRoot } from "../changes/changes.ts";
 import { client } from "../cluster.ts";

@@ -1,6 +1,6 @@
 import { useState } from "preact/hooks";
 import { type ChangeRecord, movedKeys } from "../../../openapi/client/index.ts";
-import { mergeOf, sendMerge } from "../../../src/changes/merge.ts";
+import { mergeOf, sendMerge } from "../../../src/isomorphic/changes/merge.ts";
 import { stagedRoot } from "../../../src/machine/rule-keys.ts";
 import { MergeTable } from "../changes/merge-table.tsx";
 import { client } from "../cluster.ts";

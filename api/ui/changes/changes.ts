@@ -7,8 +7,8 @@ import {
   type Change as PlannedWrite,
   proposedChangeOf,
   transactionOf,
-} from "../../../src/changes/writes.ts";
-import { textInBytes } from "../../../src/formats/text.ts";
+} from "../../../src/isomorphic/changes/writes.ts";
+import { textInBytes } from "../../../src/isomorphic/formats/text.ts";
 import { client } from "../cluster.ts";
 import { mayRead } from "../design/permitted.tsx";
 import { pretty } from "../json-text.ts";

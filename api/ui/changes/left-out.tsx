@@ -1,7 +1,7 @@
 /** Proposes a rollback or a promotion without the keys that would block it. */
 import { err, ok, type Result } from "../../../src/base/result.ts";
-import { pendingAmong, proposeRest } from "../../../src/changes/change-requests.ts";
-import { type LeftOut, whyLeftOut } from "../../../src/changes/left-out.ts";
+import { pendingAmong, proposeRest } from "../../../src/isomorphic/changes/change-requests.ts";
+import { type LeftOut, whyLeftOut } from "../../../src/isomorphic/changes/left-out.ts";
 import { client } from "../cluster.ts";
 import { useResponse } from "../design/hooks.ts";
 import { Text } from "../design/text.tsx";

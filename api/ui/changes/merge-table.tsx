@@ -1,6 +1,6 @@
 import { jsonAsWritten } from "../../../src/base/exact-json.ts";
-import type { FieldChange } from "../../../src/changes/three-way.ts";
-import { textInBytes } from "../../../src/formats/text.ts";
+import type { FieldChange } from "../../../src/isomorphic/changes/three-way.ts";
+import { textInBytes } from "../../../src/isomorphic/formats/text.ts";
 import { Text } from "../design/text.tsx";
 
 /** The fields that either side of a three-way merge has changed. Conflicts stand out. */

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from "preact";
 import { useId, useState } from "preact/hooks";
-import { changesMax } from "../../../src/changes/writes.ts";
+import { changesMax } from "../../../src/isomorphic/changes/writes.ts";
 import { governs } from "../../../src/machine/rule-keys.ts";
 import { client } from "../cluster.ts";
 import { useResponse } from "../design/hooks.ts";

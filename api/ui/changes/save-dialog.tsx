@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { ChangeRecord, ConfigItem } from "../../../openapi/client/index.ts";
-import type { LeftOut } from "../../../src/changes/left-out.ts";
-import { changesMax } from "../../../src/changes/writes.ts";
+import type { LeftOut } from "../../../src/isomorphic/changes/left-out.ts";
+import { changesMax } from "../../../src/isomorphic/changes/writes.ts";
 import { nameOf } from "../../../src/machine/caller.ts";
 import { client } from "../cluster.ts";
 import { useResponse } from "../design/hooks.ts";

@@ -1,5 +1,5 @@
 import { useEffect, useState } from "preact/hooks";
-import { changesMax } from "../../../src/changes/writes.ts";
+import { changesMax } from "../../../src/isomorphic/changes/writes.ts";
 import { client } from "../cluster.ts";
 import { Text } from "../design/text.tsx";
 import { type Change, textOf } from "./changes.ts";

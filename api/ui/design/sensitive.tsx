@@ -2,7 +2,11 @@
 import { signal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import type { Policies } from "../../../openapi/generated/types.ts";
-import { isSensitive, mask, sensitivePrefixesOf } from "../../../src/access/sensitive.ts";
+import {
+  isSensitive,
+  mask,
+  sensitivePrefixesOf,
+} from "../../../src/isomorphic/access/sensitive.ts";
 import { client } from "../cluster.ts";
 
 /** Every key counts as sensitive until the node has responded. */

@@ -7,7 +7,7 @@ import { useMemo, useState } from "preact/hooks";
 import { isJson as isJsonType } from "../../../openapi/client/config/value.ts";
 import type { ConfigItem } from "../../../openapi/client/index.ts";
 import { jsonAsWritten } from "../../../src/base/exact-json.ts";
-import { merged, threeWay } from "../../../src/changes/three-way.ts";
+import { merged, threeWay } from "../../../src/isomorphic/changes/three-way.ts";
 import {
   amending,
   type Change,

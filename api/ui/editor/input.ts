@@ -1,9 +1,9 @@
 import { jsonAsWritten } from "../../../src/base/exact-json.ts";
 import { err, ok, type Result } from "../../../src/base/result.ts";
-import { exactYaml } from "../../../src/formats/exact-yaml.ts";
-import { parseJson } from "../../../src/formats/json.ts";
-import { attempt } from "../../../src/formats/parse.ts";
-import { parseYaml } from "../../../src/formats/yaml.ts";
+import { exactYaml } from "../../../src/isomorphic/formats/exact-yaml.ts";
+import { parseJson } from "../../../src/isomorphic/formats/json.ts";
+import { attempt } from "../../../src/isomorphic/formats/parse.ts";
+import { parseYaml } from "../../../src/isomorphic/formats/yaml.ts";
 import { isJson, pretty } from "../json-text.ts";
 
 /**

@@ -1,6 +1,6 @@
 import { useId, useState } from "preact/hooks";
 import type { Job, JobRunRecord } from "../../../openapi/client/index.ts";
-import { runMs, tickText } from "../../../src/doctor/jobs.ts";
+import { runMs, tickText } from "../../../src/isomorphic/doctor/jobs.ts";
 import { client } from "../cluster.ts";
 import { Elapsed, usePolled } from "../countdown.tsx";
 import { Ago, Loading, ResultNotice } from "../design/labels.tsx";

@@ -1,5 +1,5 @@
 import type { Job, JobRunRecord } from "../../../openapi/client/index.ts";
-import { isTime, outcomes, tickText } from "../../../src/doctor/jobs.ts";
+import { isTime, outcomes, tickText } from "../../../src/isomorphic/doctor/jobs.ts";
 import { Badge } from "../design/labels.tsx";
 import { Detail } from "../design/table.tsx";
 import { Text } from "../design/text.tsx";

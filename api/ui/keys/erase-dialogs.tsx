@@ -2,7 +2,7 @@
 import { useState } from "preact/hooks";
 import { type ConfigItem, pagesOf } from "../../../openapi/client/index.ts";
 import { ok, type Result } from "../../../src/base/result.ts";
-import { changesMax } from "../../../src/changes/writes.ts";
+import { changesMax } from "../../../src/isomorphic/changes/writes.ts";
 import { type Change, type Outcome, propose, save, stagedRoot } from "../changes/changes.ts";
 import { useParts } from "../changes/in-parts.tsx";
 import { actionOf, CommentField, useRoute } from "../changes/protection.tsx";

@@ -2,11 +2,15 @@ import { useState } from "preact/hooks";
 import { withMovedReferences } from "../../../openapi/client/config/references.ts";
 import type { ConfigItem } from "../../../openapi/client/index.ts";
 import { err, ok, type Result } from "../../../src/base/result.ts";
-import { planOf } from "../../../src/changes/plan.ts";
-import { type DocumentOptions, fileFormats, readDocument } from "../../../src/formats/document.ts";
-import { revisionedExport } from "../../../src/formats/export.ts";
-import { fileBytesMax, type Typed } from "../../../src/formats/reading.ts";
-import { textInBytes } from "../../../src/formats/text.ts";
+import { planOf } from "../../../src/isomorphic/changes/plan.ts";
+import {
+  type DocumentOptions,
+  fileFormats,
+  readDocument,
+} from "../../../src/isomorphic/formats/document.ts";
+import { revisionedExport } from "../../../src/isomorphic/formats/export.ts";
+import { fileBytesMax, type Typed } from "../../../src/isomorphic/formats/reading.ts";
+import { textInBytes } from "../../../src/isomorphic/formats/text.ts";
 import {
   type Change,
   type Content,

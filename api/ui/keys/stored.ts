@@ -2,7 +2,7 @@
 
 import { isJson as isJsonType } from "../../../openapi/client/config/value.ts";
 import { err, ok, type Result } from "../../../src/base/result.ts";
-import { textInBytes, utf8Of } from "../../../src/formats/text.ts";
+import { textInBytes, utf8Of } from "../../../src/isomorphic/formats/text.ts";
 import { request } from "../cluster.ts";
 import { keyUrl } from "../words.ts";
 

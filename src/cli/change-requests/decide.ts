@@ -6,8 +6,8 @@ import {
   pagesOf,
 } from "../../../openapi/client/index.ts";
 import { defined } from "../../../openapi/client/options.ts";
-import { decidersOf } from "../../changes/deciders.ts";
-import { mergeOf, sendMerge } from "../../changes/merge.ts";
+import { decidersOf } from "../../isomorphic/changes/deciders.ts";
+import { mergeOf, sendMerge } from "../../isomorphic/changes/merge.ts";
 import { stagedRoot } from "../../machine/rule-keys.ts";
 import { maskingFor } from "../cluster/masking.ts";
 import type { Session } from "../cluster/session.ts";

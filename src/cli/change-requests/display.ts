@@ -2,11 +2,11 @@
 import { structuredPatch } from "diff";
 import { deletionType, isJson } from "../../../openapi/client/config/value.ts";
 import { type ConfigEntry, movedKeys } from "../../../openapi/client/index.ts";
-import { mask } from "../../access/sensitive.ts";
 import { jsonAsWritten } from "../../base/exact-json.ts";
-import { decidersOf } from "../../changes/deciders.ts";
-import { type Merge, mergeOf } from "../../changes/merge.ts";
-import { textInBytes } from "../../formats/text.ts";
+import { mask } from "../../isomorphic/access/sensitive.ts";
+import { decidersOf } from "../../isomorphic/changes/deciders.ts";
+import { type Merge, mergeOf } from "../../isomorphic/changes/merge.ts";
+import { textInBytes } from "../../isomorphic/formats/text.ts";
 import { stagedRoot } from "../../machine/rule-keys.ts";
 import type { ShowValue } from "../cluster/masking.ts";
 import { fieldLines } from "../documents/conflicts.ts";

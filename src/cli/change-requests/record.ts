@@ -1,8 +1,8 @@
 /** Reads a change request with all its values, also from a node that keeps no records. */
 import type { ChangeRecord, ConfigEntry, KeyholdClient } from "../../../openapi/client/index.ts";
 import { ok, type Result } from "../../base/result.ts";
-import type { Failure } from "../../changes/left-out.ts";
-import { versionAt } from "../../changes/rollback.ts";
+import type { Failure } from "../../isomorphic/changes/left-out.ts";
+import { versionAt } from "../../isomorphic/changes/rollback.ts";
 import { stagedRoot } from "../../machine/rule-keys.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { fail, failWith } from "../terminal/messages.ts";

@@ -8,7 +8,7 @@ import {
   mergeRules,
   missingSlashWarning,
 } from "../../../openapi/client/live/layers.ts";
-import { textInBytes } from "../../formats/text.ts";
+import { textInBytes } from "../../isomorphic/formats/text.ts";
 import { type Failure, say } from "../terminal/messages.ts";
 import { allItems } from "./session.ts";
 

@@ -3,9 +3,9 @@ import { hash } from "node:crypto";
 import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import type { Login } from "../../access/sign-on.ts";
 import { messageOf } from "../../base/assert.ts";
 import type { Result } from "../../base/result.ts";
+import type { Login } from "../../isomorphic/access/sign-on.ts";
 import { writeAtomically } from "../../system/write-file.ts";
 import { say } from "../terminal/messages.ts";
 

@@ -1,5 +1,5 @@
 import { Option } from "commander";
-import { isSensitive, mask, sensitivePrefixesOf } from "../../access/sensitive.ts";
+import { isSensitive, mask, sensitivePrefixesOf } from "../../isomorphic/access/sensitive.ts";
 import { type Failure, say } from "../terminal/messages.ts";
 import { formatValue } from "../terminal/output.ts";
 import type { Session } from "./session.ts";

@@ -1,5 +1,7 @@
 /** How the CLI reaches the identity provider: directly, or through a node that adds the secret. */
 
+import { messageOf } from "../../base/assert.ts";
+import { err, ok, type Result } from "../../base/result.ts";
 import {
   type Login,
   providerTimeoutMs,
@@ -7,10 +9,8 @@ import {
   renewLogin,
   type Send,
   throughNode,
-} from "../../access/sign-on.ts";
-import { parseProvider, type SignOnSettings } from "../../access/sign-on-settings.ts";
-import { messageOf } from "../../base/assert.ts";
-import { err, ok, type Result } from "../../base/result.ts";
+} from "../../isomorphic/access/sign-on.ts";
+import { parseProvider, type SignOnSettings } from "../../isomorphic/access/sign-on-settings.ts";
 import { fetchOutgoing, requestText } from "../../system/http-client.ts";
 import { timeLimitSignal } from "../../system/time-limit.ts";
 import type { Exit } from "../terminal/exit-codes.ts";

@@ -15,7 +15,7 @@ import { defined } from "../../../openapi/client/options.ts";
 import { exactJson, jsonAsWritten } from "../../base/exact-json.ts";
 import { excludes } from "../../base/exclusions.ts";
 import { ok, type Result } from "../../base/result.ts";
-import { expectationOf, partsOf, proposedChangeOf } from "../../changes/writes.ts";
+import { expectationOf, partsOf, proposedChangeOf } from "../../isomorphic/changes/writes.ts";
 import { transactionWritesMax } from "../../machine/limits.ts";
 import { withApprovalFlags } from "../cluster/approval.ts";
 import { allItems, onCluster, type Session, withClusterFlags } from "../cluster/session.ts";

@@ -1,16 +1,16 @@
 import type { Command } from "commander";
-import { type Finding, needsAction } from "../../doctor/finding.ts";
-import { findingsOf, waitingFinding } from "../../doctor/findings.ts";
-import { jobFindings } from "../../doctor/jobs.ts";
+import { type Finding, needsAction } from "../../isomorphic/doctor/finding.ts";
+import { findingsOf, waitingFinding } from "../../isomorphic/doctor/findings.ts";
+import { jobFindings } from "../../isomorphic/doctor/jobs.ts";
 import {
   chooseProcedure,
   lostBackups,
   notLost,
   type Procedure,
   type Situation,
-} from "../../doctor/procedure.ts";
-import { surveyOf } from "../../doctor/survey.ts";
-import { requirementsOf, viewIn } from "../../doctor/view.ts";
+} from "../../isomorphic/doctor/procedure.ts";
+import { surveyOf } from "../../isomorphic/doctor/survey.ts";
+import { requirementsOf, viewIn } from "../../isomorphic/doctor/view.ts";
 import { onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
 import { type Instructions, instructionsOf, inventoryOf } from "../doctor/instructions.ts";
 import { listLocation } from "../doctor/listing.ts";

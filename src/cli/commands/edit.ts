@@ -6,7 +6,7 @@ import type { Command } from "commander";
 import type { ConfigEntry } from "../../../openapi/client/index.ts";
 import { defined } from "../../../openapi/client/options.ts";
 import { exactJson } from "../../base/exact-json.ts";
-import { expectationOf } from "../../changes/writes.ts";
+import { expectationOf } from "../../isomorphic/changes/writes.ts";
 import { withApprovalFlags } from "../cluster/approval.ts";
 import { maskingFor } from "../cluster/masking.ts";
 import { onCluster, type Session, withClusterFlags } from "../cluster/session.ts";

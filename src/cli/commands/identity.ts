@@ -1,7 +1,11 @@
 import type { Command } from "commander";
 import type { Grant, KeyholdClient } from "../../../openapi/client/index.ts";
 import { defined } from "../../../openapi/client/options.ts";
-import { grantText, parseGrant, parsePermissionQuery } from "../../access/permission-syntax.ts";
+import {
+  grantText,
+  parseGrant,
+  parsePermissionQuery,
+} from "../../isomorphic/access/permission-syntax.ts";
 import { authorOf } from "../../machine/caller.ts";
 import { allItems, onCluster, withClusterFlags } from "../cluster/session.ts";
 import type { Exit } from "../terminal/exit-codes.ts";

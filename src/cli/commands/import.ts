@@ -1,6 +1,6 @@
 // `keyhold import` creates the keys of a file or of Redis that the store lacks.
 import type { Command } from "commander";
-import type { Document } from "../../formats/document.ts";
+import type { Document } from "../../isomorphic/formats/document.ts";
 import { withApprovalFlags } from "../cluster/approval.ts";
 import { maskingFor, revealOption } from "../cluster/masking.ts";
 import { onCluster, type Session, withClusterFlags } from "../cluster/session.ts";

@@ -3,7 +3,7 @@ import { type Command, InvalidArgumentError, Option } from "commander";
 import type { Job } from "../../../openapi/client/index.ts";
 import { jobDefaults } from "../../../openapi/client/jobs/options.ts";
 import { defined } from "../../../openapi/client/options.ts";
-import { describeRun, outcomes, runMs, tickText } from "../../doctor/jobs.ts";
+import { describeRun, outcomes, runMs, tickText } from "../../isomorphic/doctor/jobs.ts";
 import { allItems, onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
 import {
   type OnceFlags,

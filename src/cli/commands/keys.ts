@@ -8,10 +8,10 @@ import type {
   KeyholdClient,
 } from "../../../openapi/client/index.ts";
 import { defined } from "../../../openapi/client/options.ts";
-import { mask } from "../../access/sensitive.ts";
 import { err, ok, type Result } from "../../base/result.ts";
-import { numberWarning } from "../../formats/reading.ts";
-import { utf8Of } from "../../formats/text.ts";
+import { mask } from "../../isomorphic/access/sensitive.ts";
+import { numberWarning } from "../../isomorphic/formats/reading.ts";
+import { utf8Of } from "../../isomorphic/formats/text.ts";
 import { valueBytesMax } from "../../machine/limits.ts";
 import { withApprovalFlags } from "../cluster/approval.ts";
 import { maskingFor, revealOption } from "../cluster/masking.ts";

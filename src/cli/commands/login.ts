@@ -3,14 +3,14 @@ import { once } from "node:events";
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { Command } from "commander";
+import { messageOf } from "../../base/assert.ts";
 import {
   type Attempt,
   beginSignOn,
   finishSignOn,
   type Login,
   revokeLogin,
-} from "../../access/sign-on.ts";
-import { messageOf } from "../../base/assert.ts";
+} from "../../isomorphic/access/sign-on.ts";
 import { authorOf } from "../../machine/caller.ts";
 import {
   type Connection,

@@ -6,8 +6,8 @@
 import type { Command } from "commander";
 import { originsOf, parentsOf } from "../../../openapi/client/live/layers.ts";
 import { messageOf } from "../../base/assert.ts";
-import { fileBytesMax } from "../../formats/reading.ts";
-import { decodeText, guessedEncodingWarning, utf8Of } from "../../formats/text.ts";
+import { fileBytesMax } from "../../isomorphic/formats/reading.ts";
+import { decodeText, guessedEncodingWarning, utf8Of } from "../../isomorphic/formats/text.ts";
 import { TimeLimit } from "../../system/time-limit.ts";
 import { createMerge, type LayerFlags, reportOrigins, withLayerFlags } from "../cluster/layers.ts";
 import { liveKeys } from "../cluster/live-keys.ts";

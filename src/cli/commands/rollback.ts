@@ -2,9 +2,14 @@ import type { Command } from "commander";
 import type { KeyholdClient } from "../../../openapi/client/index.ts";
 import { defined } from "../../../openapi/client/options.ts";
 import { excludes } from "../../base/exclusions.ts";
-import { isPartial, whyLeftOut } from "../../changes/left-out.ts";
-import { changesOf, optionsOf, planRollback, type RollbackPlan } from "../../changes/rollback.ts";
-import { proposedChangeOf } from "../../changes/writes.ts";
+import { isPartial, whyLeftOut } from "../../isomorphic/changes/left-out.ts";
+import {
+  changesOf,
+  optionsOf,
+  planRollback,
+  type RollbackPlan,
+} from "../../isomorphic/changes/rollback.ts";
+import { proposedChangeOf } from "../../isomorphic/changes/writes.ts";
 import { withApprovalFlags } from "../cluster/approval.ts";
 import { onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
 import {

@@ -2,7 +2,7 @@ import type { Command } from "commander";
 import type { Result } from "../../../openapi/client/index.ts";
 import { defined } from "../../../openapi/client/options.ts";
 import { jsonAsWritten } from "../../base/exact-json.ts";
-import { fileBytesMax } from "../../formats/reading.ts";
+import { fileBytesMax } from "../../isomorphic/formats/reading.ts";
 import { ignoredRules } from "../../schemas/ignored-rules.ts";
 import { allItems, onCluster, withClusterFlags } from "../cluster/session.ts";
 import { jsonTextOf } from "../documents/json-file.ts";

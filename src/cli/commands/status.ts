@@ -1,9 +1,9 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { Command } from "commander";
-import { rivalFindings } from "../../doctor/backup-findings.ts";
-import { durabilityFindings, foreignFindings } from "../../doctor/findings.ts";
-import { notReadyText } from "../../doctor/readiness.ts";
-import type { StatusError } from "../../doctor/survey.ts";
+import { rivalFindings } from "../../isomorphic/doctor/backup-findings.ts";
+import { durabilityFindings, foreignFindings } from "../../isomorphic/doctor/findings.ts";
+import { notReadyText } from "../../isomorphic/doctor/readiness.ts";
+import type { StatusError } from "../../isomorphic/doctor/survey.ts";
 import {
   type ClusterView,
   canServe,
@@ -12,7 +12,7 @@ import {
   type MemberView,
   requirementsOf,
   viewOf,
-} from "../../doctor/view.ts";
+} from "../../isomorphic/doctor/view.ts";
 import { interruptSignal, onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { timeOption } from "../terminal/flag-values.ts";

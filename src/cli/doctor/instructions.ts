@@ -6,8 +6,8 @@ import {
   takeOverCommand,
 } from "../../backup/ownership.ts";
 import { unreachable } from "../../base/assert.ts";
-import { isSilent, type Procedure, type Situation } from "../../doctor/procedure.ts";
-import type { Store } from "../../doctor/survey.ts";
+import { isSilent, type Procedure, type Situation } from "../../isomorphic/doctor/procedure.ts";
+import type { Store } from "../../isomorphic/doctor/survey.ts";
 import { commandLine, plural, shellWord } from "../terminal/text.ts";
 
 /** A command runs on a node's machine, with that node's settings in the environment. */

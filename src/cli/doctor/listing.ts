@@ -3,7 +3,7 @@ import { resolve } from "node:path";
 import { openLocation, readCatalog } from "../../backup/catalog.ts";
 import { messageOf } from "../../base/assert.ts";
 import { err, ok, type Result } from "../../base/result.ts";
-import type { Listing } from "../../doctor/procedure.ts";
+import type { Listing } from "../../isomorphic/doctor/procedure.ts";
 import { type S3Flags, s3SettingsFrom } from "../snapshot/flags.ts";
 import { formatDuration } from "../terminal/text.ts";
 

@@ -2,9 +2,9 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { BackupStatus, KeyholdClient } from "../../../openapi/client/index.ts";
 import { listingAgeMsMax } from "../../backup/catalog.ts";
-import type { Finding } from "../../doctor/finding.ts";
-import { memberMsMax } from "../../doctor/survey.ts";
-import type { ClusterView } from "../../doctor/view.ts";
+import type { Finding } from "../../isomorphic/doctor/finding.ts";
+import { memberMsMax } from "../../isomorphic/doctor/survey.ts";
+import type { ClusterView } from "../../isomorphic/doctor/view.ts";
 
 type Seen = { readonly id: string; readonly apiUrl: string; readonly status: BackupStatus };
 

@@ -6,7 +6,7 @@ import { createHash } from "node:crypto";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { messageOf } from "../../base/assert.ts";
-import type { Document } from "../../formats/document.ts";
+import type { Document } from "../../isomorphic/formats/document.ts";
 import { contextsFile } from "../cluster/contexts.ts";
 import { say } from "../terminal/messages.ts";
 

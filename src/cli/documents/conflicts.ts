@@ -1,4 +1,4 @@
-import { type FieldChange, threeWay } from "../../changes/three-way.ts";
+import { type FieldChange, threeWay } from "../../isomorphic/changes/three-way.ts";
 import type { ShowValue } from "../cluster/masking.ts";
 import { columns, truncateLine } from "../terminal/text.ts";
 

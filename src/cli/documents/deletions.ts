@@ -1,6 +1,6 @@
 /** Turns the arguments of `del --propose` into a change request. */
 import type { ProposedChange } from "../../../openapi/client/index.ts";
-import { changesMax, proposedChangeOf } from "../../changes/writes.ts";
+import { changesMax, proposedChangeOf } from "../../isomorphic/changes/writes.ts";
 import { allItems, type Session } from "../cluster/session.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { fail, failWith } from "../terminal/messages.ts";

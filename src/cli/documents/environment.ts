@@ -1,7 +1,7 @@
 import { type Layered, type Named, originsOf } from "../../../openapi/client/live/layers.ts";
 import { err, ok, type Result } from "../../base/result.ts";
-import { isFields } from "../../formats/reading.ts";
-import { textInBytes } from "../../formats/text.ts";
+import { isFields } from "../../isomorphic/formats/reading.ts";
+import { textInBytes } from "../../isomorphic/formats/text.ts";
 import { rawOf } from "../terminal/output.ts";
 
 /** Returns a value as a variable or a template shows it, or undefined for binary data. */

@@ -3,10 +3,15 @@ import { isDeepStrictEqual } from "node:util";
 import { isMap, type Layered, parentsOf } from "../../../openapi/client/live/layers.ts";
 import { exactJson } from "../../base/exact-json.ts";
 import { err, ok, type Result } from "../../base/result.ts";
-import { readDocument } from "../../formats/document.ts";
-import { dotenvLine, isSameInShell, isShellName, shellLine } from "../../formats/dotenv.ts";
-import { exactYaml } from "../../formats/exact-yaml.ts";
-import { type Origin, revisionedExport } from "../../formats/export.ts";
+import { readDocument } from "../../isomorphic/formats/document.ts";
+import {
+  dotenvLine,
+  isSameInShell,
+  isShellName,
+  shellLine,
+} from "../../isomorphic/formats/dotenv.ts";
+import { exactYaml } from "../../isomorphic/formats/exact-yaml.ts";
+import { type Origin, revisionedExport } from "../../isomorphic/formats/export.ts";
 import { environmentOf, hasBytes, textOf } from "./environment.ts";
 
 /** A name to export. With layers, its value may be merged from several keys. */

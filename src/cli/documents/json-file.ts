@@ -1,6 +1,6 @@
 import { jsonAsWritten } from "../../base/exact-json.ts";
 import { err, ok, type Result } from "../../base/result.ts";
-import { type ParseOptions, parseFile } from "../../formats/parse.ts";
+import { type ParseOptions, parseFile } from "../../isomorphic/formats/parse.ts";
 import { say } from "../terminal/messages.ts";
 
 /**

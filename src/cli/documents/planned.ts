@@ -13,15 +13,15 @@ import {
   planOf,
   prefixToRead,
   type Step,
-} from "../../changes/plan.ts";
-import { proposedChangeOf } from "../../changes/writes.ts";
+} from "../../isomorphic/changes/plan.ts";
+import { proposedChangeOf } from "../../isomorphic/changes/writes.ts";
 import {
   type Document,
   type DocumentOptions,
   fileFormats,
   readDocument,
-} from "../../formats/document.ts";
-import { fileBytesMax } from "../../formats/reading.ts";
+} from "../../isomorphic/formats/document.ts";
+import { fileBytesMax } from "../../isomorphic/formats/reading.ts";
 import { stagedRoot } from "../../machine/rule-keys.ts";
 import type { ShowValue } from "../cluster/masking.ts";
 import { allItems, type Session } from "../cluster/session.ts";

@@ -4,7 +4,7 @@
 
 import type { KeyholdClient } from "../../../openapi/client/index.ts";
 import { defined } from "../../../openapi/client/options.ts";
-import type { Step } from "../../changes/plan.ts";
+import type { Step } from "../../isomorphic/changes/plan.ts";
 import { commentBytesMax, nameBytesMax, valueBytesMax } from "../../machine/limits.ts";
 import {
   governs,

@@ -8,9 +8,9 @@ import { isJson } from "../../../openapi/client/config/value.ts";
 import { messageOf } from "../../base/assert.ts";
 import { containsExactNumber, exactJson, jsonAsWritten } from "../../base/exact-json.ts";
 import { err, ok, type Result } from "../../base/result.ts";
-import type { Document } from "../../formats/document.ts";
-import type { Typed } from "../../formats/reading.ts";
-import { decodeText, textInBytes, utf8Of } from "../../formats/text.ts";
+import type { Document } from "../../isomorphic/formats/document.ts";
+import type { Typed } from "../../isomorphic/formats/reading.ts";
+import { decodeText, textInBytes, utf8Of } from "../../isomorphic/formats/text.ts";
 
 export type { Typed };
 

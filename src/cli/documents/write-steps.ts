@@ -2,8 +2,8 @@
 import { constants } from "node:os";
 import type { KeyholdClient, Result } from "../../../openapi/client/index.ts";
 import { exactJson } from "../../base/exact-json.ts";
-import type { Step } from "../../changes/plan.ts";
-import { expectationOf, partsOf, transactionOf, writeOf } from "../../changes/writes.ts";
+import type { Step } from "../../isomorphic/changes/plan.ts";
+import { expectationOf, partsOf, transactionOf, writeOf } from "../../isomorphic/changes/writes.ts";
 import { transactionWritesMax, valueBytesMax } from "../../machine/limits.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import {

@@ -2,9 +2,9 @@
 
 import { createHash } from "node:crypto";
 import type { KeyholdClient } from "../../../openapi/client/index.ts";
-import { isSensitive, sensitivePrefixesOf } from "../../access/sensitive.ts";
 import { at } from "../../base/assert.ts";
 import { exactJson } from "../../base/exact-json.ts";
+import { isSensitive, sensitivePrefixesOf } from "../../isomorphic/access/sensitive.ts";
 import { stagedRoot } from "../../machine/rule-keys.ts";
 import { maskedNotice } from "../cluster/masking.ts";
 import { pause } from "../cluster/standby.ts";

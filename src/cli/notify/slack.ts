@@ -4,8 +4,8 @@
  * Slack and compatible services do parse that.
  */
 
-import { mask } from "../../access/sensitive.ts";
 import { at } from "../../base/assert.ts";
+import { mask } from "../../isomorphic/access/sensitive.ts";
 import { differenceText } from "../../machine/activity.ts";
 import { rolloutLines } from "../change-requests/rollout-lines.ts";
 import { formatValue } from "../terminal/output.ts";

@@ -7,7 +7,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { lastErrorIn, withCause } from "../../../openapi/client/errors.ts";
 import type { Hold, JobContext, JobError, KeyholdClient } from "../../../openapi/client/index.ts";
 import { defined, timeMsMax } from "../../../openapi/client/options.ts";
-import { describeRun, tickText } from "../../doctor/jobs.ts";
+import { describeRun, tickText } from "../../isomorphic/doctor/jobs.ts";
 import type { Session } from "../cluster/session.ts";
 import { type Exit, exitOf } from "../terminal/exit-codes.ts";
 import { fail, failWith, say } from "../terminal/messages.ts";

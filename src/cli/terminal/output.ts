@@ -42,7 +42,7 @@ export async function print(report: Report, format: Format): Promise<void> {
         writeLine(exactJson.stringify(item, bytesAsBase64));
       return;
     case "yaml": {
-      const { exactYaml } = await import("../../formats/exact-yaml.ts");
+      const { exactYaml } = await import("../../isomorphic/formats/exact-yaml.ts");
       // Passed as text, because in the bundled CLI a lazily loaded module has its own ExactNumber
       // class.
       return writeLine(exactYaml.fromJson(exactJson.stringify(report.data, bytesAsBase64)));

@@ -1,10 +1,14 @@
 // A node's requests to identity providers.
 
-import { nodeProviderTimeoutMs } from "../../access/sign-on.ts";
-import { type Dialect, parseProvider, type SignOnSettings } from "../../access/sign-on-settings.ts";
 import { messageOf } from "../../base/assert.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import { Semaphore } from "../../flow/limits.ts";
+import { nodeProviderTimeoutMs } from "../../isomorphic/access/sign-on.ts";
+import {
+  type Dialect,
+  parseProvider,
+  type SignOnSettings,
+} from "../../isomorphic/access/sign-on-settings.ts";
 import { readText } from "../../system/files.ts";
 import { type HttpRequest, requestText } from "../../system/http-client.ts";
 

@@ -14,7 +14,7 @@ import { join } from "node:path";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { createClient, type KeyholdClient, unwrap } from "../../../openapi/client/index.ts";
-import { beginSignOn, finishSignOn } from "../../../src/access/sign-on.ts";
+import { beginSignOn, finishSignOn } from "../../../src/isomorphic/access/sign-on.ts";
 import { signOnSinceVersion } from "../../../src/machine/versions.ts";
 import { hasNginx, startNginx } from "../../kit/nginx.ts";
 import { freePorts } from "../../kit/ports.ts";

@@ -16,7 +16,7 @@ import { ownershipOf } from "../../../src/backup/ownership.ts";
 import { noVerdict, ReplacementCheck } from "../../../src/backup/replacement-check.ts";
 import { foundingBlocker } from "../../../src/backup/restore-check.ts";
 import { takeOver, takeOverAsFounder, takeoverBlocker } from "../../../src/backup/takeover.ts";
-import { chooseProcedure } from "../../../src/doctor/procedure.ts";
+import { chooseProcedure } from "../../../src/isomorphic/doctor/procedure.ts";
 
 async function findBackup(location, chosen) {
   return findInCatalog(location, await readCatalog(location), chosen);

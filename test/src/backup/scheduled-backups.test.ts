@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { backupName } from "../../../src/backup/catalog.ts";
 import { directoryLocation } from "../../../src/backup/directory-location.ts";
 import { ScheduledBackups } from "../../../src/backup/scheduled-backups.ts";
-import { backupFindings } from "../../../src/doctor/backup-findings.ts";
+import { backupFindings } from "../../../src/isomorphic/doctor/backup-findings.ts";
 import { keyringOf, newKey } from "../../../src/security/encryption.ts";
 import { memoryDirectory } from "../../kit/temporary-directory.ts";
 import { eventually } from "../../kit/until.ts";

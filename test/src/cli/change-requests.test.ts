@@ -1,8 +1,8 @@
 /** Reviews change requests with subcommands that run inside the test process. */
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { createClient, type KeyholdClient, unwrap } from "../../../openapi/client/index.ts";
-import { commentFor } from "../../../src/changes/change-requests.ts";
 import { failWith } from "../../../src/cli/terminal/messages.ts";
+import { commentFor } from "../../../src/isomorphic/changes/change-requests.ts";
 import { clusterVersionSupported } from "../../../src/machine/versions.ts";
 import { type GuardedApi, startGuardedApi } from "../../kit/api/guarded-api.ts";
 import { until } from "../../kit/until.ts";

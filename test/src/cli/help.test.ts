@@ -3,9 +3,9 @@
  */
 import { Command } from "commander";
 import { expect, test } from "vitest";
-import { grantText, parseGrant } from "../../../src/access/permission-syntax.ts";
 import { subcommands } from "../../../src/cli/subcommands.ts";
 import { rejectUnsupportedDashes } from "../../../src/cli/terminal/file-arguments.ts";
+import { grantText, parseGrant } from "../../../src/isomorphic/access/permission-syntax.ts";
 
 /** Every subcommand, including nested ones. */
 async function described(): Promise<readonly Command[]> {

@@ -1,7 +1,7 @@
 /** Runs `keyhold job`, and `doctor` on jobs, inside the test process. */
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { createClient, type KeyholdClient, unwrap } from "../../../openapi/client/index.ts";
-import { jobFindings } from "../../../src/doctor/jobs.ts";
+import { jobFindings } from "../../../src/isomorphic/doctor/jobs.ts";
 import { createTestCluster, type TestCluster } from "../../../src/server/test-cluster.ts";
 import { runInProcess } from "./in-process.ts";
 

@@ -5,14 +5,14 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { ClusterStatus } from "../../../../openapi/client/index.ts";
 import { defaultEndpoints, resolveConnection } from "../../../../src/cli/cluster/connection.ts";
 import { contextsFile, readContexts, writeContexts } from "../../../../src/cli/cluster/contexts.ts";
-import { findingsOf } from "../../../../src/doctor/findings.ts";
+import { findingsOf } from "../../../../src/isomorphic/doctor/findings.ts";
 import {
   type ClusterView,
   failuresLeft,
   healthOf,
   viewFrom,
   viewOf,
-} from "../../../../src/doctor/view.ts";
+} from "../../../../src/isomorphic/doctor/view.ts";
 
 describe("connection settings", () => {
   let directory = "";

@@ -6,7 +6,7 @@ import { environmentOf } from "../../../../src/cli/documents/environment.ts";
 import { exportText } from "../../../../src/cli/documents/export-text.ts";
 import { parseTemplate, render } from "../../../../src/cli/documents/template.ts";
 import { typedArgument, typedFile, verbatimFile } from "../../../../src/cli/documents/values.ts";
-import { readDocument as read } from "../../../../src/formats/document.ts";
+import { readDocument as read } from "../../../../src/isomorphic/formats/document.ts";
 
 const readDocument = (text: string, name = "-", flatten = false) =>
   read(text, { name, flatten, warn: () => {} });

@@ -16,9 +16,9 @@ import {
 import { verbatimFile } from "../../../../src/cli/documents/values.ts";
 import { typedString } from "../../../../src/cli/redis/redis-entries.ts";
 import { rawOf } from "../../../../src/cli/terminal/output.ts";
-import { readDocument } from "../../../../src/formats/document.ts";
-import { parseFile } from "../../../../src/formats/parse.ts";
-import { isFields } from "../../../../src/formats/reading.ts";
+import { readDocument } from "../../../../src/isomorphic/formats/document.ts";
+import { parseFile } from "../../../../src/isomorphic/formats/parse.ts";
+import { isFields } from "../../../../src/isomorphic/formats/reading.ts";
 import { lacks, program } from "../../../programs.ts";
 
 const runs = {

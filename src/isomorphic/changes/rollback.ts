@@ -1,0 +1,118 @@
+/** Plans the rollback of a prefix, which the CLI or the console then shows, applies or proposes. */
+import { type ConfigEntry, type KeyholdClient, pagesOf } from "../../../openapi/client/index.ts";
+import { err, ok, type Result } from "../../base/result.ts";
+import { lacksExclusions } from "./earlier-releases.ts";
+import type { Failure, LeftOut } from "./left-out.ts";
+
+/** The keys that a rollback changes, as of `fromRevision`. */
+export type RollbackPlan = {
+  readonly toRevision: number;
+  readonly fromRevision: number;
+  readonly restored: readonly string[];
+  readonly deleted: readonly string[];
+  readonly leftOut: readonly LeftOut[];
+  /** The changes exceed one transaction, and so one change request. */
+  readonly needsParts: boolean;
+};
+
+type Target = { readonly toRevision: number } | { readonly toTimeMs: number };
+
+/** The option that overcomes each error of a dry run. */
+const remedies = { too_large: "inParts", compacted: "skipUnavailable" } as const;
+
+/**
+ * Finds the keys to roll back. A key whose earlier value is no longer stored is left out. An option
+ * is sent only when it is needed, because older nodes reject the ones that they do not know.
+ */
+export async function planRollback(
+  client: KeyholdClient,
+  prefix: string,
+  { to, exclude = [] }: { readonly to: Target; readonly exclude?: readonly string[] },
+): Promise<Result<RollbackPlan, Failure>> {
+  const options = { ...to, dryRun: true, ...(exclude.length > 0 && { exclude }) };
+  const added: { inParts?: true; skipUnavailable?: true } = {};
+  let planned = await client.config.rollbackPrefix(prefix, options);
+  while (!planned.ok) {
+    const { code } = planned.error;
+    if (lacksExclusions(planned.error))
+      return err({ code, detail: "Leaving keys out of a rollback requires Keyhold 0.4.0." });
+    if ((code !== "too_large" && code !== "compacted") || added[remedies[code]]) return planned;
+    added[remedies[code]] = true;
+    const next = await client.config.rollbackPrefix(prefix, { ...options, ...added });
+    if (!next.ok && next.error.code === "invalid_request") return planned;
+    planned = next;
+  }
+
+  const { restored, deleted, fromRevision, skipped = [] } = planned.value;
+  const toRevision =
+    "toRevision" in to ? to.toRevision : (planned.value.toRevision ?? fromRevision);
+  const needsParts = added.inParts === true;
+  return ok({ toRevision, fromRevision, restored, deleted, leftOut: skipped, needsParts });
+}
+
+/** The options with which `config.rollbackPrefix` applies the plan. */
+export function optionsOf({ toRevision, fromRevision, leftOut }: RollbackPlan) {
+  const isUnavailable = ({ reason }: LeftOut) => reason === "purged" || reason === "compacted";
+  const exclude = leftOut.filter((one) => !isUnavailable(one)).map(({ key }) => key);
+  return {
+    toRevision,
+    fromRevision,
+    ...(exclude.length > 0 && { exclude }),
+    ...(leftOut.some(isUnavailable) && { skipUnavailable: true }),
+  };
+}
+
+/** An undefined side means that the key is not set. */
+type Change = {
+  readonly key: string;
+  readonly before: ConfigEntry | undefined;
+  readonly after: ConfigEntry | undefined;
+};
+
+/** Reads both versions of the plan's first `countMax` keys. */
+export async function changesOf(
+  client: KeyholdClient,
+  { restored, deleted, fromRevision, toRevision }: RollbackPlan,
+  countMax = Number.POSITIVE_INFINITY,
+): Promise<Result<readonly Change[], Failure>> {
+  const changes: Change[] = [];
+  for (const key of [...restored, ...deleted].sort().slice(0, countMax)) {
+    const [current, old] = await Promise.all([
+      versionAt(client, key, fromRevision),
+      versionAt(client, key, toRevision),
+    ]);
+    if (!current.ok) return current;
+    if (!old.ok) return old;
+    // A proposal made from these changes would delete the key.
+    if (old.value === null && restored.includes(key)) {
+      const detail = `The earlier version of ${key} is no longer in the history.`;
+      return err({ code: "compacted", detail });
+    }
+    changes.push({ key, before: current.value ?? undefined, after: old.value ?? undefined });
+  }
+  return ok(changes);
+}
+
+/**
+ * The version that a key had at a revision. Null if the key was not set then, or that version is no
+ * longer retained.
+ */
+export async function versionAt(
+  client: KeyholdClient,
+  key: string,
+  revision: number,
+): Promise<Result<ConfigEntry | null, Failure>> {
+  const read = await client.config.get(key, { revision });
+  if (read.ok) return read;
+  if (read.error.code === "key_not_found") return ok(null);
+  if (read.error.code !== "compacted") return read;
+  // A key's own history reaches further back than a read at a revision.
+  for await (const page of pagesOf((next) => client.config.history(key, next))) {
+    if (!page.ok) return page;
+    const version = page.value.items.find(({ modRevision }) => modRevision <= revision);
+    if (version?.purged !== undefined) return ok(null);
+    if (version !== undefined)
+      return ok(version.endRevision === null || version.endRevision > revision ? version : null);
+  }
+  return ok(null);
+}

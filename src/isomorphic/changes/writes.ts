@@ -1,0 +1,98 @@
+/**
+ * Turns changes into transactions and change requests, for the CLI and the console. Every write
+ * requires its key to be as it was when the change was planned.
+ */
+import type {
+  ConfigItem,
+  Expectation,
+  ProposedChange,
+  Transaction,
+  TransactionWrite,
+} from "../../../openapi/client/index.ts";
+import { transactionWritesMax } from "../../machine/limits.ts";
+
+/** A value as `config.put` takes it. */
+export type Content = { readonly value: unknown; readonly contentType?: string };
+
+/** One write. An undefined side means that the key is not set. */
+export type Change = {
+  readonly key: string;
+  readonly before: Pick<ConfigItem, "modRevision" | "leaseId"> | undefined;
+  readonly after: Partial<Content> | undefined;
+  /** Unless it is empty, it replaces the comment of the transaction or change request. */
+  readonly comment?: string;
+};
+
+/** The number of keys in one transaction or change request. */
+export const changesMax = transactionWritesMax;
+
+/** The precondition that a key is still as in `before`. */
+export function expectationOf(before: Change["before"]): Expectation {
+  return before === undefined ? "absent" : { revision: before.modRevision };
+}
+
+/** The transaction that makes all changes or none. `unmet` in its result indexes `changes`. */
+export function transactionOf(
+  changes: readonly Change[],
+  comment: string | undefined,
+): Transaction {
+  return {
+    conditions: changes.map(({ key, before }) => ({ key, expect: expectationOf(before) })),
+    writes: changes.map((change) => writeOf(change, comment)),
+  };
+}
+
+/** A new value keeps the key's lease. */
+export function writeOf(change: Change, sharedComment: string | undefined): TransactionWrite {
+  const { key, before, after } = change;
+  if (after === undefined) return { key, delete: true };
+  const comment = change.comment || sharedComment;
+  return {
+    key,
+    ...contentOf(after),
+    ...(comment !== undefined && { comment }),
+    ...(before?.leaseId && { leaseId: before.leaseId }),
+  };
+}
+
+/** A precondition needs read permission, so a proposer who lacks that passes `isBlind`. */
+export function proposedChangeOf(
+  { key, before, after, comment }: Change,
+  { isBlind = false } = {},
+): ProposedChange {
+  return {
+    key,
+    ...(!isBlind && { expect: expectationOf(before) }),
+    ...(after === undefined ? { delete: true as const } : contentOf(after)),
+    ...(comment && { comment }),
+  };
+}
+
+/** Drops the other fields of a stored version. */
+function contentOf({ value, contentType }: Partial<Content>): Content {
+  return contentType === undefined ? { value } : { value, contentType };
+}
+
+type PartLimits<Item> = {
+  readonly countMax: number;
+  readonly bytesMax: number;
+  readonly bytesOf: (item: Item) => number;
+};
+
+/** Splits `items`, in order, into parts within both limits. A larger item gets a part of its own. */
+export function partsOf<Item>(
+  items: readonly Item[],
+  { countMax, bytesMax, bytesOf }: PartLimits<Item>,
+): readonly (readonly Item[])[] {
+  const parts: Item[][] = [];
+  let bytes = 0;
+  for (const item of items) {
+    const size = bytesOf(item);
+    const last = parts.at(-1);
+    const fits = last !== undefined && last.length < countMax && bytes + size <= bytesMax;
+    if (fits) last.push(item);
+    else parts.push([item]);
+    bytes = fits ? bytes + size : size;
+  }
+  return parts;
+}

@@ -1,0 +1,79 @@
+/** The findings about backups, their location, and what a recovery has left behind. */
+import type { BackupStatus } from "../../../openapi/client/index.ts";
+import { takeOverCommand } from "../../backup/ownership.ts";
+import { formatAge } from "../../base/age.ts";
+import type { Finding } from "./finding.ts";
+import type { ClusterView } from "./view.ts";
+
+/**
+ * Reports nothing if no backups are scheduled, because the operator may save snapshots in another
+ * way.
+ */
+export function backupFindings(
+  status: BackupStatus | undefined,
+  nowMs: number,
+): readonly Finding[] {
+  if (status?.enabled !== true) return [];
+  const { destination, intervalMs = 0, lastSuccessAtMs, lastFailure } = status;
+  const help = `check the leader's log, and that it can list, write, read and delete files in ${destination}`;
+  const ageMs = lastSuccessAtMs === undefined ? undefined : nowMs - lastSuccessAtMs;
+  const age =
+    ageMs === undefined
+      ? `there is no backup in ${destination} yet`
+      : `the last backup is ${formatAge(ageMs)} old`;
+  if (lastFailure !== undefined)
+    return [{ level: "warning", what: `${age}; ${lastFailure.message}`, help }];
+  // The extra minute allows for a backup in progress, and for a difference between the clocks.
+  const isLate = ageMs === undefined || ageMs > 2 * intervalMs + 60_000;
+  return [{ level: isLate ? "warning" : "ok", what: age, help }];
+}
+
+/** The findings for other stores that the nodes have found in their backup location. */
+export function lineageFindings(view: ClusterView): readonly Finding[] {
+  const { reported, members, backups } = view;
+  const statuses = [reported, ...members.map(({ own }) => own)];
+  const owner = backups?.owner ?? reported.storeId;
+  const notOwner: Finding = {
+    level: "ok",
+    isNote: true,
+    what: `this store shares its backup location with store ${owner} and has not taken it over, which is deprecated`,
+    help:
+      `if it replaces that store, run: ${takeOverCommand(backups?.destination ?? "LOCATION", reported.storeId)}. ` +
+      "If it is a clone, give it a location of its own",
+  };
+  const later = new Set(statuses.flatMap((status) => status?.replacedBy ?? []));
+  return [
+    ...[...later].map((storeId) => ({
+      level: "wrong" as const,
+      what: `store ${storeId} has replaced this store, ${reported.storeId}`,
+      help: "stop these nodes, keep their data directories, and use the later store",
+    })),
+    ...(later.size === 0 && owner !== reported.storeId ? [notOwner] : []),
+    ...rivalFindings(view),
+  ];
+}
+
+export function rivalFindings({ backups }: ClusterView): readonly Finding[] {
+  return (backups?.rivalStores ?? []).map((storeId) => ({
+    level: "warning",
+    what: `store ${storeId} has run beside this one, and both may grant the same lock`,
+    help: "stop the store that clients must not use; see docs/operations/troubleshooting.md#two-stores-are-live",
+  }));
+}
+
+export function leftoverFindings({ members }: ClusterView): readonly Finding[] {
+  // Older nodes do not report this field.
+  const holders = members.filter(({ own }) => (own?.recoverySettings?.length ?? 0) > 0);
+  const settings = [...new Set(holders.flatMap(({ own }) => own?.recoverySettings ?? []))];
+  if (settings.length === 0) return [];
+  const [verb, them] = settings.length === 1 ? ["is", "it"] : ["are", "them"];
+  const ids = holders.map(({ id }) => id).sort();
+  return [
+    {
+      level: "ok",
+      isNote: true,
+      what: `${settings.join(" and ")} ${verb} still set on ${ids.join(", ")}`,
+      help: `remove ${them}, and restart one node at a time. Otherwise data directories that only look empty, as after a failed mount, can start another recovery`,
+    },
+  ];
+}

@@ -1,0 +1,47 @@
+import { exactJson } from "../../base/exact-json.ts";
+import type { Document } from "./document.ts";
+import { exactYaml } from "./exact-yaml.ts";
+
+export type Origin = NonNullable<Document["exportedFrom"]>;
+type Item = { readonly key: string; readonly value?: unknown; readonly contentType: string };
+
+const heading = `# Keyhold export. Compare it with \`keyhold diff FILE\`, and write it with \`keyhold apply FILE\`.
+# Apply reports a conflict for a key that changed both here and in the store after the revision below.
+`;
+
+/**
+ * Returns an export that records its origin. Values that are not JSON go under `other`, with their
+ * content type.
+ */
+export function revisionedExport(
+  { storeId, revision, prefix }: Origin,
+  items: readonly Item[],
+  format: "yaml" | "json",
+): string {
+  const isPlain = ({ contentType }: Item) => contentType === "application/json";
+  const config = Object.fromEntries(items.filter(isPlain).map(({ key, value }) => [key, value]));
+  const other = items
+    .filter((item) => !isPlain(item))
+    .map(({ key, contentType, value }) => [
+      key,
+      value instanceof Uint8Array
+        ? { contentType, base64: base64Of(value) }
+        : { contentType, value },
+    ]);
+  const body = {
+    store: storeId,
+    revision,
+    prefix,
+    format: 2,
+    config,
+    ...(other.length === 0 ? {} : { other: Object.fromEntries(other) }),
+  };
+  return format === "json"
+    ? `${exactJson.stringify(body, undefined, 2)}\n`
+    : heading + exactYaml.stringify(body);
+}
+
+/** Does not use Buffer, because the web console exports too. */
+function base64Of(bytes: Uint8Array): string {
+  return btoa(new TextDecoder("utf-16le").decode(Uint16Array.from(bytes)));
+}

@@ -1,0 +1,100 @@
+import { err, ok, type Result } from "../../base/result.ts";
+import { parseDotenv } from "./dotenv.ts";
+import { parseIni } from "./ini.ts";
+import { parseJson } from "./json.ts";
+import { parseProperties } from "./properties.ts";
+import { exportHeading, FormatError, type Warn } from "./reading.ts";
+import { decodeText, guessedEncodingWarning } from "./text.ts";
+import { parseToml } from "./toml.ts";
+import { parseYaml } from "./yaml.ts";
+
+/** The file syntaxes that Keyhold reads. */
+export const syntaxes = ["yaml", "json", "env", "toml", "ini", "properties"] as const;
+export type Syntax = (typeof syntaxes)[number];
+
+export type ParseOptions = {
+  /** The file's name or path, which implies the syntax unless `syntax` is given. */
+  readonly name: string;
+  readonly syntax?: Syntax | undefined;
+  /** Receives warnings. Like errors, they continue a sentence that starts with the file's name. */
+  readonly warn: Warn;
+};
+
+const parsers: Readonly<Record<Syntax, (text: string, warn: Warn) => readonly unknown[]>> = {
+  yaml: parseYaml,
+  json: (text) => [parseJson(text)],
+  env: (text, warn) => [parseDotenv(text, warn)],
+  toml: (text) => [parseToml(text)],
+  ini: (text, warn) => [parseIni(text, warn)],
+  properties: (text, warn) => [parseProperties(text, warn)],
+};
+
+/** Parses a file into its non-empty documents, as JSON values. Only YAML can have more than one. */
+export function parseFile(
+  content: Uint8Array | string,
+  options: ParseOptions,
+): Result<readonly unknown[], string> {
+  const decoded =
+    typeof content === "string" ? ok({ text: content, encoding: "UTF-8" }) : decodeText(content);
+  if (!decoded.ok) return decoded;
+  if (decoded.value.encoding === "Windows-1252") options.warn(guessedEncodingWarning);
+  const text = decoded.value.text.replace(/^\uFEFF/, "").replace(/\r+\n|\r/g, "\n");
+  const parsed = attempt(() => {
+    const conflict = /^<{7} .*\n/m.exec(text);
+    if (conflict !== null && /^>{7} /m.test(text))
+      throw new FormatError("has merge conflict markers. Resolve the conflict first");
+    return parsers[options.syntax ?? syntaxOf(options.name, text)](text, options.warn).filter(
+      (document) => document !== null,
+    );
+  });
+  // These come from text that was copied from a chat or a web page, and are easy to overlook.
+  const hasNoBreakSpace = /^ *\u00a0|^[^\s:="]+ ?[:=]\u00a0/m.test(text);
+  if (parsed.ok && hasNoBreakSpace)
+    options.warn("has a no-break space (U+00A0) where a plain space may be meant");
+  if (parsed.ok) return parsed;
+  if (/^\s*```/.test(text))
+    return err("starts with a Markdown code fence. Remove the lines with ```");
+  return hasNoBreakSpace
+    ? err(`${parsed.error}. It has no-break spaces (U+00A0); replace them with plain spaces`)
+    : parsed;
+}
+
+/** Runs `read`, and returns the message of a FormatError as the error. */
+export function attempt<Value>(read: () => Value): Result<Value, string> {
+  try {
+    return ok(read());
+  } catch (error) {
+    if (error instanceof FormatError) return err(error.message);
+    throw error;
+  }
+}
+
+function syntaxOf(path: string, text: string): Syntax {
+  const name = (path.split(/[/\\]/).at(-1) ?? "")
+    .toLowerCase()
+    .replace(/\.(?:example|sample|dist|template|bak|txt)$/, "");
+  const extension = /\.([^.]+)$/.exec(name)?.[1] ?? "";
+  // An export can be saved under any name.
+  if (exportHeading.test(text)) return "yaml";
+  if (extension === "toml" || extension === "ini" || extension === "properties") return extension;
+  const isJsonName = /^json[c5]?$/.test(extension);
+  const isYamlName = /^ya?ml$/.test(extension);
+  if (!isJsonName && !isYamlName && /^\.env|\.env(?:\.|$)/.test(name)) return "env";
+  const firstLine = /^[ \t]*([^\s#;].*)/m.exec(text)?.[1] ?? "";
+  const isSection = /^\[[A-Za-z_][^,\]]*\]/.test(firstLine);
+  if (isSection && /^(?:cfg|cnf|conf)$/.test(extension)) return "ini";
+  if (!isJsonName && !isYamlName && (isSection || /^(?:export +)?[\w.-]+ *=/.test(firstLine))) {
+    throw new FormatError(
+      `has no file extension that tells its format. Pass --format with one of: ${syntaxes.join(", ")}`,
+    );
+  }
+  if (!/^\s*(?:[[{]|\/[/*])/.test(text)) return "yaml";
+  // YAML accepts {a: 1}, but it would take a JSON comment for part of a name, and a typo such as
+  // `tru` for a string.
+  if (
+    attempt(() => parseJson(text)).ok ||
+    /(?:^|[\s,{[])\/[/*]/.test(text.replace(/"(?:\\.|[^"\\\n])*"/g, '""'))
+  )
+    return "json";
+  return !isYamlName && /^[\s[{]*"/.test(text) ? "json" : "yaml";
+}

@@ -1,0 +1,65 @@
+import { expect, test } from "vitest";
+import { healthOf } from "../../../../api/ui/health.ts";
+import { findingsOf } from "../../../../src/isomorphic/doctor/findings.ts";
+import { canServe, viewFrom } from "../../../../src/isomorphic/doctor/view.ts";
+
+const members = ["n1", "n2", "n3"].map((id) => ({
+  id,
+  kind: "voter",
+  apiUrl: `http://${id}`,
+  peerUrl: "",
+}));
+
+/** Three voters that follow n1, each with its change. */
+function viewWith(...changes) {
+  const statuses = members.map(({ id }, i) => ({
+    nodeId: id,
+    role: i === 0 ? "leader" : "follower",
+    leaderId: "n1",
+    members,
+    ...changes[i],
+  }));
+  return viewFrom(statuses[0], statuses);
+}
+
+const problemsOf = (view) =>
+  findingsOf(view, []).flatMap(({ level, what }) => (level === "ok" ? [] : what));
+const consoleTone = (view) =>
+  healthOf(view.members.map((one) => ({ ...one, status: one.own }))).tone;
+
+test.each([
+  ["apply_lag", { notReady: [{ reason: "apply_lag", detail: "" }] }],
+  ["of_a_later_release", { notReady: [{ reason: "of_a_later_release", detail: "" }] }],
+  ["replaced", { replacedBy: "later" }],
+  ["diverged", { diverged: true }],
+])("the reason %s is reported for one node, and is an outage on all", (reason, change) => {
+  const one = viewWith({}, change);
+  expect(one.notReady).toMatchObject([{ node: "n2", reason }]);
+  expect([canServe(one), problemsOf(one).length, consoleTone(one)]).toEqual([true, 1, "warn"]);
+
+  const all = viewWith(change, change, change);
+  expect([canServe(all), findingsOf(all, [])[0].level, consoleTone(all)]).toEqual([
+    false,
+    "wrong",
+    "bad",
+  ]);
+});
+
+test("doctor groups the members by master key, and ignores those that report none", () => {
+  const [a, b] = [{ encryptionKeyId: "aa" }, { encryptionKeyId: "bb" }];
+  expect(problemsOf(viewWith(a, b, a))).toEqual([
+    expect.stringContaining("aa on n1, n3; bb on n2"),
+  ]);
+  expect(problemsOf(viewWith(a, a, {}))).toEqual([]);
+});
+
+test.each([
+  [200, 100],
+  [1_000, 256],
+  [20_000, 2_000],
+  [4_000_000, 10_240],
+])("a disk of %i MiB is nearly full below %i MiB", (total, margin) => {
+  const at = (free) =>
+    problemsOf(viewWith({}, { disk: { freeBytes: free * 2 ** 20, totalBytes: total * 2 ** 20 } }));
+  expect([at(margin), at(margin - 1)]).toEqual([[], [expect.stringContaining("disk of n2")]]);
+});

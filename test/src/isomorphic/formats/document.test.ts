@@ -1,0 +1,217 @@
+import { parseEnv } from "node:util";
+import { describe, expect, test } from "vitest";
+import { ExactNumber } from "../../../../src/base/exact-json.ts";
+import { readDocument } from "../../../../src/isomorphic/formats/document.ts";
+
+function read(name: string, content: string | Uint8Array, options = {}) {
+  const warnings: string[] = [];
+  const bytes = typeof content === "string" ? Buffer.from(content) : content;
+  const result = readDocument(bytes, {
+    name,
+    warn: (message) => warnings.push(message),
+    ...options,
+  });
+  if (!result.ok) return { error: result.error };
+  return {
+    values: Object.fromEntries([...result.value.entries].map(([key, { value }]) => [key, value])),
+    warnings,
+  };
+}
+
+const exact = (text: string) => new ExactNumber(text);
+const base64 = (text: string) => Buffer.from(text).toString("base64");
+const configMap = "apiVersion: v1\nkind: ConfigMap\ndata:\n  PORT: '80'\n";
+const etcd = (fields: object) => JSON.stringify({ header: { cluster_id: 1 }, ...fields });
+
+const samples = [
+  [
+    ".env.local",
+    'export CITY=Köln # home\nKEY="a\nb=\\nc" # x\n',
+    { CITY: "Köln", KEY: "a\nb=\nc" },
+  ],
+  [
+    "a.json",
+    '// top\n{"city": "Köln", /* x */ "url": "http://a",\n"list": [1,],}',
+    { city: "Köln", url: "http://a", list: [1] },
+  ],
+  [
+    "a.yml",
+    "a: &a {x: 1, y: 2}\nb:\n  y: Köln\n  <<: [*a, {x: 3}]\n---\n",
+    { a: { x: 1, y: 2 }, b: { x: 1, y: "Köln" } },
+  ],
+  [
+    "a.toml",
+    'city = "Köln"\n[db]\nport = 5_432\nnote = """\na\nb"""\n',
+    { city: "Köln", db: { port: 5432, note: "a\nb" } },
+  ],
+  [
+    "a.ini",
+    "; top\ncity = Köln\n[db]\nurl: a;b=c\ncolor = #fff\nl = a\n  b\n",
+    { city: "Köln", db: { url: "a;b=c", color: "#fff", l: "a\nb" } },
+  ],
+  ["a.properties", "! top\ncity Köln\na.b=x: \\u00e9\\\n   y\n", { city: "Köln", "a.b": "x: éy" }],
+] as const;
+
+describe.each(samples)("%s", (name, text, values) => {
+  const utf16 = (content: string) => Buffer.from(content, "utf16le");
+  test.each([
+    ["UTF-8", text],
+    ["UTF-8 with a byte order mark and CRLF", `\uFEFF${text.replaceAll("\n", "\r\n")}`],
+    ["CR line ends", text.replaceAll("\n", "\r")],
+    ["UTF-16LE", utf16(`\uFEFF${text}`)],
+    ["UTF-16BE", utf16(`\uFEFF${text}`).swap16()],
+    ["UTF-16LE without a byte order mark", utf16(text)],
+  ])("is read from %s", (_, content) => {
+    expect(read(name, content)).toEqual({ values, warnings: [] });
+  });
+
+  test("is read from Windows-1252, with a warning", () => {
+    expect(read(name, Buffer.from(text, "latin1"))).toEqual({
+      values,
+      warnings: [expect.stringContaining("Windows-1252")],
+    });
+  });
+});
+
+test("a .env file gives the values that Node.js gives", () => {
+  const text = 'A=b#c\nB=\'x\\ny # z\'\nC=`it\'s "x"`\nD=\nE=a=b\nF=$A\nA_2="1\n2"\nE=last\n';
+  expect(read("web.env", text)).toEqual({
+    values: { ...parseEnv(text) },
+    warnings: [
+      expect.stringContaining("# in the value of A"),
+      expect.stringContaining("sets E again"),
+    ],
+  });
+});
+
+test.each([
+  ["a.env", Uint8Array.of(65, 61, 0x80, 0x35), { A: "€5" }],
+  [
+    "a.yml",
+    "a: 007\nb: +49\nc: 1.10\nd: 12e5\n010: no\ne: 2024-01-15",
+    { a: "007", b: "+49", c: exact("1.10"), d: exact("12e5"), "010": "no", e: "2024-01-15" },
+  ],
+  ["a.json", '{"a": [1.10, 1.5]}', { a: [exact("1.10"), 1.5] }],
+  [
+    "a.toml",
+    "a = [1.10, 1.5] # it's 2.0\nb = 1979-05-27 07:32:00Z\nc = 9007199254740993\n1.10 = '2.50'",
+    {
+      a: [exact("1.10"), 1.5],
+      b: "1979-05-27 07:32:00Z",
+      c: exact("9007199254740993"),
+      1: { 10: "2.50" },
+    },
+  ],
+  ["a.json", "a: 1", { a: 1 }],
+  ["-", "{a: 1}", { a: 1 }],
+  ["a.yaml", '{\n  // c\n  "a": 1\n}', { a: 1 }],
+  ["my.cnf", "[a]\nb=1 ; c", { a: { b: "1" } }],
+  [
+    "a.yaml",
+    `${configMap}binaryData: {B: AP8=}\n---\napiVersion: v1\nkind: Service`,
+    { PORT: "80", B: Uint8Array.of(0, 255) },
+  ],
+  [
+    "a.json",
+    JSON.stringify(
+      [
+        ["a/", ""],
+        ["a/b", "{}"],
+        ["a/c", "1.10"],
+      ].map(([key, value]) => ({ key, flags: 0, value: base64(value) })),
+    ),
+    { "a/b": {}, "a/c": "1.10" },
+  ],
+  [
+    "-",
+    etcd({
+      kvs: [
+        { key: base64("/a"), value: "/w==" },
+        { key: base64("b") },
+        { key: base64("c"), lease: 7 },
+      ],
+    }),
+    { "/a": Uint8Array.of(255), b: "" },
+  ],
+])("case %#: %s keeps its values", (name, content, values) => {
+  expect(read(name, content).values).toEqual(values);
+});
+
+test.each([
+  ["a.yml", "a: off", { a: "off" }, ["off in line 1, which was read as text. Write true or false"]],
+  ["a.yml", "a: [1_000, 0b11]", { a: ["1_000", "0b11"] }, ["1_000 in line 1", "0b11 in line 1"]],
+  ["a.yml", "on: 'off'\nb: !!str no\nc: nope", { on: "off", b: "no", c: "nope" }, []],
+  ["a.ini", "a = 1\n\n  2\n; c\n  3\n\nb = 4\n  5", { a: "1\n\n2\n3", b: "4\n5" }, []],
+  ["a.ini", "a =\n  [1, 2]\nb = 3", { a: "\n[1, 2]", b: "3" }, ["indented line 2"]],
+  [
+    "a.ini",
+    "[DEFAULT]\na = 1\n[s]\nb = %(a)s",
+    { DEFAULT: { a: "1" }, s: { b: "%(a)s" } },
+    ["not copied", "not expanded"],
+  ],
+])("case %#: %s warns exactly where other readers disagree", (name, content, values, warnings) => {
+  expect(read(name, content)).toEqual({
+    values,
+    warnings: warnings.map((text) => expect.stringContaining(text)),
+  });
+});
+
+test("__proto__ is a name like any other", () => {
+  for (const [name, text] of [
+    ["a.json", '{"__proto__":"1"}'],
+    ["a.yml", "__proto__: '1'"],
+    ["a.toml", "__proto__='1'"],
+    ["a.ini", "__proto__=1"],
+    [".env", "__proto__=1"],
+  ]) {
+    expect(Object.entries(read(name, text).values), name).toEqual([["__proto__", "1"]]);
+  }
+});
+
+test("--document, --format and --flatten choose what becomes a key", () => {
+  expect(
+    read("a.yml", "a: 1\n---\nb: {c: {d: [1]}, e: {}}", { document: 2, flatten: true }).values,
+  ).toEqual({
+    "b/c/d": [1],
+    "b/e": {},
+  });
+  expect(read("-", "A=1", { format: "env" }).values).toEqual({ A: "1" });
+  expect(read("-", "a/b: 1\na: {b: 2}", { flatten: true }).error).toContain("two values for a/b");
+  expect(read("-", '{"a":1}', { format: "etcd" }).error).toContain("--format etcd");
+});
+
+const laughs = Array.from({ length: 40 }, (_, n) => `a${n + 1}: &a${n + 1} [*a${n}, *a${n}]`).join(
+  "\n",
+);
+
+test.each([
+  [".env", "A=1\nPORT\n", "invalid line 2"],
+  [".env", 'A="x\nB=1\n', 'no closing " for the value of A'],
+  [".env", 'A="x\\"y"', "A quote cannot be escaped"],
+  ["a.json", '{"a": tru}', "not valid JSON: invalid symbol in line 1"],
+  ["a.json", '{"a": 1,\n"a": 2}', "repeats a in line 2"],
+  ["a.json", "{a:1}", "no value for a:1"],
+  ["a.json", "[".repeat(100_000), "nested too deeply"],
+  ["a.yml", `a: ${"[".repeat(100_000)}`, "nested too deeply"],
+  ["a.yml", `a0: &a0 x\n${laughs}`, "aliases that expand"],
+  ["a.yml", "a: &a [*a]", "alias *a without an anchor"],
+  ["a.yml", "a: 1\na: 2", "repeats a in line 2"],
+  ["a.yml", "a: !secret x", "tag !secret in line 1"],
+  ["a.yml", "a: {{ x }}", "in quotes"],
+  ["a.yml", "a: 1\n---\na: 2", "has 2 documents"],
+  ["a.yml", "apiVersion: v1\nkind: Secret", "Kubernetes Secret"],
+  ["a.yml", "```yaml\na: 1\n```", "Markdown code fence"],
+  ["a.toml", "a =\u00a01", "no-break spaces"],
+  ["a.toml", "a = inf", "cannot be represented in JSON"],
+  ["a.toml", "a = 1\nb =", "(line 2)"],
+  ["a.ini", "[a]\nb=1\nb=2", "repeats b in line 3"],
+  ["a.properties", "a=C:\\users", "invalid \\u escape"],
+  ["a.properties", "a=1\n#---\na=2", "several documents"],
+  ["a.properties", "<<<<<<< HEAD\na=1\n=======\na=2\n>>>>>>> b\n", "merge conflict"],
+  ["-", "A=1", "Pass --format"],
+  ["-", etcd({ kvs: [], more: true }), "without --limit"],
+  ["a.env", Buffer.concat([Buffer.from("A=ö\nB="), Uint8Array.of(0xf6)]), "mixes encodings"],
+  ["a.env", Uint8Array.of(65, 61, 0xcf, 0xf0, 0xe8, 0xe2), "Save it as UTF-8"],
+])("case %#: %s is rejected with its cause", (name, content, cause) => {
+  expect(read(name, content).error).toContain(cause);
+});
