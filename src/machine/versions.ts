@@ -105,3 +105,6 @@ export const overrideLeaseSinceVersion = 9;
 
 /** A set of locks can wait in their queues. */
 export const waitingSetsSinceVersion = 10;
+
+/** Only the grant that completes a waiting set renews its lease. */
+export const finalGrantRenewsSinceVersion = 11;

@@ -15,6 +15,7 @@ import {
   toTicket,
   type WaiterRecord,
 } from "../types.ts";
+import { finalGrantRenewsSinceVersion } from "../versions.ts";
 import { canGrant, grant, readLock } from "./locks.ts";
 import { advanceSet } from "./sets.ts";
 import { termsOf } from "./terms.ts";
@@ -77,8 +78,11 @@ function grantNext(draft: Draft, { name, record }: Waiter, freed: readonly strin
   if (!canGrant(readLock(draft.tables, name), limit)) return false;
   const transaction = begin(draft);
   leaveQueue(draft, { name, record });
-  // The lease that the wait owned now belongs to the hold, with its whole TTL.
-  if (record.ownsLease) renewLease(draft, leaseId);
+  // The lease that the wait owned now belongs to the hold, with its whole TTL. A set gets that only
+  // with its last lock, or the sets of a dead process would renew each other as they yield.
+  const renewsLater =
+    set !== undefined && draft.meta.clusterVersion >= finalGrantRenewsSinceVersion;
+  if (record.ownsLease && !renewsLater) renewLease(draft, leaseId);
   const granted = grant(draft, transaction, {
     name,
     lease: { kind: "existing", leaseId },

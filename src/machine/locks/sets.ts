@@ -11,6 +11,7 @@ import { ok } from "../../base/result.ts";
 import { type ClusterTimeMs, toClusterTimeMs } from "../../raft/types.ts";
 import { putDeadline } from "../leases/due.ts";
 import { addHolding, removeHolding } from "../leases/holdings.ts";
+import { renewLease } from "../leases/leases.ts";
 import { queueLengthMax, setPatienceMs } from "../limits.ts";
 import { begin, commit, type Draft } from "../state/draft.ts";
 import { leaseKey, lockHoldingKey, waiterDeadlineKey, waiterKey } from "../state/keys.ts";
@@ -26,6 +27,7 @@ import {
   type WaiterRecord,
   type WaitingSet,
 } from "../types.ts";
+import { finalGrantRenewsSinceVersion } from "../versions.ts";
 import { canGrant, grant, readLock, writeLock } from "./locks.ts";
 import { joinQueue, type Waiter } from "./waiters.ts";
 
@@ -82,7 +84,8 @@ export function advanceSet(
     return;
   }
 
-  // The result is that of a set that was free: its first lock owns the lease.
+  // The result is that of a set that was free: its first lock owns the lease, with its whole TTL.
+  if (draft.meta.clusterVersion >= finalGrantRenewsSinceVersion) renewLease(draft, leaseId);
   const fences = take(draft, record, missingIn(record.set)).filter((fence) => fence !== null);
   const [[first], [fence]] = [record.set.names, fences];
   assert(first !== undefined && fence !== undefined, "a set has a lock");

@@ -39,6 +39,8 @@ import { checkSnapshots, type SnapshotRecord } from "./snapshot-checks.ts";
 export type CommittedFact = {
   readonly index: number;
   readonly clusterTimeMs: number;
+  /** The cluster version before it. */
+  readonly clusterVersion: number;
   /** The virtual time at which its leader appended it. */
   readonly appendedAtMs: number;
   /** The first virtual time at which a node knew it to be committed. */
@@ -145,6 +147,7 @@ export function replay(
       });
     const id = command?.request?.id;
     const executed = id !== undefined && rememberedRequest(tables, id) === undefined;
+    const { clusterVersion } = readMeta(tables);
     const rowsBefore = tables.written;
     const applied = at(
       applyEntries(tables, [
@@ -195,6 +198,7 @@ export function replay(
     return {
       index: entry.index,
       clusterTimeMs: entry.clusterTimeMs,
+      clusterVersion,
       appendedAtMs: start.appendedAtMs(entry),
       committedAtMs: start.committedAtMs[entry.index] ?? 0,
       batches: applied.batches,
@@ -325,8 +329,19 @@ export function valueText(value: Uint8Array): string {
 }
 
 /** The id of the lease that is created with a wait. It derives from the ticket. */
-export function ownLeaseOf(ticket: number): string {
+function ownLeaseOf(ticket: number): string {
   return `l${ticket}`;
+}
+
+/**
+ * Whether a change of `fact` is a grant that renews the lease of a wait. From cluster version 11, it
+ * does not if the waiter is a set that joins another queue in the next revision.
+ */
+export function isRenewingGrant(change: Change, fact: CommittedFact): boolean {
+  if (change.kind !== "lockGranted" || change.leaseId !== ownLeaseOf(change.ticket)) return false;
+  const next = fact.batches.find(({ revision }) => revision === change.fence + 1)?.changes[0];
+  const keepsWaiting = next?.kind === "lockQueued" && next.ticket === change.ticket;
+  return !keepsWaiting || fact.clusterVersion < 11;
 }
 
 function renewedBy(outcome: Outcome, isNew: boolean): CommittedFact["renewed"] {

@@ -4,7 +4,7 @@
  * consistent in real time, which is the run's virtual time.
  */
 import { unreachable } from "../../../src/base/assert.ts";
-import { type CommittedFact, ownLeaseOf } from "./committed-log.ts";
+import { type CommittedFact, isRenewingGrant } from "./committed-log.ts";
 import type { CheckName, Finding } from "./finding.ts";
 
 /**
@@ -119,9 +119,7 @@ class LockLog {
         switch (change.kind) {
           case "lockGranted":
             this.#grant(change, revision);
-            // The grant renews the lease that was created with the wait.
-            if (change.ticket !== null && change.leaseId === ownLeaseOf(change.ticket))
-              this.#renew(change.leaseId, fact);
+            if (isRenewingGrant(change, fact)) this.#renew(change.leaseId, fact);
             break;
           case "lockReleased":
             this.#release(change);

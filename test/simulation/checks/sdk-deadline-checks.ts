@@ -6,7 +6,7 @@
  * newest such entry that is committed by then. A hold that counts from the response is too late by
  * the commit and the way back, which this check sees even if that is two milliseconds.
  */
-import { type CommittedFact, ownLeaseOf } from "./committed-log.ts";
+import { type CommittedFact, isRenewingGrant } from "./committed-log.ts";
 import type { Finding } from "./finding.ts";
 import { groupedBy } from "./sdk-executions.ts";
 import { lastMomentToFire, type SdkHold, stalledMs } from "./sdk-records.ts";
@@ -71,8 +71,8 @@ export function checkSdkDeadlines(
 function startsIn(fact: CommittedFact): { leaseId: string; fact: CommittedFact }[] {
   const starts = fact.renewed.map(({ leaseId }) => ({ leaseId, fact }));
   for (const change of fact.batches.flatMap(({ changes }) => changes)) {
-    const endsWait = change.kind === "lockGranted" && change.leaseId === ownLeaseOf(change.ticket);
-    if (change.kind === "leaseGranted" || endsWait) starts.push({ leaseId: change.leaseId, fact });
+    if (change.kind === "leaseGranted" || isRenewingGrant(change, fact))
+      starts.push({ leaseId: change.leaseId, fact });
   }
   return starts;
 }

@@ -36,6 +36,16 @@ export const progressMutants: readonly Mutant[] = [
     edits: [{ file: sets, find: "endMs = sinceMs +", replace: "endMs = nowMs +" }],
   },
   {
+    name: "set-renewed-by-every-grant",
+    why: "The sets of a dead process keep each other alive.",
+    edits: [{ file: "src/machine/locks/queue.ts", find: "&& !renewsLater", replace: "" }],
+  },
+  {
+    name: "set-granted-without-renewal",
+    why: "The lease of a set ends before the TTL that its grant has promised.",
+    edits: [{ file: sets, find: "renewLease(draft, leaseId);", replace: "{}" }],
+  },
+  {
     name: "set-holds-out-of-order",
     why: "A set blocks a caller that nests in order.",
     caughtBy: setTests,

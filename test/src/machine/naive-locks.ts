@@ -266,10 +266,9 @@ export abstract class NaiveLocks extends NaiveStore {
       if (!isHold && (newest === undefined || wait.ticket < after || this.waitIsDue(wait))) return;
       after = wait.ticket;
       this.waits = this.waits.filter((one) => one !== wait);
-      const lease = wait.ownsLease ? this.renew(wait.leaseId) : this.lease(wait.leaseId);
       const granted = this.grant({
         ...wait,
-        lease: lease as Lease,
+        lease: this.lease(wait.leaseId) as Lease,
         ...(wait.set && { together: true }),
       });
       this.commit();
@@ -379,6 +378,7 @@ export abstract class NaiveLocks extends NaiveStore {
   }
 
   protected answer(wait: Wait, outcome: Outcome): void {
+    if (outcome.ok && wait.ownsLease) this.renew(wait.leaseId);
     const request = this.requests.find((one) => one.id === wait.requestId);
     if (request !== undefined) request.outcome = outcome;
   }

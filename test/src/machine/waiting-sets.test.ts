@@ -11,8 +11,8 @@ vi.mock(import("../../../src/machine/limits.ts"), async (importOriginal) => ({
 const terms = { ttlMs: 1_000_000, waitMs: 1_000_000 };
 
 /** Each caller's name is its owner and its request ID. */
-function start() {
-  const machine = new MachineFixture();
+function start(clusterVersion?: number) {
+  const machine = new MachineFixture(undefined, clusterVersion);
   const ask = (owner: string, [name, ...others]: readonly string[], more = {}) => {
     const body = make.acquire(name, { ...terms, owner, ...more });
     return machine.request(owner, others.length === 0 ? body : { ...body, others });
@@ -126,6 +126,50 @@ test.each([
   expect(holders()).toBe("a1 b1");
   expect(ask("set", ["a", "b"])).toMatchObject({ error: { kind } });
   expect(readLock(machine.tables, "b").queueLength).toBe(0);
+});
+
+test.each([
+  { clusterVersion: 10, leftMs: 800 },
+  { clusterVersion: 11, leftMs: 300 },
+])(
+  "at cluster version $clusterVersion, a set that changes its queue after 500 of 800 ms has $leftMs ms left",
+  ({ clusterVersion, leftMs }) => {
+    const { ask, release, after } = start(clusterVersion);
+    for (const owner of ["a1", "b1"]) ask(owner, [owner[0]]);
+    ask("set", ["a", "b"], { ttlMs: 800 });
+    after(500);
+    release("a");
+    expect([after(leftMs), after(1)]).toEqual(["set b1", "- b1"]);
+  },
+);
+
+test.each([10, 11])(
+  "at cluster version %i, a poll and the last grant each give a set its whole TTL",
+  (clusterVersion) => {
+    const { ask, release, after, queueSets } = start(clusterVersion);
+    ask("b1", ["b"]);
+    queueSets(["set"], { ttlMs: 500 });
+    after(400);
+    ask("set", ["a", "b"]);
+    after(500);
+    release("b");
+    expect([after(500), after(1)]).toEqual(["set set", "- -"]);
+  },
+);
+
+test("sets that are never renewed hold no lock after two TTLs", () => {
+  const { machine, ask, release, holders } = start();
+  const names = ["a", "b", "c", "d"];
+  // Each lock is freed just before the sets that wait for it would expire.
+  for (const [at, name] of names.entries()) ask(name, [name], { ttlMs: 700 * (at + 1) });
+  ask("e", ["e"]);
+  ask("partial", names, { ttlMs: 800 });
+  ask("complete", ["e", "f"], { ttlMs: 800 });
+  machine.advance(800).tick();
+  release("e");
+  expect(holders(["a", "e", "f"])).toBe("partial complete complete");
+  for (const ms of [700, 101]) machine.advance(ms).tick();
+  expect(holders(["a", "b", "e", "f"])).toBe("- - - -");
 });
 
 test("the lease of a waiting set takes no lock by another command", () => {
