@@ -1,5 +1,6 @@
 import type { IncomingMessage } from "node:http";
 import express, { type Express } from "express";
+import type { Logger } from "../src/base/logger.ts";
 import type { KeyholdService } from "../src/service/service.ts";
 import { readinessOf } from "../src/service/service.ts";
 import type { Authentication } from "./auth/authenticate.ts";
@@ -23,7 +24,7 @@ import type { ApiLimits } from "./limits/defaults.ts";
 import { createFlowControl } from "./limits/flow-control.ts";
 import { gaugesOfFacts } from "./metrics/node-facts.ts";
 import type { Metrics } from "./metrics/registry.ts";
-import type { ApiPorts, Logger } from "./ports.ts";
+import type { ApiPorts } from "./ports.ts";
 import { bindFallbacks, bindRestRoutes } from "./rest/routes.ts";
 import type { WatchContext } from "./watch/context.ts";
 

@@ -1,22 +1,10 @@
 // The API's interface to the outside world, apart from the service. Production and the simulator
 // each implement all of it.
 
-import type { components } from "../openapi/generated/types.ts";
+import type { BackupStatus } from "../openapi/generated/types.ts";
 import type { Result } from "../src/base/result.ts";
 import type { Scheduler } from "../src/flow/scheduler.ts";
 import type { Proof, ServiceError } from "../src/service/service.ts";
-
-/** The subset of pino that the API uses. */
-export type Logger = {
-  debug(fields: object, message: string): void;
-  info(fields: object, message: string): void;
-  warn(fields: object, message: string): void;
-  error(fields: object, message: string): void;
-  /** Read once, at startup. Without it, every level counts as enabled. */
-  isLevelEnabled?(level: "debug"): boolean;
-};
-
-export type BackupStatus = components["schemas"]["BackupStatus"];
 
 export type BackupPort = {
   /** Undefined if no backups are scheduled. */

@@ -1,7 +1,8 @@
 import type { Socket } from "node:net";
+import type { Logger } from "../../src/base/logger.ts";
 import { LogThrottle } from "../../src/flow/log-throttle.ts";
 import type { Problem } from "../contract/problem.ts";
-import type { ApiPorts, JwtProof, Logger, VerifyJwt } from "../ports.ts";
+import type { ApiPorts, JwtProof, VerifyJwt } from "../ports.ts";
 
 /**
  * The interval between checks of all connections. While the signing keys are unchanged, each check

@@ -11,9 +11,10 @@ import type {
   SchemaViolation,
   ServiceError,
 } from "../../src/service/service.ts";
+import { lockHolderShape } from "../../src/wire/shapes.ts";
 import type { ValidationError } from "./parameters.ts";
 import type { Reply } from "./reply.ts";
-import { lockHolderShape, runShape } from "./wire-format.ts";
+import { runShape } from "./wire-format.ts";
 
 export type ProblemCode = keyof typeof problems;
 

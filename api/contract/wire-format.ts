@@ -10,15 +10,13 @@ import type {
   ConfigEntry,
   ConfigRecord,
   JobView,
-  LeaseView,
-  LockHold,
-  LockView,
   NodeStatus,
   PastVersion,
   ReadinessCheck,
   Rollout,
   RunView,
 } from "../../src/service/service.ts";
+import { isoTime } from "../../src/wire/shapes.ts";
 import type { Schemas } from "./contract.ts";
 import { valueKindOf } from "./headers.ts";
 
@@ -132,56 +130,6 @@ export function shownJson(record: ConfigRecord, kind = valueKindOf(record.conten
 function ownValueJson(record: ConfigRecord): string {
   const kind = valueKindOf(record.contentType);
   return `"value":${shownJson(record, kind)},${kind === "bytes" ? '"encoding":"base64",' : ""}`;
-}
-
-/** Unix time in ISO 8601, UTC. */
-export function isoTime(wallTimeMs: number): string {
-  return new Date(Math.trunc(wallTimeMs)).toISOString();
-}
-
-export function lockHolderShape(hold: LockHold): Schemas["LockHolder"] {
-  return {
-    fence: hold.fence,
-    leaseId: hold.leaseId,
-    owner: hold.owner,
-    limit: hold.limit ?? 1,
-    ...(hold.count === undefined ? {} : { count: hold.count }),
-    grantedAt: isoTime(hold.grantedAtWallMs),
-  };
-}
-
-export function lockShape(view: LockView): Schemas["Lock"] {
-  return {
-    name: view.name,
-    holders: view.holders.map((holder) => ({
-      ...lockHolderShape(holder),
-      ttlMs: holder.ttlMs,
-      remainingMs: remaining(holder.remainingMs),
-      ...(holder.releaseAsked === undefined ? {} : { releaseAsked: holder.releaseAsked }),
-    })),
-    ...(view.delayMs === undefined ? {} : { delayMs: view.delayMs }),
-    queueLength: view.queueLength,
-    queue: view.queue.map((waiter) => ({
-      ticket: waiter.ticket,
-      position: waiter.position,
-      owner: waiter.owner,
-      remainingMs: remaining(waiter.remainingMs),
-      leaseId: waiter.leaseId,
-      ttlMs: waiter.ttlMs,
-    })),
-  };
-}
-
-export function leaseShape(view: LeaseView): Schemas["Lease"] {
-  return {
-    leaseId: view.leaseId,
-    ttlMs: view.record.ttlMs,
-    remainingMs: remaining(view.remainingMs),
-    owner: view.record.owner,
-    grantRevision: view.record.grantRevision,
-    ownedByLock: view.record.ownedByLock,
-    holdings: view.holdings,
-  };
 }
 
 export function jobShape({ runs, retry, ...job }: JobView): Schemas["Job"] {
@@ -308,11 +256,6 @@ export function renewalsShape({
     if (reported.size <= reasonsPerResponseMax) return renewal;
     return { leaseId, ttlMs, releaseAsked: { ...releaseAsked, by: null, reason: null } };
   });
-}
-
-/** Rounds down, so that a client never overestimates the time left. */
-export function remaining(ms: number): number {
-  return Math.max(0, Math.floor(ms));
 }
 
 /** Concatenates the pieces into a new buffer. */

@@ -1,9 +1,11 @@
 // The dependencies that several parts of the API share. Each module declares the ones that it uses
 // as an intersection of these types.
+
+import type { Logger } from "../../src/base/logger.ts";
 import type { KeyholdService } from "../../src/service/service.ts";
 import type { ApiLimits } from "../limits/defaults.ts";
 import type { Metrics } from "../metrics/registry.ts";
-import type { ApiPorts, Logger } from "../ports.ts";
+import type { ApiPorts } from "../ports.ts";
 import type { Responder } from "./responder.ts";
 
 /** The dependencies of every route. */

@@ -1,9 +1,10 @@
 // The warnings about requests that fail, are slow, are denied or exceed the storage quota. All of
 // them are rate limited, so that no client can fill the disk.
+
+import type { Logger } from "../../src/base/logger.ts";
 import { LogThrottle } from "../../src/flow/log-throttle.ts";
 import type { Caller, NodeStatus, Origin } from "../../src/service/service.ts";
 import type { Reply } from "../contract/reply.ts";
-import type { Logger } from "../ports.ts";
 
 export type AccessLogEntry = {
   readonly method: string;

@@ -1,11 +1,12 @@
 import { type IncomingMessage, STATUS_CODES } from "node:http";
 import type { Duplex } from "node:stream";
+import type { Logger } from "../../src/base/logger.ts";
 import { callerUriOf } from "../../src/security/tls/certificate-names.ts";
 import type { Caller, KeyholdService, Position } from "../../src/service/service.ts";
 import type { Reply } from "../contract/reply.ts";
 import type { BodyWriter } from "../limits/body-writer.ts";
 import type { Metrics } from "../metrics/registry.ts";
-import type { ApiPorts, Logger } from "../ports.ts";
+import type { ApiPorts } from "../ports.ts";
 import { corsLines } from "./cors.ts";
 import type { AppRequest, AppResponse } from "./native-classes.ts";
 import { addressOf, traceIdOf } from "./request-headers.ts";

@@ -1,7 +1,8 @@
 import type { ServerResponse } from "node:http";
+import type { Logger } from "../../src/base/logger.ts";
 import { ByteBudget } from "../../src/flow/limits.ts";
 import type { BodyParts, BodyStream } from "../contract/reply.ts";
-import type { ApiPorts, Logger } from "../ports.ts";
+import type { ApiPorts } from "../ports.ts";
 
 export type ResponseLimits = {
   /** Bytes of all responses that the kernel has not taken yet. */

@@ -1,10 +1,11 @@
+import type { Logger } from "../../src/base/logger.ts";
 import { ok, type Result } from "../../src/base/result.ts";
 import { type Release, Semaphore } from "../../src/flow/limits.ts";
 import { Newcomers } from "../../src/flow/net/newcomers.ts";
 import type { Caller, KeyholdService } from "../../src/service/service.ts";
 import type { ConcurrencyLimit } from "../contract/problem.ts";
 import type { BodyStream } from "../contract/reply.ts";
-import type { ApiPorts, Logger } from "../ports.ts";
+import type { ApiPorts } from "../ports.ts";
 import { BodyBudget } from "./body-budget.ts";
 import { BodyWriter } from "./body-writer.ts";
 import type { ApiLimits } from "./defaults.ts";

@@ -1,9 +1,9 @@
 // Tells a holder who broke its lock, and why.
 import { err, type Result } from "../../src/base/result.ts";
 import type { Break, Caller, HoldName } from "../../src/service/service.ts";
+import { isoTime } from "../../src/wire/shapes.ts";
 import type { Schemas } from "../contract/contract.ts";
 import { type CallError, type Problem, serviceProblem } from "../contract/problem.ts";
-import { isoTime } from "../contract/wire-format.ts";
 import type { RouteContext } from "../http/context.ts";
 import { fail } from "./handler.ts";
 

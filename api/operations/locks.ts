@@ -12,10 +12,10 @@ import {
   toTicket,
   type WriteOptions,
 } from "../../src/service/service.ts";
+import { remaining } from "../../src/wire/shapes.ts";
 import type { BodyOf } from "../contract/contract.ts";
 import { keyOf, leaseIdOf, ownerOf, parseItems } from "../contract/fields.ts";
 import { invalidRequest, type Problem, tooManyOpen } from "../contract/problem.ts";
-import { remaining } from "../contract/wire-format.ts";
 import type { RouteContext } from "../http/context.ts";
 import type { FlowControl } from "../limits/flow-control.ts";
 import { failForHolder } from "./broken-holds.ts";

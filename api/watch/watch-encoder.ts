@@ -8,13 +8,12 @@ import {
   type SnapshotPage,
   type WatchSnapshot,
 } from "../../src/service/service.ts";
+import { leaseShape, lockShape } from "../../src/wire/shapes.ts";
 import {
   batchJson,
   batchPieces,
   configFieldsPieces,
   joinPieces,
-  leaseShape,
-  lockShape,
   separated,
 } from "../contract/wire-format.ts";
 import type { TargetSet } from "../limits/target-sets.ts";

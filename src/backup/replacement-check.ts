@@ -1,7 +1,8 @@
 import { createHash } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
-import type { BackupStatus, Logger } from "../../api/ports.ts";
+import type { BackupStatus } from "../../openapi/generated/types.ts";
 import { messageOf } from "../base/assert.ts";
+import type { Logger } from "../base/logger.ts";
 import { createMark, readCatalog } from "./catalog.ts";
 import {
   addressName,

@@ -1,8 +1,9 @@
 import { createHash } from "node:crypto";
 import { setTimeout as delay, setImmediate as nextIteration } from "node:timers/promises";
-import type { BackupStatus, Logger } from "../../api/ports.ts";
+import type { BackupStatus } from "../../openapi/generated/types.ts";
 import { messageOf } from "../base/assert.ts";
 import { backoffMs } from "../base/backoff.ts";
+import type { Logger } from "../base/logger.ts";
 import { encryptStream } from "../security/encrypted-stream.ts";
 import type { Keyring } from "../security/encryption.ts";
 import type { StateVerdict } from "../service/types.ts";

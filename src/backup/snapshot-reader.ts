@@ -1,9 +1,9 @@
 import { createHash } from "node:crypto";
-import { laterReleaseTable, newerReleaseTable } from "../../api/contract/snapshot-lines.ts";
 import type { SnapshotHead, SnapshotLine } from "../../openapi/client/index.ts";
 import { clusterVersionSupported } from "../machine/versions.ts";
 import { decryptStream, streamMagic, UndecryptableStream } from "../security/encrypted-stream.ts";
 import { type Keyring, keyIdIn } from "../security/encryption.ts";
+import { laterReleaseTable, newerReleaseTable } from "../wire/snapshot-lines.ts";
 import { rowFormat } from "./snapshot-writer.ts";
 
 /** An invalid snapshot. The message continues a sentence whose subject is the snapshot. */

@@ -2,13 +2,6 @@
 // table or field needs no code here. Keys, locks and leases keep their readable lines, which
 // scripts rely on.
 import { createHash } from "node:crypto";
-import {
-  endLine,
-  headLine,
-  keyShape,
-  lineOf,
-  pageLines,
-} from "../../api/contract/snapshot-lines.ts";
 import { allPermissions } from "../machine/caller.ts";
 import { viewLease, viewLock } from "../machine/reads/views.ts";
 import { keyAfter, parseLeaseKey } from "../machine/state/keys.ts";
@@ -22,6 +15,7 @@ import {
 } from "../machine/state/tables.ts";
 import { rowBytes } from "../machine/state/usage.ts";
 import { encodeRow, tablesFormatOf } from "../storage/rows.ts";
+import { endLine, headLine, keyShape, lineOf, pageLines } from "../wire/snapshot-lines.ts";
 
 /**
  * The newest storage format of the rows. They are packed, whichever format the node has on disk.

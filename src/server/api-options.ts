@@ -1,6 +1,6 @@
 import type { ApiTls } from "../../api/http/listen.ts";
 import { type ApiLimits, defaultApiLimits } from "../../api/limits/defaults.ts";
-import type { Logger } from "../../api/ports.ts";
+import type { Logger } from "../base/logger.ts";
 import { urlHost } from "../settings/discovery.ts";
 import type { NodeSettings } from "../settings/settings.ts";
 import type { NodeCertificates } from "./certificates.ts";

@@ -2,9 +2,11 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { MetricSource } from "../../api/metrics/registry.ts";
 import type { BackupPort } from "../../api/ports.ts";
 import { openLocation } from "../backup/catalog.ts";
+import { createReplacementCheck } from "../backup/replaced-store.ts";
 import type { S3Settings } from "../backup/s3-location.ts";
 import { type OpenSnapshot, ScheduledBackups } from "../backup/scheduled-backups.ts";
 import { writeSnapshot } from "../backup/snapshot-writer.ts";
+import type { Logger } from "../base/logger.ts";
 import { ringOf } from "../machine/audit.ts";
 import { auditRange, parseAuditKey } from "../machine/state/keys.ts";
 import { readMeta } from "../machine/state/meta.ts";
@@ -13,15 +15,13 @@ import type { KeyholdNode } from "../service/node.ts";
 import { thisNode } from "../service/service.ts";
 import type { NodeSettings } from "../settings/settings.ts";
 import type { LmdbStorage } from "../storage/lmdb-storage.ts";
-import type { NodeLogger } from "./host.ts";
 import type { MasterKeys } from "./master-keys.ts";
-import { createReplacementCheck } from "./replaced-store.ts";
 
 type Node = {
   readonly service: KeyholdNode;
   readonly storage: LmdbStorage;
   readonly masterKeys: MasterKeys;
-  readonly logger: NodeLogger;
+  readonly logger: Logger;
 };
 
 export type NodeBackups = {

@@ -4,6 +4,7 @@
 
 import { createSecureContext, rootCertificates, type SecureContext } from "node:tls";
 import type { CallTls } from "../../api/http/node-call.ts";
+import type { Logger } from "../base/logger.ts";
 import { err, ok, type Result } from "../base/result.ts";
 import {
   type Credentials,
@@ -13,7 +14,7 @@ import {
 } from "../security/tls/credentials.ts";
 import { WatchedFiles, type WatchedOptions } from "../security/watched-files.ts";
 import type { NodeSettings } from "../settings/settings.ts";
-import { type NodeLogger, type Reloadable, UnusableKeys } from "./host.ts";
+import { type Reloadable, UnusableKeys } from "./host.ts";
 import type { NodeGauge } from "./node-gauges.ts";
 
 /** A certificate that is not configured is undefined. */
@@ -49,7 +50,7 @@ type Settings = Pick<
 /** Rejects with UnusableKeys. */
 export async function openCertificates(
   settings: Settings,
-  logger: NodeLogger,
+  logger: Logger,
 ): Promise<NodeCertificates> {
   const {
     nodeId,
@@ -132,7 +133,7 @@ function cachedContext(files: () => CallerFiles): CallTls {
   };
 }
 
-type LogContext = { readonly use: string; readonly logger: NodeLogger };
+type LogContext = { readonly use: string; readonly logger: Logger };
 
 async function openFiles<Value>(
   paths: readonly string[],

@@ -1,9 +1,9 @@
 import { messageOf } from "../base/assert.ts";
+import type { Logger } from "../base/logger.ts";
 import { err } from "../base/result.ts";
 import { parseClusterSize } from "../settings/discovery.ts";
 import type { NodeSettings } from "../settings/settings.ts";
 import { readText } from "../system/files.ts";
-import type { NodeLogger } from "./host.ts";
 
 const rereadMs = 1000;
 
@@ -14,7 +14,7 @@ const rereadMs = 1000;
  */
 export function clusterSizeOf(
   { discovery, clusterSizeFile: file }: NodeSettings,
-  logger: NodeLogger,
+  logger: Logger,
 ): () => number {
   let size = discovery?.clusterSize ?? 0;
   let readAtMs = 0;

@@ -1,7 +1,7 @@
 import { statfs } from "node:fs/promises";
 import { messageOf } from "../base/assert.ts";
 import { type DiskSpace, isNearlyFull } from "../base/disk-space.ts";
-import type { NodeLogger } from "./host.ts";
+import type { Logger } from "../base/logger.ts";
 
 const intervalMs = 5_000;
 
@@ -14,7 +14,7 @@ const intervalMs = 5_000;
  */
 export function monitorDisk(
   dataDir: string,
-  logger: NodeLogger,
+  logger: Logger,
   signal: AbortSignal,
 ): () => DiskSpace | undefined {
   let space: DiskSpace | undefined;

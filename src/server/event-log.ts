@@ -1,14 +1,14 @@
 /** Logs the events of the storage, and changes in this node's vote and in the health of its state. */
 import { unreachable } from "../base/assert.ts";
+import type { Logger } from "../base/logger.ts";
 import type { NodeStatus } from "../service/types.ts";
 import type { StorageEvent } from "../storage/options.ts";
-import type { NodeLogger } from "./host.ts";
 
 const quarantineAdvice =
   "this node is in quarantine and does not vote until a leader has replicated the lost entries to it. The other nodes " +
   "must elect that leader. If they have no quorum, start an undamaged member, or restore a new cluster from a backup";
 
-export function logStorage(logger: NodeLogger, event: StorageEvent): void {
+export function logStorage(logger: Logger, event: StorageEvent): void {
   switch (event.kind) {
     case "quarantineBegan": {
       const { lostLog, path, damage } = event;
@@ -54,7 +54,7 @@ export function logStorage(logger: NodeLogger, event: StorageEvent): void {
 }
 
 /** Returns a function to call periodically with `NodeStatus.voteWithheld`. It logs each change. */
-export function voteLog(logger: NodeLogger): (cause: string | null) => void {
+export function voteLog(logger: Logger): (cause: string | null) => void {
   let logged: string | null = null;
   return (cause) => {
     if (cause === logged) return;
@@ -70,7 +70,7 @@ type StateHealth = Pick<NodeStatus, "stateMismatch" | "diverged"> & { readonly r
  * Returns a function to call periodically. It logs each change. A repair can begin and end between
  * two calls.
  */
-export function mismatchLog(logger: NodeLogger): (now: StateHealth) => void {
+export function mismatchLog(logger: Logger): (now: StateHealth) => void {
   let logged: StateHealth = { stateMismatch: null, diverged: false, repairs: 0 };
   return (now) => {
     const { stateMismatch, diverged, repairs } = now;

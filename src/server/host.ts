@@ -1,11 +1,8 @@
-/** A structured logger, such as pino's. */
-export type NodeLogger = Readonly<
-  Record<"debug" | "info" | "warn" | "error", (fields: object, message: string) => void>
->;
+import type { Logger } from "../base/logger.ts";
 
 /** The program that runs a node: its log, and how it reacts when the node stops by itself. */
 export type NodeHost = {
-  readonly logger: NodeLogger;
+  readonly logger: Logger;
   /** How many lines the logger has dropped, for the metrics. */
   readonly droppedLogLines?: () => number;
   /**

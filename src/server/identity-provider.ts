@@ -5,6 +5,7 @@
 
 import { readFile } from "node:fs/promises";
 import { messageOf } from "../base/assert.ts";
+import type { Logger } from "../base/logger.ts";
 import { LogThrottle } from "../flow/log-throttle.ts";
 import { dialectOf } from "../isomorphic/access/sign-on-settings.ts";
 import type { Issuer } from "../security/jwt/issuer.ts";
@@ -12,7 +13,7 @@ import { FetchedKeys, fileOrigin, parseKeySet, urlOrigin } from "../security/jwt
 import { readSecret, SignOnRelay } from "../security/jwt/provider-client.ts";
 import { JwtVerifier } from "../security/jwt/verifier.ts";
 import type { NodeSettings } from "../settings/settings.ts";
-import { type NodeLogger, type Reloadable, UnusableKeys } from "./host.ts";
+import { type Reloadable, UnusableKeys } from "./host.ts";
 import { realTime } from "./real-ports.ts";
 
 export type IdentityProvider = Reloadable &
@@ -27,7 +28,7 @@ export type IdentityProvider = Reloadable &
  */
 export async function openIdentityProvider(
   settings: NodeSettings,
-  logger: NodeLogger,
+  logger: Logger,
 ): Promise<IdentityProvider> {
   const { monotonicMs, wallTimeMs } = realTime.clock;
   if (settings.auth === "off")
@@ -73,7 +74,7 @@ export async function openIdentityProvider(
   };
 }
 
-async function openSignOn(settings: NodeSettings, logger: NodeLogger): Promise<SignOnRelay> {
+async function openSignOn(settings: NodeSettings, logger: Logger): Promise<SignOnRelay> {
   const { jwtIssuer: issuer, oidcDialect, oidcClientSecret, oidcClientSecretFile: file } = settings;
   let secret = oidcClientSecret === "" ? undefined : async () => oidcClientSecret;
   if (file !== "") {

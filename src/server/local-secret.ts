@@ -14,8 +14,8 @@ import {
   writeFileSync,
 } from "node:fs";
 import { dirname } from "node:path";
-import type { Logger } from "../../api/ports.ts";
 import { messageOf } from "../base/assert.ts";
+import type { Logger } from "../base/logger.ts";
 import { options } from "../settings/options.ts";
 import type { NodeSettings } from "../settings/settings.ts";
 import { UnusableKeys } from "./host.ts";

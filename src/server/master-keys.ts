@@ -1,8 +1,9 @@
 import { messageOf } from "../base/assert.ts";
+import type { Logger } from "../base/logger.ts";
 import { type Cipher, type Keyring, parseKeyFile } from "../security/encryption.ts";
 import { WatchedFiles } from "../security/watched-files.ts";
 import { type DataKeys, openDataKeys } from "../storage/data-keys.ts";
-import { type NodeLogger, type Reloadable, UnusableKeys } from "./host.ts";
+import { type Reloadable, UnusableKeys } from "./host.ts";
 
 export type MasterKeys = Reloadable & {
   /**
@@ -20,7 +21,7 @@ export type MasterKeys = Reloadable & {
  * Loads the master keys, or none if `path` is empty. When the file changes, the data directory is
  * rotated to its first key. Rejects with UnusableKeys.
  */
-export async function openMasterKeys(path: string, logger: NodeLogger): Promise<MasterKeys> {
+export async function openMasterKeys(path: string, logger: Logger): Promise<MasterKeys> {
   let dataKeys: DataKeys | undefined;
   let rotating: Promise<string | undefined> | undefined;
   const logKey = ({ keyId }: Keyring): void => {

@@ -1,6 +1,7 @@
+import type { Logger } from "../base/logger.ts";
 import type { NodeSettings } from "../settings/settings.ts";
 import { type NodeCertificates, openCertificates } from "./certificates.ts";
-import type { NodeLogger, Reloadable } from "./host.ts";
+import type { Reloadable } from "./host.ts";
 import type { IdentityProvider } from "./identity-provider.ts";
 import { type MasterKeys, openMasterKeys } from "./master-keys.ts";
 
@@ -12,7 +13,7 @@ export type NodeKeys = Reloadable & {
 };
 
 /** Rejects with UnusableKeys, and then leaves nothing open. */
-export async function openKeys(settings: NodeSettings, logger: NodeLogger): Promise<NodeKeys> {
+export async function openKeys(settings: NodeSettings, logger: Logger): Promise<NodeKeys> {
   const opened: Reloadable[] = [];
   const track = <Keys extends Reloadable>(keys: Keys): Keys => {
     opened.push(keys);

@@ -1,7 +1,7 @@
 import { unreachable } from "../base/assert.ts";
+import type { Logger } from "../base/logger.ts";
 import { LogThrottle } from "../flow/log-throttle.ts";
 import type { ProtocolError } from "../replica/driver.ts";
-import type { NodeLogger } from "./host.ts";
 
 /** The same error from the same sender is logged once in this time. All are counted. */
 const quietMs = 10_000;
@@ -24,7 +24,7 @@ export type ProtocolErrorLog = {
 
 /** `retire` is called if this node's committed log conflicts with the cluster's. */
 export function protocolErrorLog(to: {
-  readonly logger: NodeLogger;
+  readonly logger: Logger;
   readonly retire: () => void;
 }): ProtocolErrorLog {
   const logThrottle = new LogThrottle({ quietMs, keysMax });

@@ -9,6 +9,9 @@ import { createWaitingServer } from "../../api/http/waiting-server.ts";
 import { createApiServer } from "../../api/server.ts";
 import { document } from "../../openapi/generated/document.ts";
 import { openLocation, resolveSource } from "../backup/catalog.ts";
+import { EarlierBackups } from "../backup/earlier-backups.ts";
+import { leaveLostStore } from "../backup/recover-store.ts";
+import { promoteFounders, restoreIfFounder } from "../backup/restore-from.ts";
 import type { DiskSpace } from "../base/disk-space.ts";
 import { type Bootstrapped, bootstrap } from "../bootstrap/bootstrap.ts";
 import { awaitRemoval } from "../bootstrap/discovery.ts";
@@ -40,7 +43,6 @@ import { createBackups, type NodeBackups, s3SettingsOf } from "./backups.ts";
 import { daysLeftGauge } from "./certificates.ts";
 import { clusterSizeOf } from "./cluster-size.ts";
 import { monitorDisk } from "./disk-monitor.ts";
-import { EarlierBackups } from "./earlier-backups.ts";
 import { logStorage, mismatchLog, voteLog } from "./event-log.ts";
 import { createFirstAdmin, readSuppliedToken } from "./first-admin.ts";
 import type { NodeHost, RunningNode } from "./host.ts";
@@ -58,10 +60,8 @@ import {
 import { protocolErrorLog } from "./protocol-errors.ts";
 import { readPages } from "./read-pages.ts";
 import { realApiPorts, realTime } from "./real-ports.ts";
-import { leaveLostStore } from "./recover-store.ts";
 import { proposeApproval } from "./recovery.ts";
 import { startRejoining } from "./rejoin.ts";
-import { promoteFounders, restoreIfFounder } from "./restore-from.ts";
 import { type Retire, retirement, retirementKindOf } from "./retirement.ts";
 import { stopServing } from "./stop-serving.ts";
 import { transportLog } from "./transport-log.ts";
@@ -233,6 +233,7 @@ async function openNode(settings: NodeSettings, host: KeyedHost): Promise<OpenNo
     .then((node) =>
       restoreIfFounder(settings, node, {
         masterKeys,
+        storage: storageOptions(settings),
         earlier,
         logger,
         signal,

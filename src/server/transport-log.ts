@@ -4,9 +4,9 @@
  * a count.
  */
 import { unreachable } from "../base/assert.ts";
+import type { Logger } from "../base/logger.ts";
 import { LogThrottle } from "../flow/log-throttle.ts";
 import type { TransportEvent } from "../transport/transport.ts";
-import type { NodeLogger } from "./host.ts";
 
 /** A peer stream closed. Each failed connection attempt also counts as an outgoing one. */
 export type StreamEnd = Extract<
@@ -42,7 +42,7 @@ const secretAdvice =
  * clock.
  */
 export function transportLog(
-  logger: NodeLogger,
+  logger: Logger,
   nowMs: () => number = () => performance.now(),
 ): (event: TransportEvent) => void {
   const startedMs = nowMs();
@@ -116,7 +116,7 @@ function reasonsOf(streams: Map<string, LogThrottle>, stream: string): LogThrott
 
 /** `transportLog` handles closed streams, which need rate limiting. */
 function logTransport(
-  logger: NodeLogger,
+  logger: Logger,
   { kind, ...fields }: Exclude<TransportEvent, StreamEnd>,
 ): void {
   switch (kind) {

@@ -119,7 +119,7 @@ describe.each([
     ["BootstrapLog", "src/bootstrap/ports.ts", ({ log }) => log],
     ["BootstrapPorts", "src/bootstrap/ports.ts", ({ bootstrap }) => bootstrap],
     ["DirectoryRecords", "src/bootstrap/ports.ts", ({ records }) => records],
-    ["Logger", "api/ports.ts", ({ log }) => log],
+    ["Logger", "src/base/logger.ts", ({ log }) => log],
     ["ApiPorts", "api/ports.ts", ({ api }) => api],
     ["Clock", "src/replica/ports.ts", ({ api }) => api.clock],
     ["EventLoop", "src/replica/ports.ts", ({ api }) => api.eventLoop],

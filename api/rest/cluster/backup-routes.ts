@@ -7,9 +7,9 @@ import {
   type Permission,
   type WatchSnapshot,
 } from "../../../src/service/service.ts";
+import { endLine, headLine, pageLines } from "../../../src/wire/snapshot-lines.ts";
 import { notFound } from "../../contract/problem.ts";
 import type { BodyParts } from "../../contract/reply.ts";
-import { endLine, headLine, pageLines } from "../../contract/snapshot-lines.ts";
 import type { RouteContext } from "../../http/context.ts";
 import { fail, json, readHeaders, readOptionsOf } from "../../operations/handler.ts";
 import type { Router } from "../router.ts";

@@ -13,11 +13,11 @@ import {
   tokenText,
   type WriteOptions,
 } from "../../../src/service/service.ts";
+import { isoTime } from "../../../src/wire/shapes.ts";
 import type { Schemas } from "../../contract/contract.ts";
 import { decodeCursor } from "../../contract/cursor.ts";
 import { parseItems } from "../../contract/fields.ts";
 import { invalidRequest, type Problem } from "../../contract/problem.ts";
-import { isoTime } from "../../contract/wire-format.ts";
 import type { Diagnostics, RouteContext } from "../../http/context.ts";
 import { originOf, traceIdOf } from "../../http/request-headers.ts";
 import {

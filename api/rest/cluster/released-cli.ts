@@ -11,13 +11,13 @@ import { createHash } from "node:crypto";
 import type { IncomingHttpHeaders } from "node:http";
 import type { SnapshotHead } from "../../../openapi/client/index.ts";
 import { ok } from "../../../src/base/result.ts";
-import type { BodyParts } from "../../contract/reply.ts";
 import {
   endLine,
   laterReleaseTable,
   lineOf,
   newerReleaseTable,
-} from "../../contract/snapshot-lines.ts";
+} from "../../../src/wire/snapshot-lines.ts";
+import type { BodyParts } from "../../contract/reply.ts";
 
 /** Up to this version, 0.3.0 can restore the snapshot, which a downgrade relies on. */
 const releasedClusterVersion = 7;

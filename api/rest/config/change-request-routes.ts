@@ -20,6 +20,7 @@ import {
   toRevision,
   transactionWritesMax,
 } from "../../../src/service/service.ts";
+import { isoTime } from "../../../src/wire/shapes.ts";
 import type { Schemas } from "../../contract/contract.ts";
 import { badCursor, decodeCursor, encodeCursor } from "../../contract/cursor.ts";
 import { commentOf, keyOf, parseItems } from "../../contract/fields.ts";
@@ -31,7 +32,7 @@ import {
   tooLarge,
   validationProblem,
 } from "../../contract/problem.ts";
-import { configEntryJson, isoTime } from "../../contract/wire-format.ts";
+import { configEntryJson } from "../../contract/wire-format.ts";
 import type { RouteContext } from "../../http/context.ts";
 import { batchBytesMax } from "../../limits/work-queues.ts";
 import {

@@ -7,12 +7,13 @@ import {
   toRevision,
   versionToRestore,
 } from "../../../src/service/service.ts";
+import { isoTime } from "../../../src/wire/shapes.ts";
 import type { BodyOf } from "../../contract/contract.ts";
 import { decodeCursor, encodeCursor } from "../../contract/cursor.ts";
 import { commentOf } from "../../contract/fields.ts";
 import { patchJson } from "../../contract/json-patches.ts";
 import { invalidRequest, type Problem } from "../../contract/problem.ts";
-import { configEntryJson, isoTime, shownJson } from "../../contract/wire-format.ts";
+import { configEntryJson, shownJson } from "../../contract/wire-format.ts";
 import type { RouteContext } from "../../http/context.ts";
 import { originOf } from "../../http/request-headers.ts";
 import type { FlowControl } from "../../limits/flow-control.ts";

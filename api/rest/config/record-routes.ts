@@ -8,9 +8,10 @@ import {
   readChangeRecord,
   toRevision,
 } from "../../../src/service/service.ts";
+import { isoTime } from "../../../src/wire/shapes.ts";
 import type { Schemas } from "../../contract/contract.ts";
 import { badCursor, decodeCursor, encodeCursor } from "../../contract/cursor.ts";
-import { configEntryJson, isoTime } from "../../contract/wire-format.ts";
+import { configEntryJson } from "../../contract/wire-format.ts";
 import type { RouteContext } from "../../http/context.ts";
 import {
   compoundCallOf,

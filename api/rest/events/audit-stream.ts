@@ -3,11 +3,11 @@
 // permissions, and that the node is current.
 import { err, ok, type Result } from "../../../src/base/result.ts";
 import type { AuditView, Caller, ServiceError } from "../../../src/service/service.ts";
+import { isoTime } from "../../../src/wire/shapes.ts";
 import type { Schemas } from "../../contract/contract.ts";
 import { invalidRequest, type Problem } from "../../contract/problem.ts";
 import type { BodyStream } from "../../contract/reply.ts";
 import { endEvent } from "../../contract/watch.ts";
-import { isoTime } from "../../contract/wire-format.ts";
 import type { Diagnostics, RouteContext, Shutdown } from "../../http/context.ts";
 import { fail } from "../../operations/handler.ts";
 

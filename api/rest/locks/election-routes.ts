@@ -2,12 +2,12 @@
 // and a member holds a lock under the group's prefix. Their value is the owner of the hold.
 import type { Result } from "../../../src/base/result.ts";
 import { type LockView, waitMsMax } from "../../../src/service/service.ts";
+import { remaining } from "../../../src/wire/shapes.ts";
 import type { BodyOf, Schemas } from "../../contract/contract.ts";
 import { decodeCursor } from "../../contract/cursor.ts";
 import { keyOf } from "../../contract/fields.ts";
 import type { Problem } from "../../contract/problem.ts";
 import { groupPrefix } from "../../contract/watch.ts";
-import { remaining } from "../../contract/wire-format.ts";
 import {
   fail,
   json,

@@ -1,7 +1,7 @@
 import { waitersShownMax } from "../../../src/service/service.ts";
+import { lockShape } from "../../../src/wire/shapes.ts";
 import { decodeCursor } from "../../contract/cursor.ts";
 import { commentOf, ownerOf } from "../../contract/fields.ts";
-import { lockShape } from "../../contract/wire-format.ts";
 import { originOf } from "../../http/request-headers.ts";
 import type { FlowControl } from "../../limits/flow-control.ts";
 import {

@@ -5,10 +5,10 @@
  * successor with a location of its own stops them only with a takeover of theirs.
  */
 import { type Location, LocationUnavailable } from "../../../src/backup/location.ts";
+import { checkedStore } from "../../../src/backup/replaced-store.ts";
 import { noVerdict, ReplacementCheck } from "../../../src/backup/replacement-check.ts";
 import { type TakeoverPlan, takeOver } from "../../../src/backup/takeover.ts";
 import { anyone } from "../../../src/machine/caller.ts";
-import { checkedStore } from "../../../src/server/replaced-store.ts";
 import type { KeyholdNode } from "../../../src/service/node.ts";
 import type { Report } from "../checks/finding.ts";
 import type { Cluster } from "../world/cluster.ts";

@@ -1,4 +1,4 @@
-import type { Logger } from "../../../api/ports.ts";
+import type { Logger } from "../../../src/base/logger.ts";
 
 const nothing = (): void => undefined;
 

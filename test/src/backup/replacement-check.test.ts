@@ -3,9 +3,9 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { directoryLocation } from "../../../src/backup/directory-location.ts";
 import { LocationUnavailable } from "../../../src/backup/location.ts";
+import { verdictIn } from "../../../src/backup/replaced-store.ts";
 import { noVerdict, ReplacementCheck } from "../../../src/backup/replacement-check.ts";
 import { takeOver } from "../../../src/backup/takeover.ts";
-import { verdictIn } from "../../../src/server/replaced-store.ts";
 import { memoryDirectory } from "../../kit/temporary-directory.ts";
 
 const stores = {

@@ -1,5 +1,4 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { keyShape } from "../../../api/contract/snapshot-lines.ts";
 import { configFieldsPieces } from "../../../api/contract/wire-format.ts";
 import { decodeCommand, encodeCommand } from "../../../src/codec/command-codec.ts";
 import { commitPut } from "../../../src/machine/commands/config-commands.ts";
@@ -11,6 +10,7 @@ import { newDraft } from "../../../src/machine/state/draft.ts";
 import { metaKey } from "../../../src/machine/state/keys.ts";
 import { versionBytes } from "../../../src/machine/state/usage.ts";
 import { type Review, toRevision } from "../../../src/machine/types.ts";
+import { keyShape } from "../../../src/wire/snapshot-lines.ts";
 import { bytes, MachineFixture } from "../machine/machine-fixture.ts";
 
 describe("a command that gains two tagged fields", () => {

@@ -1,8 +1,8 @@
 // Serializes a store as JSON Lines, in the schema `SnapshotLine`.
 import { isUtf8 } from "node:buffer";
-import type { ConfigEntry, NodeStatus, SnapshotPage } from "../../src/service/service.ts";
-import type { Schemas } from "./contract.ts";
-import { isoTime, leaseShape, lockShape } from "./wire-format.ts";
+import type { SnapshotKey, SnapshotLine } from "../../openapi/generated/types.ts";
+import type { ConfigEntry, NodeStatus, SnapshotPage } from "../service/service.ts";
+import { isoTime, leaseShape, lockShape } from "./shapes.ts";
 
 /** No release has this table. A row in it makes 0.2.0 and 0.3.0 reject the snapshot. */
 export const newerReleaseTable = "of a newer release";
@@ -49,14 +49,14 @@ export function endLine(end: { readonly lines: number; readonly sha256: string }
   return lineOf({ kind: "end", ...end });
 }
 
-export function lineOf(line: Schemas["SnapshotLine"]): string {
+export function lineOf(line: SnapshotLine): string {
   return `${JSON.stringify(line)}\n`;
 }
 
 /**
  * JSON values are also embedded as strings, which preserves their bytes and keeps them on one line.
  */
-export function keyShape({ key, record }: ConfigEntry): Schemas["SnapshotKey"] {
+export function keyShape({ key, record }: ConfigEntry): SnapshotKey {
   const {
     value,
     contentType,

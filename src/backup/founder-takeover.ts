@@ -1,18 +1,19 @@
 /** Carries out `KEYHOLD_TAKE_OVER_FROM`, and reports which stores that stops, and which not. */
-import type { StoreOrigin } from "../backup/lineage.ts";
-import { type Location, LocationUnavailable, whenAvailable } from "../backup/location.ts";
-import { canBeTakenOver, ownershipOf, takeOverCommand } from "../backup/ownership.ts";
-import type { Listing } from "../backup/restore-check.ts";
+
+import { messageOf } from "../base/assert.ts";
+import type { Logger } from "../base/logger.ts";
+import type { Wait } from "../base/waiting.ts";
+import type { NodeSettings } from "../settings/settings.ts";
+import type { StoreOrigin } from "./lineage.ts";
+import { type Location, LocationUnavailable, whenAvailable } from "./location.ts";
+import { canBeTakenOver, ownershipOf, takeOverCommand } from "./ownership.ts";
+import type { Listing } from "./restore-check.ts";
 import {
   describeStore,
   type TakeoverPlan,
   TakeoverRejected,
   takeOverAsFounder,
-} from "../backup/takeover.ts";
-import { messageOf } from "../base/assert.ts";
-import type { Wait } from "../base/waiting.ts";
-import type { NodeSettings } from "../settings/settings.ts";
-import type { NodeLogger } from "./host.ts";
+} from "./takeover.ts";
 
 type Founder = {
   readonly settings: Pick<NodeSettings, "nodeId" | "takeOverFrom">;
@@ -22,7 +23,7 @@ type Founder = {
   readonly source: Location | undefined;
   /** What all nodes have listed before the takeover. */
   readonly listings: readonly Listing[];
-  readonly logger: Pick<NodeLogger, "info" | "warn">;
+  readonly logger: Pick<Logger, "info" | "warn">;
   readonly signal: AbortSignal;
   readonly onWaiting: (cause: Wait) => void;
 };

@@ -1,27 +1,8 @@
 /**
- * Gathers the evidence for `backup/restore-check.ts`. It lists this node's locations, shares them
+ * Gathers the evidence for `restore-check.ts`. It lists this node's locations, shares them
  * with the other nodes, and chooses the first state of a new cluster.
  */
-import {
-  essentialNames,
-  findInCatalog,
-  parseCatalog,
-  readCatalog,
-  type SnapshotSource,
-} from "../backup/catalog.ts";
-import { type Location, LocationUnavailable } from "../backup/location.ts";
-import { type Catalog, ownershipOf } from "../backup/ownership.ts";
-import {
-  backupElsewhere,
-  type Founding,
-  foundingBlocker,
-  type Listing,
-  laterBackup,
-  type Origin,
-  takeOverSetting,
-} from "../backup/restore-check.ts";
-import { headOf, InvalidSnapshot } from "../backup/snapshot-reader.ts";
-import { takeoverBlocker } from "../backup/takeover.ts";
+
 import { messageOf } from "../base/assert.ts";
 import type { BackupReport, LocationReport } from "../base/backup-report.ts";
 import { err, ok, type Result } from "../base/result.ts";
@@ -32,6 +13,26 @@ import { bestSurvivor, restoringFounder } from "../bootstrap/restoring-founder.t
 import type { Keyring } from "../security/encryption.ts";
 import type { NodeSettings } from "../settings/settings.ts";
 import type { InstanceSet } from "../transport/cluster-info.ts";
+import {
+  essentialNames,
+  findInCatalog,
+  parseCatalog,
+  readCatalog,
+  type SnapshotSource,
+} from "./catalog.ts";
+import { type Location, LocationUnavailable } from "./location.ts";
+import { type Catalog, ownershipOf } from "./ownership.ts";
+import {
+  backupElsewhere,
+  type Founding,
+  foundingBlocker,
+  type Listing,
+  laterBackup,
+  type Origin,
+  takeOverSetting,
+} from "./restore-check.ts";
+import { headOf, InvalidSnapshot } from "./snapshot-reader.ts";
+import { takeoverBlocker } from "./takeover.ts";
 
 type Settings = Pick<
   NodeSettings,

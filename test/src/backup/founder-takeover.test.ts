@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { backupName, readCatalog } from "../../../src/backup/catalog.ts";
+import { takeOverIfAsked } from "../../../src/backup/founder-takeover.ts";
 import { ownershipOf } from "../../../src/backup/ownership.ts";
-import { takeOverIfAsked } from "../../../src/server/founder-takeover.ts";
 
 const store = { storeId: "new", from: "old", revision: 2e9 };
 const backup = backupName({ storeId: "old", revision: 7, createdAtMs: Date.now() - 3 * 3_600_000 });

@@ -4,8 +4,6 @@
  * as usual, and `restore-from.ts` replays the best log.
  */
 import { randomBytes } from "node:crypto";
-import { lastVoters } from "../backup/recover-cluster.ts";
-import { withOwnedNode } from "../backup/stopped-node.ts";
 import { messageOf } from "../base/assert.ts";
 import { memberName } from "../base/member-name.ts";
 import { awaitStoreStopped } from "../bootstrap/discovery.ts";
@@ -20,6 +18,8 @@ import type { NodeSettings } from "../settings/settings.ts";
 import { finishSettingStoreAside, setStoreAside } from "../storage/former-member.ts";
 import { readIdentity } from "../storage/identity-file.ts";
 import { emptyHistory } from "../storage/incarnation-history.ts";
+import { lastVoters } from "./recover-cluster.ts";
+import { withOwnedNode } from "./stopped-node.ts";
 
 /**
  * Does nothing unless the data directory, which the caller has locked, belongs to the store to

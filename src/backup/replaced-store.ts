@@ -1,13 +1,7 @@
 /** Connects the replacement check to a node, and keeps its verdict across restarts. */
 import { join } from "node:path";
-import type { Location } from "../backup/location.ts";
-import {
-  noVerdict,
-  ReplacementCheck,
-  type ReplacementOptions,
-  type Verdict,
-} from "../backup/replacement-check.ts";
 import { messageOf } from "../base/assert.ts";
+import type { Logger } from "../base/logger.ts";
 import { own } from "../base/objects.ts";
 import { ringOf } from "../machine/audit.ts";
 import { auditRange } from "../machine/state/keys.ts";
@@ -16,13 +10,19 @@ import type { KeyholdNode } from "../service/node.ts";
 import { thisNode } from "../service/service.ts";
 import type { NodeSettings } from "../settings/settings.ts";
 import { readChecksummed, writeChecksummedAsync } from "../storage/checksummed-file.ts";
-import type { NodeLogger } from "./host.ts";
+import type { Location } from "./location.ts";
+import {
+  noVerdict,
+  ReplacementCheck,
+  type ReplacementOptions,
+  type Verdict,
+} from "./replacement-check.ts";
 
 type Node = {
   readonly service: KeyholdNode;
   /** Undefined if the node makes no backups. */
   readonly location: Location | undefined;
-  readonly logger: NodeLogger;
+  readonly logger: Logger;
   readonly signal: AbortSignal;
 };
 

@@ -1,10 +1,10 @@
 import { setImmediate as nextIteration } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { backupName } from "../../../src/backup/catalog.ts";
+import { EarlierBackups } from "../../../src/backup/earlier-backups.ts";
 import { LocationUnavailable } from "../../../src/backup/location.ts";
 import { parseBackupReport } from "../../../src/base/backup-report.ts";
 import { survivorMark } from "../../../src/bootstrap/restoring-founder.ts";
-import { EarlierBackups } from "../../../src/server/earlier-backups.ts";
 
 const [first, second, third] = ["1", "2", "3"].map((digit) => digit.repeat(16));
 const nameOf = (storeId, revision) => backupName({ storeId, revision, createdAtMs: revision });

@@ -3,16 +3,8 @@
  * or empty.
  */
 import { setTimeout as delay } from "node:timers/promises";
-import { reserveFirstRevision, type SnapshotSource } from "../backup/catalog.ts";
-import { firstRevision } from "../backup/first-revision.ts";
-import { loadSnapshot } from "../backup/load-snapshot.ts";
-import { whenAvailable } from "../backup/location.ts";
-import { NewState } from "../backup/new-state.ts";
-import { loadSurvivor } from "../backup/recover-cluster.ts";
-import { laterBackup, type Origin, pathOf } from "../backup/restore-check.ts";
-import { checkSnapshot } from "../backup/snapshot-reader.ts";
-import { withOwnedNode } from "../backup/stopped-node.ts";
 import type { LocationReport } from "../base/backup-report.ts";
+import type { Logger } from "../base/logger.ts";
 import type { Wait } from "../base/waiting.ts";
 import type { Bootstrapped } from "../bootstrap/bootstrap.ts";
 import { SettingContradicted } from "../bootstrap/errors.ts";
@@ -22,26 +14,38 @@ import type { NewStore } from "../machine/restore.ts";
 import { restoredCounters } from "../machine/restore-keys.ts";
 import { clusterVersionSupported } from "../machine/versions.ts";
 import type { Membership } from "../raft/types.ts";
+import type { Cipher, Keyring } from "../security/encryption.ts";
 import type { KeyholdNode } from "../service/node.ts";
 import { thisNode } from "../service/service.ts";
 import type { NodeSettings } from "../settings/settings.ts";
 import { currentState, removeUnfinishedStates } from "../storage/directory.ts";
 import { formerStorePath } from "../storage/former-member.ts";
+import type { Owner } from "../storage/node-records.ts";
+import { reserveFirstRevision, type SnapshotSource } from "./catalog.ts";
 import {
   cannotRestore,
   type EarlierBackups,
   type FirstState,
   whyUnusable,
 } from "./earlier-backups.ts";
+import { firstRevision } from "./first-revision.ts";
 import { takeOverIfAsked } from "./founder-takeover.ts";
-import type { NodeLogger } from "./host.ts";
-import type { MasterKeys } from "./master-keys.ts";
-import { storageOptions } from "./node-options.ts";
+import { loadSnapshot } from "./load-snapshot.ts";
+import { whenAvailable } from "./location.ts";
+import { NewState } from "./new-state.ts";
+import { loadSurvivor } from "./recover-cluster.ts";
+import { laterBackup, type Origin, pathOf } from "./restore-check.ts";
+import { checkSnapshot } from "./snapshot-reader.ts";
+import { withOwnedNode } from "./stopped-node.ts";
 
 type Host = {
-  readonly masterKeys: MasterKeys;
+  readonly masterKeys: {
+    readonly unlock: (directory: string) => Promise<Cipher | undefined>;
+    readonly current: () => Keyring | undefined;
+  };
+  readonly storage: Omit<Owner, "clusterId" | "nodeId" | "cipher">;
   readonly earlier: EarlierBackups;
-  readonly logger: NodeLogger;
+  readonly logger: Logger;
   readonly signal: AbortSignal;
   /** Keeps the probes responding meanwhile. */
   readonly onWaiting: (cause: Wait) => void;
@@ -140,7 +144,7 @@ async function restore(
     removeUnfinishedStates(settings.dataDir);
     state = new NewState();
     await state.begin({
-      ...storageOptions(settings),
+      ...host.storage,
       clusterId,
       nodeId,
       cipher: await masterKeys.unlock(settings.dataDir),
@@ -204,7 +208,7 @@ async function awaitFirstState(
   }
 }
 
-function warnOfWritesLeftOut({ origin, listings }: Source, logger: NodeLogger): void {
+function warnOfWritesLeftOut({ origin, listings }: Source, logger: Logger): void {
   if (origin === undefined) return;
   const { revision } = origin;
   const later = laterBackup(origin, listings);
