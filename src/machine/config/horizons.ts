@@ -1,11 +1,20 @@
 /**
- * Tracks how far back deletions are known. When the last version of a deleted key is dropped,
- * nothing shows that the key ever existed, and a rollback to that time would silently leave it out.
- * A horizon turns such a read into a `compacted` error.
+ * Tracks how far back the history of deleted keys is complete. Once compaction has dropped the last
+ * version of a deleted key, nothing shows that the key existed, and a rollback to that time would
+ * silently leave it out. A horizon makes a read before it fail with `compacted` instead.
  *
- * Each row of `horizons` covers as many forgotten keys as it can without reaching into a folder
- * that has keys or history and has forgotten nothing. Before cluster version 7, the counters hold
- * one horizon for the store and one for each retention policy. Those stay in force.
+ * The invariant, for every dropped deletion of a key and every scope that contains the key:
+ *
+ *     historyHorizon(scope).revision >= the revision of the deletion
+ *
+ * A horizon that is too late is safe, but rejects reads that would have been correct. One row for
+ * each key would be exact, but would grow without limit. So keys share rows. For example, the store
+ * has `jobs/8` and `jobs/daily/a`, and drops the deletion of `jobs/7` at revision 160. It writes the
+ * row "directly in `jobs/`: 160". A rollback of `jobs/` to revision 150 then fails, and a rollback
+ * of `jobs/daily/` still works.
+ *
+ * Cluster versions before 7 write no rows. They keep one horizon for the store and one for each
+ * retention policy in `meta.horizons`, and those still apply after an upgrade.
  */
 import { nameOfScope, type Scope } from "../caller.ts";
 import { horizonsMax, horizonsTogether, policiesMax } from "../limits.ts";
@@ -28,7 +37,7 @@ import { changeAt } from "./change-log.ts";
 /** A prefix with more rows than this is read as if it had the latest horizon of the store. */
 const rowsReadMax = 256;
 
-/** The latest revision and time at which a deletion in `scope` may have been forgotten. */
+/** The latest revision and time at which a deletion in `scope` may have been dropped. */
 export function historyHorizon(
   tables: TableReader,
   meta: MetaRecord,
@@ -56,7 +65,8 @@ export function historyHorizon(
 }
 
 /**
- * The horizons in the counters. Until long history begins, everything below the window is unknown.
+ * The horizons in `meta`. A store from before `longHistorySinceVersion` has none, and has dropped
+ * every deletion up to its `compactRevision`.
  */
 export function horizonsOf(tables: TableReader, meta: MetaRecord): readonly Horizon[] {
   const { horizons, compactRevision: revision } = meta;
@@ -66,23 +76,26 @@ export function horizonsOf(tables: TableReader, meta: MetaRecord): readonly Hori
   return [{ prefix: "", revision, wallTimeMs }];
 }
 
-/** Records, before cluster version 7, that a deletion under `forgotten.prefix` was dropped. */
-export function advanceWideHorizon({ meta }: Draft, forgotten: Horizon): void {
+/** Records, before cluster version 7, that a deletion under `dropped.prefix` was dropped. */
+export function advanceWideHorizon({ meta }: Draft, dropped: Horizon): void {
   const { horizons = [] } = meta;
-  // Prefixes come from policies, but outlive them.
-  const prefix = horizons.length > 2 * policiesMax ? "" : forgotten.prefix;
-  const isMerged = (horizon: Horizon) => horizon.prefix === prefix || prefix !== forgotten.prefix;
+  // A horizon stays when its policy is deleted, so too many are merged into one for the store.
+  const prefix = horizons.length > 2 * policiesMax ? "" : dropped.prefix;
+  const isMerged = (horizon: Horizon) => horizon.prefix === prefix || prefix !== dropped.prefix;
   meta.horizons = [
     ...horizons.filter((one) => !isMerged(one)),
-    { prefix, ...latest([forgotten, ...horizons.filter(isMerged)]) },
+    { prefix, ...latest([dropped, ...horizons.filter(isMerged)]) },
   ];
 }
 
 /** Records that a deletion of `key` was dropped. */
 export function advanceHorizon(draft: Draft, key: string, deletion: PointInHistory): void {
   const { tables, meta } = draft;
-  const own = rowFor(draft, key);
-  const row = tables.get("horizons", own) === undefined ? withinLimit(draft, own) : own;
+  const preferred = rowFor(draft, key);
+  const row =
+    tables.get("horizons", preferred) === undefined
+      ? widenedIfTooMany(draft, preferred)
+      : preferred;
   const covered = rowsUnder(tables, row, horizonsTogether);
   for (const [other] of covered) if (other !== row) tables.delete("horizons", other);
   tables.put("horizons", row, latest([deletion, ...covered.map(([, horizon]) => horizon)]));
@@ -92,23 +105,31 @@ export function advanceHorizon(draft: Draft, key: string, deletion: PointInHisto
 }
 
 /**
- * While the key's folder has other keys, its forgotten keys share one row, which does not cover its
- * subfolders. Otherwise the row covers the shortest prefix of the key that no other key has.
+ * Chooses the row for the dropped deletion of `key`, from the other keys that exist or have history:
+ *
+ *     key      other key   row
+ *     jobs/7   jobs/8      directly in `jobs/`, because the folder is still in use
+ *     tmp/7    team/a      under `tm`, the shortest prefix of the key that no other key has
+ *     db       db/url      exactly `db`, because the other key has all of its prefixes
  */
 function rowFor(draft: Draft, key: string): string {
   const folder = folderOf(key);
   const areas = [undefined, ...historyAreas(toRevision(0), draft.meta)];
-  const otherKey = (area: string | undefined, prefix: string) => {
+  const otherKeyUnder = (area: string | undefined, prefix: string) => {
     const first = firstKey(draft, area, prefix, false);
     const other = first === key ? firstKey(draft, area, key, true) : first;
     return other?.startsWith(prefix) ? other : undefined;
   };
-  if (folder !== "" && areas.some((area) => otherKey(area, folder) !== undefined))
+  if (folder !== "" && areas.some((area) => otherKeyUnder(area, folder) !== undefined))
     return horizonKeys.directlyIn(folder);
 
   let prefix = "";
   for (const area of areas)
-    for (let other = otherKey(area, prefix); other !== undefined; other = otherKey(area, prefix)) {
+    for (
+      let other = otherKeyUnder(area, prefix);
+      other !== undefined;
+      other = otherKeyUnder(area, prefix)
+    ) {
       const shared = commonPrefix(key, other);
       const [next] = key.slice(shared.length);
       if (next === undefined) return horizonKeys.exactly(key);
@@ -117,27 +138,27 @@ function rowFor(draft: Draft, key: string): string {
   return horizonKeys.under(prefix);
 }
 
-/** The first key at or after `start` in an area of `history`, or among the current keys. */
+/** The first key from `start` on, in an area of `history`, or without one among the current keys. */
 function firstKey(
   draft: Draft,
   area: string | undefined,
   start: string,
-  isPassed: boolean,
+  excludesStart: boolean,
 ): string | undefined {
   const { tables } = draft;
   draft.work += 1;
   if (area === undefined)
-    return seekKey(tables, "config", { from: isPassed ? keyAfter(start) : start });
-  const row = seekKey(tables, "history", historyFrom(area, start, isPassed));
+    return seekKey(tables, "config", { from: excludesStart ? keyAfter(start) : start });
+  const row = seekKey(tables, "history", historyFrom(area, start, excludesStart));
   return row && parseHistoryName(row);
 }
 
 /**
- * Widens a new row until it replaces the most similar one, if there are too many. Between half of
- * the limit and the limit, only names with a common prefix in one folder merge, which spares the
- * others.
+ * Limits the number of rows, by widening a new row to the longest prefix that it shares with another.
+ * From half of `horizonsMax` on, `runs/a1` and `runs/a2` merge into `runs/a`. Only at `horizonsMax`
+ * do `runs/a` and `runs/b` merge into `runs/`, which also covers every other key in that folder.
  */
-function withinLimit({ tables, meta }: Draft, row: string): string {
+function widenedIfTooMany({ tables, meta }: Draft, row: string): string {
   const { horizonCount = 0 } = meta;
   if (2 * horizonCount < horizonsMax) return row;
   const [before] = tables.range("horizons", { below: row, reverse: true, limit: 1 });

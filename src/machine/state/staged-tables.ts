@@ -1,8 +1,14 @@
 /**
- * Lays the writes of applied entries that are not on disk yet over the tables on disk, in two
- * layers: one accumulates, and the other is being written. A read tries the accumulating layer,
- * then the other, then the cache, and then the disk. A range read skips the gaps that deletions
- * have left, so its cost does not depend on how many rows were deleted.
+ * A write buffer in front of the tables on disk, like the two memtables of an LSM tree. It holds the
+ * rows that apply has written and that no checkpoint has stored yet. A read takes a key from the
+ * first of these layers that has it:
+ *
+ * 1. `accumulating`: the writes since the last checkpoint began.
+ * 2. `inFlight`: the writes that the running checkpoint is storing.
+ * 3. `base`: the tables on disk, behind a cache.
+ *
+ * A deletion is a tombstone, which hides the key in the later layers. Range reads skip runs of
+ * tombstones (`gaps.ts`), so their cost does not depend on how many rows were deleted.
  */
 import { assert } from "../../base/assert.ts";
 import { extended } from "../../base/objects.ts";
@@ -24,23 +30,23 @@ import {
   tableNames,
 } from "./tables.ts";
 
-/** A written key; `record` undefined says that it is deleted, whatever lies below. */
+/** The last write of a key in one layer. Without a `record`, it is a tombstone. */
 type StagedRow<Name extends TableName> = {
   readonly key: string;
   readonly record: Tables[Name] | undefined;
-  /** No row lies below it, so it can go without a trace. */
+  /** The key did not exist when this layer began, so deleting it needs no tombstone. */
   readonly isNew: boolean;
 };
 /**
- * Rows that are kept for open views. They take about 20 MB, and last for some seconds at 5,000
- * changes of locks and leases a second.
+ * The limit on the replaced rows that `openView` keeps. That many take about 20 MB, and let a view
+ * stay open for some seconds at 5,000 changes of locks and leases a second.
  */
 export const pastRowsMaxDefault = 50_000;
 /**
  * Leases and deadlines are small and change next to each other, so a checkpoint writes many of them
  * for the cost of one other row.
  */
-const leaseRowShare = 1 / 4;
+const leaseRowWeight = 1 / 4;
 type Layer = { readonly [Name in TableName]: OrderedMap<StagedRow<Name>> };
 type Row<Name extends TableName> = readonly [key: string, record: Tables[Name]];
 /** A part of a range between two gaps, and the rows that were staged in it when the read began. */
@@ -50,8 +56,8 @@ type Part<Name extends TableName> = {
 };
 
 /**
- * Staged writes over a base. The base must change only by what `freeze` returned; `settle` must be
- * called once that is written.
+ * A checkpoint calls `freeze`, writes the returned rows to the base, and then calls `settle`. After
+ * any other change of the base, such as the installation of a snapshot, call `reset`.
  */
 export class StagedTables implements TableWriter {
   readonly requestIds: RequestIds;
@@ -100,7 +106,7 @@ export class StagedTables implements TableWriter {
     return this.#past.open();
   }
 
-  /** Rows that are kept for open views. */
+  /** The number of replaced rows that open views still need. */
   get keptRows(): number {
     return this.#past.count;
   }
@@ -122,7 +128,7 @@ export class StagedTables implements TableWriter {
     return this.#accumulatedRows > 0;
   }
 
-  /** Rows that the next `freeze` would return. One of `leaseRows` counts as `leaseRowShare`. */
+  /** The rows that `freeze` would return, with each lease or deadline weighted by `leaseRowWeight`. */
   get accumulatedRows(): number {
     return this.#accumulatedRows;
   }
@@ -166,7 +172,7 @@ export class StagedTables implements TableWriter {
     return writes;
   }
 
-  /** What `freeze` returned is on disk: the base shows it now. */
+  /** Drops the frozen layer. Call it once the base has its rows. */
   settle(): void {
     const layer = this.#inFlight;
     assert(layer !== undefined, "settled without a layer in flight");
@@ -198,11 +204,11 @@ export class StagedTables implements TableWriter {
 
   /** The first key of any layer, whether or not its row is deleted. */
   #firstKey(table: TableName, from: string): string | undefined {
-    const staged = earlier(
+    const staged = smallerKey(
       this.#accumulating[table].firstKey(from),
       this.#inFlight?.[table].firstKey(from),
     );
-    return earlier(staged, this.#base.firstKey(table, from));
+    return smallerKey(staged, this.#base.firstKey(table, from));
   }
 
   #beginLayer(): void {
@@ -217,19 +223,19 @@ export class StagedTables implements TableWriter {
     if (viewedNames.has(table)) this.#past.beforeWrite(table, key);
     const rows = this.#accumulating[table];
     const before = rows.get(key);
-    const share = table === "leases" || table === "deadlines" ? leaseRowShare : 1;
+    const weight = table === "leases" || table === "deadlines" ? leaseRowWeight : 1;
     this.#accumulatedWrites += 1;
     // Other records have no part that could be large.
     if (record !== undefined && (table === "config" || table === "history"))
       this.#accumulatedBytes += valueBytesOf(record as Tables["config"]);
     if (before === undefined) {
       rows.set(key, row);
-      this.#accumulatedRows += share;
+      this.#accumulatedRows += weight;
     } else if (before.isNew && record === undefined) {
       rows.delete(key);
-      this.#accumulatedRows -= share;
+      this.#accumulatedRows -= weight;
     } else {
-      // What lies below has not changed since the first write of the key to this layer.
+      // Only the key's first write in this layer knows whether the key existed before.
       rows.set(key, before.isNew === row.isNew ? row : { key, record, isNew: before.isNew });
     }
     if (record === undefined) {
@@ -245,10 +251,10 @@ export class StagedTables implements TableWriter {
     limit: number,
   ): readonly Row<Name>[] {
     const range = extended(part, { limit });
-    const upper = rowsOf(this.#accumulating[table], range);
-    const lower = rowsOf(this.#inFlight?.[table], range);
-    // Outside the gaps, a deletion in the lower layer always has a row of the upper one over it.
-    return (lower.length === 0 ? upper : [...mergeRows(upper, lower, range)]) as Row<Name>[];
+    const newer = rowsOf(this.#accumulating[table], range);
+    const older = rowsOf(this.#inFlight?.[table], range);
+    // No tombstone remains: a key that is deleted in `older` lies in a gap, unless `newer` has put it.
+    return (older.length === 0 ? newer : [...mergeRows(newer, older, range)]) as Row<Name>[];
   }
 
   /** Reads the base only as far as the caller iterates. */
@@ -270,7 +276,7 @@ export class StagedTables implements TableWriter {
   }
 }
 
-function earlier(a: string | undefined, b: string | undefined): string | undefined {
+function smallerKey(a: string | undefined, b: string | undefined): string | undefined {
   return a === undefined || (b !== undefined && compareKeys(b, a) < 0) ? b : a;
 }
 
@@ -287,29 +293,29 @@ function rowsOf<Name extends TableName>(
   return layer.range(range).map(([key, { record }]) => [key, record]);
 }
 
-/** Merges two sorted series of rows, up to the limit of the range. For equal keys, `upper` wins. */
+/** Merges two sorted series of rows, up to the limit of the range. For equal keys, `newer` wins. */
 function* mergeRows<Entry extends readonly [key: string, record: unknown]>(
-  upper: readonly Entry[],
-  lower: Iterable<Entry>,
+  newer: readonly Entry[],
+  older: Iterable<Entry>,
   range: KeyRange,
 ): Iterable<Entry> {
   let rowsLeft = range.limit ?? Number.POSITIVE_INFINITY;
   let i = 0;
-  for (const below of lower) {
-    let row = upper[i];
-    for (; row !== undefined && before(row[0], below[0], range); row = upper[++i]) {
+  for (const old of older) {
+    let row = newer[i];
+    for (; row !== undefined && precedes(row[0], old[0], range); row = newer[++i]) {
       yield row;
       if (--rowsLeft === 0) return;
     }
-    if (row?.[0] === below[0]) i += 1;
-    yield row?.[0] === below[0] ? row : below;
+    if (row?.[0] === old[0]) i += 1;
+    yield row?.[0] === old[0] ? row : old;
     if (--rowsLeft === 0) return;
   }
-  yield* upper.slice(i, i + rowsLeft);
+  yield* newer.slice(i, i + rowsLeft);
 }
 
 /** Whether key `a` comes before key `b` in the direction of the range. */
-function before(a: string, b: string, range: KeyRange): boolean {
+function precedes(a: string, b: string, range: KeyRange): boolean {
   const order = compareKeys(a, b);
   return range.reverse === true ? order > 0 : order < 0;
 }

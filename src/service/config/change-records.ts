@@ -15,8 +15,8 @@ import {
   isOutdated,
   mayRead,
   type RecordedVersion,
-  readViews,
-  replacedBy,
+  readRequestRecords,
+  readTargetVersions,
   versionWrittenAt,
 } from "./change-request-targets.ts";
 import { forEachStaged, maySee } from "./change-requests.ts";
@@ -82,7 +82,7 @@ export async function listRecords(
   const items: RecordSummary[] = [];
   let keyLength = 0;
   for (let below = before; ; ) {
-    const page = await readViews(call, { id: null, before: below });
+    const page = await readRequestRecords(call, { id: null, before: below });
     if (!page.ok) return page;
     const { next, revision } = page.value;
     const recorded = new Map(page.value.items.map((view) => [view.id, view]));
@@ -133,7 +133,7 @@ export async function readChangeRecord(
       changes.push(change);
       continue;
     }
-    const replaced = await replacedBy(call, reviewed, view.head.revision);
+    const replaced = await readTargetVersions(call, reviewed, view.head.revision);
     if (!replaced.ok) return replaced;
     const { base, movedTo } = replaced.value;
     const moved = movedTo && { movedTo: limited(movedTo) };
@@ -153,14 +153,14 @@ async function findView(
   call: CompoundCall,
   id: Revision,
 ): Promise<Result<ChangeRequestView | undefined, ServiceError>> {
-  const first = await readViews(call, { id, before: null });
+  const first = await readRequestRecords(call, { id, before: null });
   if (!first.ok) return first;
   const [recorded] = first.value.items;
   if (recorded !== undefined && recorded.head.isAdopted !== true) return ok(recorded);
   const pending = await pendingViews(call, (other) => other === id);
   if (!pending.ok) return pending;
   // The request may have been decided during the scan.
-  const second = await readViews(call, { id, before: null });
+  const second = await readRequestRecords(call, { id, before: null });
   return second.ok ? ok(merged(second.value.items[0], pending.value.get(id))) : second;
 }
 

@@ -1,5 +1,8 @@
-// Reads the keys that change requests would change: what they were, whether they have moved, and
-// whether an emergency override made them what they are.
+// Reads the targets of change requests, which are the keys that an approval would write.
+//
+// A target's base is the version that it had when the change was proposed. The target has moved if
+// it has another version now, and the request is then outdated. For example, `db/url` is written at
+// revision 5, and a change of it is proposed at 8, so the base is 5. A put at 9 moves it to 9.
 import { err, ok, type Result } from "../../base/result.ts";
 import type { Permissions } from "../../machine/caller.ts";
 import { covers } from "../../machine/identity/authorize.ts";
@@ -10,10 +13,11 @@ import type { ServiceError } from "../types.ts";
 import { type ChangeRequest, ownReads } from "./change-requests.ts";
 import { type CompoundCall, readNext } from "./compound-call.ts";
 
-/** A key at one moment. A null revision means that it did not exist. */
+/** One version of a key. `revision` is null if the key did not exist. */
 export type RecordedVersion = {
   readonly revision: Revision | null;
   readonly record?: ConfigRecord;
+  /** Why there is no `record`, although the key existed. */
   readonly missing?: "purged" | "expired" | "tooLarge";
 };
 
@@ -25,11 +29,11 @@ type StandingOverride = {
   readonly deleted: boolean;
 };
 
-const viewsPerRead = 100;
+const requestsPerRead = 100;
 
 /**
- * The overrides that a change of `keys` would replace, among the keys that the caller may read. They
- * do not depend on a request's base, so no amendment or refresh hides one.
+ * Finds those of `keys` that the caller may read and whose last change was an emergency override.
+ * It ignores the request's base, because a refresh advances the base and would hide the override.
  */
 export async function overridesAmong(
   call: CompoundCall,
@@ -59,29 +63,29 @@ export async function overridesAmong(
   return ok(found);
 }
 
-/** Whether a waiting key that the caller may read has changed since it was staged at `revision`. */
+/** Whether an undecided target that the caller may read has moved since `revision`. */
 export async function isOutdated(
   call: CompoundCall,
   granted: Permissions,
   { keys, revision }: Pick<ChangeRequestView, "keys"> & { readonly revision: Revision },
 ): Promise<Result<boolean, ServiceError>> {
-  for (const reviewed of keys) {
-    if (reviewed.outcome !== undefined || !mayRead(granted, reviewed.key)) continue;
-    const replaced = await replacedBy(call, reviewed, revision);
-    if (!replaced.ok) return replaced;
-    if (replaced.value.movedTo !== undefined) return ok(true);
+  for (const target of keys) {
+    if (target.outcome !== undefined || !mayRead(granted, target.key)) continue;
+    const versions = await readTargetVersions(call, target, revision);
+    if (!versions.ok) return versions;
+    if (versions.value.movedTo !== undefined) return ok(true);
   }
   return ok(false);
 }
 
-/** As `isOutdated`, for a request that was found among the staged keys. */
+/** As `isOutdated`, but first reads the caller's permissions and the request's recorded bases. */
 export async function isChangeRequestOutdated(
   call: CompoundCall,
   { id, revision, changes }: ChangeRequest,
 ): Promise<Result<boolean, ServiceError>> {
   const self = await readNext(call, { kind: "self" });
   if (!self.ok) return self;
-  const views = await readViews(call, { id, before: null });
+  const views = await readRequestRecords(call, { id, before: null });
   if (!views.ok) return views;
   const recorded = views.value.items[0]?.keys ?? [];
   const keys = changes.map(
@@ -94,15 +98,19 @@ export function mayRead(granted: Permissions, key: string): boolean {
   return covers(granted, { kind: "config", verb: "read", exact: key });
 }
 
-/** What the key was when it was staged at `revision`, and what it became if it moved. */
-export async function replacedBy(
+/**
+ * Reads the base of a target that was proposed at `revision`. If the target has moved, `movedTo` is
+ * its current version, or for an approved request the version that the approval overwrote.
+ */
+export async function readTargetVersions(
   call: CompoundCall,
-  { key, base: known, outcome, overwrote }: ChangeRequestView["keys"][number],
+  { key, base: recordedBase, outcome, overwrote }: ChangeRequestView["keys"][number],
   revision: Revision,
 ): Promise<Result<{ base: RecordedVersion; movedTo?: RecordedVersion }, ServiceError>> {
-  const base = await (known === undefined
-    ? versionHeldAt(call, key, revision)
-    : versionWrittenAt(call, key, known));
+  // A request from before `changeRequestRecordsSinceVersion` has no recorded base.
+  const base = await (recordedBase === undefined
+    ? versionCurrentAt(call, key, revision)
+    : versionWrittenAt(call, key, recordedBase));
   if (!base.ok) return base;
   if (overwrote !== undefined) {
     const movedTo = await versionWrittenAt(call, key, overwrote);
@@ -114,7 +122,7 @@ export async function replacedBy(
   if (!current.ok) return current;
   const record = current.value?.record;
   const isUnchanged =
-    record !== undefined && known === undefined
+    record !== undefined && recordedBase === undefined
       ? record.modRevision <= revision
       : (record?.modRevision ?? null) === base.value.revision;
   if (isUnchanged) return ok({ base: base.value });
@@ -129,14 +137,14 @@ export async function versionWrittenAt(
   revision: Revision | null,
 ): Promise<Result<RecordedVersion, ServiceError>> {
   if (revision === null) return ok({ revision });
-  const found = await versionHeldAt(call, key, revision);
+  const found = await versionCurrentAt(call, key, revision);
   return found.ok && found.value.revision !== revision
     ? ok({ revision, missing: "expired" })
     : found;
 }
 
-/** The version that a key had at `revision`. If history has lost it, the result has `revision`. */
-async function versionHeldAt(
+/** The version that was current at `revision`. If it has expired, `revision` stands for its own. */
+async function versionCurrentAt(
   call: CompoundCall,
   key: string,
   revision: Revision,
@@ -153,13 +161,18 @@ async function versionHeldAt(
     : ok({ revision, missing: "expired" });
 }
 
-export function readViews(
+export function readRequestRecords(
   call: CompoundCall,
   selection: { readonly id: Revision | null; readonly before: Revision | null },
 ): Promise<Result<Page<ChangeRequestView>, ServiceError>> {
-  return readNext(asNode(call), { kind: "changeRequestList", ...selection, limit: viewsPerRead });
+  return readNext(asNode(call), {
+    kind: "changeRequestList",
+    ...selection,
+    limit: requestsPerRead,
+  });
 }
 
+/** Reads with the node's permissions. Check `mayRead` before a result reaches the client. */
 function asNode(call: CompoundCall): CompoundCall {
   return { ...call, reads: () => ownReads(call) };
 }
