@@ -1,5 +1,6 @@
-import { mkdir, open, readFile, rename } from "node:fs/promises";
-import { dirname } from "node:path";
+import { randomBytes } from "node:crypto";
+import { mkdir, open, readdir, readFile, rename, rm, stat } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
 import type { LiveCache } from "../client/live/cache.ts";
 
 /**
@@ -15,6 +16,7 @@ import type { LiveCache } from "../client/live/cache.ts";
  * ```
  */
 export function cacheFile(path: string): LiveCache {
+  let sweep: Promise<void> | undefined;
   return {
     read: async () => {
       try {
@@ -27,16 +29,40 @@ export function cacheFile(path: string): LiveCache {
     },
     write: async (text) => {
       await mkdir(dirname(path), { recursive: true });
-      const beside = `${path}.${process.pid}.new`;
-      const file = await open(beside, "w", 0o600);
+      // Threads and copies of this module, as after a hot reload, all have the same process ID.
+      const draft = `${path}.${randomBytes(6).toString("hex")}.new`;
       try {
-        await file.writeFile(text);
-        // Otherwise a power failure could leave an empty file under the final name.
-        await file.sync();
-      } finally {
-        await file.close();
+        await writeSynced(draft, text);
+        await rename(draft, path);
+      } catch (error) {
+        await rm(draft, { force: true }).catch(() => {});
+        throw error;
       }
-      await rename(beside, path);
+      // The cache is written even if its directory cannot be listed.
+      sweep ??= removeAbandonedDrafts(path).catch(() => {});
+      await sweep;
     },
   };
+}
+
+async function writeSynced(path: string, text: string): Promise<void> {
+  const file = await open(path, "wx", 0o600);
+  try {
+    await file.writeFile(text);
+    // Otherwise a power failure could leave an empty file under the final name.
+    await file.sync();
+  } finally {
+    await file.close();
+  }
+}
+
+const abandonedAfterMs = 3_600_000;
+
+/** A process that exits during a write leaves its draft behind. */
+async function removeAbandonedDrafts(path: string): Promise<void> {
+  for (const name of await readdir(dirname(path))) {
+    if (/^(.*)\.[0-9a-f]{12}\.new$/.exec(name)?.[1] !== basename(path)) continue;
+    const draft = join(dirname(path), name);
+    if (Date.now() - (await stat(draft)).mtimeMs > abandonedAfterMs) await rm(draft);
+  }
 }

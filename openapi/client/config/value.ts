@@ -28,8 +28,9 @@ export type Body = { readonly bytes: string | Uint8Array; readonly contentType: 
  * functions, cycles, bigint).
  */
 export function encodeValue(value: unknown, contentType: string | undefined, json: JsonForm): Body {
+  // A copy, because the caller may reuse its buffer before the last attempt is sent.
   if (value instanceof Uint8Array)
-    return { bytes: value, contentType: contentType ?? "application/octet-stream" };
+    return { bytes: new Uint8Array(value), contentType: contentType ?? "application/octet-stream" };
   if (contentType !== undefined && !isJson(contentType)) {
     if (typeof value === "string") return { bytes: value, contentType };
     throw new TypeError(`a value of type ${contentType} must be a string or a Uint8Array`);

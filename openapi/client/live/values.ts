@@ -513,12 +513,19 @@ function at(root: unknown, path: readonly string[]): unknown {
   );
 }
 
+/** `Object.isFrozen` says nothing about the fields: zod's `.readonly()` freezes only one level. */
+const deeplyFrozen = new WeakSet<object>();
+
 /**
  * Deeply freezes plain objects and arrays, because the whole program shares one value and copying
  * it on each read would be costly. Class instances and byte arrays are left alone.
  */
 export function frozen<Value>(value: Value): Value {
-  if (typeof value !== "object" || value === null || Object.isFrozen(value)) return value;
+  if (typeof value !== "object" || value === null) return value;
+  if (Object.isFrozen(value)) {
+    if (deeplyFrozen.has(value)) return value;
+    deeplyFrozen.add(value);
+  }
   // Some parsers, such as json-bigint, make objects without a prototype.
   const prototype = Object.getPrototypeOf(value) ?? Object.prototype;
   if (!Array.isArray(value) && prototype !== Object.prototype) return value;

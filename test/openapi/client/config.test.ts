@@ -39,6 +39,17 @@ const written = json(200, {
 });
 
 describe("values", () => {
+  test("a put sends the bytes that its buffer had at the call", async () => {
+    const { fake, client } = await connect(() => written);
+    const buffer = Buffer.from("one");
+    const first = client.config.put("k", buffer);
+    buffer.write("two");
+    const second = client.config.put("k", buffer);
+    buffer.fill(0);
+    await Promise.all([first, second]);
+    expect(fake.received.map(({ body }) => String(body))).toEqual(["one", "two"]);
+  });
+
   const encoded = [
     {
       name: "an object is JSON",

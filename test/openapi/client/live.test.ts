@@ -260,6 +260,15 @@ describe("a schema", () => {
   });
 });
 
+test("nested values are frozen although the schema has frozen their parent", async () => {
+  const { node } = await startNode({ db: { pool: { hosts: ["a"] } } });
+  const db = z.object({ pool: z.object({ hosts: z.array(z.string()) }) }).readonly();
+  const live = clientOf([node]).config.live("app/", { schema: z.object({ db }).readonly() });
+  await live.ready();
+  expect(live.value).toEqual({ db: { pool: { hosts: ["a"] } } });
+  expect([live.value.db.pool, live.value.db.pool.hosts].map(Object.isFrozen)).toEqual([true, true]);
+});
+
 describe("the cache", () => {
   test("provides the last valid values to a program that starts while the cluster is unreachable", async () => {
     const directory = mkdtempSync(join(tmpdir(), "keyhold-live-"));
