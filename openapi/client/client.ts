@@ -5,7 +5,7 @@ import { clientSignatures, createClientSignature } from "./arguments/signatures.
 import { linkedController, onAbort, pause } from "./base/signals.ts";
 import { type ConfigClient, createConfigClient } from "./config/config.ts";
 import { createTransport, type Transport } from "./connection/transport.ts";
-import { type Environment, hostEnvironment } from "./environment.ts";
+import { type Environment, hostEnvironment, isReadableOnce } from "./environment.ts";
 import { createJobClient, type JobClient } from "./jobs/jobs.ts";
 import { type BarrierClient, createBarrierClient } from "./locks/barriers.ts";
 import { createElectionClient, type ElectionClient } from "./locks/elections.ts";
@@ -88,7 +88,7 @@ export type KeyholdClient = {
  *
  * Without `endpoints`, it reads `KEYHOLD_ENDPOINTS`, `KEYHOLD_TOKEN` (a token or `@FILE`),
  * `KEYHOLD_CA_FILE`, `KEYHOLD_CERT_FILE` and `KEYHOLD_KEY_FILE`, as the CLI does. Options take
- * precedence over these variables.
+ * precedence over these variables. The files may be replaced while the client runs.
  *
  * Network and cluster failures are returned as a `Result`, never thrown. Programming errors are
  * thrown: this function and the client's methods throw TypeError for invalid options. That includes
@@ -205,9 +205,11 @@ function withVariables(given: Partial<ClientOptions> | string): ClientOptions {
       throw new TypeError(`cannot read ${path}, which ${name} names: ${String(error)}`);
     }
   };
-  const fileIn = (name: string): string | undefined => {
+  const sourceOf = (name: string, path: string): string | (() => string) =>
+    isReadableOnce(path) ? read(name, path) : () => read(name, path);
+  const fileIn = (name: string): ClientOptions["ca"] => {
     const path = environment.variable?.(name);
-    return path === undefined ? undefined : read(name, path);
+    return path === undefined ? undefined : sourceOf(name, path);
   };
   const token = environment.variable?.("KEYHOLD_TOKEN");
   return {
@@ -217,7 +219,7 @@ function withVariables(given: Partial<ClientOptions> | string): ClientOptions {
       .map((part) => part.trim())
       .filter((part) => part !== ""),
     token:
-      given.token ?? (token?.startsWith("@") ? () => read("KEYHOLD_TOKEN", token.slice(1)) : token),
+      given.token ?? (token?.startsWith("@") ? sourceOf("KEYHOLD_TOKEN", token.slice(1)) : token),
     ca: given.ca ?? fileIn("KEYHOLD_CA_FILE"),
     cert: given.cert ?? fileIn("KEYHOLD_CERT_FILE"),
     key: given.key ?? fileIn("KEYHOLD_KEY_FILE"),

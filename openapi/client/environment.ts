@@ -80,6 +80,16 @@ function readHostFile(path: string): string {
   return fs.readFileSync(path, "utf8");
 }
 
+/** Whether `path` is a pipe or a device. A second read of it could block for ever. */
+export function isReadableOnce(path: string): boolean {
+  try {
+    return globalThis.process?.getBuiltinModule?.("node:fs").statSync(path).isFile() === false;
+  } catch {
+    // The read reports the cause.
+    return false;
+  }
+}
+
 let owner: string | undefined;
 
 /** The host name and process ID, or undefined in a browser. */

@@ -1,6 +1,7 @@
 import type { JsonForm } from "./config/value.ts";
 import { type ClientTls, type Http, httpOf } from "./connection/host-fetch.ts";
 import { wireJsonOf } from "./connection/json.ts";
+import { tlsReaderOf } from "./connection/tls.ts";
 import { type Environment, hostEnvironment, isNodeHost } from "./environment.ts";
 import type { ClientHooks } from "./hooks.ts";
 
@@ -42,11 +43,14 @@ export type ClientOptions = {
   /**
    * The CA certificate for `https://` endpoints, in PEM. Default: the publicly trusted CAs. Node.js
    * only.
+   *
+   * To renew `ca`, `cert` or `key` while the client runs, pass a function. It is called for each
+   * new connection; if it throws or the result is unusable, the client warns once and keeps all three.
    */
-  readonly ca?: string | undefined;
+  readonly ca?: string | (() => string) | undefined;
   /** The client certificate for mutual TLS, in PEM. Requires `key`. Node.js only. */
-  readonly cert?: string | undefined;
-  readonly key?: string | undefined;
+  readonly cert?: string | (() => string) | undefined;
+  readonly key?: string | (() => string) | undefined;
   /**
    * Replaces `JSON` for parsing and serializing values. `JSON` rounds numbers with more than 15
    * digits. If other programs store such numbers, pass a lossless implementation, such as
@@ -148,7 +152,7 @@ export type Settings = {
   /** For a request, a response or a message that may contain such values. */
   readonly wireJson: JsonForm;
   readonly http: Http;
-  /** Undefined without `ca` and `cert`. */
+  /** For a new connection: each access may read files. Undefined without `ca` and `cert`. */
   readonly tls: ClientTls | undefined;
 };
 
@@ -194,7 +198,7 @@ export function toSettings(options: ClientOptions): Settings {
     environment.warn?.(
       "the user name and password in an endpoint are not sent, because the Authorization header carries the token",
     );
-  const tls = tlsOf(options);
+  const readTls = tlsReaderOf(options, environment.warn);
   const time = { min: 1, max: timeMsMax };
   const json = options.json ?? JSON;
   const retry = { delayMsMin: 50, delayMsMax: 1_000, attemptsMax: 50, ...options.retry };
@@ -218,8 +222,10 @@ export function toSettings(options: ClientOptions): Settings {
     environment,
     json,
     wireJson: wireJsonOf(json),
-    http: httpOf(options.environment?.fetch, tls),
-    tls,
+    http: httpOf(options.environment?.fetch, readTls),
+    get tls() {
+      return readTls?.();
+    },
   };
 }
 
@@ -230,12 +236,6 @@ function callsOverOf({ callsOver, environment }: ClientOptions): Settings["calls
   // The timers of another clock might keep the process alive for an idle connection.
   const isReplaced = environment?.fetch ?? environment?.openSocket ?? environment?.clock;
   return isNodeHost() && !isReplaced ? "socket" : "rest";
-}
-
-function tlsOf({ ca, cert, key }: ClientOptions): ClientTls | undefined {
-  if ((cert === undefined) !== (key === undefined))
-    throw new TypeError("pass both cert and key, or neither");
-  return ca === undefined && cert === undefined ? undefined : defined({ ca, cert, key });
 }
 
 function authorizationOf(

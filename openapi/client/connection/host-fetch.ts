@@ -44,9 +44,9 @@ export type ClientTls = { readonly ca?: string; readonly cert?: string; readonly
 
 /**
  * Returns the host's HTTP client, or wraps the caller's `fetch`. Throws TypeError for `tls` in a
- * browser.
+ * browser. A function for `tls` is called before each new connection.
  */
-export function httpOf(own: OwnFetch | undefined, tls?: ClientTls): Http {
+export function httpOf(own: OwnFetch | undefined, tls?: ClientTls | (() => ClientTls)): Http {
   if (own !== undefined) {
     // `fetch` cannot close its pooled connections. The simulator's can, as `node:http` does.
     const { closeIdle } = own as Pick<Http, "closeIdle">;
@@ -58,7 +58,7 @@ export function httpOf(own: OwnFetch | undefined, tls?: ClientTls): Http {
   if (tls !== undefined && globalThis.process?.getBuiltinModule === undefined) {
     throw new TypeError("ca, cert and key are for Node.js; a browser has certificates of its own");
   }
-  return tls === undefined ? hostHttp : httpWith(tls);
+  return tls === undefined ? hostHttp : httpWith(typeof tls === "function" ? tls : () => tls);
 }
 
 /** Calls the caller's `fetch`, or else the global one. Throws at once for an invalid request. */
@@ -115,7 +115,8 @@ const noTls: ClientTls = {};
 /** By default, Node.js sends a TCP keepalive probe every second on each idle connection. */
 const keptAlive = { keepAlive: true, keepAliveMsecs: 30_000 };
 
-function httpWith(tls: ClientTls): Http {
+function httpWith(currentTls: () => ClientTls): Http {
+  let tls = noTls;
   const origins = new Map<string, Origin>();
   const addOrigin = (baseUrl: string): Origin | undefined => {
     const module = moduleFor(baseUrl);
@@ -142,29 +143,47 @@ function httpWith(tls: ClientTls): Http {
     origins.set(baseUrl, origin);
     return origin;
   };
-  const send: Http = (request) => {
-    const { baseUrl } = request;
-    const origin = origins.get(baseUrl) ?? addOrigin(baseUrl);
-    if (origin === undefined) return sendByFetch(undefined, request);
-    return sendByNode(origin, proxyAgentFor(baseUrl, tls) ?? origin.agent, request);
-  };
   const closeIdle = (baseUrl: string): void => {
     const origin = origins.get(baseUrl);
     const agent = origin && (proxyAgentFor(baseUrl, tls) ?? origin.agent);
     for (const socket of Object.values(agent?.freeSockets ?? {}).flat()) socket?.destroy();
   };
+  // New certificates need new agents, because an agent resumes the TLS sessions of the old ones.
+  const renewTls = (): void => {
+    const next = currentTls();
+    if (next === tls) return;
+    for (const baseUrl of origins.keys()) closeIdle(baseUrl);
+    origins.clear();
+    tls = next;
+  };
+  const send: Http = (request) => {
+    const { baseUrl } = request;
+    if (baseUrl.startsWith("https:") && !hasIdleSocket(origins.get(baseUrl))) renewTls();
+    const origin = origins.get(baseUrl) ?? addOrigin(baseUrl);
+    if (origin === undefined) return sendByFetch(undefined, request);
+    return sendByNode(origin, proxyAgentFor(baseUrl, tls) ?? origin.agent, request);
+  };
   return Object.assign(send, { closeIdle });
+}
+
+function hasIdleSocket(origin: Origin | undefined): boolean {
+  const pools = Object.values(origin?.agent.freeSockets ?? {});
+  return pools.some((sockets) => sockets?.some(({ destroyed }) => !destroyed));
 }
 
 const secureContexts = new WeakMap<ClientTls, SecureContext>();
 
 /** Without a context, Node.js would parse the certificates again for each connection. */
-function agentOptions(url: string, tls: ClientTls): object {
-  if (!url.startsWith("https:")) return { lookup };
+export function secureContextOf(tls: ClientTls): SecureContext {
   const secureContext =
     secureContexts.get(tls) ?? process.getBuiltinModule("node:tls").createSecureContext(tls);
   secureContexts.set(tls, secureContext);
-  return { lookup, ...tls, secureContext };
+  return secureContext;
+}
+
+function agentOptions(url: string, tls: ClientTls): object {
+  if (!url.startsWith("https:")) return { lookup };
+  return { lookup, ...tls, secureContext: secureContextOf(tls) };
 }
 
 /** Whether the host's timers have `unref`. In a browser, they are numbers. */
@@ -174,8 +193,19 @@ export function hasUnrefTimers(): boolean {
   return typeof timer.unref === "function";
 }
 
+declare const __webpack_require__: unknown;
+
+/**
+ * Call it before `ws` loads. Next.js has webpack replace its optional addon `bufferutil` with an
+ * empty module, with which `ws` would throw on each message of 48 bytes or more.
+ */
+export function avoidBundledAddon(): void {
+  if (typeof __webpack_require__ === "function" && globalThis.process?.env !== undefined)
+    globalThis.process.env["WS_NO_BUFFER_UTIL"] ||= "1";
+}
+
 /** All clients with the default TLS options share one connection pool. */
-const hostHttp = httpWith(noTls);
+const hostHttp = httpWith(() => noTls);
 
 /**
  * Queries the operating system on this process's thread pool, with the hints that `net.connect`

@@ -1,7 +1,7 @@
 import type { Socket } from "socket.io-client";
 import type * as wire from "../../generated/types.ts";
 import type { JsonForm } from "../config/value.ts";
-import { type ClientTls, hasUnrefTimers, socketAgentFor } from "./host-fetch.ts";
+import { avoidBundledAddon, type ClientTls, hasUnrefTimers, socketAgentFor } from "./host-fetch.ts";
 import { type PacketSocket, Packets } from "./packets.ts";
 
 /** The events that a node sends to a watch. */
@@ -25,7 +25,7 @@ export type ClientEvents = {
 
 /**
  * Why a socket did not connect, if that is known. `down`: nothing accepted the connection. `busy`:
- * it was reset or rejected in a way that may pass. `unloadable`: the library cannot be loaded.
+ * it was reset or rejected in a way that may pass. `unloadable`: the library does not work here.
  */
 export type ConnectFailure = "down" | "busy" | "unloadable";
 
@@ -105,6 +105,8 @@ export type WatchSocketOptions = {
 
 /** The first error is the cause. After it, a bundle may return a module that is half loaded. */
 let loadError: string | undefined;
+/** Once set, no socket is opened: it would connect, and so keep a watch from its fallback. */
+let sendError: string | undefined;
 
 /**
  * Starts a WebSocket connection. The first event, or `onClose`, shows whether it succeeded.
@@ -117,17 +119,25 @@ export function openWatchSocket(options: WatchSocketOptions): WatchSocket {
   let isClosed = false;
   let failed: CloseHandler<"unauthenticated"> = () => {};
   packets.onUnreadable = (detail) => failed(detail);
+  const giveUp = (detail: string): void => {
+    if (!isClosed) failed(detail, undefined, "unloadable");
+  };
+  avoidBundledAddon();
   import("socket.io-client")
     .then(({ io }) => {
       if (isClosed) return;
+      if (sendError !== undefined) return giveUp(sendError);
       socket = connect(io, options);
       connection = connectionOf(socket);
-      if (connection !== undefined) packets.attach(connection);
+      if (connection !== undefined) {
+        reportSendError(connection, giveUp);
+        packets.attach(connection);
+      }
       reportFailure(socket, (...failure) => failed(...failure));
     })
     .catch((error: unknown) => {
       loadError ??= `cannot load socket.io-client: ${String(error)}`;
-      if (!isClosed) failed(loadError, undefined, "unloadable");
+      giveUp(loadError);
     });
   return {
     emit: (name, payload, onAck) => packets.emit(name, payload, onAck),
@@ -150,6 +160,26 @@ export function openWatchSocket(options: WatchSocketOptions): WatchSocket {
       else connection.terminate();
     },
   };
+}
+
+/**
+ * A WebSocket reports network failures by events, so an open one throws only if its library is
+ * broken. Socket.IO would swallow that error in its own packets, such as the one with the token.
+ */
+function reportSendError(connection: Connection, failed: (detail: string) => void): void {
+  const send = connection.send.bind(connection);
+  const guardedSend: Connection["send"] = (...message) => {
+    try {
+      send(...message);
+    } catch (error) {
+      if (connection.readyState !== 1) throw error;
+      sendError = `the WebSocket library cannot send: ${String(error)}`;
+      // No message may overtake the lost one, and the sender must finish before its link closes.
+      Object.assign(connection, { send: () => {} });
+      void Promise.resolve(sendError).then(failed);
+    }
+  };
+  Object.assign(connection, { send: guardedSend });
 }
 
 function reportFailure(socket: Socket, failed: CloseHandler<"unauthenticated">): void {

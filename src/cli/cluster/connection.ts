@@ -1,6 +1,7 @@
-import { readFileSync, statSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { dirname } from "node:path";
 import type { ClientTls } from "../../../openapi/client/connection/host-fetch.ts";
+import { isReadableOnce } from "../../../openapi/client/environment.ts";
 import {
   type ClientOptions,
   createClient,
@@ -128,11 +129,14 @@ export function openClient(
 ): Result<KeyholdClient, string> {
   const tls = tlsOf(connection);
   if (!tls.ok) return tls;
+  const files = tlsFilesOf(connection);
   try {
     return ok(
       createClient({
         ...options,
-        ...tls.value,
+        ca: readerOf(files.ca) ?? tls.value.ca,
+        cert: readerOf(files.cert) ?? tls.value.cert,
+        key: readerOf(files.key) ?? tls.value.key,
         json: jsonAsWritten,
         // A warning can quote other clients' text, such as an owner.
         environment: { warn: (message) => say(`keyhold: ${message}`), ...options.environment },
@@ -146,13 +150,13 @@ export function openClient(
   }
 }
 
+function tlsFilesOf({ ca }: Connection): Record<keyof ClientTls, string | undefined> {
+  return { ca, cert: process.env["KEYHOLD_CERT_FILE"], key: process.env["KEYHOLD_KEY_FILE"] };
+}
+
 /** Reads the CA, client certificate and key files. */
-export function tlsOf({ ca }: Connection): Result<ClientTls, string> {
-  const files = {
-    ca,
-    cert: process.env["KEYHOLD_CERT_FILE"],
-    key: process.env["KEYHOLD_KEY_FILE"],
-  };
+export function tlsOf(connection: Connection): Result<ClientTls, string> {
+  const files = tlsFilesOf(connection);
   const tls: { -readonly [Name in keyof ClientTls]: string } = {};
   for (const name of ["ca", "cert", "key"] as const) {
     const path = files[name] ?? "";
@@ -166,15 +170,14 @@ export function tlsOf({ ca }: Connection): Result<ClientTls, string> {
   return ok(tls);
 }
 
-/**
- * A long-running subcommand can outlive its token, so a token file is reread for each request. A
- * pipe can be read only once.
- */
 function tokenOf({ token, tokenFile, loginFile }: Connection): ClientOptions["token"] {
   if (loginFile !== undefined) return () => readLogin(loginFile)?.idToken ?? "";
-  if (tokenFile === undefined || statSync(tokenFile, { throwIfNoEntry: false })?.isFile() !== true)
-    return token;
-  return () => readFileSync(tokenFile, "utf8");
+  return readerOf(tokenFile) ?? token;
+}
+
+/** A long-running subcommand can outlive its token and certificates, so it rereads their files. */
+function readerOf(path: string | undefined): (() => string) | undefined {
+  return !path || isReadableOnce(path) ? undefined : () => readFileSync(path, "utf8");
 }
 
 /** The nodes of `keyhold dev`. */
