@@ -30,4 +30,4 @@ if (!ready.ok) say(`using the defaults: ${ready.error.detail}`);
 say(`started with ${settings.value.size} from the ${settings.status.source}`);
 settings.onChange(({ value }) => say(`resized to ${value.size}`));
 
-process.on("SIGTERM", () => client.close());
+for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => client.close());

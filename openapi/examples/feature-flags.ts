@@ -35,7 +35,8 @@ app.get("/health", (_request, response) => {
 const server = app.listen(0, "127.0.0.1", () => {
   process.stdout.write(`http://127.0.0.1:${(server.address() as AddressInfo).port}\n`);
 });
-process.on("SIGTERM", () => {
-  server.close();
-  client.close();
-});
+for (const signal of ["SIGINT", "SIGTERM"])
+  process.on(signal, () => {
+    server.close();
+    client.close();
+  });
