@@ -46,7 +46,7 @@ import {
 } from "../raft/types.ts";
 
 // These numbers are on the wire and on disk. Never change or reuse one.
-const payloadCodes = {
+export const payloadCodes = {
   noop: 0,
   clock: 1,
   command: 2,

@@ -45,7 +45,7 @@ type Kind = Message["kind"];
 type Header = { readonly from: NodeId; readonly to: NodeId; readonly term: Term };
 
 // The index in these two lists is the wire code, so only append to them.
-const kinds = [
+export const messageKinds = [
   "preVoteRequest",
   "preVoteResponse",
   "voteRequest",
@@ -71,8 +71,8 @@ const reasons = [
 ] as const satisfies readonly RejectionReason[];
 
 // Records, so that the compiler reports a kind or reason that is missing in the lists above.
-const kindCodes = Object.fromEntries(kinds.map((kind, code) => [kind, code])) as Record<
-  (typeof kinds)[number],
+const kindCodes = Object.fromEntries(messageKinds.map((kind, code) => [kind, code])) as Record<
+  (typeof messageKinds)[number],
   number
 > satisfies Record<Kind, number>;
 const reasonCodes = Object.fromEntries(reasons.map((reason, code) => [reason, code])) as Record<
@@ -220,7 +220,7 @@ function putBody(writer: ByteWriter, message: Message): void {
  */
 export function decodeMessage(payload: Buffer, usual?: Route): Message {
   const reader = createReader(payload);
-  const kind = kinds[takeByte(reader)];
+  const kind = messageKinds[takeByte(reader)];
   if (kind === undefined) throw new MalformedBytes(`message kind ${payload[0]}`);
   const { from, to } = takeRoute(reader, usual);
   const message = takeBody(reader, { kind, header: { from, to, term: takeTerm(reader) } });

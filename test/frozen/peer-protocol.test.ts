@@ -1,6 +1,6 @@
 /** Pins the peer protocol byte for byte: frames of every kind, and the headers before them. */
 import { describe, expect, test } from "vitest";
-import { decodeMessage } from "../../src/codec/message-codec.ts";
+import { decodeMessage, messageKinds } from "../../src/codec/message-codec.ts";
 import {
   type Message,
   type Payload,
@@ -13,6 +13,7 @@ import { accessOf, signResponse } from "../../src/transport/authentication.ts";
 import { encodeMessage, frameHeaderBytes, pingFrame } from "../../src/transport/frame.ts";
 import { joinHeaders, protocolVersion, requestHeaders } from "../../src/transport/handshake.ts";
 import { chunkHeaders, formatChunkResponse } from "../../src/transport/snapshot-chunks.ts";
+import { complete } from "../kit/complete.ts";
 import { bytesOf, expectFrozen } from "./frozen.ts";
 import { frozenProtocol } from "./protocol-bytes.ts";
 
@@ -44,13 +45,7 @@ const entries = payloads.map((payload, position) => ({
 }));
 const log = { lastLogIndex: toLogIndex(7), lastLogTerm: toTerm(3) };
 
-type Body = Message extends infer One
-  ? One extends Message
-    ? Omit<One, "from" | "to" | "term">
-    : never
-  : never;
-
-const bodies: { readonly [Kind in Message["kind"]]: Extract<Body, { readonly kind: Kind }> } = {
+const bodies = complete(messageKinds, {
   preVoteRequest: { kind: "preVoteRequest", ...log },
   preVoteResponse: { kind: "preVoteResponse", voteGranted: true },
   voteRequest: { kind: "voteRequest", ...log, leadershipTransfer: true },
@@ -93,7 +88,7 @@ const bodies: { readonly [Kind in Message["kind"]]: Extract<Body, { readonly kin
     index: toLogIndex(9),
   },
   timeoutNow: { kind: "timeoutNow" },
-};
+});
 
 /** The names that these messages had when their bytes were recorded. */
 const recordedAs: Readonly<Record<string, string>> = {

@@ -7,8 +7,10 @@ import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { ChunkAppender } from "../../src/bytes/chunks.ts";
 import { Packer } from "../../src/bytes/packing.ts";
-import { type Format9Tables, fromFormat9 } from "../../src/codec/format-9.ts";
+import { payloadCodes } from "../../src/codec/entry-codec.ts";
+import { fromFormat9 } from "../../src/codec/format-9.ts";
 import { packEndedVersion } from "../../src/machine/state/layouts.ts";
+import { tableNames } from "../../src/machine/state/tables.ts";
 import { toFence, toRevision, toTicket } from "../../src/machine/types.ts";
 import {
   type Entry,
@@ -35,6 +37,7 @@ import { readPeersFile, writePeersFile } from "../../src/storage/peers-file.ts";
 import { decodeChecked, formatVersion, RecordEncoder } from "../../src/storage/records.ts";
 import { decodeRow, encodeRow } from "../../src/storage/rows.ts";
 import { type SnapshotChunk, snapshotChunk } from "../../src/storage/snapshot-format.ts";
+import { complete } from "../kit/complete.ts";
 import { temporaryDirectory } from "../kit/temporary-directory.ts";
 import { bytesOf, expectFrozen } from "./frozen.ts";
 import { frozenStorage } from "./storage-bytes.ts";
@@ -66,18 +69,17 @@ const base = {
 };
 const at = { term: toTerm(3), clusterTimeMs: toClusterTimeMs(1000), wallTimeMs: 1_767_225_600_000 };
 
-const payloads: { readonly [Kind in Payload["kind"]]: Extract<Payload, { readonly kind: Kind }> } =
-  {
-    noop: { kind: "noop" },
-    clock: { kind: "clock" },
-    command: {
-      kind: "command",
-      id: { incarnationId: "run", sequence: 300 },
-      command: new Uint8Array([1, 2, 3]),
-    },
-    membership: { kind: "membership", membership },
-    clusterVersion: { kind: "clusterVersion", version: 2 },
-  };
+const payloads = complete(Object.keys(payloadCodes), {
+  noop: { kind: "noop" },
+  clock: { kind: "clock" },
+  command: {
+    kind: "command",
+    id: { incarnationId: "run", sequence: 300 },
+    command: new Uint8Array([1, 2, 3]),
+  },
+  membership: { kind: "membership", membership },
+  clusterVersion: { kind: "clusterVersion", version: 2 },
+});
 
 describe("a record of the log has its frozen bytes", () => {
   const place = { seed: 7, sector: 3, previous: 9 };
@@ -160,7 +162,9 @@ const hold = {
   owner: null,
   grantedAtWallMs: 5,
 };
-const rows: Omit<Format9Tables, "versions" | "deletions" | "summary" | "horizons" | "shares"> = {
+const historyTables = ["versions", "deletions", "summary", "horizons", "shares"];
+const pinnedTables = tableNames.filter((table) => !historyTables.includes(table));
+const rows = complete(pinnedTables, {
   jobs: {
     schedule: { cron: "c", timeZone: "z", nextTick: 1_767_225_600_000 },
     runs: [
@@ -284,7 +288,7 @@ const rows: Omit<Format9Tables, "versions" | "deletions" | "summary" | "horizons
     label: "ci",
     createdAtMs: 1_767_225_600_000,
   },
-};
+});
 
 describe("a row of the machine has its frozen bytes", () => {
   for (const [table, row] of Object.entries(rows)) {

@@ -18,7 +18,7 @@ import { Pool } from "pg";
 declare const client: KeyholdClient;
 `;
 
-test("every example in the client's docstrings compiles, and so does a program that asserts types", () => {
+test("every example in the client's docstrings compiles, and so do the programs that assert types", () => {
   const examples = commentExamples();
   expect(examples.length).toBeGreaterThanOrEqual(40);
   mkdirSync(join(root, "dist"), { recursive: true });
@@ -30,8 +30,8 @@ test("every example in the client's docstrings compiles, and so does a program t
   const project = {
     extends: "../../tsconfig.json",
     compilerOptions: { noEmit: true, incremental: false },
-    files: ["examples.ts", "../../test/openapi/client/consumer.types.ts"],
-    include: [],
+    files: ["examples.ts"],
+    include: ["../../test/**/*.types.ts"],
   };
   writeFileSync(join(directory, "tsconfig.json"), JSON.stringify(project));
   const tsc = join(root, "node_modules/typescript-native/bin/tsc");

@@ -1,5 +1,8 @@
 import type { Mutant } from "./mutant.ts";
 
+/** A mutant that repeats its mistake here can be caught only by its effects. */
+const model = "test/src/machine/naive-identity.ts";
+
 export const authorizationMutants: readonly Mutant[] = [
   {
     name: "break-needs-no-permission",
@@ -22,6 +25,53 @@ export const authorizationMutants: readonly Mutant[] = [
         file: "src/machine/commands/transaction.ts",
         find: "[...body.writes, ...body.otherwise].flatMap(writePermissions)",
         replace: "body.writes.flatMap(writePermissions)",
+      },
+    ],
+  },
+  {
+    name: "approval-authorized-on-the-wrong-key",
+    why: "Permission for a staged key is enough to write its target.",
+    caughtBy: "test/src/machine/access/oracle.test.ts",
+    edits: [
+      {
+        file: "src/machine/commands/change-request-commands.ts",
+        find: "putPermissions(key)",
+        replace: "putPermissions(stagedRoot + key)",
+      },
+      { file: model, find: "] : putsOf(key)", replace: "] : putsOf(staged)" },
+    ],
+  },
+  {
+    name: "purge-authorized-on-the-wrong-key",
+    why: "Permission for one key erases the past of any other.",
+    caughtBy: "test/src/machine/access/oracle.test.ts",
+    edits: [
+      {
+        file: "src/machine/commands/history-commands.ts",
+        find: "purgePermissions(key)",
+        replace: 'purgePermissions("a")',
+      },
+      {
+        file: model,
+        find: 'onKey("manage", body.key), onKey("read", body.key)',
+        replace: 'onKey("manage", "a"), onKey("read", "a")',
+      },
+    ],
+  },
+  {
+    name: "job-deleted-without-permission",
+    why: "Any principal can delete a job.",
+    caughtBy: "test/src/machine/access/oracle.test.ts",
+    edits: [
+      {
+        file: "src/machine/commands/job-commands.ts",
+        find: "apply: jobDelete,",
+        replace: "apply: jobDelete, ...{ permissions: () => [] },",
+      },
+      {
+        file: model,
+        find: 'case "jobRetry": case "jobDelete":',
+        replace: 'case "jobDelete": return []; case "jobRetry":',
       },
     ],
   },

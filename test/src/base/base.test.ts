@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { assert, at, InvariantViolation, unreachable } from "../../../src/base/assert.ts";
-import { type Brand, toCount } from "../../../src/base/brand.ts";
+import { toCount } from "../../../src/base/brand.ts";
 import { err, ok } from "../../../src/base/result.ts";
-import { isNodeId, type LogIndex, type Term, toNodeId, toTerm } from "../../../src/raft/types.ts";
+import { isNodeId, toNodeId, toTerm } from "../../../src/raft/types.ts";
 
 describe("base", () => {
   test("a false assertion throws an InvariantViolation with its message", () => {
@@ -33,16 +33,6 @@ describe("base", () => {
 
   test("toCount accepts integers up to 2^53 - 1", () => {
     expect(toCount(2 ** 53 - 1, "n")).toBe(9007199254740991);
-  });
-
-  test("a term cannot be passed for an index", () => {
-    const term: Term = toTerm(3);
-    // @ts-expect-error: the brands differ, though both are numbers.
-    const index: LogIndex = term;
-    expect(index).toBe(3);
-    // @ts-expect-error: a plain number has no brand.
-    const bare: Brand<number, "Term"> = 3;
-    expect(bare).toBe(3);
   });
 
   test.each([

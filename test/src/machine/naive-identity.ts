@@ -62,6 +62,28 @@ function deedsOf(body: CommandBody): readonly Deed[] {
             : [{ verb: "delete", kind: "config", name: one.key }],
         ),
       ];
+    case "configPurge":
+      return [onKey("manage", body.key), onKey("read", body.key)];
+    case "reviewPropose":
+      return [
+        ...body.changes.flatMap(({ key, precondition }) => [
+          onKey("write", `_staged/${key}`),
+          ...reading("config", precondition.kind === "none" ? null : key),
+          ...putsOf(key).filter(({ verb }) => verb === "read"),
+        ]),
+        ...body.changes.flatMap(({ key }) => reading("config", body.seen && key)),
+        ...(body.amends?.keys ?? []).map((key) => onKey("write", `_staged/${key}`)),
+      ];
+    case "reviewDecide":
+      return body.changes.flatMap(({ key, value }) => {
+        const staged = `_staged/${key}`;
+        const change = value === null ? [onKey("delete", key)] : putsOf(key);
+        return {
+          withdrawn: [onKey("write", staged)],
+          rejected: [onKey("delete", staged)],
+          approved: [onKey("read", staged), onKey("delete", staged), onKey("read", key), ...change],
+        }[body.state];
+      });
     case "leaseGrant":
       return [{ verb: "write", kind: "lease", name: "" }];
     case "lockAcquire":
@@ -70,10 +92,15 @@ function deedsOf(body: CommandBody): readonly Deed[] {
         kind: "lock",
         name,
       }));
+    case "jobPut":
+    case "jobStart":
+    case "jobFinish":
     case "lockRelease":
     case "lockProclaim":
     case "lockCancel":
       return [{ verb: "acquire", kind: "lock", name: body.name }];
+    case "jobRetry":
+    case "jobDelete":
     case "lockBreak":
     case "lockAsk":
       return [{ verb: "break", kind: "lock", name: body.name }];
@@ -87,9 +114,23 @@ function deedsOf(body: CommandBody): readonly Deed[] {
     case "memberHello":
     case "membershipAsk":
       return [{ verb: "manage", kind: "cluster", name: "" }];
-    default:
+    case "rolePut":
+    case "roleDelete":
+    case "principalPut":
+    case "principalLimit":
+    case "principalDelete":
+    case "tokenCreate":
+    case "tokenRevoke":
+    case "identityBegin":
+    case "identityRecover":
       return [{ verb: "manage", kind: "identity", name: "" }];
+    default:
+      throw new Error(`add the permissions of ${body.kind} to the model in naive-identity.ts`);
   }
+}
+
+function onKey(verb: Verb, name: string): Deed {
+  return { verb, kind: "config", name };
 }
 
 function reading(kind: ResourceKind, name: string | null | undefined): readonly Deed[] {

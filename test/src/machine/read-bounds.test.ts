@@ -13,7 +13,9 @@ import type {
   Tables,
 } from "../../../src/machine/state/tables.ts";
 import { toRevision } from "../../../src/machine/types.ts";
+import { complete } from "../../kit/complete.ts";
 import { leaseId, MachineFixture, make } from "./machine-fixture.ts";
+import { queryKinds } from "./query-kinds.ts";
 import { answer } from "./questions.ts";
 
 /** A page's 1,024 rows, what one more lock or the first lease adds, and one read-ahead. */
@@ -184,7 +186,7 @@ test("no query reads more than a bounded number of rows", () => {
   const revision = number.map(toRevision);
   const lease = number.map((one) => leaseId(`l${one}`));
   const none = fc.constant(null);
-  const fields: { readonly [Kind in Query["kind"]]: Record<string, fc.Arbitrary<unknown>> } = {
+  const fields = complete(queryKinds, {
     config: { key: place, revision: fc.option(revision) },
     configVersion: { key: place, revision },
     configList: { prefix: place, after, revision: fc.option(revision), limit, bytesMax: limit },
@@ -207,6 +209,12 @@ test("no query reads more than a bounded number of rows", () => {
       bytesMax: limit,
     },
     restorableKeys: { prefix: place, revision, after, limit },
+    purgePlan: { key: place, values: none, after: none },
+    rangeDeletePlan: { command: place.map((prefix) => make.removeRange(prefix)) },
+    oldestChanges: {},
+    changeRequestList: { id: fc.option(revision), before: fc.option(revision), limit },
+    job: { name: place },
+    jobList: { prefix: place, after, limit },
     policies: {},
     lease: { leaseId: lease },
     leaseList: { after: fc.option(lease), limit },
@@ -226,7 +234,7 @@ test("no query reads more than a bounded number of rows", () => {
     adminToken: {},
     self: {},
     permission: { required: fc.constant({ kind: "config", verb: "read", prefix: "" }) },
-  };
+  });
   const kinds = Object.entries(fields).map(([kind, of]) =>
     fc.record({ ...of, kind: fc.constant(kind) }),
   );

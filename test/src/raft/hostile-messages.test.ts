@@ -7,7 +7,7 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { MalformedBytes } from "../../../src/bytes/cursor.ts";
-import { decodeMessage } from "../../../src/codec/message-codec.ts";
+import { decodeMessage, messageKinds } from "../../../src/codec/message-codec.ts";
 import { logIndexMax, receivedIndexMax, termMax } from "../../../src/raft/limits.ts";
 import { clusterTimeAt, lastTerm, snapshotMetaAt } from "../../../src/raft/log.ts";
 import type { Raft } from "../../../src/raft/raft.ts";
@@ -22,6 +22,7 @@ import {
   toTerm,
 } from "../../../src/raft/types.ts";
 import { encodeMessage, frameHeaderBytes } from "../../../src/transport/frame.ts";
+import { complete } from "../../kit/complete.ts";
 import { transcript } from "../../kit/transcript.ts";
 import { executeWrite, type MemoryDisk } from "./memory-disk.ts";
 import { createFixture, membershipWith, n1, stepNode } from "./node-fixture.ts";
@@ -85,8 +86,7 @@ function entriesAfter(
 }
 
 const flag = fc.boolean();
-type Bodies = { readonly [Kind in Message["kind"]]: fc.Arbitrary<object> };
-const bodies: Bodies = {
+const bodies = complete(messageKinds, {
   preVoteRequest: fc.record({ lastLogIndex: index, lastLogTerm: term }),
   preVoteResponse: fc.record({ voteGranted: flag }),
   voteRequest: fc.record({ lastLogIndex: index, lastLogTerm: term, leadershipTransfer: flag }),
@@ -127,7 +127,7 @@ const bodies: Bodies = {
   flushRequest: fc.record({ incarnationId, epoch: number(2 ** 50) }),
   flushResponse: fc.record({ incarnationId, epoch: number(2 ** 50), index }),
   timeoutNow: fc.record({}),
-};
+});
 
 /** A message that the codec accepts, or null. */
 const message: fc.Arbitrary<Message | null> = fc

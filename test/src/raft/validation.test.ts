@@ -1,7 +1,9 @@
 /** Message validation: allowed senders, log conflicts, and the term and index limits. */
 import { describe, expect, test } from "vitest";
+import { messageKinds } from "../../../src/codec/message-codec.ts";
 import { logIndexMax, termMax } from "../../../src/raft/limits.ts";
 import { type Input, type Message, toNodeId } from "../../../src/raft/types.ts";
+import { complete } from "../../kit/complete.ts";
 import { formatEffect } from "./format.ts";
 import {
   createFixture,
@@ -200,7 +202,7 @@ describe("§4.2.2 a non-member", () => {
     "preVoteRequest",
     "voteRequest",
   ];
-  const bodies: { readonly [Kind in Message["kind"]]: object } = {
+  const bodies = complete(messageKinds, {
     preVoteRequest: { lastLogIndex: 1, lastLogTerm: 1 },
     preVoteResponse: { voteGranted: false },
     voteRequest: { lastLogIndex: 1, lastLogTerm: 1, leadershipTransfer: false },
@@ -220,7 +222,7 @@ describe("§4.2.2 a non-member", () => {
     },
     proposeRefused: { incarnationId: "run-1", sequences: [1], reason: "noLeader" },
     timeoutNow: {},
-  };
+  });
   for (const [kind, body] of Object.entries(bodies)) {
     const isOpen = open.includes(kind as Message["kind"]);
     test(`is ${isOpen ? "" : "not "}allowed to send ${kind}, in any term`, () => {

@@ -2,6 +2,7 @@
  * Generates valid random messages of every kind.
  */
 import fc from "fast-check";
+import { messageKinds } from "../../../src/codec/message-codec.ts";
 import { receivedIndexMax, termMax } from "../../../src/raft/limits.ts";
 import {
   type Entry,
@@ -15,6 +16,7 @@ import {
   toNodeId,
   toTerm,
 } from "../../../src/raft/types.ts";
+import { complete } from "../../kit/complete.ts";
 
 const nodeId: fc.Arbitrary<NodeId> = fc.stringMatching(/^[a-z0-9][a-z0-9._-]{0,63}$/).map(toNodeId);
 const integer = fc.maxSafeNat();
@@ -100,14 +102,7 @@ const pastTerm = fc
   .tuple(term, term)
   .map(([a, b]) => ({ term: toTerm(Math.max(a, b)), lastLogTerm: toTerm(Math.min(a, b)) }));
 
-type Bodies = {
-  readonly [Kind in Message["kind"]]: fc.Arbitrary<
-    Omit<Extract<Message, { kind: Kind }>, "kind" | "from" | "to">
-  >;
-};
-
-// One row for each kind: the compiler asks for the row of a new one.
-const bodies: Bodies = {
+const bodies = complete(messageKinds, {
   preVoteRequest: fc
     .tuple(pastTerm, index)
     .map(([terms, lastLogIndex]) => ({ ...terms, lastLogIndex })),
@@ -155,10 +150,7 @@ const bodies: Bodies = {
     reason,
   }),
   timeoutNow: fc.record({ term }),
-};
-
-/** The kinds that the table above makes. */
-export const messageKinds = Object.keys(bodies) as Message["kind"][];
+});
 
 /** A random message of `kind`. */
 export function arbitraryMessage(kind: Message["kind"]): fc.Arbitrary<Message> {

@@ -11,7 +11,7 @@ import {
   putText,
   writtenBytes,
 } from "../../../src/bytes/cursor.ts";
-import { decodeMessage } from "../../../src/codec/message-codec.ts";
+import { decodeMessage, messageKinds } from "../../../src/codec/message-codec.ts";
 import { receivedIndexMax } from "../../../src/raft/limits.ts";
 import {
   type Entry,
@@ -22,7 +22,7 @@ import {
   toTerm,
 } from "../../../src/raft/types.ts";
 import { encodeMessage, frameHeaderBytes } from "../../../src/transport/frame.ts";
-import { arbitraryMessage, messageKinds } from "./arbitrary-message.ts";
+import { arbitraryMessage } from "./arbitrary-message.ts";
 
 const payloadOf = (message: Message) => encodeMessage(message).subarray(frameHeaderBytes);
 const header = { from: toNodeId("n1"), to: toNodeId("n2"), term: toTerm(7) } as const;

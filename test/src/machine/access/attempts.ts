@@ -1,7 +1,4 @@
-/**
- * Generates roles and requests over a few names that are prefixes of each other, which exposes
- * prefix mistakes.
- */
+/** Generates roles, and requests of every kind. */
 import { at } from "../../../../src/base/assert.ts";
 import {
   type Grant,
@@ -11,36 +8,22 @@ import {
 } from "../../../../src/machine/caller.ts";
 import type { WatchTarget } from "../../../../src/machine/change.ts";
 import type { CommandBody, Condition, Write } from "../../../../src/machine/command.ts";
+import { kindsByTag } from "../../../../src/machine/commands/table.ts";
 import type { Query } from "../../../../src/machine/query.ts";
-import {
-  type LeaseChoice,
-  type LeaseId,
-  type Revision,
-  toFence,
-  toTicket,
-} from "../../../../src/machine/types.ts";
-import { toNodeId } from "../../../../src/raft/types.ts";
+import { toFence } from "../../../../src/machine/types.ts";
+import { complete } from "../../../kit/complete.ts";
 import { bytes, make } from "../machine-fixture.ts";
-
-/** Names of keys and of locks. */
-export const names = [
-  "a",
-  "a/",
-  "a/b",
-  "a/b/c",
-  "a/bc",
-  "ab",
-  "b",
-  "b/a",
-  "_schemas/a/",
-  "ä",
-  "\u{10ffff}",
-];
-/** Of grants, of lists and of policies. */
-export const prefixes = ["", "_schemas/", "a", "a/", "a/b", "a/b/", "b", "b/", "z", "ä"];
-
-/** Its policy requires approval. */
-export const protectedPrefix = "b/";
+import { queryKinds } from "../query-kinds.ts";
+import {
+  counter,
+  names,
+  prefixes,
+  proposalOf,
+  protectedPrefix,
+  rolling,
+  token,
+  type World,
+} from "./world.ts";
 
 /** What a principal tries. */
 export type Attempt =
@@ -48,27 +31,17 @@ export type Attempt =
   | { readonly kind: "query"; readonly query: Query }
   | { readonly kind: "watch"; readonly target: WatchTarget };
 
-/** The existing leases, holds and queue positions of all principals. */
-export type Held = {
-  readonly leases: readonly LeaseId[];
-  readonly holds: readonly {
-    readonly name: string;
-    readonly leaseId: LeaseId;
-    readonly fence: number;
-  }[];
-  readonly tickets: readonly { readonly name: string; readonly ticket: number }[];
-  /** At which every key had another value. */
-  readonly oldRevision: Revision;
-};
+/** They have the most cases, so they are drawn more often. */
+const intricateKinds = ["transaction", "configPut", "lockAcquire", "reviewPropose", "reviewDecide"];
 
 /** Draws by `random`, which gives 0 <= x < 1. */
 export class Draws {
   readonly #random: () => number;
-  readonly #held: Held;
+  readonly #world: World;
 
-  constructor(random: () => number, held: Held) {
+  constructor(random: () => number, world: World) {
     this.#random = random;
-    this.#held = held;
+    this.#world = world;
   }
 
   /** A role grants little, so that most attempts are near the edge of its permissions. */
@@ -86,8 +59,8 @@ export class Draws {
 
   attempt(): Attempt {
     const drawn = this.#random();
-    if (drawn < 0.1) return { kind: "command", body: this.#override() };
-    if (drawn < 0.5) return { kind: "command", body: this.#command() };
+    if (drawn < 0.05) return { kind: "command", body: this.#override() };
+    if (drawn < 0.55) return { kind: "command", body: this.#command() };
     if (drawn < 0.9) return { kind: "query", query: this.#query() };
     const kind = this.#one(["config", "lock"] as const);
     const scope = this.#random() < 0.3 ? { key: this.#name() } : { prefix: this.#one(prefixes) };
@@ -103,86 +76,110 @@ export class Draws {
       make.transaction([], { [key]: "new" }),
       make.removeRange(this.#one([protectedPrefix, ...prefixes])),
       make.rollout(key, "1"),
+      make.add(this.#often(`${protectedPrefix}0`), 1),
     ]);
     return { ...write, override: "an incident" };
   }
 
   #command(): CommandBody {
-    const { leases, holds, tickets } = this.#held;
-    const precondition = { kind: "none" } as const;
-    const put = { value: bytes("new"), contentType: "text/plain", comment: null };
-    const hold = this.#one(holds);
-    const wait = this.#one(tickets);
-    // So that a permission on the name does not decide the outcome alone.
-    const name = this.#random() < 0.7 ? hold.name : this.#name();
-    const own: LeaseChoice = { kind: "own", ttlMs: 1_000 };
-    const lease: LeaseChoice =
-      this.#random() < 0.5 ? own : { kind: "existing", leaseId: this.#one(leases) };
-    const leaseId = this.#random() < 0.5 ? null : this.#one(leases);
-    return this.#one<() => CommandBody>([
-      () => ({
-        kind: "configPut",
-        key: this.#name(),
-        ...put,
-        precondition,
-        leaseId,
-        author: "me?",
-      }),
-      () => ({ kind: "configDelete", key: this.#name(), precondition }),
-      () => ({
-        kind: "configAdd",
-        key: this.#name(),
-        by: 1,
-        min: 0,
-        max: 9,
-        precondition,
-        leaseId,
-        comment: null,
-      }),
-      () => make.removeRange(this.#one(prefixes), { from: this.#one(["", this.#name()]) }),
-      () => make.removeRange(this.#one(prefixes), { guard: { name, fence: toFence(hold.fence) } }),
-      () => this.#transaction(),
-      () => this.#transaction(),
-      () => ({ kind: "leaseGrant", ttlMs: 1_000, owner: null }),
-      () => ({ kind: "leaseRevoke", leaseId: this.#one(leases) }),
-      () => ({ kind: "leaseRenew", leaseIds: leases }),
-      () => ({
-        kind: "lockAcquire",
-        name: this.#name(),
-        lease,
-        waitMs: this.#one([0, 1_000]),
-        owner: null,
-        limit: 1,
-      }),
-      () => ({ kind: "lockRelease", name, leaseId: hold.leaseId, fence: toFence(hold.fence) }),
-      () => ({ kind: "lockCancel", name: wait.name, ticket: toTicket(wait.ticket) }),
-      () => ({
-        kind: "lockAcquireAll",
-        names: [...new Set([this.#name(), this.#name()])],
-        lease,
-        owner: null,
-      }),
-      () => ({
-        kind: "lockProclaim",
-        name,
-        leaseId: hold.leaseId,
-        fence: toFence(hold.fence),
-        owner: "new",
-      }),
-      () => ({
-        kind: "configDelete",
-        key: this.#name(),
-        precondition,
-        guard: { name, fence: toFence(hold.fence) },
-      }),
-      () => make.rollout(this.#name(), "1", { healthKey: this.#one([null, this.#name()]) }),
-      () => make.endRollout(this.#name(), "promoted"),
-      () => ({ kind: "historyCompact", revision: this.#held.oldRevision }),
-      () => ({ kind: "lockBreak", name: this.#name() }),
-      () => ({ kind: "lockAsk", name: this.#name(), by: "me?", reason: null }),
-      () => ({ kind: "rolePut", name: "tried", grants: [] }),
-      () => ({ kind: "membershipAsk", ids: [toNodeId("n1")] }),
-    ])();
+    const kind = this.#one(this.#random() < 0.8 ? kindsByTag : intricateKinds);
+    return { ...this.#commands[kind](), kind };
+  }
+
+  /** Draw each name of a command separately, so that a permission on the wrong one is noticed. */
+  readonly #commands = complete(kindsByTag, {
+    configPut: () => ({ ...make.put(this.#name(), "new"), ...this.#terms(), author: "me?" }),
+    configDelete: () => ({ ...make.remove(this.#name()), ...this.#guard() }),
+    configAdd: () => ({ ...make.add(this.#often(counter), 1), ...this.#terms() }),
+    configDeleteRange: () =>
+      make.removeRange(this.#one(prefixes), { from: this.#often(""), ...this.#guard() }),
+    configPurge: () => {
+      const key = this.#name();
+      const endRevision = this.#world.fixture.tables.get("config", key)?.modRevision ?? 1;
+      return { key, versions: [{ isStaged: false, endRevision }] };
+    },
+    transaction: () => ({ ...this.#transaction(), ...this.#guard() }),
+    rolloutStart: () => make.rollout(this.#often(counter), "1", { healthKey: this.#often(null) }),
+    rolloutEnd: () => make.endRollout(this.#often(rolling), this.#one(["promoted", "aborted"])),
+    reviewPropose: () => {
+      const { key, revision } = this.#one(this.#world.proposals);
+      const precondition = { kind: this.#one(["none", "exists"]) };
+      const target = this.#often(key).replace("_staged/", "");
+      const amends = { revision, keys: [key] };
+      const more = this.#one([{}, { amends }, { amends, seen: [] }]);
+      return { ...proposalOf([make.put(target, "new", { precondition })]), ...more };
+    },
+    reviewDecide: () => {
+      const { key, value, revision } = this.#one(this.#world.proposals);
+      const state = this.#one(["approved", "rejected", "withdrawn"]);
+      const changes = [{ key, value: this.#one([value, value, null]) }];
+      return { state, revision, size: 1, reason: null, changes };
+    },
+    leaseGrant: () => make.lease(1_000),
+    leaseRevoke: () => make.revoke(this.#one(this.#world.leases)),
+    leaseRenew: () => make.renew(...this.#world.leases),
+    lockAcquire: () => ({
+      ...make.acquire(this.#name(), { waitMs: this.#one([0, 1_000]) }),
+      ...this.#one([{}, { others: [this.#name()] }]),
+      lease: this.#lease(),
+    }),
+    lockAcquireAll: () => ({
+      ...make.acquireAll([...new Set([this.#often("a/0"), this.#often("b/0")])]),
+      lease: this.#lease(),
+    }),
+    lockRelease: () => this.#hold(),
+    lockProclaim: () => ({ ...this.#hold(), owner: "new" }),
+    lockCancel: () => this.#one(this.#world.tickets),
+    lockBreak: () => this.#one([{ name: this.#name() }, this.#hold()]),
+    lockAsk: () => make.ask(this.#name(), { by: "me?" }),
+    jobPut: () => ({ name: this.#name(), schedule: { cron: "c", timeZone: "z", nextTick: 9 } }),
+    jobStart: () => make.startJob(this.#name(), this.#one([1, 2])),
+    jobFinish: () => {
+      const { name, fence } = this.#one(this.#world.runs);
+      return make.finishJob(this.#often(name), fence, "succeeded");
+    },
+    jobRetry: () => ({ name: this.#name(), tick: null }),
+    jobDelete: () => ({ name: this.#name() }),
+    historyCompact: () => ({ revision: this.#world.oldRevision }),
+    historyPin: () => ({ member: "n1", revision: this.#world.oldRevision }),
+    stateCheck: () => ({ member: "n1", previous: null, slice: null }),
+    stateReport: () => ({ member: "n1", hashed: null }),
+    memberHello: () => ({ id: "n1", instanceId: "i", version: 1, stateBytesMax: 1e9 }),
+    membershipAsk: () => ({ ids: ["n1"] }),
+    rolePut: () => ({ name: "spare", grants: [] }),
+    roleDelete: () => ({ name: "spare" }),
+    principalPut: () => ({ name: "me", roles: ["admin"] }),
+    principalLimit: () => ({ name: "me", leasesMax: 1_000 }),
+    principalDelete: () => ({ name: "spare" }),
+    tokenCreate: () => ({ ...token, id: "new" }),
+    tokenRevoke: () => ({ id: token.id }),
+    identityBegin: () => ({ id: "new", digest: token.digest, label: "first" }),
+    identityRecover: () => ({ member: "n1", principal: "me", id: "new", digest: token.digest }),
+  });
+
+  /** Sometimes under another name, so that a permission on the name does not decide alone. */
+  #hold() {
+    const hold = this.#one(this.#world.holds);
+    return { ...hold, name: this.#often(hold.name) };
+  }
+
+  #guard() {
+    return this.#random() < 0.7 ? {} : { guard: this.#hold() };
+  }
+
+  #terms() {
+    return { leaseId: this.#lease().leaseId ?? null, ...this.#guard() };
+  }
+
+  #lease() {
+    return this.#random() < 0.5
+      ? { kind: "own", ttlMs: 1_000 }
+      : { kind: "existing", leaseId: this.#one(this.#world.leases) };
+  }
+
+  /** `usual`, or else any name. */
+  #often<Usual>(usual: Usual): Usual | string {
+    return this.#random() < 0.6 ? usual : this.#name();
   }
 
   #transaction(): CommandBody {
@@ -191,7 +188,7 @@ export class Draws {
       const key = this.#name();
       used.add(key);
       if (this.#random() < 0.4) return { kind: "delete", key };
-      const leaseId = this.#random() < 0.8 ? null : this.#one(this.#held.leases);
+      const leaseId = this.#random() < 0.8 ? null : this.#one(this.#world.leases);
       return {
         kind: "put",
         key,
@@ -211,7 +208,7 @@ export class Draws {
           key: this.#name(),
           precondition: { kind: this.#one(["absent", "exists"]) },
         };
-      const { name, fence } = this.#one(this.#held.holds);
+      const { name, fence } = this.#one(this.#world.holds);
       return { kind: "fence", name, fence: toFence(fence) };
     });
     return {
@@ -223,20 +220,19 @@ export class Draws {
   }
 
   #query(): Query {
-    const revision = this.#random() < 0.7 ? null : this.#held.oldRevision;
+    const revision = this.#random() < 0.7 ? null : this.#world.oldRevision;
     const page = {
       prefix: this.#one(prefixes),
       after: this.#random() < 0.7 ? null : this.#name(),
       limit: 100,
     };
     const all = { after: null, limit: 100 };
-    // A new kind of query does not compile until it is drawn here.
-    const draws: Record<Query["kind"], () => Query> = {
+    const draws = complete(queryKinds, {
       config: () => ({ kind: "config", key: this.#name(), revision }),
       configVersion: () => ({
         kind: "configVersion",
         key: this.#name(),
-        revision: this.#held.oldRevision,
+        revision: this.#world.oldRevision,
       }),
       configHistory: () => ({
         kind: "configHistory",
@@ -246,7 +242,7 @@ export class Draws {
         bytesMax: 100_000,
       }),
       configChanges: () => {
-        const since = { revision: this.#held.oldRevision, wallTimeMs: 0 };
+        const since = { revision: this.#world.oldRevision, wallTimeMs: 0 };
         const after = page.after === null ? null : { key: page.after, revision };
         const choice = this.#random();
         const filter = { rules: choice < 0.5, sample: choice % 0.5 < 0.1 };
@@ -254,21 +250,35 @@ export class Draws {
       },
       configList: () => ({ kind: "configList", ...page, revision, bytesMax: 100_000 }),
       rollbackPlan: () => {
-        const revisions = { toRevision: this.#held.oldRevision, fromRevision: null };
+        const revisions = { toRevision: this.#world.oldRevision, fromRevision: null };
         return { kind: "rollbackPlan", ...page, ...revisions, bytesMax: 100_000 };
       },
-      restorableKeys: () => ({ kind: "restorableKeys", ...page, revision: this.#held.oldRevision }),
-      rangeDeletePlan: () => ({ kind: "rangeDeletePlan", command: make.removeRange(page.prefix) }),
+      restorableKeys: () => ({
+        kind: "restorableKeys",
+        ...page,
+        revision: this.#world.oldRevision,
+      }),
+      rangeDeletePlan: () => ({
+        kind: "rangeDeletePlan",
+        command: make.removeRange(page.prefix, this.#guard()),
+      }),
+      purgePlan: () => ({ kind: "purgePlan", key: this.#name(), values: null, after: null }),
+      changeRequestList: () => {
+        const id = this.#one([null, this.#one(this.#world.proposals).revision]);
+        return { kind: "changeRequestList", id, before: null, limit: 100 };
+      },
+      job: () => ({ kind: "job", name: this.#name() }),
+      jobList: () => ({ kind: "jobList", ...page }),
       oldestChanges: () => ({ kind: "oldestChanges" }),
       policies: () => ({ kind: "policies" }),
       lock: () => ({ kind: "lock", name: this.#name(), queueLimit: 10 }),
       fence: () => ({
         kind: "fence",
         name: this.#name(),
-        fence: toFence(this.#one(this.#held.holds).fence),
+        fence: toFence(this.#one(this.#world.holds).fence),
       }),
       lockList: () => ({ kind: "lockList", ...page }),
-      lease: () => ({ kind: "lease", leaseId: this.#one(this.#held.leases) }),
+      lease: () => ({ kind: "lease", leaseId: this.#one(this.#world.leases) }),
       leaseList: () => ({ kind: "leaseList", ...all }),
       roleList: () => ({ kind: "roleList", ...all }),
       principalList: () => ({ kind: "principalList", ...all }),
@@ -280,7 +290,7 @@ export class Draws {
         kind: "permission",
         required: { kind: "config", verb: this.#one(verbs), exact: this.#name() },
       }),
-    };
+    });
     return this.#one(Object.values(draws))();
   }
 

@@ -27,6 +27,11 @@ export class LayeredTables implements TableWriter {
     this.#written.clear();
   }
 
+  /** The keys that were put or deleted since the last `reset`. */
+  writtenIn(table: TableName): readonly string[] {
+    return [...(this.#written.get(table)?.keys() ?? [])];
+  }
+
   get<Name extends TableName>(table: Name, key: string): Tables[Name] | undefined {
     const written = this.#written.get(table);
     return written?.has(key) === true

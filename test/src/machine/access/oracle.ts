@@ -5,8 +5,8 @@
 import { at, messageOf } from "../../../../src/base/assert.ts";
 import { applyEntries } from "../../../../src/machine/apply.ts";
 import {
+  type Grant,
   nameOfScope,
-  type PrincipalCaller,
   type ResourceKind,
   type Verb,
 } from "../../../../src/machine/caller.ts";
@@ -16,143 +16,150 @@ import { authorize, visibleTargets } from "../../../../src/machine/identity/auth
 import { watchPermissions } from "../../../../src/machine/identity/permissions.ts";
 import type { Query, QueryResults } from "../../../../src/machine/query.ts";
 import { runQuery } from "../../../../src/machine/reads/run-query.ts";
-import { leaseKey, metaKey } from "../../../../src/machine/state/keys.ts";
+import { leaseKey } from "../../../../src/machine/state/keys.ts";
 import { readMeta } from "../../../../src/machine/state/meta.ts";
 import type { TableReader } from "../../../../src/machine/state/tables.ts";
-import { type LeaseId, type LeaseRecord, toRevision } from "../../../../src/machine/types.ts";
-import { clusterVersionSupported } from "../../../../src/machine/versions.ts";
+import type { LeaseId, LeaseRecord } from "../../../../src/machine/types.ts";
 import { selectorOf } from "../../../../src/service/watches/selections.ts";
 import type { MemoryTables } from "../../../contracts/memory-tables.ts";
-import { MachineFixture, make } from "../machine-fixture.ts";
 import { NaiveIdentity } from "../naive-identity.ts";
-import { type Attempt, Draws, type Held, names, prefixes, protectedPrefix } from "./attempts.ts";
+import { answer } from "../questions.ts";
+import { type Attempt, Draws } from "./attempts.ts";
 import { LayeredTables } from "./layered-tables.ts";
+import {
+  createWorld,
+  me,
+  names,
+  prefixes,
+  protectedPrefix,
+  retainedPrefix,
+  usedNames,
+  type World,
+} from "./world.ts";
 
-/** The number of pairs tried, and how many were denied for a missing permission. */
-export type Tried = { readonly pairs: number; readonly denied: number };
-
-const me: PrincipalCaller = { kind: "principal", name: "me", credential: { kind: "certificate" } };
-const other: PrincipalCaller = { ...me, name: "other" };
+/** How many pairs were denied for a missing permission, and how often each kind succeeded. */
+export type Tried = { readonly denied: number; readonly succeeded: Record<string, number> };
 
 /**
  * Tries `pairs` random pairs. Throws at the first that sees or changes more than is granted, or is
  * wrongly denied.
+ *
+ * A denied request is usually tried again with the one permission that its error names. It so comes
+ * to run with the least that the product requires, and any effect beyond that is found.
  */
 export function tryAccess(pairs: number, random: () => number): Tried {
-  const { fixture, held } = world();
-  const tables = new LayeredTables(fixture.tables as MemoryTables);
-  const draws = new Draws(random, held);
-  let denied = 0;
+  const world = createWorld();
+  const tables = new LayeredTables(world.fixture.tables as MemoryTables);
+  const draws = new Draws(random, world);
+  const tried = { denied: 0, succeeded: {} };
+  let retry: { grants: readonly Grant[]; attempt: Attempt } | undefined;
   for (let pair = 0; pair < pairs; pair++) {
-    const grants = draws.grants();
-    const attempt = draws.attempt();
-    tables.reset();
-    tables.put("roles", "tried", { grants });
-    const identity = new NaiveIdentity();
-    identity.roles = [{ name: "tried", grants }];
-    identity.principals = [{ name: "me", roles: ["tried"] }];
-    const judge = new Judge(identity, fixture.tables);
-    try {
-      if (!judge.holds(attempt, tables, fixture)) denied += 1;
-    } catch (cause) {
-      const text = JSON.stringify({ grants, attempt }, (_, value) =>
-        value instanceof Uint8Array ? "bytes" : value,
-      );
-      throw new Error(`pair ${pair}: ${text}: ${messageOf(cause)}`, { cause });
+    const { grants, attempt } = retry ?? { grants: draws.grants(), attempt: draws.attempt() };
+    retry = undefined;
+    const result = judged(new Judge(grants, world, tables), { pair, grants, attempt });
+    const { kind } = attempt.body ?? attempt.query ?? attempt;
+    if (result.ok) tried.succeeded[kind] = (tried.succeeded[kind] ?? 0) + 1;
+    else if (result.error.kind === "permissionDenied") {
+      tried.denied += 1;
+      if (random() < 0.8) retry = { grants: widened(grants, result.error), attempt };
     }
   }
-  return { pairs, denied };
+  return tried;
 }
 
-/** Keys, locks and leases of two principals; every name has a value that says whose it is. */
-function world(): { readonly fixture: MachineFixture; readonly held: Held } {
-  const fixture = MachineFixture.at(1);
-  for (const key of names) fixture.do(make.put(key, `old value of ${key}`));
-  const oldRevision = toRevision(fixture.revision);
-  fixture.do({ kind: "rolePut", name: "tried", grants: [] });
-  for (const { name } of [me, other]) fixture.do({ kind: "principalPut", name, roles: ["admin"] });
-  const held = {
-    leases: [] as LeaseId[],
-    holds: [] as Held["holds"][number][],
-    tickets: [] as Held["tickets"][number][],
-  };
-  for (const [i, name] of names.entries()) {
-    fixture.caller = i % 2 === 0 ? me : other;
-    const granted = fixture.do(
-      make.acquire(name, { ttlMs: 1_000_000, owner: `holder of ${name}` }),
+function judged(judge: Judge, pair: { readonly attempt: Attempt }) {
+  try {
+    return judge.run(pair.attempt);
+  } catch (cause) {
+    const text = JSON.stringify(pair, (_, value) =>
+      value instanceof Uint8Array ? "bytes" : value,
     );
-    if (granted.kind === "queued") throw new Error("held already");
-    held.leases.push(granted.leaseId);
-    held.holds.push({ name, leaseId: granted.leaseId, fence: granted.fence });
-    fixture.caller = i % 3 === 0 ? me : other;
-    const { leaseId } = fixture.do(make.lease(1_000_000));
-    held.leases.push(leaseId);
-    fixture.do(make.put(name, `value of ${name}`, i % 4 === 0 ? { lease: leaseId } : {}));
-    const queued = fixture.do(
-      make.acquire(name, { ttlMs: 1_000_000, waitMs: 1_000_000, owner: `waiter for ${name}` }),
-    );
-    if (queued.kind === "queued") held.tickets.push({ name, ticket: queued.ticket });
+    throw new Error(`${messageOf(cause)}: ${text}`, { cause });
   }
-  // Identity becomes what each attempt says.
-  fixture.caller = null;
-  fixture.do({ kind: "principalPut", name: "me", roles: ["tried"] });
-  // Only now, or the values above would have had to be checked against the one that is named like a
-  // schema.
-  fixture.apply({ kind: "clusterVersion", version: clusterVersionSupported });
-  // They have no keys of their own that lists would show.
-  const policies = prefixes.map((prefix) => ({
-    prefix,
-    policy: prefix === protectedPrefix ? { approvalRequired: true } : {},
-    keys: 1,
-    bytes: 1,
-    countedTo: null,
-  }));
-  const changes = names
-    .slice(-1)
-    .map((key) => ({ kind: "configPut", key, superseded: null }) as const);
-  const oldestChanges = { revision: oldRevision, wallTimeMs: 0, changes };
-  fixture.tables.put("meta", metaKey, { ...readMeta(fixture.tables), policies, oldestChanges });
-  return { fixture, held: { ...held, oldRevision } };
 }
+
+/** Adds the denied permission for the exact name, or for the prefix if that was not enough. */
+function widened(grants: readonly Grant[], { verb, resource: kind, name }): readonly Grant[] {
+  const hasExact = grants.some(
+    (one) => one.kind === kind && one.exact === name && one.verbs.includes(verb),
+  );
+  const scope = hasExact || name === "" ? { prefix: name } : { exact: name };
+  return [...grants, { kind, verbs: [verb], ...scope }];
+}
+
+const listed = { configList: "config", lockList: "locks", jobList: "jobs" } as const;
 
 class Judge {
-  readonly #identity: NaiveIdentity;
+  readonly #identity = new NaiveIdentity();
+  readonly #grants: readonly Grant[];
+  readonly #world: World;
   readonly #before: TableReader;
+  readonly #after: LayeredTables;
 
-  constructor(identity: NaiveIdentity, before: TableReader) {
-    this.#identity = identity;
-    this.#before = before;
+  constructor(grants: readonly Grant[], world: World, tables: LayeredTables) {
+    this.#identity.roles = [{ name: "tried", grants }];
+    this.#identity.principals = [{ name: "me", roles: ["tried"] }];
+    this.#grants = grants;
+    this.#world = world;
+    this.#before = world.fixture.tables;
+    this.#after = tables;
   }
 
-  /** Returns false if the attempt was rightly denied. */
-  holds(attempt: Attempt, tables: LayeredTables, fixture: MachineFixture): boolean {
-    switch (attempt.kind) {
-      case "command": {
-        const command = { request: null, caller: me, body: attempt.body };
-        const { outcome, batches } = at(
-          applyEntries(tables, [fixture.entry({ kind: "command", command })]),
-          0,
-        );
-        if (outcome === undefined) throw new Error("no outcome");
-        const changes = batches.flatMap((batch) => batch.changes);
-        return this.#command(attempt.body, outcome, changes);
-      }
-      case "query":
-        return this.#query(
-          attempt.query,
-          runQuery(tables, attempt.query, { caller: me, wallTimeMs: 0, elapsedMs: 0 }).result,
-        );
-      case "watch":
-        return this.#watch(attempt.target, tables);
+  /** Returns the result of the attempt, and throws if it is wrong. */
+  run(attempt: Attempt) {
+    const tables = this.#after;
+    tables.reset();
+    tables.put("roles", "tried", { grants: this.#grants });
+    if (attempt.kind === "watch") return this.#watch(attempt.target, tables);
+    if (attempt.kind === "query") {
+      const { result } = runQuery(tables, attempt.query, {
+        caller: me,
+        wallTimeMs: 0,
+        elapsedMs: 0,
+      });
+      this.#query(attempt.query, result);
+      return result;
+    }
+    const command = { request: null, caller: me, body: attempt.body };
+    const entry = this.#world.fixture.entry({ kind: "command", command });
+    const { outcome, batches } = at(applyEntries(tables, [entry]), 0);
+    this.#command(
+      attempt.body,
+      outcome,
+      batches.flatMap((batch) => batch.changes),
+    );
+    this.#checkRows();
+    return outcome;
+  }
+
+  /** Checks the effects that no change reports. */
+  #checkRows(): void {
+    const after = this.#after;
+    for (const name of after.writtenIn("jobs"))
+      check(this.#mayUseLock(name), `changed the job ${name}`);
+    const identities = ["roles", "principals", "tokens"].flatMap((table) => after.writtenIn(table));
+    check(
+      `${identities}` === "tried" || this.#may("manage", "identity", ""),
+      `changed ${identities}`,
+    );
+    if (this.#may("manage", "cluster", "")) return;
+
+    const { pins, compactTo } = readMeta(after);
+    check(!pins && !compactTo && after.writtenIn("nodes").length === 0, "managed the cluster");
+    if (after.writtenIn("history").length + after.writtenIn("versions").length === 0) return;
+    for (const key of usedNames) {
+      const old = answer(after, { kind: "config", key, revision: this.#world.oldRevision });
+      check(Boolean(old.value) || this.#may("manage", "config", key), `erased the past of ${key}`);
     }
   }
 
-  #command(body: CommandBody, outcome: Outcome, changes: readonly Change[]): boolean {
+  #command(body: CommandBody, outcome: Outcome, changes: readonly Change[]): void {
     const isDenied = !outcome.ok && outcome.error.kind === "permissionDenied";
     // Whether a key would be attached depends on every other check of the command. An attached key
     // is checked through its change.
     const denial =
       this.#identity.denial(me, body, 0) ??
+      this.#deniedPurge(body) ??
       (isDenied
         ? (this.#deniedOverride(body, outcome.error.name) ??
           this.#deniedTie(body, outcome.error.name))
@@ -173,12 +180,7 @@ class Judge {
     );
     for (const leaseId of ended)
       check(this.#mayEnd(this.#leaseOf(leaseId)), `ended the lease ${leaseId} of another`);
-    for (const change of ended.length > 0 ? [] : changes)
-      if ("key" in change && change.key.startsWith(protectedPrefix))
-        check(
-          "override" in body && this.#may("override", "config", change.key),
-          `changed the protected key ${change.key}`,
-        );
+    for (const change of changes) if ("key" in change) this.#checkKeyChange(change, body, changes);
     for (const change of changes)
       check(
         this.#mayChange(change, { body, endsLease: ended.length > 0 }),
@@ -192,7 +194,36 @@ class Judge {
         );
     }
     this.#checkTold(outcome);
-    return !isDenied;
+  }
+
+  /** A protected key needs an approval or an override, and a copied value must be readable. */
+  #checkKeyChange(
+    { key, reason, record }: Change,
+    body: CommandBody,
+    all: readonly Change[],
+  ): void {
+    const staged = `_staged/${key}`;
+    const text = new TextDecoder().decode(record?.value);
+    if (text !== `value of ${key}`) this.#checkText(text);
+    if (reason === "leaseEnded" || !key.startsWith(protectedPrefix)) return;
+    const isApproved = text === `value of ${staged}` && all.some((one) => one.key === staged);
+    const isOverridden = "override" in body && this.#may("override", "config", key);
+    check(isApproved || isOverridden, `changed the protected key ${key}`);
+  }
+
+  /** A purge of versions that a policy keeps also needs permission to change that policy. */
+  #deniedPurge({ kind, key }: CommandBody): object | undefined {
+    const name = `_policies/${retainedPrefix}`;
+    return kind === "configPurge" &&
+      key.startsWith(retainedPrefix) &&
+      !this.#may("write", "config", name)
+      ? { kind: "permissionDenied", verb: "write", resource: "config", name }
+      : undefined;
+  }
+
+  #mayWithdraw(key: string): boolean {
+    const isOwn = key.startsWith("_staged/") && this.#before.get("config", key).author === "me";
+    return isOwn && this.#may("write", "config", key);
   }
 
   /**
@@ -219,8 +250,7 @@ class Judge {
   /** A rule is shown to a caller that may read its key, or all that it governs. */
   #maySeeRule(key: string): boolean {
     const name = key.replace(/^_(schemas|policies)\//, "");
-    const whole = { verb: "read", kind: "config", name, toAll: true } as const;
-    return this.#may("read", "config", key) || (name !== key && this.#identity.may(me, whole));
+    return this.#may("read", "config", key) || (name !== key && this.#readsAll(name));
   }
 
   #mayEndKey(key: string): boolean {
@@ -250,14 +280,16 @@ class Judge {
       case "configDeleted":
         return change.reason === "leaseEnded"
           ? why.endsLease
-          : this.#may("delete", "config", change.key);
+          : this.#may("delete", "config", change.key) || this.#mayWithdraw(change.key);
       case "lockGranted":
       case "lockQueued":
       case "lockDequeued":
         return why.endsLease || this.#mayUseLock(change.name);
       case "lockReleased": {
         const { name, leaseId, reason } = change;
-        if (reason === "broken") return this.#may("break", "lock", name);
+        // The retry of a job takes its free lock and releases it.
+        if (reason === "broken" || why.body.kind === "jobRetry")
+          return this.#may("break", "lock", name);
         return reason === "leaseEnded"
           ? why.endsLease
           : this.#may("acquire", "lock", name) && this.#isMine(this.#leaseOf(leaseId));
@@ -269,7 +301,7 @@ class Judge {
       case "lockReleaseAsked":
         return this.#may("break", "lock", change.name) && change.by === "me";
       case "leaseGranted":
-        return this.#may("write", "lease", "") || why.body.kind.startsWith("lockAcquire");
+        return this.#may("write", "lease", "") || /^(lockAcquire|job)/.test(why.body.kind);
       case "leaseEnded":
         return true;
       default:
@@ -277,64 +309,70 @@ class Judge {
     }
   }
 
-  #query(query: Query, result: ReturnType<typeof runQuery>["result"]): boolean {
-    const readable = (kind: "config" | "lock", prefix: string, after: string | null) =>
-      names.filter(
-        (name) =>
-          name.startsWith(prefix) &&
-          (after === null || codePointOrder(name, after) > 0) &&
-          this.#may("read", kind, name),
-      );
+  #mayQuery(query: Query): boolean {
+    switch (query.kind) {
+      case "config":
+      case "configVersion":
+      case "configHistory":
+        return this.#may("read", "config", query.key);
+      case "purgePlan":
+        return this.#may("read", "config", query.key) && this.#may("manage", "config", query.key);
+      case "rangeDeletePlan":
+        return !this.#identity.denial(me, query.command, 0) && this.#readsAll(query.command.prefix);
+      case "rollbackPlan":
+      case "restorableKeys":
+        return this.#readsAll(query.prefix);
+      case "changeRequestList":
+        return this.#readsAll("_staged/");
+      case "configList":
+      case "configChanges":
+      case "policies":
+        return this.#readsAny("config", query.prefix ?? "");
+      case "lock":
+      case "fence":
+      case "job":
+        return this.#may("read", "lock", query.name);
+      case "lockList":
+      case "jobList":
+        return this.#readsAny("lock", query.prefix);
+      case "auditList":
+        return this.#may("read", "audit", "");
+      case "roleList":
+      case "principalList":
+      case "tokenList":
+      case "adminToken":
+        return this.#may("read", "identity", "");
+      case "oldestChanges":
+      case "lease":
+      case "leaseList":
+      case "self":
+      case "permission":
+        return true;
+      default:
+        throw new Error(`add the permissions of ${query.kind} to the model in oracle.ts`);
+    }
+  }
+
+  #checkList({ kind, prefix, after, revision }: Query, { items }): void {
+    const isConfig = kind === "configList";
+    const expected = (isConfig && revision !== null ? usedNames : names).filter(
+      (name) =>
+        this.#before.get(listed[kind], name) !== undefined &&
+        name.startsWith(prefix) &&
+        (after === null || codePointOrder(name, after) > 0) &&
+        this.#may("read", isConfig ? "config" : "lock", name),
+    );
+    const shown = items.map(({ key, name }) => key ?? name);
+    check(`${shown}` === `${expected.sort(codePointOrder)}`, `listed ${shown}, not ${expected}`);
+  }
+
+  #query(query: Query, result: ReturnType<typeof runQuery>["result"]): void {
     const isDenied = !result.ok && result.error.kind === "permissionDenied";
-    if (query.kind === "rangeDeletePlan") {
-      const mayAll = (verb: Verb) =>
-        this.#identity.may(me, { verb, kind: "config", name: query.command.prefix, toAll: true });
-      check(isDenied !== (mayAll("delete") && mayAll("read")), `a dry run is denied: ${isDenied}`);
-      return !isDenied;
-    }
-    if (query.kind === "rollbackPlan" || query.kind === "restorableKeys") {
-      const whole = { verb: "read", kind: "config", name: query.prefix, toAll: true } as const;
-      check(isDenied !== this.#identity.may(me, whole), `a rollback is denied: ${isDenied}`);
-      return !isDenied;
-    }
-    if (isDenied) {
-      const hidden =
-        query.kind === "configChanges"
-          ? readable("config", query.prefix, null).length === 0
-          : "key" in query
-            ? !this.#may("read", "config", query.key)
-            : query.kind === "lock" || query.kind === "fence"
-              ? !this.#may("read", "lock", query.name)
-              : query.kind === "configList" || query.kind === "lockList"
-                ? readable(
-                    query.kind === "configList" ? "config" : "lock",
-                    query.prefix,
-                    query.after,
-                  ).length === 0
-                : query.kind === "auditList"
-                  ? !this.#may("read", "audit", "")
-                  : query.kind === "policies"
-                    ? !this.#readsAnyKey()
-                    : isOfIdentity(query) && !this.#may("read", "identity", "");
-      check(hidden, "refused what may be read");
-      return false;
-    }
+    check(isDenied !== this.#mayQuery(query), `denied: ${isDenied}`);
+    if (isDenied) return;
     if (!result.ok) throw new Error(result.error.kind);
     const { value } = result;
-    if (query.kind === "configList" || query.kind === "lockList") {
-      const kind = query.kind === "configList" ? "config" : "lock";
-      const items = (
-        value as { readonly items: readonly { readonly key?: string; readonly name?: string }[] }
-      ).items;
-      const listed = items.map(({ key, name }) => key ?? name);
-      const expected = readable(kind, query.prefix, query.after).toSorted(codePointOrder);
-      check(
-        JSON.stringify(listed) === JSON.stringify(expected),
-        `listed ${JSON.stringify(listed)}, not ${JSON.stringify(expected)}`,
-      );
-    }
-    if (query.kind === "auditList") check(this.#may("read", "audit", ""), "showed the audit trail");
-    if (isOfIdentity(query)) check(this.#may("read", "identity", ""), "showed identity");
+    if (query.kind in listed) this.#checkList(query, value);
     if (query.kind === "policies") this.#checkPolicies(value as QueryResults["policies"]);
     if (query.kind === "permission") {
       const { verb, kind } = query.required;
@@ -355,7 +393,6 @@ class Judge {
       for (const { key } of (value as QueryResults["configChanges"]).items)
         check(this.#maySeeRule(key), `listed ${key}`);
     } else this.#checkTold(value);
-    return true;
   }
 
   /**
@@ -364,21 +401,23 @@ class Judge {
    */
   #checkPolicies(policies: QueryResults["policies"]): void {
     const shown = JSON.stringify(policies.map(({ prefix }) => prefix));
-    const expected = prefixes.filter((name) =>
-      this.#identity.may(me, { verb: "read", kind: "config", name, toAll: true }),
-    );
+    const expected = prefixes.filter((name) => this.#readsAll(name));
     check(
       shown === JSON.stringify(expected),
       `showed the policies ${shown}, not ${JSON.stringify(expected)}`,
     );
   }
 
-  /** Every grant that is drawn is for one of these. */
-  #readsAnyKey(): boolean {
-    return [...names, ...prefixes].some((name) => this.#may("read", "config", name));
+  #readsAny(kind: ResourceKind, prefix: string): boolean {
+    const candidates = [prefix, ...this.#grants.map((one) => one.exact ?? one.prefix)];
+    return candidates.some((name) => name.startsWith(prefix) && this.#may("read", kind, name));
   }
 
-  #watch(target: WatchTarget, tables: TableReader): boolean {
+  #readsAll(name: string): boolean {
+    return this.#identity.may(me, { verb: "read", kind: "config", name, toAll: true });
+  }
+
+  #watch(target: WatchTarget, tables: TableReader) {
     const granted = authorize(tables, { caller: me, wallTimeMs: 0, required: [] });
     const visible = granted.ok ? visibleTargets(granted.value, [target]) : granted;
     const [kind, isAsked] = [target.kind as "config" | "lock", selects(target)];
@@ -402,7 +441,7 @@ class Judge {
       );
     }
     if (visible.ok && target.rulesUnder !== undefined) this.#checkRuleWatch(visible.value, tables);
-    return visible.ok;
+    return visible;
   }
 
   #checkRuleWatch(targets: readonly WatchTarget[], tables: TableReader): void {
@@ -437,8 +476,9 @@ class Judge {
 
   #checkText(text: string): void {
     const [, what = "", name = ""] =
-      /^(old value of|value of|holder of|waiter for) (.*)$/s.exec(text) ?? [];
+      /^(old value of|value of|holder of|waiter for|error of) (.*)$/s.exec(text) ?? [];
     if (what.endsWith("value of")) check(this.#may("read", "config", name), `told the ${text}`);
+    else if (what === "error of") check(this.#may("read", "lock", name), `told the ${text}`);
     else if (what !== "")
       check(
         this.#may("read", "lock", name) || this.#mayUseLock(name) || this.#isOwnHold(name),
@@ -479,10 +519,6 @@ class Judge {
     const made = { principal: "me", ownedByLock: null } as LeaseRecord;
     return this.#before.get("leases", leaseKey(leaseId)) ?? made;
   }
-}
-
-function isOfIdentity({ kind }: Query): boolean {
-  return ["roleList", "principalList", "tokenList", "adminToken"].includes(kind);
 }
 
 function selects(target: WatchTarget): (name: string) => boolean {

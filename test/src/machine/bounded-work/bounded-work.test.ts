@@ -3,7 +3,6 @@
  * entry, and a page of a read, may therefore touch only a bounded number of rows and bytes,
  * including the deleted rows that a seek passes over. `SEED` and `RUNS` try other shapes of store.
  */
-import { readFileSync } from "node:fs";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { thisNode } from "../../../../src/machine/caller.ts";
@@ -12,6 +11,7 @@ import { isCompactionPending } from "../../../../src/machine/config/compaction.t
 import { runQuery } from "../../../../src/machine/reads/run-query.ts";
 import { readMeta } from "../../../../src/machine/state/meta.ts";
 import { MachineFixture } from "../machine-fixture.ts";
+import { queryKinds } from "../query-kinds.ts";
 import { measuredMachine, type Touched } from "./measured-machine.ts";
 import { commands, queries } from "./probes.ts";
 import { layouts, type Shape, stores } from "./stores.ts";
@@ -67,10 +67,9 @@ async function mostTouched(store: string, shape: Shape, keys: number, check) {
 }
 
 test("the probes include every kind of query", () => {
-  const source = readFileSync(new URL("../../../../src/machine/query.ts", import.meta.url), "utf8");
-  const [, results = ""] = /type QueryResults = \{(.*?)\n\};/s.exec(source) ?? [];
-  const kinds = [...results.matchAll(/^ {2}readonly (\w+):/gm)].map(([, kind]) => kind);
-  expect(new Set(queries(new MachineFixture()).map(({ kind }) => kind))).toEqual(new Set(kinds));
+  expect(new Set(queries(new MachineFixture()).map(({ kind }) => kind))).toEqual(
+    new Set(queryKinds),
+  );
 });
 
 test.each(Object.keys(stores))(
