@@ -65,8 +65,8 @@ export const authorizationMutants: readonly Mutant[] = [
     edits: [
       {
         file: "src/machine/commands/job-commands.ts",
-        find: "apply: jobDelete,",
-        replace: "apply: jobDelete, ...{ permissions: () => [] },",
+        find: "apply: jobDelete",
+        replace: "apply: jobDelete, ...{ permissions: () => [] }",
       },
       {
         file: model,
