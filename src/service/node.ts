@@ -567,6 +567,8 @@ export class KeyholdNode implements KeyholdService {
       clusterId: this.#options.clusterId,
       ...counts,
       stateMismatch,
+      skippedEntries: this.skippedEntries,
+      isRaisingVersion: this.#store.isRaisingVersion,
       requires: this.#requires,
       protections: this.#options.protections ?? [],
       replacedBy: this.#replacedBy,

@@ -17,6 +17,7 @@ import { batchCommandsMax } from "../machine/limits.ts";
 import { hasBacklog } from "../machine/reads/lookups.ts";
 import { readMeta, writeInitialState } from "../machine/state/meta.ts";
 import { pastRowsMaxDefault, StagedTables } from "../machine/state/staged-tables.ts";
+import type { Revision } from "../machine/types.ts";
 import { batchesSinceVersion } from "../machine/versions.ts";
 import type { Entry, Membership } from "../raft/types.ts";
 import {
@@ -28,7 +29,7 @@ import {
 import type { StateMachine } from "../replica/ports.ts";
 import { leavesBacklog, wantsClockEntry } from "./clock-entries.ts";
 import { StateCheck, type StateCommand } from "./cluster/state-check.ts";
-import { type RevisionWait, RevisionWaits } from "./reads/revision-waits.ts";
+import { type StateWait, StateWaits } from "./state-waits.ts";
 import type { CommandResult } from "./types.ts";
 import { type SoftwareVersion, softwareVersion, VersionCheck } from "./version-check.ts";
 import { Commands } from "./writes/commands.ts";
@@ -115,7 +116,7 @@ export class Store {
   readonly #commands: Commands;
   readonly #renewals: Renewals;
   readonly #window: WriteWindow;
-  readonly #revisionWaits = new RevisionWaits();
+  readonly #stateWaits = new StateWaits();
   /** The command of the last decoded entry, if it belongs to a state check. */
   #decodedCheck: StateCommand | undefined;
 
@@ -136,7 +137,7 @@ export class Store {
     }
     this.#versions = new VersionCheck(options.raft.id, options.software ?? softwareVersion);
     this.#versions.checkState(tables);
-    this.#commands = new Commands(this.#versions);
+    this.#commands = new Commands(this.#versions, (index) => this.stateCheck.skipped(index));
     this.#renewals = new Renewals({
       leaseIdsMax: options.renewalsPerCommandMax,
       clock: ports.clock,
@@ -230,10 +231,26 @@ export class Store {
    * Settles with true once this node has reached the revision, or with false at the deadline or at
    * shutdown.
    */
-  whenRevision(wait: RevisionWait): void {
-    if (readMeta(this.driver.tables).revision >= wait.revision) wait.settle(true);
+  whenRevision(wait: Omit<StateWait, "isReached"> & { readonly revision: Revision }): void {
+    const { revision, deadlineMs, settle } = wait;
+    this.#when({ isReached: (meta) => meta.revision >= revision, deadlineMs, settle });
+  }
+
+  /** See `VersionCheck.isRaising`. */
+  get isRaisingVersion(): boolean {
+    return this.#versions.isRaising(this.driver);
+  }
+
+  /** Resolves with true once `isRaisingVersion` has ended, and otherwise as `whenRevision` does. */
+  whenVersionRaised(deadlineMs: number): Promise<boolean> {
+    const isReached = (): boolean => !this.isRaisingVersion;
+    return new Promise((settle) => this.#when({ isReached, deadlineMs, settle }));
+  }
+
+  #when(wait: StateWait): void {
+    if (wait.isReached(readMeta(this.driver.tables))) wait.settle(true);
     else if (this.driver.isStopped) wait.settle(false);
-    else this.#revisionWaits.add(wait);
+    else this.#stateWaits.add(wait);
   }
 
   #stateMachine(tables: StagedTables, events: StoreEvents): StateMachine<Applied> {
@@ -258,7 +275,7 @@ export class Store {
         this.stateCheck.stateReplaced();
         events.onStateReplaced();
       },
-      caughtUp: () => this.#revisionWaits.check(tables),
+      caughtUp: () => this.#stateWaits.check(tables),
       buffer: {
         get ready() {
           return renewals.ready;
@@ -284,12 +301,12 @@ export class Store {
       expire: (nowMs) => {
         renewals.expire(nowMs);
         this.#window.expire(nowMs);
-        this.#revisionWaits.expire(nowMs);
+        this.#stateWaits.expire(nowMs);
       },
       close: () => {
         renewals.close();
         this.#window.close();
-        this.#revisionWaits.close();
+        this.#stateWaits.close();
       },
     };
   }

@@ -220,6 +220,10 @@ export type NodeStatus = {
   readonly snapshotsSending: readonly TransferProgress[];
   readonly snapshotReceiving: TransferProgress | null;
   readonly stateMismatch: StateMismatch | null;
+  /** See `Store.skippedEntries`. */
+  readonly skippedEntries: number;
+  /** See `VersionCheck.isRaising`. */
+  readonly isRaisingVersion: boolean;
   /**
    * A majority has contradicted this node's state. It serves no client until a snapshot has
    * replaced the state.

@@ -43,7 +43,7 @@ type NodeState = {
   readonly raft: {
     readonly status: Pick<
       RaftStatus,
-      "role" | "currentTerm" | "commitIndex" | "membership" | "memberships" | "lostLog"
+      "role" | "currentTerm" | "commitIndex" | "membership" | "memberships" | "lostLog" | "leaderId"
     >;
   };
   readonly tables: TableReader;
@@ -96,6 +96,17 @@ export class VersionCheck {
     const members = membersOf(membership);
     const isSettled = lostLog === null && memberships.every(({ index }) => index <= commitIndex);
     return isSettled && members.length === 1 && members[0] === this.#self;
+  }
+
+  /**
+   * Whether this node is the only member, and has yet to raise the version. That needs no other
+   * node, so writes and readiness wait for it. It never lets a command pass `refusal`.
+   */
+  isRaising({ raft, tables }: NodeState): boolean {
+    if (readMeta(tables).clusterVersion >= this.#software.supported) return false;
+    const { membership, leaderId } = raft.status;
+    const [first, ...others] = membersOf(membership);
+    return first === this.#self && others.length === 0 && (leaderId ?? first) === first;
   }
 
   /** The command's origin, once all members can read it. */

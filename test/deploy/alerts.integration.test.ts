@@ -57,6 +57,7 @@ const healthy = {
   keyhold_quarantined: constant(0),
   keyhold_state_mismatch: constant(0),
   keyhold_state_repairs_total: constant(1),
+  keyhold_entries_skipped_total: constant(0),
   keyhold_backups_unconfirmed: constant(2),
   keyhold_foreign_peers: "0+0x20 1 1 1 0+0x36",
   keyhold_backup_rival_stores: "0+0x20 1 1 1 0+0x36",
@@ -147,6 +148,7 @@ const cases: Case[] = [
   onCluster("KeyholdQuotaNearlyFull", { keyhold_state_bytes: constant(81) }),
   onNode("KeyholdQuarantined", { keyhold_quarantined: constant(1) }),
   onNode("KeyholdStateMismatch", { keyhold_state_mismatch: constant(1) }),
+  onNode("KeyholdEntrySkipped", { keyhold_entries_skipped_total: constant(1) }),
   onNode("KeyholdStateRepaired", { keyhold_state_repairs_total: "0+0x20 1+0x39" }),
   {
     ...onNode("KeyholdBackupsUnconfirmed", { keyhold_backups_unconfirmed: constant(3) }),

@@ -38,6 +38,7 @@ type Status = Pick<
   | "leaderId"
   | "commitIndex"
   | "appliedIndex"
+  | "isRaisingVersion"
   | "quarantined"
   | "diverged"
   | "replacedBy"
@@ -69,15 +70,13 @@ export function readinessOf(
     leaderId === null
       ? withAdvice(`none known in term ${term}`, foreignAdvice(status) ?? noLeaderAdvice())
       : `${leaderId} in term ${term}`;
-  const lag = status.commitIndex - status.appliedIndex;
   const vote = voteWithheld === null ? "" : `; this node does not vote: ${voteWithheld}`;
-  const behind = `${lag} entries behind commit, at most ${readyLagMax} allowed`;
   return [
     {
       name: "leader",
       ...(leaderId === null ? fails("no_leader", leader + vote) : passes(leader + vote)),
     },
-    { name: "applied", ...(lag > readyLagMax ? fails("apply_lag", behind) : passes(behind)) },
+    { name: "applied", ...appliedOutcome(status) },
     { name: "state", ...stateOutcome(status) },
     {
       name: "open",
@@ -92,6 +91,14 @@ function passes(detail: string): Outcome {
 
 function fails(reason: Failure["reason"], detail: string): Outcome {
   return { ok: false, reason, detail };
+}
+
+function appliedOutcome(status: Status): Outcome {
+  if (status.isRaisingVersion && status.leaderId !== null)
+    return fails("apply_lag", "the only member has not applied its cluster version yet");
+  const lag = status.commitIndex - status.appliedIndex;
+  const behind = `${lag} entries behind commit, at most ${readyLagMax} allowed`;
+  return lag > readyLagMax ? fails("apply_lag", behind) : passes(behind);
 }
 
 function stateOutcome(status: Status): Outcome {

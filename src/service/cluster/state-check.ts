@@ -82,6 +82,8 @@ export class StateCheck {
   /** Each waits for a pass that begins after its index. */
   #awaited: { readonly index: LogIndex; readonly settle: (verdict: StateVerdict) => void }[] = [];
   #isPassWanted = false;
+  /** The latest entry that this node has skipped, until a whole pass has followed it. */
+  #skippedIndex: LogIndex | null = null;
   #lastActiveMs: number;
   #nextRequestMs = 0;
   #isProposing = false;
@@ -102,8 +104,20 @@ export class StateCheck {
     const nowMs = this.#replica.clock.monotonicMs();
     if (status.diverged && status.role === "follower" && !isReceivingSnapshot)
       this.#requestSnapshot(status.id, nowMs);
-    if (!status.diverged && status.role === "leader" && this.#isEnabled)
-      this.#continuePass(status.id, nowMs);
+    if (status.diverged || this.#isProposing || !this.#isEnabled) return;
+    if (this.#skippedIndex !== null && this.#pass === null)
+      this.#proposeCheck({ member: status.id, previous: null, slice: firstSlice }, nowMs);
+    else if (status.role === "leader") this.#continuePass(status.id, nowMs);
+  }
+
+  /**
+   * This node could not read an entry that others may have applied. It starts a pass, whatever its
+   * role, and the leader continues that. Further skips wait for the end of the pass, because a
+   * series of them would otherwise keep it at its first slice.
+   */
+  skipped(index: LogIndex): void {
+    if (this.#skippedIndex === null) this.#pass = null;
+    this.#skippedIndex = index;
   }
 
   /**
@@ -130,6 +144,7 @@ export class StateCheck {
     this.mismatch = null;
     this.#last = null;
     this.#pass = null;
+    this.#skippedIndex = null;
     this.#comparisons.clear();
     this.#settle("unknown");
   }
@@ -147,17 +162,17 @@ export class StateCheck {
       last === null && !this.#isPassWanted
         ? this.#intervalMs
         : Math.min(slicePauseMs, this.#intervalMs);
-    if (this.#isProposing || nowMs - this.#lastActiveMs < pauseMs) return;
-    this.#isProposing = true;
+    if (nowMs - this.#lastActiveMs < pauseMs) return;
     const previous = last && { index: last.index, hash: last.hash };
     const slice = last === null ? firstSlice : last.next;
-    this.#replica.propose(
-      { kind: "stateCheck", member, previous, slice },
-      nowMs + proposalTimeoutMs,
-      () => {
-        this.#isProposing = false;
-      },
-    );
+    this.#proposeCheck({ member, previous, slice }, nowMs);
+  }
+
+  #proposeCheck(check: Omit<BodyOf<"stateCheck">, "kind">, nowMs: number): void {
+    this.#isProposing = true;
+    this.#replica.propose({ kind: "stateCheck", ...check }, nowMs + proposalTimeoutMs, () => {
+      this.#isProposing = false;
+    });
   }
 
   #requestSnapshot(member: NodeId, nowMs: number): void {
@@ -195,6 +210,7 @@ export class StateCheck {
   #endPass(index: LogIndex, { from, hashes, isEqual }: Pass): void {
     this.#pass = null;
     this.completedPasses += 1;
+    if (from > (this.#skippedIndex ?? 0)) this.#skippedIndex = null;
     if (isEqual) this.mismatch = null;
     if (hashes !== "") this.#report(index, this.#begin(index, hashes, from));
   }

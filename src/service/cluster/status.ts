@@ -28,6 +28,8 @@ type Rest = Pick<
   | "snapshotsSending"
   | "snapshotReceiving"
   | "stateMismatch"
+  | "skippedEntries"
+  | "isRaisingVersion"
   | "replacedBy"
   | "foreignPeers"
   | "requires"

@@ -5,7 +5,7 @@ import type { AppliedEntry } from "../../machine/apply.ts";
 import type { Command } from "../../machine/command.ts";
 import { MalformedCommand } from "../../machine/commands/fields.ts";
 import { definitionOf } from "../../machine/commands/table.ts";
-import type { Entry, Message, NodeId } from "../../raft/types.ts";
+import type { Entry, LogIndex, Message, NodeId } from "../../raft/types.ts";
 import type { VersionCheck } from "../version-check.ts";
 
 /** More than a node forwards in one message, which holds at most 1 MiB of the smallest commands. */
@@ -22,10 +22,12 @@ type CheckedBytes = Uint8Array & { [checked]?: readonly Command[] | undefined };
  */
 export class Commands {
   readonly #versions: VersionCheck;
+  readonly #onSkipped: (index: LogIndex) => void;
   #skipped = 0;
 
-  constructor(versions: VersionCheck) {
+  constructor(versions: VersionCheck, onSkipped: (index: LogIndex) => void = () => undefined) {
     this.#versions = versions;
+    this.#onSkipped = onSkipped;
   }
 
   /** Committed entries that held no readable command and were skipped. */
@@ -37,7 +39,7 @@ export class Commands {
   protocolErrorIn(message: Message): string | null {
     try {
       if (message.kind === "proposeRequest") this.#checkProposals(message);
-      // Committed entries are not rejected: every node skips a malformed one, and a rejection would
+      // Committed entries are not rejected: apply skips a malformed one, and a rejection would
       // keep this node from catching up.
       if (message.kind === "appendEntries") {
         for (const entry of message.entries)
@@ -59,11 +61,11 @@ export class Commands {
     if ("migrated" in payload)
       return withPayload(entry, { kind: "migrated", writes: decodeTableWrites(payload.migrated) });
     return payload.kind === "command"
-      ? withPayload(entry, this.#opened(payload.command))
+      ? withPayload(entry, this.#opened(payload.command, entry.index))
       : withPayload(entry, payload);
   }
 
-  #opened(bytes: CheckedBytes): AppliedEntry["payload"] {
+  #opened(bytes: CheckedBytes, index: LogIndex): AppliedEntry["payload"] {
     try {
       const commands = bytes[checked] ?? decodeCommands(bytes);
       // The log cache keeps the bytes for much longer.
@@ -73,8 +75,9 @@ export class Commands {
         : { kind: "batch", commands };
     } catch (error) {
       if (!(error instanceof MalformedCommand)) throw error;
-      // No node at this cluster version can decode these bytes, so all of them skip the entry.
+      // Stopping would recur at each restart. A node of a later release may apply the entry.
       this.#skipped += 1;
+      this.#onSkipped(index);
       return { kind: "noop" };
     }
   }

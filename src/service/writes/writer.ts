@@ -88,6 +88,12 @@ export class Writer {
       validated &&
       (readMeta(store.driver.tables).schemasRevision !== undefined || changesRules(body));
     try {
+      // A lone node that has just started holds all writes, so that they keep their order.
+      if (store.isRaisingVersion && !(await store.whenVersionRaised(deadlineMs))) {
+        const kind = store.driver.isStopped ? "shuttingDown" : "noLeader";
+        return this.#finish({ kind }, startedAtMs);
+      }
+
       for (;;) {
         // Validate, if a schema exists or the command sets a rule.
         if (mustValidate)

@@ -39,6 +39,38 @@ export const versionMutants: readonly Mutant[] = [
     ],
   },
   {
+    name: "lone-node-rejects-early-writes",
+    why: "A node that has just started responds with upgrade_in_progress.",
+    caughtBy: "test/src/service/lone-node.test.ts",
+    edits: [
+      {
+        file: "src/service/writes/writer.ts",
+        find: "store.isRaisingVersion &&",
+        replace: "false &&",
+      },
+    ],
+  },
+  {
+    name: "skipped-entry-goes-unnoticed",
+    why: "A replica serves a wrong state until the next scheduled comparison.",
+    caughtBy: "test/src/service/state-check.test.ts",
+    edits: [
+      { file: "src/service/writes/commands.ts", find: "this.#onSkipped(index);", replace: "" },
+    ],
+  },
+  {
+    name: "each-skip-restarts-the-pass",
+    why: "A series of skipped entries prevents any comparison.",
+    caughtBy: "test/src/service/state-check.test.ts",
+    edits: [
+      {
+        file: "src/service/cluster/state-check.ts",
+        find: "if (this.#skippedIndex === null) this.#pass",
+        replace: "this.#pass",
+      },
+    ],
+  },
+  {
     name: "batches-before-their-version",
     why: "A node of an earlier release receives an entry that it cannot decode.",
     edits: [

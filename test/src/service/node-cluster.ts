@@ -25,10 +25,11 @@ export type Member = {
   losesSnapshots: boolean;
   /** Starts a new process on the same disk. Writes in flight are lost. */
   readonly restart: () => void;
+  readonly tick: () => void;
+  /** Runs one task or completes one disk write. Returns false if none is due. */
+  readonly stepOnce: () => boolean;
 };
 type Place = Member & {
-  readonly tick: () => void;
-  readonly stepOnce: () => boolean;
   readonly takeSnapshot: (snapshot: MemorySnapshot) => void;
 };
 
@@ -43,10 +44,13 @@ export class NodeCluster {
   readonly #places: Place[];
   readonly #limits: Partial<DriverLimits>;
 
-  /** `limits` override `driverOptions`. Their `software` selects an older cluster version. */
-  constructor(limits: Partial<DriverLimits> = {}) {
+  /**
+   * `limits` override `driverOptions`. Their `software` selects an older cluster version. With
+   * `isLone`, there is one node, which has taken no step yet.
+   */
+  constructor(limits: Partial<DriverLimits> = {}, { isLone = false } = {}) {
     this.#limits = limits;
-    const voters = ["n1", "n2", "n3"].map(toNodeId);
+    const voters = (isLone ? ["n1"] : ["n1", "n2", "n3"]).map(toNodeId);
     const addresses = Object.fromEntries(
       voters.map((id) => [id, { peerUrl: `memory:${id}`, apiUrl: "" }]),
     );
@@ -59,6 +63,7 @@ export class NodeCluster {
       removed: [],
     };
     this.#places = voters.map((_id, index) => this.#placeOf(index, genesis));
+    if (isLone) return;
     const [first] = this.#places;
     for (let tick = 0; tick < 40 && first?.node.inside.raft.status.role !== "leader"; tick += 1) {
       first?.tick();

@@ -323,3 +323,41 @@ describe("the hash of a slice", () => {
     expect(read).toBeLessThan(1_100);
   });
 });
+
+describe("a skipped entry, an hour before the next pass,", () => {
+  /** The third node receives committed puts of the value "unreadable" as bytes that it cannot read. */
+  async function skipping() {
+    const test = await started({ stateCheckIntervalMs: 3_600_000, logEntriesKept: 10 });
+    const member = test.cluster.member(2);
+    const isMarked = ({ payload }) => Buffer.from(payload.command ?? []).includes("unreadable");
+    const garbled = (entry) => ({ ...entry, payload: { ...entry.payload, command: encode("?") } });
+    const receive = member.node.receive.bind(member.node);
+    member.node.receive = (message) => {
+      if (!message.entries?.some(isMarked)) return receive(message);
+      const entries = message.entries.map((entry) => (isMarked(entry) ? garbled(entry) : entry));
+      return receive({ ...message, entries, leaderCommit: entries.at(-1).index });
+    };
+    return test;
+  }
+
+  test.each([1, 50])("is repaired within 2 seconds, in a series of %i", async (count) => {
+    using test = await skipping();
+    const [leader, , follower] = test.nodes;
+    for (let round = 0; round < 50 && follower.inside.repairs === 0; round++) {
+      await test.put(`k${round}`, round < count ? "unreadable" : "good");
+      await test.cluster.tick(2);
+    }
+    expect([follower.inside.repairs, valueAt(follower, "k0")]).toEqual([1, "unreadable"]);
+    expect(follower.status().skippedEntries).toBeGreaterThan(0);
+    expect(leader.status().skippedEntries).toBe(0);
+  });
+
+  test("causes one pass if it has changed nothing", async () => {
+    using test = await skipping();
+    const options = { caller: anyone, requestId: null, timeoutMs: 5_000 };
+    void test.nodes[0].execute(make.remove("unreadable"), options);
+    await test.cluster.tick(500);
+    expect(test.nodes.map((node) => node.completedStateChecks)).toEqual([1, 1, 1]);
+    expect(test.nodes[2].inside.repairs).toBe(0);
+  });
+});

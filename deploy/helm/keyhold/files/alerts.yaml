@@ -231,6 +231,17 @@ groups:
           summary: 'Node {{ $labels.node_id }} of cluster {{ $labels.cluster_id }} has a different state than other replicas.'
           runbook: docs/operations/troubleshooting.md#replicas-differ
 
+      # Not increase(): a node that catches up can skip an entry before its first scrape.
+      - alert: KeyholdEntrySkipped
+        expr: |
+          (keyhold_entries_skipped_total > 0)
+          * on (namespace, job, instance) group_left (cluster_id, node_id) keyhold_node_info
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Node {{ $labels.node_id }} of cluster {{ $labels.cluster_id }} has skipped a committed entry that it could not read.'
+          runbook: docs/operations/troubleshooting.md#replicas-differ
+
       - alert: KeyholdStateRepaired
         expr: |
           (increase(keyhold_state_repairs_total[1h]) > 0)

@@ -1,26 +1,26 @@
-import { readMeta } from "../../machine/state/meta.ts";
-import type { TableReader } from "../../machine/state/tables.ts";
-import type { Revision } from "../../machine/types.ts";
+import { readMeta } from "../machine/state/meta.ts";
+import type { MetaRecord } from "../machine/state/records.ts";
+import type { TableReader } from "../machine/state/tables.ts";
 
-export type RevisionWait = {
-  readonly revision: Revision;
+export type StateWait = {
+  readonly isReached: (meta: MetaRecord) => boolean;
   readonly deadlineMs: number;
   /** Called once. `reached` is false at the deadline and at shutdown. */
   readonly settle: (reached: boolean) => void;
 };
 
-/** Reads that wait for this node to reach a revision that their client has seen on another node. */
-export class RevisionWaits {
-  #waits: RevisionWait[] = [];
+/** Requests that wait until this node has applied enough. They continue in their order of arrival. */
+export class StateWaits {
+  #waits: StateWait[] = [];
 
-  add(wait: RevisionWait): void {
+  add(wait: StateWait): void {
     this.#waits.push(wait);
   }
 
   check(tables: TableReader): void {
     if (this.#waits.length === 0) return;
-    const { revision } = readMeta(tables);
-    this.#settleWhere((wait) => wait.revision <= revision, true);
+    const meta = readMeta(tables);
+    this.#settleWhere((wait) => wait.isReached(meta), true);
   }
 
   expire(nowMs: number): void {
@@ -31,7 +31,7 @@ export class RevisionWaits {
     this.#settleWhere(() => true, false);
   }
 
-  #settleWhere(matches: (wait: RevisionWait) => boolean, reached: boolean): void {
+  #settleWhere(matches: (wait: StateWait) => boolean, reached: boolean): void {
     if (!this.#waits.some(matches)) return;
     const settled = this.#waits.filter(matches);
     this.#waits = this.#waits.filter((wait) => !matches(wait));
