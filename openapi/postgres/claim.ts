@@ -1,7 +1,8 @@
 /** The statement that claims a hold's fencing tokens, which both forms of fencing share. */
 
-import { isShared } from "../client/locks/shared-holds.ts";
+import { type Fencing, fencingOf } from "../client/locks/fences.ts";
 import { err, ok, type Result } from "../client/result.ts";
+import { type AnyTag, rowsOf, sqlStateOf } from "./drivers.ts";
 
 /**
  * The hold of a lock, of several locks, of an election or of a job, or the same fields received
@@ -17,7 +18,10 @@ export type FencedHold = {
 
 /** Why a claim was rejected. */
 export type ClaimError =
-  /** A later holder of the lock `name` has committed with the fence `seen`. */
+  /**
+   * A later holder of the lock `name` has committed with the fence `seen`. Or the hold is known to
+   * be lost, and `seen` is its own fence.
+   */
   | {
       readonly code: "stale_fence";
       readonly detail: string;
@@ -37,11 +41,7 @@ export type ClaimError =
   /** The table `keyhold_fences` is not on the search path. `detail` has the SQL that creates it. */
   | { readonly code: "table_missing"; readonly detail: string };
 
-/** A template tag that runs a statement, with the template's values as its parameters. */
-export type SqlTag = (
-  strings: TemplateStringsArray,
-  ...values: string[]
-) => PromiseLike<{ readonly rows: readonly unknown[] }>;
+export type Claimant = Fencing & Pick<FencedHold, "name" | "fence" | "ttlMs">;
 
 type FenceRow = { readonly name: string; readonly store: string; readonly fence: string };
 
@@ -49,19 +49,15 @@ const createTable =
   "CREATE TABLE keyhold_fences (name text PRIMARY KEY, store_id text NOT NULL, fence bigint NOT NULL, claimed_at timestamptz NOT NULL)";
 
 /** Throws TypeError for a hold that a "highest fence wins" check cannot protect. */
-export function checkHold(hold: FencedHold): void {
+export function claimantOf(hold: FencedHold): Claimant {
   const isComplete =
     typeof hold?.name === "string" &&
     typeof hold.storeId === "string" &&
     [hold.fence, hold.ttlMs].every((number) => Number.isSafeInteger(number) && number > 0);
   if (!isComplete) throw new TypeError("expected a hold, with a name, fence, storeId and ttlMs");
-  // JSON turns a Map into {}, which would leave all locks but the first unfenced.
-  if (hold.fences !== undefined && typeof hold.fences.entries !== "function")
-    throw new TypeError("the hold's fences must be a Map");
-  if (isShared(hold))
-    throw new TypeError(
-      `cannot fence ${hold.name}: it is a shared lock, whose holders would reject each other. Acquire it without limit.`,
-    );
+  const fencing = fencingOf(hold);
+  if (fencing.objection !== undefined) throw new TypeError(fencing.objection);
+  return { ...fencing, name: hold.name, fence: hold.fence, ttlMs: hold.ttlMs };
 }
 
 /**
@@ -74,29 +70,45 @@ export function checkHold(hold: FencedHold): void {
  * - The timeouts end the transaction of a paused holder, whether it is idle, runs a statement or
  *   does not read a result. They last for this transaction only, so they are safe in a pooled
  *   session. This statement has already started, so they do not limit its own wait for the rows.
+ *   PostgreSQL shows `tcp_user_timeout` in milliseconds without a unit.
+ * - The claims of one hold queue for an advisory lock, which no other hold needs. Otherwise each
+ *   waiting claim of a paused holder would get the rows in turn, and keep them for a TTL. A claim
+ *   that has queued for a tenth of the TTL takes no rows, and only a running process sends it again.
+ * - `keyhold.fenced` marks the transaction, so that its commit can distinguish it from a later one.
  * - All parameters and results are text, whatever conversions the caller's driver has.
  */
-export async function claim(hold: FencedHold, sql: SqlTag): Promise<Result<void, ClaimError>> {
-  const fences = new Map([[hold.name, hold.fence], ...(hold.fences ?? [])]);
-  const { rows } = await sql`
-    WITH timeouts AS (
-      SELECT count(set_config(setting, ms, true))
-      FROM unnest(ARRAY['idle_in_transaction_session_timeout', 'statement_timeout', 'tcp_user_timeout']) setting,
-        CAST(${String(hold.ttlMs)} AS text) ms
-      WHERE current_setting(setting)::interval NOT BETWEEN '1ms' AND (ms || 'ms')::interval
+export async function claim(hold: Claimant, sql: AnyTag): Promise<Result<void, ClaimError>> {
+  const fences = JSON.stringify(Object.fromEntries(hold.fences));
+  const ttl = `${hold.ttlMs}ms`;
+  const send = (queuedMax: string) => sql`
+    WITH queued AS (
+      SELECT clock_timestamp() - statement_timestamp() AS duration,
+        set_config('keyhold.fenced', 'on', true),
+        CASE WHEN current_setting('idle_in_transaction_session_timeout')::interval NOT BETWEEN '1ms' AND ${ttl}::text::interval
+          THEN set_config('idle_in_transaction_session_timeout', ${ttl}::text, true) END,
+        CASE WHEN (current_setting('tcp_user_timeout') || 'ms')::interval NOT BETWEEN '1ms' AND ${ttl}::text::interval
+          THEN set_config('tcp_user_timeout', ${ttl}::text, true) END
+      FROM pg_advisory_xact_lock(hashtextextended(${fences}::text, 'keyhold_fences'::regclass::bigint))
     )
     INSERT INTO keyhold_fences AS seen (name, store_id, fence, claimed_at)
     SELECT key, ${hold.storeId}::text, value::bigint, now()
-    FROM json_each_text(${JSON.stringify(Object.fromEntries(fences))}::text::json), timeouts
+    FROM json_each_text(${fences}::text::json)
+    WHERE (SELECT duration FROM queued) < ${queuedMax}::text::interval
     ORDER BY key COLLATE "C"
     ON CONFLICT (name) DO UPDATE SET claimed_at = now(), fence = CASE
       WHEN seen.store_id = excluded.store_id THEN greatest(seen.fence, excluded.fence) ELSE seen.fence END
-    RETURNING name, store_id AS store, fence::text`;
+    RETURNING name, store_id AS store, fence::text,
+      CASE WHEN current_setting('statement_timeout')::interval NOT BETWEEN '1ms' AND ${ttl}::text::interval
+        THEN set_config('statement_timeout', ${ttl}::text, true) END AS timeout`;
+  let rows = rowsOf(await send(`${hold.ttlMs / 10}ms`));
+  // The transaction has the advisory lock now, so it cannot queue again.
+  if (rows.length === 0) rows = rowsOf(await send("1 year"));
 
-  const byName = new Map((rows as readonly FenceRow[]).map((row) => [row.name, row]));
-  for (const [name, fence] of fences) {
+  const byName = new Map((rows as readonly FenceRow[]).map((row) => [row?.name, row]));
+  for (const [name, fence] of hold.fences) {
     const row = byName.get(name);
-    if (row === undefined) throw new TypeError(`the claim returned no row for ${name}`);
+    if (row === undefined)
+      throw new TypeError(`the claim returned no row for ${name}. Rows must be objects.`);
     if (row.store !== hold.storeId) {
       const adopt = `UPDATE keyhold_fences SET store_id = '${hold.storeId}', fence = 0 WHERE store_id = '${row.store}'`;
       const detail = `PostgreSQL has a fence for ${name} from store ${row.store}, and this hold is from store ${hold.storeId}. If ${hold.storeId} is the cluster that clients must use now, run: ${adopt}`;
@@ -108,7 +120,11 @@ export async function claim(hold: FencedHold, sql: SqlTag): Promise<Result<void,
       return err({ code: "stale_fence", detail, name, seen });
     }
   }
-  return ok(undefined);
+
+  const loss = hold.loss();
+  if (loss === undefined) return ok(undefined);
+  const detail = `Fence ${hold.fence} is stale, because the hold of ${hold.name} is lost: ${loss.message}`;
+  return err({ code: "stale_fence", detail, name: hold.name, seen: hold.fence });
 }
 
 /** Only for the errors of a claim, because it names no other table. */
@@ -116,11 +132,4 @@ export function missingTableIn(error: unknown): ClaimError | undefined {
   if (sqlStateOf(error) !== "42P01") return undefined;
   const detail = `PostgreSQL has no table keyhold_fences on the search path. Add this to your migrations: ${createTable}`;
   return { code: "table_missing", detail };
-}
-
-/** The SQLSTATE of an error that the server has sent. Drizzle wraps such an error in its own. */
-export function sqlStateOf(error: unknown): string | undefined {
-  if (typeof error !== "object" || error === null) return undefined;
-  const { severity, code, cause } = error as Readonly<Record<string, unknown>>;
-  return severity === undefined ? sqlStateOf(cause) : String(code);
 }

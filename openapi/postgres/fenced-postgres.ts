@@ -5,16 +5,18 @@
  *
  * @module
  */
+import { optionWarnings } from "../client/arguments/option-warnings.ts";
 import { err, KeyholdError, ok, type Result, unwrap } from "../client/result.ts";
 import {
+  type Claimant,
   type ClaimError,
-  checkHold,
   claim,
+  claimantOf,
   type FencedHold,
   missingTableIn,
-  type SqlTag,
-  sqlStateOf,
 } from "./claim.ts";
+import { type OpenTransaction, type SqlTag, sqlStateOf, tagOf } from "./drivers.ts";
+import { scopedClient } from "./scoped-client.ts";
 
 export type { ClaimError, FencedHold, SqlTag };
 
@@ -44,7 +46,7 @@ export type FencedTransactionError =
   | ClaimError
   /**
    * PostgreSQL was unreachable, rejected the claim or the commit, or lost the connection before the
-   * commit. `cause` is the error of `pg`.
+   * commit. `cause` is the error of `pg`, or a `LockLostError` if the hold was lost during the work.
    */
   | { readonly code: "postgres_failed"; readonly detail: string; readonly cause: unknown }
   /** The commit was not confirmed, and may have taken effect. `cause` is the error of `pg`. */
@@ -61,10 +63,12 @@ export type FencedPostgres<Client> = {
   /**
    * Runs `work` in a transaction that commits only if no later holder has claimed any of the hold's
    * locks. It succeeds, with the value of `work`, only if the transaction has committed. `work`
-   * runs at most once, and must send its statements through the client that it is given.
+   * runs at most once, and must send its statements through the client that it is given. That
+   * client rejects statements once `work` has settled, and cannot be released.
    *
-   * To roll back, throw: the call rejects with that error. If the connection was lost, it fails
-   * with `postgres_failed` instead. It rejects with a TypeError for a shared lock.
+   * Only a throw rolls back, and the call then rejects with that error. A returned failure commits.
+   * If the connection or the hold is lost, the call fails with `postgres_failed`. After a lost hold,
+   * it does not wait for `work`. It rejects with a TypeError for a shared lock.
    *
    * No statement, and no pause between two statements, may take longer than the hold's TTL.
    *
@@ -83,6 +87,7 @@ export type FencedPostgres<Client> = {
 };
 
 const isolationLevels = ["read committed", "repeatable read", "serializable"];
+const warnOfOptions = optionWarnings("fencedPostgres.transaction", "isolation");
 
 /**
  * Wraps a `pg` pool so that PostgreSQL checks fencing tokens. Each lock's highest token is a row of
@@ -102,17 +107,19 @@ export function fencedPostgres<Client extends PostgresPoolClient>(
   if (typeof pool?.totalCount !== "number")
     throw new TypeError("fencedPostgres needs a pg Pool. For a single client, use claimFence.");
   return {
-    async transaction(hold, work, { isolation } = {}) {
-      checkHold(hold);
+    async transaction(hold, work, options) {
+      const claimant = claimantOf(hold);
+      warnOfOptions(options);
+      const isolation = options?.isolation;
       if (isolation !== undefined && !isolationLevels.includes(isolation))
         throw new TypeError(`isolation must be one of: ${isolationLevels.join(", ")}`);
       const connected = await pool.connect().then(ok, notCommitted);
       if (!connected.ok) return connected;
 
-      const session = new Session(connected.value);
+      const session = new Session(connected.value, claimant);
       try {
-        const claimed = await session.begin(hold, isolation);
-        return claimed.ok ? await session.finish(() => work(connected.value)) : claimed;
+        const claimed = await session.begin(isolation);
+        return claimed.ok ? await session.finish(work) : claimed;
       } finally {
         session.release();
       }
@@ -122,14 +129,16 @@ export function fencedPostgres<Client extends PostgresPoolClient>(
 
 /**
  * Fences a transaction that you have opened. Call it first, before any read and outside any
- * savepoint. `transaction` is the `pg` client, or a template tag that runs a statement in the
- * transaction of another library: `(...query) => sql(...query).execute(tx)` for Kysely, and
- * `(...query) => tx.execute(sql(...query))` for Drizzle.
+ * savepoint. `transaction` is the `pg` client, the transaction of TypeORM, Knex, Prisma or
+ * postgres.js, or a template tag that runs a statement in the transaction and returns its rows:
+ * `(...query) => sql(...query).execute(tx)` for Kysely, and `(...query) => tx.execute(sql(...query))`
+ * for Drizzle. postgres.js must be version 4.4 or later, and version 3 gets a TypeError.
  *
  * It rejects on every failure, so that the transaction rolls back: with a `KeyholdError` whose
  * cause is a `ClaimError`, with a TypeError for a shared lock or outside a transaction, or with the
  * driver's own error. Afterwards no statement, and no pause between two statements, may take longer
- * than the hold's TTL.
+ * than the hold's TTL. It cannot end your transaction if the hold is lost later, so call it again
+ * between the steps of long work.
  *
  * @example
  * ```ts
@@ -145,12 +154,9 @@ export function fencedPostgres<Client extends PostgresPoolClient>(
  * }
  * ```
  */
-export async function claimFence(
-  hold: FencedHold,
-  transaction: PostgresClient | SqlTag,
-): Promise<void> {
-  checkHold(hold);
-  const sql = typeof transaction === "function" ? transaction : tagOf(transaction);
+export async function claimFence(hold: FencedHold, transaction: OpenTransaction): Promise<void> {
+  const claimant = claimantOf(hold);
+  const sql = tagOf(transaction);
   try {
     // Outside a transaction, a claim would succeed and protect nothing. This statement fails there,
     // and otherwise takes only the table lock that the claim takes anyway.
@@ -161,20 +167,43 @@ export async function claimFence(
     const missing = missingTableIn(cause);
     throw missing === undefined ? cause : new KeyholdError(missing);
   }
-  unwrap(await claim(hold, sql));
+  unwrap(await claim(claimant, sql));
 }
 
 // SQLSTATE codes, from appendix A of PostgreSQL's manual.
+const invalidText = "22P02";
 const noTransaction = "25P01";
 const failedTransaction = "25P02";
 const idleTimeout = "25P03";
 const serializationFailure = "40001";
+const cancelled = "57014";
 /** A pooler or a proxy that has lost its server sends these. */
 const uncertain = /^(08|40003)/;
 
+/** A cursor, a stream and a queue of statements continue without a call that would check the hold. */
+const lossCheckIntervalMs = 100;
+
+const endedByWork =
+  "The function has ended the transaction itself. It must not commit or roll back.";
+
+/** What a client of `pg` has, but a compatible one may lack. */
+type PgExtras = {
+  readonly readyForQuery?: boolean;
+  readonly connection?: { readonly stream?: { destroy?(): void } };
+  getTransactionStatus?(): string | null;
+};
+
+type Failed = Result<never, FencedTransactionError>;
+
 /** One transaction on a connection from the pool. */
-class Session {
-  readonly #client: PostgresPoolClient;
+class Session<Client extends PostgresPoolClient> {
+  readonly #client: Client & PgExtras;
+  readonly #hold: Claimant;
+  #claimedAtMs = 0;
+  #hasSettled = false;
+  /** Set if the function has sent a statement after its own COMMIT or ROLLBACK. */
+  #misuse: Error | undefined;
+  #onLoss: (failed: Failed) => void = () => {};
   /** Why the connection cannot be used again. */
   #broken: unknown;
   /** `pg` emits a connection's errors, and one without a listener would crash the process. */
@@ -182,17 +211,18 @@ class Session {
     this.#broken ??= error;
   };
 
-  constructor(client: PostgresPoolClient) {
+  constructor(client: Client, hold: Claimant) {
+    this.#hold = hold;
     this.#client = client;
     client.on("error", this.#onError);
   }
 
   /** Leaves the transaction open only if it succeeds. */
-  async begin(hold: FencedHold, isolation?: string): Promise<Result<void, FencedTransactionError>> {
+  async begin(isolation?: string): Promise<Result<void, FencedTransactionError>> {
     for (;;) {
       try {
         await this.#client.query(isolation ? `BEGIN ISOLATION LEVEL ${isolation}` : "BEGIN");
-        const claimed = await claim(hold, tagOf(this.#client));
+        const claimed = await claim(this.#hold, tagOf(this.#client));
         if (!claimed.ok) await this.#rollBack();
         return claimed;
       } catch (cause) {
@@ -207,31 +237,92 @@ class Session {
 
   /** Runs `work`, and commits or rolls back. */
   async finish<Value>(
-    work: () => Value | Promise<Value>,
+    work: (client: Client) => Value | Promise<Value>,
   ): Promise<Result<Value, FencedTransactionError>> {
-    let value: Value;
-    try {
-      value = await work();
-    } catch (error) {
-      const earlier = this.#broken;
-      if (await this.#rollBack()) throw error;
-      return notCommitted(earlier ?? error);
-    }
-    if (this.#broken !== undefined) return notCommitted(this.#broken);
+    this.#claimedAtMs = performance.now();
+    const timer = setInterval(() => this.#checkHold(), lossCheckIntervalMs);
+    // After a loss, `work` may never settle: closing a cursor waits for the closed connection.
+    const worked = await new Promise<Result<Value, FencedTransactionError>>((resolve, reject) => {
+      this.#onLoss = resolve;
+      this.#run(work).then(resolve, reject);
+    }).finally(() => clearInterval(timer));
+    if (!worked.ok) return worked;
 
     try {
       // COMMIT alone reports no error if `work` has caught a failed statement or has ended the
-      // transaction. SAVEPOINT fails in both cases, and costs no further round trip.
-      await this.#client.query("SAVEPOINT keyhold; COMMIT");
-      return ok(value);
+      // transaction. The cast fails in both cases, and costs no further round trip.
+      await this.#client.query(
+        "SELECT concat(current_setting('keyhold.fenced', true))::boolean; COMMIT",
+      );
+      return worked;
     } catch (cause) {
-      return commitFailure(cause, await this.#rollBack());
+      return commitFailure(this.#explained(cause), await this.#rollBack());
     }
   }
 
   release(): void {
     this.#client.release(this.#broken !== undefined);
     this.#client.off("error", this.#onError);
+  }
+
+  /** Succeeds if the transaction may commit. */
+  async #run<Value>(
+    work: (client: Client) => Value | Promise<Value>,
+  ): Promise<Result<Value, FencedTransactionError>> {
+    let value: Value;
+    try {
+      value = await work(scopedClient(this.#client, () => this.#checkStatement()));
+    } catch (error) {
+      this.#hasSettled = true;
+      if (this.#misuse !== undefined) return unknown(endedByWork, this.#misuse);
+      const cause = this.#explained(this.#broken ?? error);
+      if (this.#broken === undefined && (await this.#rollBack())) throw error;
+      return notCommitted(cause);
+    }
+    this.#hasSettled = true;
+    // Statements that `work` has not awaited come before the last check of the hold.
+    if (this.#broken === undefined && this.#client.readyForQuery === false)
+      await this.#client.query("").catch(this.#onError);
+    this.#checkHold();
+    return this.#broken === undefined ? ok(value) : notCommitted(this.#explained(this.#broken));
+  }
+
+  /** Returns why the function may send no further statement. */
+  #checkStatement(): Error | undefined {
+    if (this.#hasSettled)
+      return new Error(
+        "The fenced transaction has ended. Await every statement inside its function.",
+      );
+    if (this.#client.getTransactionStatus?.() === "I") this.#misuse ??= new Error(endedByWork);
+    return this.#misuse ?? this.#checkHold();
+  }
+
+  /** Ends the transaction if the hold is lost, and returns that loss. */
+  #checkHold(): Error | undefined {
+    const loss = this.#hold.loss();
+    if (loss === undefined) return undefined;
+    this.#broken ??= loss;
+    // A ROLLBACK would wait behind the function's statements.
+    this.#client.connection?.stream?.destroy?.();
+    this.#onLoss(notCommitted(loss, `the hold of ${this.#hold.name} is lost: ${loss.message}`));
+    return loss;
+  }
+
+  /** Adds the TTL to the message of a timeout. Callers rely on the error's class and fields. */
+  #explained(error: unknown): unknown {
+    const { ttlMs } = this.#hold;
+    const state = sqlStateOf(error);
+    // A stricter timeout and a cancellation have the same code.
+    const isTimeout =
+      state === idleTimeout ||
+      (state === cancelled && performance.now() - this.#claimedAtMs >= ttlMs);
+    if (!isTimeout) return error;
+    const { message, stack } = error as Error;
+    const longer = `${message}. In a fenced transaction, no statement or pause may outlast the hold's TTL of ${ttlMs} ms. Raise ttlMs for longer work.`;
+    return Object.assign(error as Error, {
+      message: longer,
+      stack: stack?.replace(message, () => longer),
+    });
   }
 
   /** Returns whether the connection still works. */
@@ -245,30 +336,25 @@ class Session {
  * A failed commit has certainly rolled back only if PostgreSQL has said so. An error that ends the
  * session may come after the commit took effect, unless the session was idle.
  */
-function commitFailure(cause: unknown, isUsable: boolean): Result<never, FencedTransactionError> {
+function commitFailure(cause: unknown, isUsable: boolean): Failed {
   const state = sqlStateOf(cause);
-  const unknown = (detail: string) => err({ code: "outcome_unknown", detail, cause } as const);
-  if (state === noTransaction)
-    return unknown(
-      "The function has ended the transaction itself. It must not commit or roll back.",
-    );
+  // The error of a deferred trigger says where it was raised.
+  if (state === invalidText && (cause as { readonly where?: string }).where === undefined)
+    return unknown(endedByWork, cause);
   if (state === failedTransaction)
     return notCommitted(cause, "a statement failed, and the function did not throw its error");
   if (state === idleTimeout || (isUsable && state !== undefined && !uncertain.test(state)))
     return notCommitted(cause);
-  return unknown(`PostgreSQL did not confirm the commit, which may have taken effect: ${cause}`);
+  return unknown(
+    `PostgreSQL did not confirm the commit, which may have taken effect: ${cause}`,
+    cause,
+  );
 }
 
-function notCommitted(cause: unknown, why = String(cause)): Result<never, FencedTransactionError> {
+function notCommitted(cause: unknown, why = String(cause)): Failed {
   return err({ code: "postgres_failed", detail: `Nothing was committed: ${why}`, cause });
 }
 
-function tagOf(client: PostgresClient): SqlTag {
-  if (typeof client?.query !== "function")
-    throw new TypeError("claimFence needs a pg client, or a template tag that runs a statement");
-  return (strings, ...values) =>
-    client.query(
-      strings.reduce((text, part, index) => `${text}$${index}${part}`),
-      values,
-    );
+function unknown(detail: string, cause: unknown): Failed {
+  return err({ code: "outcome_unknown", detail, cause });
 }

@@ -5,7 +5,11 @@
  * @module
  */
 import { conditionOrTtlIn } from "../client/arguments/option-names.ts";
+import { optionWarnings } from "../client/arguments/option-warnings.ts";
+import { hostEnvironment } from "../client/environment.ts";
+import { fencingOf } from "../client/locks/fences.ts";
 import { err, ok, type Result } from "../client/result.ts";
+import { beginCall, guarded, type Mode, receiptMinutes } from "./guard.ts";
 
 /** An argument to a script. A Uint8Array or Buffer is sent as its bytes. */
 export type RedisArgument = string | number | Uint8Array;
@@ -15,16 +19,20 @@ export type RedisScripts = {
   eval(script: string, keyCount: number, ...keysAndArguments: RedisArgument[]): Promise<unknown>;
 };
 
-/** A `Hold` from `locks.acquire`, or the same fields received from another process. */
+/** The hold of one or several locks, or the same fields received from another process. */
 export type FenceProof = {
   readonly name: string;
   readonly fence: number;
   readonly storeId: string;
+  readonly fences?: ReadonlyMap<string, number>;
 };
 
 /** The errors of a fenced write. */
 export type FencedError =
-  /** A later holder has already written, so this hold has lost the lock. Nothing was written. */
+  /**
+   * A later holder has written with the fence `seen`. Or the hold is known to be lost, and `seen` is
+   * its own fence. Nothing was written.
+   */
   | { readonly code: "stale_fence"; readonly detail: string; readonly seen: number }
   /**
    * The fencing token comes from a different store, because the cluster was restored or recreated,
@@ -43,7 +51,7 @@ export type FencedRedisOptions = {
   /**
    * Returns the Redis key that stores a lock's highest fencing token. Default:
    * `keyhold:fence:NAME`. In Redis Cluster, it must be in the same hash slot as the keys that you
-   * write, for example `{orders}:fence`.
+   * write and as those of the hold's other locks, for example `{orders}:fence`.
    */
   readonly fenceKey?: (lock: string) => string;
 };
@@ -53,7 +61,8 @@ export type FencedSetOptions = { readonly ttlMs?: number };
 
 /**
  * Redis writes that are guarded by a fencing token. Each fails with `stale_fence` if Redis has seen
- * a higher token. Failures are returned as results; only an unsupported option rejects.
+ * a higher token. A call runs at most once, even if the Redis client resends it. Failures are
+ * returned as results; only an invalid hold or an unsupported option rejects.
  */
 export type FencedRedis = {
   /**
@@ -121,7 +130,7 @@ export type FencedRedis = {
   /**
    * Runs your Lua script atomically with the fencing check. It sees `KEYS` and `ARGV` as usual. If
    * it raises or returns an error, the result is `redis_failed`. As always in Redis, a script that
-   * fails midway keeps the writes that it has made.
+   * fails midway keeps the writes that it has made. It may start with a `#!lua` line.
    *
    * @example
    * ```ts
@@ -155,40 +164,22 @@ export type FencedRedis = {
  */
 export function fencedRedis(redis: RedisScripts, options: FencedRedisOptions = {}): FencedRedis {
   const fenceKey = options.fenceKey ?? ((lock: string) => `keyhold:fence:${lock}`);
-  const run = async <Value>(
-    hold: FenceProof,
-    step: {
-      readonly script: string;
-      readonly keys: readonly string[];
-      readonly arguments: readonly RedisArgument[];
-      readonly adoptStore?: boolean;
-    },
-  ): Promise<Result<Value, FencedError>> => {
-    const proof = [hold.storeId, hold.fence, step.adoptStore === true ? 1 : 0];
-    const keys = [fenceKey(hold.name), ...step.keys];
-    try {
-      const reply = await redis.eval(
-        guarded(step.script),
-        keys.length,
-        ...keys,
-        ...proof,
-        ...step.arguments.map(sendable),
-      );
-      return read<Value>(reply, hold);
-    } catch (cause) {
-      const detail = `Redis did not confirm the write, which may have taken effect: ${String(cause)}`;
-      return err({ code: "redis_failed", detail, cause });
-    }
+  warnOfOptions(options);
+  const run = <Value>(hold: FenceProof, step: Step) => runStep<Value>(redis, fenceKey, hold, step);
+  const claim: FencedRedis["claim"] = (hold, given) => {
+    warnOfClaimOptions(given);
+    const mode = given?.adoptStore === true ? "adopt" : "write";
+    return run(hold, { script: "", keys: [], arguments: [], mode });
   };
   return {
-    claim: (hold, { adoptStore = false } = {}) =>
-      run(hold, { script: "", keys: [], arguments: [], adoptStore }),
+    claim,
     set: async (hold, key, value, given = {}) => {
       const unknown = conditionOrTtlIn(given, "ttlMs");
       if (unknown !== undefined)
         throw new TypeError(
           `fencedRedis.set does not support the option ${JSON.stringify(unknown)}. Its only option is ttlMs.`,
         );
+      warnOfSetOptions(given);
       const { ttlMs } = given;
       return run(hold, {
         script: setScript,
@@ -196,12 +187,81 @@ export function fencedRedis(redis: RedisScripts, options: FencedRedisOptions = {
         arguments: [value, ...(ttlMs === undefined ? [] : [ttlMs])],
       });
     },
-    del: (hold, ...keys) => run(hold, { script: deleteScript, keys, arguments: [] }),
+    del: (hold, ...keys) => run(hold, { script: deleteScript, keys, arguments: [], mode: "free" }),
     hset: (hold, key, fields) =>
       run(hold, { script: hashScript, keys: [key], arguments: Object.entries(fields).flat() }),
-    eval: (hold, script, keys, arguments_ = []) =>
-      run(hold, { script, keys, arguments: arguments_ }),
+    eval: async (hold, script, keys, arguments_ = []) => {
+      // Such a script can check the fence, but cannot raise it.
+      if (/^#!.*\bno-writes\b/.test(script)) {
+        const claimed = await claim(hold);
+        if (!claimed.ok) return claimed;
+      }
+      return run(hold, { script, keys, arguments: arguments_ });
+    },
   };
+}
+
+const warnOfOptions = optionWarnings("fencedRedis", "fenceKey");
+const warnOfClaimOptions = optionWarnings("fencedRedis.claim", "adoptStore");
+const warnOfSetOptions = optionWarnings("fencedRedis.set", "ttlMs");
+let hasWarnedOfHold = false;
+
+type Step = {
+  readonly script: string;
+  readonly keys: readonly string[];
+  readonly arguments: readonly RedisArgument[];
+  readonly mode?: Mode;
+};
+
+type Lock = Pick<FenceProof, "name" | "fence">;
+
+async function runStep<Value>(
+  redis: RedisScripts,
+  fenceKey: (lock: string) => string,
+  hold: FenceProof,
+  step: Step,
+): Promise<Result<Value, FencedError>> {
+  const { storeId, fences, objection, loss } = fencingOf(hold);
+  if (objection !== undefined && !hasWarnedOfHold) {
+    hasWarnedOfHold = true;
+    hostEnvironment.warn?.(`fencedRedis ${objection}`);
+  }
+  // Locks that share a key count with their highest fence, or the hold would reject itself.
+  const byKey = new Map<string, Lock>();
+  for (const [name, fence] of fences) {
+    const key = fenceKey(name);
+    const other = byKey.get(key);
+    if (other === undefined || other.fence < fence) byKey.set(key, { name, fence });
+  }
+  const locks = [...byKey.values()];
+  const keys = [...byKey.keys(), ...step.keys];
+
+  const lost = loss();
+  const sentAtMs = Date.now();
+  const { slot, sequence, end } = beginCall(keys[0] as string);
+  try {
+    const reply = await redis.eval(
+      guarded(step.script),
+      keys.length,
+      ...keys,
+      storeId,
+      lost === undefined ? (step.mode ?? "write") : "lost",
+      slot,
+      sequence,
+      Math.floor(sentAtMs / 60_000),
+      locks.length,
+      ...locks.map(({ fence }) => fence),
+      ...step.arguments.map(sendable),
+    );
+    return read<Value>(reply, { storeId, locks, lost, sentAtMs });
+  } catch (cause) {
+    const detail = String(cause).includes("CROSSSLOT")
+      ? `Nothing was written: Redis Cluster needs the written keys and ${[...byKey.keys()].join(", ")} in one hash slot. Give them the same hash tag, with the option fenceKey. ${String(cause)}`
+      : `Redis did not confirm the write, which may have taken effect: ${String(cause)}`;
+    return err({ code: "redis_failed", detail, cause });
+  } finally {
+    end();
+  }
 }
 
 /** ioredis sends only a Buffer as bytes, and any other Uint8Array as the text "1,2,255". */
@@ -223,45 +283,44 @@ local added = 0
 for i = 1, #ARGV, 2 do added = added + redis.call("HSET", KEYS[1], ARGV[i], ARGV[i + 1]) end
 return added`;
 
-/**
- * Wraps `script` in the fencing check, so that both run atomically. The first key and the first
- * three arguments belong to the check. Fencing tokens are compared as numbers, which are exact up
- * to 2^53 in both Lua and JavaScript.
- */
-function guarded(script: string): string {
-  return `
-local store = redis.call("HGET", KEYS[1], "storeId")
-local fence = redis.call("HGET", KEYS[1], "fence")
-local isNew = store ~= ARGV[1]
-if type(store) == "string" and isNew and ARGV[3] ~= "1" then return {"store_changed", store} end
-if not isNew and tonumber(fence) > tonumber(ARGV[2]) then return {"stale_fence", fence} end
-if isNew or fence ~= ARGV[2] then redis.call("HSET", KEYS[1], "storeId", ARGV[1], "fence", ARGV[2]) end
-local keys, arguments = {}, {}
-for i = 2, #KEYS do keys[i - 1] = KEYS[i] end
-for i = 4, #ARGV do arguments[i - 3] = ARGV[i] end
-local function write(KEYS, ARGV)
-${script}
-end
-local result = write(keys, arguments)
-if type(result) == "table" and type(result.err) == "string" then return {"script_failed", result.err} end
-return {"written", result}`;
-}
+type Sent = {
+  readonly storeId: string;
+  readonly locks: readonly Lock[];
+  readonly lost: Error | undefined;
+  readonly sentAtMs: number;
+};
 
-function read<Value>(reply: unknown, hold: FenceProof): Result<Value, FencedError> {
-  const [kind, value] = Array.isArray(reply) ? (reply as readonly unknown[]) : [];
+function read<Value>(reply: unknown, sent: Sent): Result<Value, FencedError> {
+  const [kind, value, position = 1] = Array.isArray(reply) ? (reply as readonly unknown[]) : [];
   if (kind === "written") return ok((value ?? undefined) as Value);
+  if (kind === "resent")
+    return typeof value === "string"
+      ? ok((value === "nil" ? undefined : Math.trunc(Number(value))) as Value)
+      : failed("The script has run once, but its reply was lost");
   if (kind === "script_failed") {
     const detail = `The script returned an error, and keeps any writes that it made before: ${String(value)}`;
-    return err({ code: "redis_failed", detail, cause: new Error(String(value)) });
+    return failed(detail, new Error(String(value)));
   }
-  if (kind === "stale_fence") {
-    const seen = Number(value);
-    const detail = `Nothing was written: fence ${hold.fence} is stale, because Redis has seen fence ${seen} for ${hold.name}`;
-    return err({ code: "stale_fence", detail, seen });
-  }
+  if (kind !== "lost" && kind !== "stale_fence" && kind !== "store_changed")
+    return failed("Redis returned an unexpected reply", reply);
+
+  // The other half of a receipt's lifetime allows for clocks that differ.
+  if (sent.lost === undefined && Date.now() - sent.sentAtMs > (receiptMinutes / 2) * 60_000)
+    return failed(`Redis replied ${kind} so late that an earlier attempt may have taken effect`);
+  const { name, fence } = sent.locks[Number(position) - 1] as Lock;
   if (kind === "store_changed") {
-    const detail = `Redis has fences for ${hold.name} from store ${String(value)}. To switch to store ${hold.storeId}, call claim with adoptStore`;
+    const detail = `Redis has fences for ${name} from store ${String(value)}. To switch to store ${sent.storeId}, call claim with adoptStore`;
     return err({ code: "store_changed", detail, seen: String(value) });
   }
-  return err({ code: "redis_failed", detail: "Redis returned an unexpected reply", cause: reply });
+  const seen = Number(value ?? fence);
+  const why =
+    kind === "lost"
+      ? `the hold of ${name} is lost: ${sent.lost?.message}`
+      : `Redis has seen fence ${seen} for ${name}`;
+  const detail = `Nothing was written: fence ${fence} is stale, because ${why}`;
+  return err({ code: "stale_fence", detail, seen });
+}
+
+function failed(detail: string, cause: unknown = new Error(detail)): Result<never, FencedError> {
+  return err({ code: "redis_failed", detail, cause });
 }

@@ -68,6 +68,7 @@ const synonyms: Synonyms = [
   [/^idempotencykey$/, "requestId"],
   [/^(api|auth|access)(key|token)$/, "token"],
   [/^(max)?retries$/, "retry"],
+  [/^(transaction)?isolation(level)?$/, "isolation"],
   [/^owner$/, "candidate", "member"],
   [/^(startrevision|since)$/, "from", "sinceRevision"],
 ];

@@ -6,8 +6,9 @@ import { encodeOperation } from "../connection/batches.ts";
 import type { Notifier } from "../connection/call-types.ts";
 import { mutate, read } from "../connection/calls.ts";
 import type { Transport } from "../connection/transport.ts";
-import { errorTable, type KeyholdErrorCode } from "../errors.ts";
+import { errorTable, type KeyholdErrorCode, LockLostError } from "../errors.ts";
 import { confirmHold } from "../locks/acquire.ts";
+import { setLossCheck } from "../locks/fences.ts";
 import type { Hold } from "../locks/hold.ts";
 import { type CallOptions, checkedOption, defined, timeMsMax } from "../options.ts";
 import { err, KeyholdError, ok, type Result } from "../result.ts";
@@ -297,6 +298,9 @@ export class JobRunner<Value> {
   ): Promise<Result<JobSuccess<Value>, JobError>> {
     const transport = this.#transport;
     const ending = await this.#call(hold, { tick, attempt });
+    // The record frees the lock, although the job may still be running.
+    if (ending.outcome === "timedOut" || ending.outcome === "interrupted")
+      setLossCheck(hold, () => new LockLostError("notHolder", ending.error));
     const body = {
       fence: hold.fence,
       outcome: ending.outcome,

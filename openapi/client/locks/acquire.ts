@@ -8,10 +8,10 @@ import { checkedOption, defined, timeMsMax } from "../options.ts";
 import { err, ok, type Result } from "../result.ts";
 import { promptly } from "./cleanup.ts";
 import type { ContendedLocks } from "./contention.ts";
+import { markShared } from "./fences.ts";
 import { Hold, lossFrom } from "./hold.ts";
 import { type AcquireRequest, releaseGrant, requestAcquire, withFences } from "./lock-request.ts";
 import { Renewer, renewalIntervalMs, safetyMarginMs, slowRenewalMs } from "./renewer.ts";
-import { markShared } from "./shared-holds.ts";
 import { withdraw } from "./withdrawals.ts";
 
 /** Options of `locks.acquire` and `locks.using`. */

@@ -8,6 +8,7 @@ import { testedHolds } from "../environment.ts";
 import { type ClientError, type LockLost, LockLostError, type ProblemOf } from "../errors.ts";
 import { type CallOptions, defined } from "../options.ts";
 import { err, ok, type Result } from "../result.ts";
+import { setLossCheck } from "./fences.ts";
 import { keepReleasing, type ReleaseError, requestRelease, verifyFence } from "./lock-request.ts";
 import type { Renewer } from "./renewer.ts";
 
@@ -90,6 +91,8 @@ export class Hold {
   readonly #transport: Transport;
   readonly #work: { readonly end: () => void };
   #ending: Ending | undefined;
+  /** Why the renewals stopped. In a shutdown, they outlast the hold. */
+  #stoppedBy: Ending | undefined;
   /** Created on demand, because a signal and its error cost more than the rest of a lock cycle. */
   #controller: AbortController | undefined;
   #unlinkInterrupted = () => {};
@@ -137,6 +140,7 @@ export class Hold {
       else this.#end({ reason: "expired", detail: renewer.whyNotRenewed() });
     };
     testedHolds()?.add(this);
+    setLossCheck(this, () => this.#leaseLoss());
     // This asks the work to stop. Renewals continue for as long as `shutdown` waits for it.
     this.#unlinkInterrupted = onAbort(transport.interrupted, () =>
       renewer.inContext(() => this.#announceEnd(clientClosed)),
@@ -370,6 +374,17 @@ export class Hold {
       this.#end({ reason: "expired", detail: this.#renewer.whyNotRenewed() });
   }
 
+  /** A release is no loss. Nor is a shutdown or a closed client, until the lease has run out. */
+  #leaseLoss(): LockLostError | undefined {
+    if (this.#state === "released") return undefined;
+    this.#checkDeadline();
+    if (this.#stoppedBy === undefined) return undefined;
+    const { reason, detail, broken } = this.#stoppedBy;
+    if (reason === "released" || (reason === "closed" && this.#renewer.ageMs() < this.ttlMs))
+      return undefined;
+    return new LockLostError(reason, detail, broken);
+  }
+
   #updateState(): void {
     this.#checkDeadline();
     if (this.#ending === undefined)
@@ -398,6 +413,7 @@ export class Hold {
   }
 
   #end(ending: Ending): void {
+    this.#stoppedBy ??= ending;
     this.#renewer.stop();
     this.#announceEnd(ending);
   }

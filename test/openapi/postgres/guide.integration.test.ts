@@ -45,14 +45,14 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("the guide's handler", () => {
 
     expect(await post("plain")).toEqual([200, { paid: true }]);
 
-    // The lock is broken while the transaction is open, so `using` fails with lock_lost.
+    // The lock is broken while the transaction is open.
     const blocker = await admin.connect();
     await blocker.query("BEGIN; LOCK TABLE payments");
     const broken = post("broken");
     await untilBlocked();
     await cluster.breakLock("orders/broken");
+    expect(await broken).toEqual([503, { error: "postgres_failed" }]);
     blocker.release(true);
-    expect(await broken).toEqual([200, { paid: true }]);
 
     await unwrap(client.locks.acquire("orders/busy", options));
     expect(await post("busy")).toEqual([409, { error: "wait_timeout" }]);
@@ -68,10 +68,10 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("the guide's handler", () => {
 
     faults.commit = "close";
     expect(await post("unknown")).toEqual([504, { error: "outcome_unknown" }]);
-    expect(await payments()).toEqual(["broken", "plain", "unknown"]);
+    expect(await payments()).toEqual(["plain", "unknown"]);
     faults.commit = undefined;
     expect(await post("unknown")).toEqual([200, { paid: true }]);
-    expect(await payments()).toEqual(["broken", "plain", "unknown"]);
+    expect(await payments()).toEqual(["plain", "unknown"]);
 
     app.child.kill("SIGTERM");
     await until(() => app.hasExited);

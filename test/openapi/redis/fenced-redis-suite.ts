@@ -115,6 +115,6 @@ export function fencedRedisSuite(
   test("the fencing token is stored under the caller's fenceKey", async () => {
     const guarded = fencedRedis(redis, { fenceKey: () => "{stock}:fence" });
     await guarded.set(first, "{stock}:17", "12");
-    expect(await redis.hgetall("{stock}:fence")).toEqual({ storeId: "store-a", fence: "3" });
+    expect(await redis.hgetall("{stock}:fence")).toMatchObject({ storeId: "store-a", fence: "3" });
   });
 }

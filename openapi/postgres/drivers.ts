@@ -1,0 +1,62 @@
+/** How the libraries for PostgreSQL take a statement, return its rows and report its error. */
+
+/** A template tag that runs a statement, with the template's values as its parameters. */
+export type SqlTag = (
+  strings: TemplateStringsArray,
+  ...values: string[]
+) => PromiseLike<{ readonly rows: readonly unknown[] }>;
+
+type Rows = readonly unknown[] | { readonly rows: readonly unknown[] };
+
+export type AnyTag = (strings: TemplateStringsArray, ...values: string[]) => PromiseLike<unknown>;
+
+/** An open transaction: a template tag, or that of `pg`, TypeORM, Knex or Prisma. */
+export type OpenTransaction =
+  | AnyTag
+  | { query(text: string, values?: string[]): PromiseLike<Rows> }
+  | { raw(text: string, values: string[]): PromiseLike<unknown> }
+  | { readonly $queryRaw: AnyTag };
+
+type Fields = Readonly<Record<string, unknown>>;
+
+export function tagOf(transaction: OpenTransaction): AnyTag {
+  const { query, raw, queryBuilder, $queryRaw } = (transaction ?? {}) as Fields;
+  // Knex's transaction is a function too, which would take the statement for a table's name.
+  if (typeof raw === "function" && typeof queryBuilder === "function")
+    return (strings, ...values) => raw.call(transaction, strings.join("?"), values);
+  if (typeof transaction === "function") return transaction;
+  if (typeof query === "function")
+    return (strings, ...values) =>
+      query.call(
+        transaction,
+        strings.reduce((text, part, index) => `${text}$${index}${part}`),
+        values,
+      );
+  if (typeof $queryRaw === "function") return $queryRaw.bind(transaction);
+  throw new TypeError(
+    "claimFence needs a pg client, a transaction of TypeORM, Knex or Prisma, or a template tag that runs a statement",
+  );
+}
+
+export function rowsOf(result: unknown): readonly unknown[] {
+  const rows = (result as Fields | undefined)?.["rows"] ?? result;
+  if (!Array.isArray(rows))
+    throw new TypeError("claimFence's template tag must return an array of rows, or { rows }");
+  // From version 4 on, these are accessors of the array's class.
+  if (["state", "statement", "columns"].every((field) => Object.hasOwn(rows, field)))
+    throw new TypeError(
+      "cannot fence postgres.js 3: after a timeout, it reconnects and sends the remaining statements outside the transaction. Use version 4.4 or later.",
+    );
+  return rows;
+}
+
+/** The SQLSTATE of an error that the server has sent, which a library may have wrapped. */
+export function sqlStateOf(error: unknown): string | undefined {
+  if (typeof error !== "object" || error === null) return undefined;
+  const { severity, code, cause, original, meta, driverAdapterError, originalCode } =
+    error as Fields;
+  if (severity !== undefined) return String(code);
+  // Drizzle has `cause`, Sequelize `original`, and Prisma `meta.driverAdapterError.cause.originalCode`.
+  if (typeof originalCode === "string") return originalCode;
+  return sqlStateOf(cause ?? original ?? meta ?? driverAdapterError);
+}
