@@ -3,6 +3,7 @@
  */
 
 import { Command, InvalidArgumentError, Option } from "commander";
+import { releases } from "../upgrade/releases.ts";
 import { runCleanUp } from "./clean-up.ts";
 import { runClients } from "./clients/clients.ts";
 import { works } from "./clients/report.ts";
@@ -21,6 +22,7 @@ import { findNode, switchToNode } from "./node-version.ts";
 import { runPostgres } from "./postgres.ts";
 import { runMemory } from "./recovery/memory.ts";
 import { runRecovery, troubleNames } from "./recovery/recovery.ts";
+import { runRegressions } from "./regressions/regressions.ts";
 import { runSizes } from "./sizes.ts";
 import { runSizing } from "./sizing.ts";
 import { runStoreSize } from "./store-size.ts";
@@ -174,6 +176,22 @@ bench
   .option("--wait-seconds <count>", "how long a cluster may take to become normal", count, 60)
   .option("--json <file>", "write all measurements there, second by second")
   .action(runRecovery);
+
+bench
+  .command("regressions")
+  .description(
+    "the same programs on a release and on the working tree, in turn; exits with 1 if the working tree is clearly worse; about ten minutes",
+  )
+  .addOption(
+    new Option("--against <commit>", "the release").choices(releases).default(releases.at(-1)),
+  )
+  .addOption(
+    new Option("--candidate <commit>", "a release in place of the working tree").choices(releases),
+  )
+  .option("--only <part...>", "programs whose name has one of these parts, such as put- or pause")
+  .option("--applications <count>", "the first load of the pause", count, 500)
+  .option("--rate <count>", "the first load of the surge, in requests a second", count, 1_000)
+  .action(runRegressions);
 
 bench
   .command("memory")

@@ -1,15 +1,17 @@
 /**
  * The load generator for Keyhold. `etcd-applications.go` is its counterpart, so change both.
- * Each line of standard input sets the arrival rate, and standard output has the counters.
+ * Each line of standard input sets the arrival rate, and standard output has the counters. Only
+ * here, a second number on the line raises the number of applications.
  */
-import { Socket } from "node:net";
 import { createInterface } from "node:readline";
-import { createClient, type KeyholdClient, unwrap } from "../../../openapi/client/index.ts";
+import type { KeyholdClient } from "../../../openapi/client/index.ts";
 import { at } from "../../../src/base/assert.ts";
+import { loadSdk, onConnection } from "../sdk-probe.ts";
 import type { Plan } from "./generator.ts";
 import type { Counters } from "./timeline.ts";
 
-const { endpoints, ca, applications, ttlSeconds }: Plan = JSON.parse(at(process.argv, 2));
+const { endpoints, ca, applications, ttlSeconds, root }: Plan = JSON.parse(at(process.argv, 2));
+const { createClient, unwrap } = await loadSdk(root);
 const ttlMs = 1_000 * ttlSeconds;
 const counters: Counters = {
   started: 0,
@@ -21,15 +23,7 @@ const counters: Counters = {
   connections: 0,
 };
 const clients: KeyholdClient[] = [];
-
-/** Counts below the SDK, so that no transport escapes the count. */
-function countConnections(): void {
-  const { connect } = Socket.prototype;
-  Socket.prototype.connect = function (this: Socket, ...args: unknown[]) {
-    this.once("connect", () => counters.connections++);
-    return Reflect.apply(connect, this, args);
-  };
-}
+let nextApplication = 0;
 
 async function startApplication(number: number): Promise<void> {
   const client = createClient({ endpoints, ca });
@@ -40,6 +34,13 @@ async function startApplication(number: number): Promise<void> {
   });
   clients.push(client);
   counters.started++;
+}
+
+async function growTo(count: number): Promise<void> {
+  const startInTurn = async () => {
+    while (nextApplication < count) await startApplication(nextApplication++);
+  };
+  await Promise.all(Array.from({ length: 8 }, startInTurn));
 }
 
 async function request(dueMs: number): Promise<void> {
@@ -56,8 +57,10 @@ async function request(dueMs: number): Promise<void> {
 let intervalMs = 0;
 let nextDueMs = Number.POSITIVE_INFINITY;
 createInterface({ input: process.stdin })
-  .on("line", (rate) => {
-    intervalMs = 1_000 / Number(rate);
+  .on("line", (line) => {
+    const [rate = 0, count = 0] = line.split(" ").map(Number);
+    void growTo(count);
+    intervalMs = 1_000 / rate;
     nextDueMs = Math.min(nextDueMs, performance.now());
   })
   .on("close", () => process.exit());
@@ -67,5 +70,5 @@ setInterval(() => {
 }, 5);
 setInterval(() => process.stdout.write(`${JSON.stringify(counters)}\n`), 100);
 
-countConnections();
-for (let number = 0; number < applications; number++) await startApplication(number);
+onConnection(() => counters.connections++);
+await growTo(applications);

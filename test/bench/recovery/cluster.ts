@@ -23,6 +23,7 @@ type Layout = {
   readonly certFile: string;
   readonly keyFile: string;
   readonly semiSpaceLimit: boolean;
+  readonly main: string;
 };
 
 const kinds = {
@@ -39,7 +40,7 @@ export type ClusterName = keyof typeof kinds;
 export async function startCluster(
   name: ClusterName,
   core: number,
-  { semiSpaceLimit = true } = {},
+  { semiSpaceLimit = true, main = keyholdMain } = {},
 ): Promise<System> {
   const { commandOf, readyPath, leads } = kinds[name];
   const members = await freeMembers(3, "https");
@@ -49,7 +50,7 @@ export async function startCluster(
   writeFileSync(certFile, cert);
   writeFileSync(keyFile, key, { mode: 0o600 });
 
-  const layout = { members, directory, certFile, keyFile, semiSpaceLimit };
+  const layout = { members, directory, certFile, keyFile, semiSpaceLimit, main };
   const nodes = members.map(
     (member) =>
       new NativeNode({
@@ -83,7 +84,7 @@ function keyholdCommand({ name, url, peer }: Member, layout: Layout): readonly s
     `KEYHOLD_PEER_PORT=${new URL(peer).port}`,
     `KEYHOLD_PEER_SECRET=${testPeerSecret}`,
     `KEYHOLD_INITIAL_CLUSTER=${members.join()}`,
-    ...[process.execPath, keyholdMain, "server"],
+    ...[process.execPath, layout.main, "server"],
   ];
 }
 

@@ -16,6 +16,8 @@ export type Plan = {
   readonly ca: string;
   readonly applications: number;
   readonly ttlSeconds: number;
+  /** The built checkout whose SDK the applications use. Default: this one. */
+  readonly root?: string;
 };
 
 const startMsMax = 180_000;
@@ -33,7 +35,8 @@ export function generatorCommand(system: ClusterName): readonly string[] {
 /** Sends no request until it is given a rate. Disposing it kills the process. */
 export class LoadGenerator {
   readonly #child: ChildProcessWithoutNullStreams;
-  readonly #applications: number;
+  #applications: number;
+  #warnings = 0;
   #counters: Counters | undefined;
   /** Only the end, because etcd's client logs every retry. */
   #errorOutput = "";
@@ -47,8 +50,21 @@ export class LoadGenerator {
     this.#child.stderr.on("data", (chunk) => {
       this.#errorOutput = `${this.#errorOutput}${chunk}`.slice(-2_000);
     });
+    createInterface({ input: this.#child.stderr }).on("line", () => this.#warnings++);
     // The next sample reports a process that has exited.
     this.#child.stdin.on("error", () => undefined);
+  }
+
+  /** The lines that the applications have printed to standard error. */
+  get warnings(): number {
+    return this.#warnings;
+  }
+
+  /** Starts further applications of Keyhold, while requests arrive at `perSecond`. */
+  async growTo(applications: number, perSecond: number): Promise<void> {
+    this.#applications = applications;
+    this.#child.stdin.write(`${perSecond} ${applications}\n`);
+    await this.untilStarted();
   }
 
   async untilStarted(): Promise<void> {
@@ -60,12 +76,12 @@ export class LoadGenerator {
   }
 
   /** Waits for the next counters, which a saturated generator prints late. */
-  async untilCurrent(): Promise<void> {
+  async untilCurrent(giveUp?: AbortSignal): Promise<void> {
     const before = this.#latest();
     await until(
       "the load generator reports",
       startMsMax,
-      () => this.#latest() !== before || undefined,
+      () => this.#latest() !== before || giveUp?.aborted,
     );
   }
 

@@ -39,7 +39,11 @@ type Outcome = {
   readonly samples: readonly Sample[];
 };
 
-type Stage = { readonly cluster: System; readonly generator: LoadGenerator; readonly rate: number };
+export type Stage = {
+  readonly cluster: System;
+  readonly generator: LoadGenerator;
+  readonly rate: number;
+};
 
 type Trouble = {
   readonly title: string;
@@ -146,7 +150,7 @@ async function warmUp(stage: Stage): Promise<void> {
 }
 
 /** Samples until the cluster has been normal `forSeconds`, or cannot be so from `waitSeconds` on. */
-async function untilNormal(
+export async function untilNormal(
   { generator, rate }: Stage,
   { forSeconds, waitSeconds }: { readonly forSeconds: number; readonly waitSeconds: number },
 ): Promise<Outcome> {
@@ -180,7 +184,7 @@ function cellsOf(
   ];
 }
 
-function signalAll({ nodes }: System, signal: NodeJS.Signals): void {
+export function signalAll({ nodes }: System, signal: NodeJS.Signals): void {
   for (const node of nodes) process.kill(node.processId(), signal);
 }
 

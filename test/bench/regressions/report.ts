@@ -1,0 +1,77 @@
+/** Prints the figures of both builds side by side, and collects the findings. */
+import { type Figures, type Margins, type Pair, worseIn } from "./verdict.ts";
+
+const columns: Readonly<Record<string, (figures: Figures) => number | string | undefined>> = {
+  Calls: ({ calls }) => calls,
+  Failed: ({ failed }) => failed,
+  Unfinished: ({ unfinished }) => unfinished,
+  "Lost locks": ({ lost }) => lost,
+  Connections: ({ connections }) => connections,
+  Warnings: ({ warnings }) => warnings,
+  "Duration, s": ({ seconds }) => seconds.toFixed(2),
+  "Exit, s": ({ exitSeconds }) => exitSeconds?.toFixed(2),
+};
+
+export class Report {
+  readonly #print: (line: string) => void;
+  readonly #findings: string[] = [];
+
+  constructor(print: (line: string) => void) {
+    this.#print = print;
+  }
+
+  begin(release: string, candidate: string, machine: object): void {
+    this.#print(`${JSON.stringify(machine)}\n\nEach cell has ${release} / ${candidate}.\n`);
+    this.#line("Program", Object.keys(columns));
+  }
+
+  /** Runs the next round only while the candidate has been worse in all so far. */
+  async compare(
+    name: string,
+    margins: Partial<Margins> | undefined,
+    rounds: readonly (() => Promise<Pair>)[],
+  ): Promise<void> {
+    const pairs: Pair[] = [];
+    for (const round of rounds) {
+      const pair = await round().catch((error) => this.notMeasured(name, error));
+      if (pair === undefined) return;
+      pairs.push(pair);
+      this.row(pairs.length === 1 ? name : "  again", pair);
+      if (worseIn(pairs, margins).length === 0) return;
+    }
+    this.#find(`${name} is WORSE: ${worseIn(pairs, margins).join(", ")}`);
+  }
+
+  row(name: string, pair: Partial<Pair>): void {
+    const sides = [pair.release, pair.candidate];
+    const cells = Object.values(columns).map((cell) =>
+      sides.map((figures) => (figures && cell(figures)) ?? "-").join(" / "),
+    );
+    this.#line(name, cells);
+    for (const [side, { messages }] of Object.entries(pair)) {
+      const kinds = new Map(
+        messages.map((message) => [message.replace(/".*?"|\d+/g, ""), message]),
+      );
+      for (const message of [...kinds.values()].slice(0, 5)) this.#print(`    ${side}: ${message}`);
+    }
+  }
+
+  notMeasured(name: string, error: unknown): undefined {
+    this.#find(`${name} was NOT MEASURED: ${error}`);
+  }
+
+  /** Returns the exit code. */
+  end(): number {
+    this.#print(`\n${this.#findings.join("\n") || "No program is clearly worse."}`);
+    return this.#findings.length > 0 ? 1 : 0;
+  }
+
+  #find(finding: string): void {
+    this.#findings.push(finding);
+    this.#print(`    ${finding}`);
+  }
+
+  #line(name: string, cells: readonly string[]): void {
+    this.#print(name.padEnd(35) + cells.map((cell) => cell.padStart(14)).join(""));
+  }
+}
