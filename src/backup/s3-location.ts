@@ -1,7 +1,6 @@
 // The part of S3's REST API that all compatible stores support. aws4fetch signs the requests.
 import { getFips, hash } from "node:crypto";
 import { isIP } from "node:net";
-import { messageOf } from "../base/assert.ts";
 import { configuredEndpoint } from "../settings/aws.ts";
 import type { HttpResponse } from "../system/http-client.ts";
 import { FileRetained, type Location, LocationUnavailable } from "./location.ts";
@@ -174,8 +173,7 @@ export function s3Location(
     try {
       await call(what);
     } catch (error) {
-      if (!(error instanceof FileRetained || messageOf(error).includes("NoSuchUpload")))
-        throw error;
+      if (!(error instanceof FileRetained || error instanceof NoSuchUpload)) throw error;
       if (!(await list(what.name)).some((file) => file.name === what.name && file.bytes === bytes))
         throw error;
     }
@@ -277,6 +275,8 @@ const staleCredentialCodes =
 const retainedCodes =
   /^(RetentionPolicyNotMet|ObjectUnderActiveHold|ObjectLockedByBucketPolicy|ObjectUnderRetention)$/;
 
+class NoSuchUpload extends Error {}
+
 /** The class of the error says whether a retry can help. */
 function errorOf(
   { status, headers }: HttpResponse,
@@ -301,7 +301,7 @@ function errorOf(
   // A new key or policy takes a while to propagate. A wrong secret or an expired token stays wrong.
   if (status === 403 && (code === "InvalidAccessKeyId" || !staleCredentialCodes.test(code)))
     return new LocationUnavailable(message, { isDenied: true });
-  return new Error(message);
+  return code === "NoSuchUpload" ? new NoSuchUpload(message) : new Error(message);
 }
 
 /**

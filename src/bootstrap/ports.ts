@@ -79,7 +79,7 @@ export type BootstrapPorts = {
    * Returns one URL for each address of the URL's host, or the reason why there is none. Never
    * rejects.
    */
-  readonly resolve: (peerUrl: string) => Promise<Result<readonly string[], string>>;
+  readonly resolve: (peerUrl: string) => Promise<Result<readonly string[], LookupError>>;
   /** As `queryPeer`, for whichever node listens at the address. */
   readonly discover: (
     peerUrl: string,
@@ -158,3 +158,6 @@ export function recordsIn(directory: string, writer?: BackgroundWriter): Directo
     writePeers: (incarnations) => writePeersFile(directory, incarnations, writer?.write),
   };
 }
+
+/** `code` is that of `dns.lookup`, such as `ENOTFOUND`. */
+export type LookupError = { readonly code: string | undefined; readonly detail: string };

@@ -13,7 +13,7 @@ import { type ClusterInfo, requestClusterInfo } from "../transport/cluster-info.
 import { type ForeignCaller, formingClusterId } from "../transport/handshake.ts";
 import { PeerAgents, type PeerCredentials } from "../transport/peer-connection.ts";
 import { PeerServer } from "../transport/peer-server.ts";
-import { type BootstrapLog, type BootstrapPorts, recordsIn } from "./ports.ts";
+import { type BootstrapLog, type BootstrapPorts, type LookupError, recordsIn } from "./ports.ts";
 import { offersState, restoringMark } from "./restoring-founder.ts";
 
 export type RealPortsOptions = Pick<BootstrapPorts, "clusterSize"> & {
@@ -84,7 +84,7 @@ export function realPorts(
  * Uses one address family, because a node may listen on only one of the two that its name has. An
  * earlier answer would not do, because it may lack the node that holds the cluster.
  */
-async function resolve(peerUrl: string): Promise<Result<readonly string[], string>> {
+async function resolve(peerUrl: string): Promise<Result<readonly string[], LookupError>> {
   const { protocol, hostname, port } = new URL(peerUrl);
   try {
     const all = await lookups.currentAddressesOf(hostname.replace(/^\[|\]$/g, ""));
@@ -92,7 +92,8 @@ async function resolve(peerUrl: string): Promise<Result<readonly string[], strin
     const hosts = all.filter((one) => one.family === family).map(({ address }) => urlHost(address));
     return ok(hosts.map((host) => `${protocol}//${host}${port === "" ? "" : `:${port}`}`));
   } catch (error) {
-    return err(`${hostname} does not resolve: ${messageOf(error)}`);
+    const { code } = error as NodeJS.ErrnoException;
+    return err({ code, detail: `${hostname} does not resolve: ${messageOf(error)}` });
   }
 }
 

@@ -19,10 +19,7 @@ export async function survey(
   const queried = await Promise.all([...addresses].map((url) => ports.discover(url, request)));
   return {
     responses: queried.flatMap((result) => (result.ok ? [result.value] : [])),
-    failures: [
-      ...resolved.flatMap((result) => (result.ok ? [] : [result.error])),
-      ...queried.flatMap((result) => (result.ok ? [] : [result.error.detail])),
-    ],
+    failures: [...resolved, ...queried].flatMap((result) => (result.ok ? [] : result.error.detail)),
   };
 }
 

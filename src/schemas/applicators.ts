@@ -202,7 +202,6 @@ function dependencies(given: JsonObject, { compile }: KeywordContext): Check {
 function closest(violations: readonly Violation[]): Violation | undefined {
   const depthOf = ({ path }: Violation) => (path === "" ? 0 : path.split("/").length);
   // A wrong constant is usually the tag of another variant in a discriminated union.
-  const rankOf = (found: Violation) =>
-    found.message.startsWith("must be equal to constant") ? -1 : depthOf(found);
+  const rankOf = (found: Violation) => (found.isConst ? -1 : depthOf(found));
   return violations.reduce((best, found) => (rankOf(found) > rankOf(best) ? found : best));
 }

@@ -1,7 +1,15 @@
 // The keywords that test a value directly, without a subschema.
 import { fullFormats } from "ajv-formats/dist/formats.js";
 import { exactJson } from "../base/exact-json.ts";
-import { type Check, every, type Keyword, type KeywordContext, only, violation } from "./check.ts";
+import {
+  type Check,
+  every,
+  type Keyword,
+  type KeywordContext,
+  only,
+  type Violation,
+  violation,
+} from "./check.ts";
 import {
   compareNumbers,
   fingerprint,
@@ -49,7 +57,9 @@ export const assertions = {
     return rule(`must be ${names.join()}`, (value) => tests.some((test) => test(value)));
   },
   const: (allowed: unknown) =>
-    rule(`must be equal to constant: ${exactJson.stringify(allowed)}`, isAmong([allowed])),
+    rule(`must be equal to constant: ${exactJson.stringify(allowed)}`, isAmong([allowed]), {
+      isConst: true,
+    }),
   enum: (allowed: readonly unknown[]) =>
     rule(
       `must be equal to one of the allowed values: ${exactJson.stringify(allowed).slice(1, -1)}`,
@@ -137,8 +147,12 @@ function requires(names: readonly string[], describe: (missing: string) => strin
   });
 }
 
-function rule(message: string, isValid: (value: unknown) => boolean): Check {
-  const found = violation(message);
+function rule(
+  message: string,
+  isValid: (value: unknown) => boolean,
+  marks?: Partial<Violation>,
+): Check {
+  const found = { ...violation(message), ...marks };
   return (value) => (isValid(value) ? undefined : found);
 }
 

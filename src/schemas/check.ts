@@ -1,7 +1,11 @@
 import type { JsonObject } from "./json-values.ts";
 
 /** Why a value is invalid. `path` is a JSON pointer into the value. */
-export type Violation = { readonly path: string; readonly message: string };
+export type Violation = {
+  readonly path: string;
+  readonly message: string;
+  readonly isConst?: true;
+};
 
 /**
  * The outermost schema for each `$dynamicAnchor` among the resources that evaluation has entered
@@ -48,9 +52,9 @@ export function violation(message: string): Violation {
 }
 
 /** Turns the violation of a property or item into a violation of its parent. */
-export function within(name: string | number, { path, message }: Violation): Violation {
+export function within(name: string | number, found: Violation): Violation {
   const token = String(name).slice(0, textMax).replaceAll("~", "~0").replaceAll("/", "~1");
-  return { path: `/${token}${path}`.slice(0, textMax), message };
+  return { ...found, path: `/${token}${found.path}`.slice(0, textMax) };
 }
 
 /** Applies `check` to values of one type. All other values pass. */

@@ -41,7 +41,8 @@ export function compileSchema(text: string): Validator {
       if (error instanceof SyntaxError) return violation("is not valid JSON");
       throw error;
     }
-    return check(value, noScope) ?? null;
+    const found = check(value, noScope);
+    return found === undefined ? null : { path: found.path, message: found.message };
   };
 }
 

@@ -177,7 +177,7 @@ class Peers {
     const results = await Promise.all(
       this.#settings.discovery.peerUrls.map((url) => this.#ports.resolve(url)),
     );
-    return results.every((result) => !result.ok && /\bENOTFOUND\b/.test(result.error));
+    return results.every((result) => !result.ok && result.error.code === "ENOTFOUND");
   }
 
   #notMember({ members }: Roster): StopOutcome | undefined {

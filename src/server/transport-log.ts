@@ -54,8 +54,9 @@ export function transportLog(
       streams.get(`${kind} ${peer}`)?.forgetBefore(nowMs() - flapMs);
     }
   };
-  const closed = ({ kind, peer, reason }: StreamEnd) => {
-    const isWrongSecret = reason.startsWith("refused with 401");
+  const closed = (event: StreamEnd) => {
+    const { kind, peer, reason } = event;
+    const isWrongSecret = event.kind === "outgoingClosed" && event.status === 401;
     const isStarting = !seen.has(peer) && nowMs() - startedMs < startupGraceMs;
     const suppressed =
       isStarting && !isWrongSecret

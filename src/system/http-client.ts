@@ -51,6 +51,8 @@ export class HttpFailure extends Error {
   }
 }
 
+class ProxyRejection extends HttpFailure {}
+
 const progressBytes = 64 * 1024;
 
 /** Resolves when the response starts, whatever its status. Rejects with HttpFailure. */
@@ -104,7 +106,7 @@ export async function send(options: HttpRequest): Promise<HttpResponse> {
   } catch (error) {
     close();
     const failure = failureOf(error);
-    if (proxy === undefined || failure.message.startsWith("the proxy ")) throw failure;
+    if (proxy === undefined || failure instanceof ProxyRejection) throw failure;
     const route = `, through the proxy ${proxy.host}`;
     throw new HttpFailure(failure.message + route, failure.reason + route);
   } finally {
@@ -245,7 +247,7 @@ function credentialsFor(proxy: URL): Readonly<Record<string, string>> {
 }
 
 function rejectionBy(proxy: URL, status: number): HttpFailure {
-  return new HttpFailure(`the proxy ${proxy.host} responded with status ${status}`);
+  return new ProxyRejection(`the proxy ${proxy.host} responded with status ${status}`);
 }
 
 function responseTo(request: ClientRequest, event: "connect" | "response") {

@@ -67,7 +67,7 @@ export type OutgoingOptions = {
   readonly onForeign?: (responder: ForeignCaller) => void;
   /** A message was dropped, because no receiver would accept its frame. */
   readonly onTooLarge: (message: Message, bytes: number) => void;
-  readonly onClosed: (reason: string) => void;
+  readonly onClosed: (reason: string, status: number | undefined) => void;
 };
 
 /** Counters since `open`. */
@@ -378,7 +378,7 @@ export class OutgoingStream {
           responseBytesMax: textLengthMax,
         },
         {
-          onFailed: (reason, unwanted) => this.#fail(begun, reason, unwanted),
+          onFailed: (reason, unwanted, status) => this.#fail(begun, reason, unwanted, status),
           onRequest: (request, nonce, guard) => {
             begun.guard = guard;
             this.#opening(begun, request, nonce);
@@ -445,7 +445,8 @@ export class OutgoingStream {
     const { identity, peer, onRejectedPermanently, onForeign } = this.#options;
     const peerUrl = this.#currentUrl;
     const wasWanted = this.#state.kind !== "closed";
-    this.#fail(attempt, describeRejection(response.statusCode, received.body));
+    const { statusCode } = response;
+    this.#fail(attempt, describeRejection(statusCode, received.body), false, statusCode);
     // Only an authenticated response from the intended node can stop this one.
     if (!wasWanted || authenticationError(attempt.access, response, received) !== null) return;
     const problem = parseProblem(received.body);
@@ -466,7 +467,7 @@ export class OutgoingStream {
   }
 
   /** Idempotent, because several events of an attempt may report its failure. */
-  #fail(attempt: Attempt, reason: string, unwanted = false): void {
+  #fail(attempt: Attempt, reason: string, unwanted = false, status?: number): void {
     endAttempt(attempt);
     if (this.#state.kind !== "trying" || this.#state.attempt !== attempt) return;
     // The server at this address is not a node, so retry as rarely as possible.
@@ -476,7 +477,7 @@ export class OutgoingStream {
     const wasOpen = this.#open !== null;
     this.#disconnected();
     this.#retryLater();
-    this.#options.onClosed(reason);
+    this.#options.onClosed(reason, status);
     if (wasOpen) this.#options.onBroken();
   }
 

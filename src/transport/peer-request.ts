@@ -45,7 +45,7 @@ export type PeerRequestEvents = {
    */
   readonly onRequest: (request: ClientRequest, nonce: string, guard: ResponseGuard) => void;
   /** `unwanted` means that the server at this address is not a node. */
-  readonly onFailed: (reason: string, unwanted: boolean) => void;
+  readonly onFailed: (reason: string, unwanted: boolean, status?: number) => void;
 };
 
 export type PeerRequest = { destroy(): void };
@@ -73,8 +73,8 @@ function fetchChallengeThenSend(
     settled = true;
     then();
   };
-  const fail = (reason: string, unwanted = false) =>
-    settle(() => events.onFailed(reason, unwanted));
+  const fail = (reason: string, unwanted = false, status?: number) =>
+    settle(() => events.onFailed(reason, unwanted, status));
   challengeRequest.setNoDelay(true);
   challengeRequest.on("error", (error) => fail(error.message, error instanceof UnexpectedResponse));
   challengeRequest.on("close", () => fail("connection closed"));
@@ -82,7 +82,7 @@ function fetchChallengeThenSend(
     readText(response, (text) => {
       const given = challengeIn(response.headers);
       if (response.statusCode !== 200 || given === undefined)
-        fail(`refused with ${response.statusCode}: ${text}`);
+        fail(`refused with ${response.statusCode}: ${text}`, false, response.statusCode);
       else {
         settle(() => {
           try {

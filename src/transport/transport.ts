@@ -113,7 +113,13 @@ export type TransportEvent =
       readonly peerUrl: string;
       readonly announcedUrl: string;
     }
-  | { readonly kind: "outgoingClosed"; readonly peer: NodeId; readonly reason: string }
+  | {
+      readonly kind: "outgoingClosed";
+      readonly peer: NodeId;
+      readonly reason: string;
+      /** The HTTP status, if the peer rejected the stream. */
+      readonly status?: number | undefined;
+    }
   | { readonly kind: "incomingOpened"; readonly peer: NodeId }
   | { readonly kind: "incomingClosed"; readonly peer: NodeId; readonly reason: string }
   /**
@@ -410,9 +416,9 @@ export class HttpTransport implements AsyncDisposable {
         if (url !== peerUrl)
           onEvent?.({ kind: "reachedElsewhere", peer, peerUrl, announcedUrl: url });
       },
-      onClosed: (reason) => {
+      onClosed: (reason, status) => {
         this.#liveness.disconnect(peer);
-        onEvent?.({ kind: "outgoingClosed", peer, reason });
+        onEvent?.({ kind: "outgoingClosed", peer, reason, status });
       },
     });
   }

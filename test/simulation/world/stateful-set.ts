@@ -169,7 +169,9 @@ export class StatefulSet {
       resolve: (url) => {
         if (url !== "http://all:1") return Promise.resolve(ok([url]));
         const urls = [...this.#pods].filter(this.isListed).map((name) => addressOf(name).peerUrl);
-        return Promise.resolve(urls.length > 0 ? ok(urls) : err("no such host"));
+        return Promise.resolve(
+          urls.length > 0 ? ok(urls) : err({ code: undefined, detail: "no such host" }),
+        );
       },
       discover: (url, request) =>
         new Promise((resolve) => {

@@ -19,7 +19,8 @@ function recorded() {
     error: write("error"),
   };
   const note = transportLog(logger, () => clock.ms);
-  const close = (reason: string) => note({ kind: "outgoingClosed", peer: n2, reason });
+  const close = (reason: string, status?: number) =>
+    note({ kind: "outgoingClosed", peer: n2, reason, status });
   const open = () => note({ kind: "outgoingOpened", peer: n2 });
   return { lines, clock, note, close, open };
 }
@@ -77,8 +78,8 @@ test("connection failures are not logged in the first three seconds", () => {
 
 test("a mismatched peer secret is logged at once as a warning, with the fix", () => {
   const { lines, close } = recorded();
-  close("refused with 401: the caller did not prove that it knows the peer secret");
-  close("refused with 401: the caller did not prove that it knows the peer secret");
+  close("the caller did not prove that it knows the peer secret", 401);
+  close("the caller did not prove that it knows the peer secret", 401);
   expect(lines).toEqual([
     expect.stringMatching(/^warn .*different peer secrets.*KEYHOLD_PEER_SECRET/),
   ]);

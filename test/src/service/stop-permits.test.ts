@@ -356,7 +356,9 @@ async function waiting(
   const asked = new Set<string>();
   const ports = {
     resolve: async (url) =>
-      url !== own && dnsError(nowMs) ? err(`getaddrinfo ${dnsError(nowMs)} ${url}`) : ok([url]),
+      url !== own && dnsError(nowMs)
+        ? err({ code: dnsError(nowMs), detail: "the lookup failed" })
+        : ok([url]),
     discover: async (url, request) => {
       if (request.stop ?? request.shutdown) asked.add(url);
       const roster = respond(url, nowMs, request);
