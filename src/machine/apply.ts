@@ -20,7 +20,7 @@ import { checkSchemas } from "./config/schema-check.ts";
 import { authorize } from "./identity/authorize.ts";
 import { expire } from "./leases/expiry.ts";
 import { batchWorkMax } from "./limits.ts";
-import { type Draft, hasLongHistory, newDraft } from "./state/draft.ts";
+import { type Draft, hasLongHistory, newDraft, type ValidatedDraft } from "./state/draft.ts";
 import { metaKey } from "./state/keys.ts";
 import { waitingTicket } from "./state/layouts.ts";
 import { hasDeadlines, readMeta } from "./state/meta.ts";
@@ -197,13 +197,14 @@ function executeOnce(draft: Draft, command: Command, denial: Outcome | undefined
 }
 
 function executeChecked(draft: Draft, command: Command, requestId: string | null): Outcome {
-  const { apply, computedKey } = definitionOf(command.body);
+  const { apply, computed } = definitionOf(command.body);
   const needsCheck =
     draft.meta.schemasRevision !== undefined ||
     command.checked !== undefined ||
-    computedKey !== undefined;
+    computed !== undefined;
   const rejection = needsCheck ? checkSchemas(draft, command) : undefined;
-  return rejection === undefined ? apply(draft, command.body, requestId) : err(rejection);
+  if (rejection !== undefined) return err(rejection);
+  return apply(draft as ValidatedDraft, command.body, requestId);
 }
 
 /** A retried acquire that is still queued keeps its position, and its lease is renewed. */

@@ -330,7 +330,8 @@ export class Store {
 /** Passes `entries` on, and adds the jobs that their commands name to `jobs`. */
 function* notingJobs(entries: Iterable<AppliedEntry>, jobs: string[]): Generator<AppliedEntry> {
   const note = ({ body }: { readonly body: CommandBody }): void => {
-    if (body.kind.startsWith("job") && "name" in body) jobs.push(body.name);
+    const job = definitionOf(body).job?.(body);
+    if (job !== undefined) jobs.push(job);
   };
   for (const entry of entries) {
     const { payload } = entry;

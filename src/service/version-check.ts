@@ -5,6 +5,7 @@ import type { CommandBody, NewCommand } from "../machine/command.ts";
 import {
   commandSinceVersion,
   contentSinceVersion,
+  definitionOf,
   isAuditedWrite,
 } from "../machine/commands/table.ts";
 import { readMeta } from "../machine/state/meta.ts";
@@ -14,7 +15,6 @@ import {
   callerSinceVersion,
   clusterVersionSupported,
   overridesSinceVersion,
-  purgeSinceVersion,
 } from "../machine/versions.ts";
 import { membersOf, type RaftStatus } from "../raft/index.ts";
 import type { Entry, NodeId, Term } from "../raft/types.ts";
@@ -114,7 +114,7 @@ export class VersionCheck {
     { origin, body }: Pick<NewCommand, "origin" | "body">,
     tables: TableReader,
   ): Pick<NewCommand, "origin"> {
-    let since = body.kind === "historyCompact" ? purgeSinceVersion : auditSinceVersion;
+    let since = definitionOf(body).auditedSinceVersion ?? auditSinceVersion;
     if (isAuditedWrite(body)) since = overridesSinceVersion;
     return origin === undefined || readMeta(tables).clusterVersion < since ? {} : { origin };
   }

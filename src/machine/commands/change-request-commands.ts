@@ -25,7 +25,7 @@ import {
   schemaScope,
   stagedRoot,
 } from "../rule-keys.ts";
-import type { Draft } from "../state/draft.ts";
+import type { Draft, ValidatedDraft } from "../state/draft.ts";
 import { isSpecialProperty } from "../text.ts";
 import {
   type ConfigRecord,
@@ -66,7 +66,7 @@ const taggedSeen = {
   ),
 };
 
-export const changeRequestCommands: Definitions<"reviewPropose" | "reviewDecide"> = {
+export const changeRequestCommands = {
   reviewPropose: {
     tag: 32,
     sinceVersion: changeRequestsSinceVersion,
@@ -104,7 +104,6 @@ export const changeRequestCommands: Definitions<"reviewPropose" | "reviewDecide"
       ...(amends?.keys ?? []).flatMap((key) => one("config", "write", stagedRoot + key)),
     ],
     size: ({ changes, rollout }) => sizeOf(changes) + (rollout?.value.byteLength ?? 0),
-    validated: true,
     // The second list is what an approval would write, so that its errors are found now.
     writes: ({ changes }) => [
       changes.map(({ key, value }) => ({ key: stagedRoot + key, value })),
@@ -136,11 +135,10 @@ export const changeRequestCommands: Definitions<"reviewPropose" | "reviewDecide"
           : one("config", state === "rejected" ? "delete" : "write", stagedRoot + change.key),
       ),
     size: ({ changes }) => sizeOf(changes),
-    validated: true,
     writes: ({ state, changes }) => [state === "approved" ? changes : []],
     apply: decide,
   },
-};
+} satisfies Partial<Definitions>;
 
 function sizeOf(changes: readonly KeyWrite[]): number {
   return changes.reduce((sum, { value }) => sum + itemBytes + (value?.byteLength ?? 0), itemBytes);
@@ -210,7 +208,7 @@ function seenMoves(
 }
 
 /** Stages the changes. An amendment also deletes those of its earlier changes that it lacks. */
-function propose(draft: Draft, body: BodyOf<"reviewPropose">): OutcomeOf<"reviewPropose"> {
+function propose(draft: ValidatedDraft, body: BodyOf<"reviewPropose">): OutcomeOf<"reviewPropose"> {
   const found = body.amends && waitingAt(draft, body.amends, { isOwn: true });
   if (found?.ok === false) return found;
   const earlier: readonly Waiting[] = found?.value ?? [];
@@ -266,7 +264,7 @@ function propose(draft: Draft, body: BodyOf<"reviewPropose">): OutcomeOf<"review
 }
 
 /** Deletes the staged keys. An approval makes their changes in the same revision. */
-function decide(draft: Draft, body: BodyOf<"reviewDecide">): OutcomeOf<"reviewDecide"> {
+function decide(draft: ValidatedDraft, body: BodyOf<"reviewDecide">): OutcomeOf<"reviewDecide"> {
   const { state, revision, size } = body;
   const keys = body.changes.map(({ key }) => key);
   const found = waitingAt(draft, { revision, keys }, { isOwn: state === "withdrawn" });

@@ -24,7 +24,13 @@ import { valueBytesMax } from "../limits.ts";
 import { liveHolders } from "../locks/locks.ts";
 import { checkQuota } from "../quota.ts";
 import { isStagedKey } from "../rule-keys.ts";
-import { begin, commit, type Draft, type Transaction } from "../state/draft.ts";
+import {
+  begin,
+  commit,
+  type Draft,
+  type Transaction,
+  type ValidatedDraft,
+} from "../state/draft.ts";
 import { configHoldingKey } from "../state/keys.ts";
 import { currentBytes, putGrowth, recordGrowth } from "../state/usage.ts";
 import type { ConfigRecord, LeaseId } from "../types.ts";
@@ -38,7 +44,7 @@ import * as field from "./fields.ts";
 
 export const taggedGuard = { tag: 1, sinceVersion: taggedGuardSinceVersion, codec: field.guard };
 
-export const configCommands: Definitions<"configPut" | "configDelete" | "configAdd"> = {
+export const configCommands = {
   configPut: {
     tag: 0,
     sinceVersion: 1,
@@ -53,10 +59,8 @@ export const configCommands: Definitions<"configPut" | "configDelete" | "configA
     }),
     optionalFields: field.optionalFields({ guard: field.guard }),
     taggedFields: field.taggedFields({ override: taggedOverride }),
-    overridable: true,
     permissions: ({ key, guard }) => guarded(putPermissions(key), guard),
     size: ({ value }) => itemBytes + value.byteLength,
-    validated: true,
     writes: (body) => [[body]],
     batchable: true,
     apply: configPut,
@@ -67,9 +71,8 @@ export const configCommands: Definitions<"configPut" | "configDelete" | "configA
     fields: field.fields({ key: field.name, precondition: field.precondition }),
     optionalFields: field.optionalFields({ guard: field.guard }),
     taggedFields: field.taggedFields({ override: taggedOverride }),
-    overridable: true,
     permissions: ({ key, guard }) => guarded(one("config", "delete", key), guard),
-    writes: ({ key }) => [[{ key, value: null }]],
+    deletedKey: ({ key }) => key,
     batchable: true,
     apply: configDelete,
   },
@@ -86,19 +89,21 @@ export const configCommands: Definitions<"configPut" | "configDelete" | "configA
       comment: field.comment,
     }),
     taggedFields: field.taggedFields({ guard: taggedGuard, override: taggedOverride }),
-    overridable: true,
     // The sum reveals the previous value.
     permissions: ({ key, guard }) =>
       guarded([...one("config", "read", key), ...putPermissions(key)], guard),
-    validated: true,
-    computedKey: ({ key }) => key,
+    computed: (body) => ({
+      key: body.key,
+      from: body.key,
+      value: (old) => afterAddition(old, body),
+    }),
     batchable: true,
     apply: configAdd,
   },
-};
+} satisfies Partial<Definitions>;
 
 /** Writes a version. A put without a lease detaches the key from its lease. */
-function configPut(draft: Draft, command: BodyOf<"configPut">): OutcomeOf<"configPut"> {
+function configPut(draft: ValidatedDraft, command: BodyOf<"configPut">): OutcomeOf<"configPut"> {
   const author = authorOf(draft.granted);
   // An authenticated caller is the author, whatever the command says.
   const version = author === null ? command : { ...command, author };
@@ -118,13 +123,19 @@ function configPut(draft: Draft, command: BodyOf<"configPut">): OutcomeOf<"confi
   return written;
 }
 
+/** An addition that would fail leaves the value as it is. */
+function afterAddition(current: Uint8Array | undefined, body: BodyOf<"configAdd">): Uint8Array {
+  const sum = sumOf(current, body);
+  return sum.ok ? numberValue(sum.value) : (current ?? numberValue(0));
+}
+
 const counterMark = { counter: true } as const;
 
 /**
  * Adds to a counter and returns the sum. The key keeps its content type, and its lease unless
  * another one is given.
  */
-function configAdd(draft: Draft, command: BodyOf<"configAdd">): OutcomeOf<"configAdd"> {
+function configAdd(draft: ValidatedDraft, command: BodyOf<"configAdd">): OutcomeOf<"configAdd"> {
   const { key, precondition, comment } = command;
   const previous = currentVersion(draft, key);
   const mismatch = checkGuard(draft, command.guard) ?? checkPrecondition(precondition, previous);
@@ -154,7 +165,7 @@ const putGrowthMax = 2 * valueBytesMax;
 
 /** Writes a version, unless a policy, its lease or the quota rejects it. */
 export function putVersion(
-  draft: Draft,
+  draft: ValidatedDraft,
   given: Put,
   {
     isConditional,
@@ -173,7 +184,7 @@ export function putVersion(
 }
 
 /** Writes a version in a revision of its own. */
-export function commitPut(draft: Draft, put: Put): ConfigWritten {
+export function commitPut(draft: ValidatedDraft, put: Put): ConfigWritten {
   const transaction = begin(draft);
   const { version, createRevision, modRevision } = writePut(draft, transaction, put);
   commit(draft, transaction);
@@ -221,7 +232,7 @@ export function checkGrowth(draft: Draft, bytes: number): CommandError | undefin
 }
 
 /** Writes the version, and moves the key from its previous lease to the new one. */
-export function writePut(draft: Draft, transaction: Transaction, put: Put): ConfigRecord {
+export function writePut(draft: ValidatedDraft, transaction: Transaction, put: Put): ConfigRecord {
   const { key, previous, version } = put;
   const record = putKey(draft, transaction, put);
   const attachedTo = previous?.leaseId ?? null;

@@ -2,7 +2,7 @@ import type { NodeId } from "../../raft/types.ts";
 import type { Permission } from "../caller.ts";
 import type { BodyOf, CommandKind, OutcomeOf } from "../command.ts";
 import type { KeyWrite } from "../rule-keys.ts";
-import type { Draft } from "../state/draft.ts";
+import type { Draft, ValidatedDraft } from "../state/draft.ts";
 import type { Fields, OptionalFields, OptionalName, TaggedFields } from "./fields.ts";
 
 /**
@@ -11,7 +11,35 @@ import type { Fields, OptionalFields, OptionalName, TaggedFields } from "./field
  */
 export type CommandDefinition<Kind extends CommandKind> = Properties<Kind> &
   ([OptionalName<Tagged<Kind>>] extends [never] ? unknown : { readonly taggedFields: unknown }) &
-  ("override" extends keyof BodyOf<Kind> ? { readonly overridable: true } : unknown);
+  (Kind extends `job${string}` ? { readonly job: unknown } : unknown) &
+  (Applies<Kind, Draft> | (Applies<Kind, ValidatedDraft> & DeclaresValues));
+
+/** Only a command that declares its values gets the draft that can write them. */
+type DeclaresValues =
+  | { readonly writes: unknown; readonly computed?: never }
+  | { readonly computed: unknown; readonly writes?: never };
+
+export type Applies<Kind extends CommandKind, State> = {
+  /** Executes the command. `requestId` is the id under which the outcome will be remembered. */
+  readonly apply: (draft: State, body: BodyOf<Kind>, requestId: string | null) => OutcomeOf<Kind>;
+};
+
+/** A value for `key` that follows from the current value of `from`, which may be the same key. */
+export type Computed = {
+  readonly key: string;
+  readonly from: string;
+  /** Undefined stands for a missing key, and as a result for a command that writes nothing. */
+  readonly value: (current: Uint8Array | undefined) => Uint8Array | undefined;
+};
+
+/** `Uint8Array` if `Part` has one at any depth, and otherwise `never`. */
+type BytesIn<Part> = Part extends Uint8Array
+  ? Part
+  : Part extends readonly (infer Item)[]
+    ? BytesIn<Item>
+    : Part extends Record<string, infer Field>
+      ? BytesIn<Field>
+      : never;
 
 /** The optional fields that were released before fields had tags. This list never grows. */
 type PositionalNames = {
@@ -26,7 +54,7 @@ type PositionalName<Kind extends CommandKind> = keyof BodyOf<Kind> &
 /** The part of a body whose optional fields are tagged. */
 type Tagged<Kind extends CommandKind> = Omit<BodyOf<Kind>, PositionalName<Kind>>;
 
-type Properties<Kind extends CommandKind, Body = BodyOf<Kind>> = {
+export type Properties<Kind extends CommandKind, Body = BodyOf<Kind>> = {
   /** Identifies the kind on the wire and on disk. Never change or reuse one. */
   readonly tag: number;
   /** The first cluster version at which the command may be proposed. */
@@ -59,24 +87,31 @@ type Properties<Kind extends CommandKind, Body = BodyOf<Kind>> = {
   readonly batchable?: true;
   /** It carries the client's address and request id for the audit log. */
   readonly audited?: true;
-  /** It has the field `override`. */
-  readonly overridable?: true;
-  /** Its values are validated against their schemas before it is proposed. */
-  readonly validated?: true;
-  /** The keys that it writes, as alternatives: it writes all of one list, or nothing. */
-  readonly writes?: (body: Body) => readonly (readonly KeyWrite[])[];
-  /** A key that it writes with a value that only `apply` knows. */
-  readonly computedKey?: (body: Body) => string;
+  /** The first cluster version at which it does, if that is later than the command. */
+  readonly auditedSinceVersion?: number;
+  /**
+   * The values that the body carries, which are validated against their schemas. The lists are
+   * alternatives: it writes all of one list, or nothing. A body without values uses `computed`.
+   */
+  readonly writes?: [BytesIn<Body>] extends [never]
+    ? never
+    : (body: Body) => readonly (readonly KeyWrite[])[];
+  /** A value that it takes from the state. It is validated again if its source has changed. */
+  readonly computed?: (body: Body) => Computed;
+  /** A key that it deletes and that `writes` does not list. The deletion of a rule is audited. */
+  readonly deletedKey?: (body: Body) => string;
+  /** As `deletedKey`, for a prefix. */
+  readonly deletedPrefix?: (body: Body) => string;
+  /** The job that it may change. The watches of that job read it again. */
+  readonly job?: (body: Body) => string;
   /** The field that names the only member that may propose it. */
   readonly sender?: {
     readonly [Name in keyof Body]: Body[Name] extends NodeId ? Name : never;
   }[keyof Body];
-  /** Executes the command. `requestId` is the id under which the outcome will be remembered. */
-  readonly apply: (draft: Draft, body: Body, requestId: string | null) => OutcomeOf<Kind>;
 };
 
 /** The definitions of a group of commands, by kind. */
-export type Definitions<Kind extends CommandKind> = {
+export type Definitions<Kind extends CommandKind = CommandKind> = {
   readonly [Each in Kind]: CommandDefinition<Each>;
 };
 

@@ -117,6 +117,7 @@ export function optionalFields<Shape>(
 }
 
 export type TaggedFields<Shape> = OptionalFields<Shape> & {
+  readonly has: (name: string) => boolean;
   /** The first cluster version that knows all the fields that are present. */
   readonly sinceVersion: (source: Shape) => number;
 };
@@ -152,6 +153,7 @@ export function taggedFields<Shape>(layout: NoInfer<TaggedLayout<Shape>>): Tagge
   );
   const presentIn = (source: Shape) => members.filter(({ name }) => source[name] !== undefined);
   return {
+    has: (name) => name in layout,
     arePresent: (source) => members.some(({ name }) => source[name] !== undefined),
     sinceVersion: (source) => Math.max(1, ...presentIn(source).map((one) => one.sinceVersion)),
     write(writer, source) {

@@ -11,7 +11,7 @@ import { purgeSinceVersion } from "../versions.ts";
 import type { Definitions } from "./definition.ts";
 import * as field from "./fields.ts";
 
-export const historyCommands: Definitions<"historyCompact" | "historyPin" | "configPurge"> = {
+export const historyCommands = {
   configPurge: {
     tag: 34,
     sinceVersion: purgeSinceVersion,
@@ -33,6 +33,7 @@ export const historyCommands: Definitions<"historyCompact" | "historyPin" | "con
     fields: field.fields({ revision: field.revision }),
     permissions: () => all("cluster", "manage"),
     audited: true,
+    auditedSinceVersion: purgeSinceVersion,
     apply: historyCompact,
   },
   historyPin: {
@@ -43,7 +44,7 @@ export const historyCommands: Definitions<"historyCompact" | "historyPin" | "con
     sender: "member",
     apply: historyPin,
   },
-};
+} satisfies Partial<Definitions>;
 
 /** Records the compaction target. This entry and the following ones do the work. */
 function historyCompact(

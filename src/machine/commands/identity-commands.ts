@@ -58,16 +58,7 @@ const common = {
 } as const;
 const { identityName } = field;
 
-export const identityCommands: Definitions<
-  | "rolePut"
-  | "roleDelete"
-  | "principalPut"
-  | "principalLimit"
-  | "principalDelete"
-  | "tokenCreate"
-  | "tokenRevoke"
-  | "identityBegin"
-> = {
+export const identityCommands = {
   rolePut: {
     ...common,
     tag: 10,
@@ -142,7 +133,7 @@ export const identityCommands: Definitions<
     }),
     apply: identityBegin,
   },
-};
+} satisfies Partial<Definitions>;
 
 type Written = OutcomeOf<"rolePut">;
 

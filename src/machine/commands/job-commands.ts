@@ -1,7 +1,7 @@
 import { at } from "../../base/assert.ts";
 import { err, ok } from "../../base/result.ts";
 import { authorOf } from "../caller.ts";
-import type { BodyOf, CommandError, CommandKind, OutcomeOf } from "../command.ts";
+import type { BodyOf, CommandError, OutcomeOf } from "../command.ts";
 import { audit, auditForeignEnding } from "../identity/audit-trail.ts";
 import { mayUseLease } from "../identity/authorize.ts";
 import {
@@ -37,7 +37,7 @@ import {
 import { canGrant, grant, readLock } from "../locks/locks.ts";
 import { checkQuota } from "../quota.ts";
 import { schemaRoot } from "../rule-keys.ts";
-import { begin, commit, type Draft } from "../state/draft.ts";
+import { begin, commit, type Draft, type ValidatedDraft } from "../state/draft.ts";
 import { holdGrowth, rowBytes, runGrowthMax, textBytes } from "../state/usage.ts";
 import { jobsSinceVersion, runEndingsSinceVersion } from "../versions.ts";
 import { putVersion } from "./config-commands.ts";
@@ -53,13 +53,14 @@ const scheduleField = field.record<JobSchedule>({
   nextTick: field.integer(0, unixTimeMsMax),
 });
 
-export const jobCommands: Definitions<Extract<CommandKind, `job${string}`>> = {
+export const jobCommands = {
   jobPut: {
     tag: 35,
     sinceVersion: jobsSinceVersion,
     fields: field.fields({ name: field.name, schedule: scheduleField }),
     permissions: mayAcquire,
     batchable: true,
+    job: ({ name }) => name,
     apply: jobPut,
   },
   jobStart: {
@@ -78,6 +79,7 @@ export const jobCommands: Definitions<Extract<CommandKind, `job${string}`>> = {
     }),
     permissions: mayAcquire,
     batchable: true,
+    job: ({ name }) => name,
     apply: jobStart,
   },
   jobFinish: {
@@ -91,6 +93,7 @@ export const jobCommands: Definitions<Extract<CommandKind, `job${string}`>> = {
     }),
     permissions: mayAcquire,
     batchable: true,
+    job: ({ name }) => name,
     apply: jobFinish,
   },
   jobRetry: {
@@ -99,6 +102,7 @@ export const jobCommands: Definitions<Extract<CommandKind, `job${string}`>> = {
     fields: field.fields({ name: field.name, tick: field.nullable(field.integer()) }),
     permissions: mayBreak,
     audited: true,
+    job: ({ name }) => name,
     apply: jobRetry,
   },
   jobDelete: {
@@ -107,9 +111,10 @@ export const jobCommands: Definitions<Extract<CommandKind, `job${string}`>> = {
     fields: field.fields({ name: field.name }),
     permissions: mayBreak,
     audited: true,
+    job: ({ name }) => name,
     apply: jobDelete,
   },
-};
+} satisfies Partial<Definitions>;
 
 /**
  * Records a schedule. An unchanged one keeps its due time. Otherwise a process that crashes before
@@ -382,7 +387,8 @@ function saveRun(draft: Draft, { name, job, run }: Named & { readonly run: RunRe
     leaseId: null,
     author: authorOf(draft.granted),
   };
-  putVersion(draft, { key, previous, version }, { isConditional: true });
+  // No schema governs this key.
+  putVersion(draft as ValidatedDraft, { key, previous, version }, { isConditional: true });
 }
 
 /** Apply cannot validate a value, so it writes none to which a schema applies. */

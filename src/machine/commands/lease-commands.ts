@@ -16,7 +16,7 @@ import type { LeaseId } from "../types.ts";
 import { type Definitions, itemBytes } from "./definition.ts";
 import * as field from "./fields.ts";
 
-export const leaseCommands: Definitions<"leaseGrant" | "leaseRevoke" | "leaseRenew"> = {
+export const leaseCommands = {
   leaseGrant: {
     tag: 2,
     sinceVersion: 1,
@@ -42,7 +42,7 @@ export const leaseCommands: Definitions<"leaseGrant" | "leaseRevoke" | "leaseRen
     size: ({ leaseIds }) => itemBytes + 64 * leaseIds.length,
     apply: leaseRenew,
   },
-};
+} satisfies Partial<Definitions>;
 
 /** Grants a lease that belongs to no lock. */
 function leaseGrant(draft: Draft, command: BodyOf<"leaseGrant">): OutcomeOf<"leaseGrant"> {

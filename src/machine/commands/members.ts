@@ -15,7 +15,7 @@ import { memberUpdateSinceVersion, protectionsSinceVersion } from "../versions.t
 import type { Definitions } from "./definition.ts";
 import * as field from "./fields.ts";
 
-export const memberCommands: Definitions<"memberHello" | "membershipAsk"> = {
+export const memberCommands = {
   memberHello: {
     tag: 9,
     sinceVersion: 1,
@@ -45,7 +45,7 @@ export const memberCommands: Definitions<"memberHello" | "membershipAsk"> = {
     audited: true,
     apply: membershipAsk,
   },
-};
+} satisfies Partial<Definitions>;
 
 type MemberChange = Extract<
   Change,

@@ -47,8 +47,8 @@ export const configDeleteRange: CommandDefinition<"configDeleteRange"> = {
     inParts: { tag: 1, sinceVersion: purgeSinceVersion, codec: field.present },
     override: taggedOverride,
   }),
-  overridable: true,
   permissions: rangeDeletePermissions,
+  deletedPrefix: ({ prefix }) => prefix,
   apply: deleteRange,
 };
 

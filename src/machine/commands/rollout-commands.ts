@@ -3,7 +3,7 @@
 
 import { err, ok, type Result } from "../../base/result.ts";
 import { authorOf } from "../caller.ts";
-import type { BodyOf, CommandError, OutcomeOf } from "../command.ts";
+import type { BodyOf, CommandError, ConfigWritten, OutcomeOf } from "../command.ts";
 import { approvalError } from "../config/change-requests.ts";
 import type { ConfigVersion } from "../config/entries.ts";
 import type { KeyChange } from "../config/key-change.ts";
@@ -21,7 +21,7 @@ import {
   rolloutsPerEntryMax,
 } from "../limits.ts";
 import { isReserved } from "../rule-keys.ts";
-import type { Draft } from "../state/draft.ts";
+import type { Draft, ValidatedDraft } from "../state/draft.ts";
 import type { ConfigRecord, Rollout, RolloutPlan, RolloutStep } from "../types.ts";
 import {
   checkPrecondition,
@@ -44,7 +44,7 @@ export const planField = field.record<RolloutPlan>({
   healthKey: field.nullable(field.name),
 });
 
-export const rolloutCommands: Definitions<"rolloutStart" | "rolloutEnd"> = {
+export const rolloutCommands = {
   rolloutStart: {
     tag: 25,
     sinceVersion: 5,
@@ -55,14 +55,12 @@ export const rolloutCommands: Definitions<"rolloutStart" | "rolloutEnd"> = {
       plan: planField,
     }),
     taggedFields: field.taggedFields({ override: taggedOverride }),
-    overridable: true,
     // The outcome of a rollout reveals the value of its health key.
     permissions: ({ key, plan: { healthKey } }) => [
       ...one("config", "write", key),
       ...(healthKey === null ? [] : one("config", "read", healthKey)),
     ],
     size: ({ plan }) => itemBytes + plan.value.byteLength,
-    validated: true,
     writes: ({ key, plan }) => [[{ key, value: plan.value }]],
     apply: rolloutStart,
   },
@@ -75,15 +73,14 @@ export const rolloutCommands: Definitions<"rolloutStart" | "rolloutEnd"> = {
       outcome: field.oneOf(["promoted", "aborted"]),
     }),
     taggedFields: field.taggedFields({ override: taggedOverride }),
-    overridable: true,
     permissions: ({ key }) => one("config", "write", key),
     apply: rolloutEnd,
   },
-};
+} satisfies Partial<Definitions>;
 
 /** Starts a rollout on a key that exists. */
 function rolloutStart(
-  draft: Draft,
+  draft: ValidatedDraft,
   { key, plan, precondition, comment, override }: BodyOf<"rolloutStart">,
 ): OutcomeOf<"rolloutStart"> {
   const previous = versionAfterHealthCheck(draft, key);
@@ -131,7 +128,7 @@ function rolloutEnd(
       ? promoted(previous, previous.rollout)
       : aborted(previous, "rollout aborted");
   const put = { key, previous, version: { ...ended, author: authorOf(draft.granted) } };
-  if (outcome === "aborted") return ok(commitPut(draft, put));
+  if (outcome === "aborted") return ok(commitStep(draft, put));
 
   // An approval covers the steps too, so one principal alone cannot skip any.
   const { step, steps } = previous.rollout;
@@ -140,7 +137,12 @@ function rolloutEnd(
   if (!marked.ok) return marked;
   const checked = isCovered ? continued(put, previous) : marked.value;
   const rejection = policyError(draft, [checked], () => precondition.kind !== "none");
-  return rejection === undefined ? ok(commitPut(draft, marked.value)) : err(rejection);
+  return rejection === undefined ? ok(commitStep(draft, marked.value)) : err(rejection);
+}
+
+/** The key's value and its rollout's value were both validated when they were stored. */
+function commitStep(draft: Draft, put: Put): ConfigWritten {
+  return commitPut(draft as ValidatedDraft, put);
 }
 
 /** A step of a rollout, with the approval or the override that started it. */
@@ -167,7 +169,7 @@ export function advanceRollouts(draft: Draft): void {
     if (previous?.rollout === undefined) continue;
     const put = { key: due.key, previous, version: afterStep(previous, previous.rollout) };
     const isProtected = !mayContinue(draft, put, previous);
-    commitPut(
+    commitStep(
       draft,
       isProtected
         ? { ...put, version: aborted(previous, "rollout aborted: its key needs approvals now") }
@@ -184,7 +186,7 @@ export function versionAfterHealthCheck(draft: Draft, key: string): ConfigRecord
   // A health key whose lease has expired is deleted now, which fails the rollout.
   currentVersion(draft, healthKey);
   if (draft.meta.rollouts?.find((running) => running.key === key)?.failed !== true) return previous;
-  commitPut(draft, {
+  commitStep(draft, {
     key,
     previous,
     version: aborted(previous, "rollout aborted by its health key"),

@@ -32,7 +32,7 @@ export const stateCheck: CommandDefinition<"stateCheck"> = {
   }),
   permissions: () => all("cluster", "manage"),
   sender: "member",
-  apply: () => ok({ noted: true }),
+  apply: () => ok({ noted: true } as const),
 };
 
 /** Changes nothing. It tells all members one member's result of a state check. */
@@ -42,5 +42,5 @@ export const stateReport: CommandDefinition<"stateReport"> = {
   fields: field.fields({ member: field.nodeId, hashed }),
   permissions: () => all("cluster", "manage"),
   sender: "member",
-  apply: () => ok({ noted: true }),
+  apply: () => ok({ noted: true } as const),
 };

@@ -1,15 +1,21 @@
-// To add a command, declare its body and result in ../command.ts and write its definition in the
-// file of its group. Encoding, authorization, admission control, version checks and apply all read
-// this table.
+// Encoding, authorization, validation, admission control, version checks and apply all read this
+// table. docs/internals/new-operation.md explains how to add a command.
 import { assert } from "../../base/assert.ts";
 import type { Permission } from "../caller.ts";
 import type { CommandBody, CommandKind } from "../command.ts";
 import { isRule, type KeyWrite, policyRoot, schemaRoot } from "../rule-keys.ts";
+import type { ValidatedDraft } from "../state/draft.ts";
 import { optionalFieldsSinceVersion, schemasSinceVersion } from "../versions.ts";
 import { identityRecover } from "./admin-recovery.ts";
 import { changeRequestCommands } from "./change-request-commands.ts";
 import { configCommands } from "./config-commands.ts";
-import { type CommandDefinition, type Definitions, itemBytes } from "./definition.ts";
+import {
+  type Applies,
+  type Computed,
+  type Definitions,
+  itemBytes,
+  type Properties,
+} from "./definition.ts";
 import { historyCommands } from "./history-commands.ts";
 import { identityCommands } from "./identity-commands.ts";
 import { jobCommands } from "./job-commands.ts";
@@ -21,7 +27,7 @@ import { rolloutCommands } from "./rollout-commands.ts";
 import { stateCheck, stateReport } from "./state-check-commands.ts";
 import { transaction } from "./transaction.ts";
 
-const definitions: Definitions<CommandKind> = {
+const definitions: Definitions = {
   ...configCommands,
   configDeleteRange,
   transaction,
@@ -42,7 +48,8 @@ const definitions: Definitions<CommandKind> = {
  * A definition for a body of any kind. The compiler cannot tell that a body matches the definition
  * that its `kind` selects.
  */
-type AnyDefinition = Omit<CommandDefinition<CommandKind>, "sender"> & { readonly sender?: string };
+type AnyDefinition = Omit<Properties<CommandKind>, "sender"> &
+  Applies<CommandKind, ValidatedDraft> & { readonly sender?: string };
 
 const byKind = new Map(Object.entries(definitions)) as unknown as ReadonlyMap<
   CommandKind,
@@ -96,15 +103,15 @@ export function writesOf(body: CommandBody): readonly (readonly KeyWrite[])[] {
   return definitionOf(body).writes?.(body) ?? [];
 }
 
-/** See `CommandDefinition.computedKey`. */
-export function computedKeyOf(body: CommandBody): string | undefined {
-  return definitionOf(body).computedKey?.(body);
+/** See `CommandDefinition.computed`. */
+export function computedOf(body: CommandBody): Computed | undefined {
+  return definitionOf(body).computed?.(body);
 }
 
 /** The keys to which a command may give a value. */
 export function keysPut(body: CommandBody): readonly string[] {
-  const computed = computedKeyOf(body);
-  const keys = computed === undefined ? [] : [computed];
+  const computed = computedOf(body);
+  const keys = computed === undefined ? [] : [computed.key];
   for (const writes of writesOf(body))
     for (const { key, value } of writes) if (value !== null) keys.push(key);
   return keys;
@@ -112,14 +119,14 @@ export function keysPut(body: CommandBody): readonly string[] {
 
 /** Whether a command may set or delete a schema or a policy. */
 export function changesRules(body: CommandBody): boolean {
-  const { computedKey, writes } = definitionOf(body);
+  const { computed, deletedKey, writes } = definitionOf(body);
   for (const list of writes?.(body) ?? []) for (const { key } of list) if (isRule(key)) return true;
-  return computedKey !== undefined && isRule(computedKey(body) ?? "");
+  return isRule(computed?.(body).key ?? "") || isRule(deletedKey?.(body) ?? "");
 }
 
 /** The body with the reason for an override, if its kind can have one. */
 export function withOverrideReason<Body extends CommandBody>(body: Body, override: string): Body {
-  return definitionOf(body).overridable ? { ...body, override } : body;
+  return definitionOf(body).taggedFields?.has("override") ? { ...body, override } : body;
 }
 
 /** Whether a command carries the client's address and request id for the audit log. */
@@ -130,8 +137,7 @@ export function isAudited(body: CommandBody): boolean {
 /** Whether a command may override an approval or change a rule. */
 export function isAuditedWrite(body: CommandBody): boolean {
   if ("override" in body && body.override !== undefined) return true;
-  if (body.kind !== "configDeleteRange") return changesRules(body);
-  return (
-    isRule(body.prefix) || [policyRoot, schemaRoot].some((root) => root.startsWith(body.prefix))
-  );
+  const prefix = definitionOf(body).deletedPrefix?.(body);
+  if (prefix === undefined) return changesRules(body);
+  return isRule(prefix) || [policyRoot, schemaRoot].some((root) => root.startsWith(prefix));
 }

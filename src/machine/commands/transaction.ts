@@ -11,7 +11,13 @@ import { guarded, one, putPermissions } from "../identity/permissions.ts";
 import { liveLease } from "../leases/due.ts";
 import { conditionsMax, transactionWritesMax, valueBytesMax } from "../limits.ts";
 import { readLock } from "../locks/locks.ts";
-import { begin, commit, type Draft, valueBytesPerRow } from "../state/draft.ts";
+import {
+  begin,
+  commit,
+  type Draft,
+  type ValidatedDraft,
+  valueBytesPerRow,
+} from "../state/draft.ts";
 import type { ConfigRecord, LeaseId, Review, Revision } from "../types.ts";
 import {
   checkAttach,
@@ -72,7 +78,6 @@ export const transaction: CommandDefinition<"transaction"> = {
     },
   },
   taggedFields: field.taggedFields({ guard: taggedGuard, override: taggedOverride }),
-  overridable: true,
   // Both branches count, so that the branch that is taken does not depend on the caller.
   permissions: (body) => [
     ...guarded(body.conditions.flatMap(conditionPermissions), body.guard),
@@ -82,7 +87,6 @@ export const transaction: CommandDefinition<"transaction"> = {
     const items = [...conditions, ...writes, ...otherwise];
     return itemBytes * (1 + items.length) + valueBytesIn(items);
   },
-  validated: true,
   writes: ({ writes, otherwise }) =>
     [writes, otherwise].map((list) =>
       list.map((write) => ({ key: write.key, value: write.kind === "put" ? write.value : null })),
@@ -117,7 +121,7 @@ function writePermissions({ kind, key }: Write): readonly Permission[] {
 }
 
 /** Executes one of the two lists of writes in one revision. If one write is rejected, all are. */
-function transact(draft: Draft, body: Body): OutcomeOf<"transaction"> {
+function transact(draft: ValidatedDraft, body: Body): OutcomeOf<"transaction"> {
   const { conditions, writes, otherwise, guard } = body;
   const lost = checkGuard(draft, guard);
   if (lost !== undefined) return err(lost);
@@ -155,7 +159,7 @@ function namesState(condition: Condition, key: string): boolean {
 
 /** Makes all changes in one revision, or none if a policy, a lease or the quota rejects one. */
 export function commitChanges(
-  draft: Draft,
+  draft: ValidatedDraft,
   changes: readonly Change[],
   isConditional: (key: string) => boolean,
 ): Result<Revision, CommandError> {

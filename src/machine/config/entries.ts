@@ -8,6 +8,7 @@ import {
   type Draft,
   hasLongHistory,
   type Transaction,
+  type ValidatedDraft,
   valueBytesPerRow,
 } from "../state/draft.ts";
 import { historyKey } from "../state/keys.ts";
@@ -29,7 +30,7 @@ export type ConfigVersion = Pick<
 
 /** Writes the next version of a key, which was `previous`, and returns it. */
 export function putKey(
-  draft: Draft,
+  draft: ValidatedDraft,
   transaction: Transaction,
   put: {
     readonly key: string;

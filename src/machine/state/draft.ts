@@ -5,6 +5,7 @@
  */
 
 import { violated } from "../../base/assert.ts";
+import type { Brand } from "../../base/brand.ts";
 import { ChunkAppender } from "../../bytes/chunks.ts";
 import { allPermissions, type Permissions } from "../caller.ts";
 import type { Change, ChangeBatch, Expiry } from "../change.ts";
@@ -49,6 +50,12 @@ export type Draft = {
   /** The changes of the current command that have no audit record yet. */
   audited: AuditedChange[];
 };
+
+/**
+ * The draft that can write values. A command gets it if its definition has `writes` or `computed`.
+ * A cast to this type skips the schemas, so it needs a comment that says why no schema can fail.
+ */
+export type ValidatedDraft = Brand<Draft, "declare `writes` or `computed` in the definition">;
 
 /**
  * A change of a rule, or an override. `isByLease` means that the end of a lease deleted the key.

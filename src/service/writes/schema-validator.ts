@@ -1,6 +1,5 @@
 import type { Checked, CommandBody, SchemaViolation } from "../../machine/command.ts";
-import { writesOf } from "../../machine/commands/table.ts";
-import { numberValue, sumOf } from "../../machine/config/counters.ts";
+import { computedOf, writesOf } from "../../machine/commands/table.ts";
 import { policiesMax, schemaBytesMax, schemasMax } from "../../machine/limits.ts";
 import { policyBytesMax, policySchema } from "../../machine/policies.ts";
 import {
@@ -83,8 +82,9 @@ export class SchemaValidator {
       });
       return result;
     };
+    const lists = this.#writesOf(body);
     const found: Findings[] = [];
-    for await (const one of this.#findings(body, { force, checks: { check } })) {
+    for await (const one of this.#findings(body, lists, { force, checks: { check } })) {
       if (deferred !== undefined) break;
       found.push(one);
     }
@@ -97,8 +97,9 @@ export class SchemaValidator {
       (least, one) => (one.revision < least ? one.revision : least),
       readMeta(this.#tables).revision,
     );
-    // Without a schema for the key, an addition does not depend on the current value.
-    const dependsOnValues = !force && (body.kind !== "configAdd" || found.length > 0);
+    // A computed value that no rule governs stays valid, whatever becomes of its source.
+    const isUngoverned = computedOf(body) !== undefined && lists.length > 0 && found.length === 0;
+    const dependsOnValues = !force && !isUngoverned;
     const finding = violations.length > 0 ? "broken" : dependsOnValues ? "kept" : "forced";
     return { checked: { revision: isSame ? validAt : revision, finding }, violations };
   }
@@ -106,10 +107,11 @@ export class SchemaValidator {
   /** Runs the checks lazily, one at a time. */
   async *#findings(
     body: CommandBody,
+    lists: ReturnType<typeof writesOf>,
     { force, checks }: { readonly force: boolean; readonly checks: SchemaChecks },
   ): AsyncGenerator<Findings> {
     const { revision } = readMeta(this.#tables);
-    for (const [list, writes] of this.#writesOf(body).entries()) {
+    for (const [list, writes] of lists.entries()) {
       const schemas = after(this.#schemas, writes);
       for (const { key, value } of writes) {
         if (value === null) continue;
@@ -138,16 +140,12 @@ export class SchemaValidator {
     }
   }
 
-  /**
-   * Treats an addition as a put of the current sum. An addition that would fail leaves the value as
-   * it is.
-   */
+  /** The values that the command carries, or the one that it would compute now. */
   #writesOf(body: CommandBody): ReturnType<typeof writesOf> {
-    if (body.kind !== "configAdd") return writesOf(body);
-    const { key } = body;
-    const current = this.#tables.get("config", key)?.value;
-    const sum = sumOf(current, body);
-    return [[{ key, value: sum.ok ? numberValue(sum.value) : (current ?? numberValue(0)) }]];
+    const computed = computedOf(body);
+    if (computed === undefined) return writesOf(body);
+    const value = computed.value(this.#tables.get("config", computed.from)?.value);
+    return value === undefined ? [] : [[{ key: computed.key, value }]];
   }
 
   async #policyViolations(

@@ -1,7 +1,7 @@
 import { err, ok, type Result } from "../../base/result.ts";
 import type { Release, Semaphore } from "../../flow/limits.ts";
 import type { Checked, CommandBody, SchemaViolation } from "../../machine/command.ts";
-import { keysPut, writesOf } from "../../machine/commands/table.ts";
+import { computedOf, keysPut, writesOf } from "../../machine/commands/table.ts";
 import { policyRoot, policyScope, schemaRoot, schemaScope } from "../../machine/rule-keys.ts";
 import type { Clock, Timers } from "../../replica/ports.ts";
 import type { CommandResult } from "../types.ts";
@@ -101,10 +101,10 @@ export class Validation {
   /** The mutex that the write holds from its validation until it is applied. Most need none. */
   #mutexKey(): string | undefined {
     const body = this.#body;
-    // Concurrent additions would be validated against the same old value, so all but one would have
-    // to start over.
-    if (body.kind === "configAdd")
-      return this.#context.validator.hasSchemaFor(body.key) ? body.key : undefined;
+    // Concurrent writes would be computed from the same old value, so all but one would have to
+    // start over.
+    const computed = computedOf(body);
+    if (computed && this.#context.validator.hasSchemaFor(computed.key)) return computed.from;
     // Concurrent policies would each find that they fit under the limit on their number.
     return keysPut(body).some((key) => policyScope(key) !== undefined) ? policyRoot : undefined;
   }

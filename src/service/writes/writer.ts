@@ -63,7 +63,7 @@ export class Writer {
     const { caller, origin, requestId, since = null, isPatient, force = false } = options;
     const body =
       options.override === undefined ? requested : withOverrideReason(requested, options.override);
-    const { validated = false } = definitionOf(body);
+    const { writes, computed } = definitionOf(body);
     const request = requestId === null ? null : { id: requestId, since };
     let startedAtMs = clock.monotonicMs();
     const deadlineMs = startedAtMs + options.timeoutMs;
@@ -85,7 +85,7 @@ export class Writer {
 
     let validation: Validation | undefined;
     let mustValidate =
-      validated &&
+      (writes ?? computed) !== undefined &&
       (readMeta(store.driver.tables).schemasRevision !== undefined || changesRules(body));
     try {
       // A lone node that has just started holds all writes, so that they keep their order.

@@ -1,4 +1,7 @@
-import { beforeEach, expect, test } from "vitest";
+import { beforeEach, describe, expect, test, vi } from "vitest";
+import { definitionOf } from "../../../src/machine/commands/table.ts";
+import { checkSchemas } from "../../../src/machine/config/schema-check.ts";
+import { newDraft } from "../../../src/machine/state/draft.ts";
 import { SchemaValidator } from "../../../src/service/writes/schema-validator.ts";
 import { memorySchemaChecks } from "../../contracts/memory-schema-checks.ts";
 import { MachineFixture, make } from "../machine/machine-fixture.ts";
@@ -64,4 +67,39 @@ test("the scan of changing values stops once its client has gone", async () => {
     isWanted: () => begun < 5,
   });
   expect(begun).toBe(5);
+});
+
+describe("a value that a definition computes from another key", () => {
+  const body = { kind: "configAdd" };
+  const validate = () =>
+    new SchemaValidator(machine.tables, checks).validate(body, {
+      force: false,
+      isWanted: () => true,
+    });
+  beforeEach(() => {
+    machine.do(make.put("_schemas/p/", numbers));
+    const copy = { key: "p/a", from: "source", value: (current) => current };
+    const spy = vi.spyOn(definitionOf(body), "computed").mockReturnValue(copy);
+    return () => spy.mockRestore();
+  });
+
+  test("must match the schema of the key that gets it", async () => {
+    machine.do(make.put("source", '"text"'));
+    expect(await validate()).toMatchObject({
+      violations: [{ key: "p/a", message: "must be number" }],
+    });
+  });
+
+  test.each(["created", "changed"])(
+    "is validated again if its source is %s meanwhile",
+    async (how) => {
+      if (how === "changed") machine.do(make.put("source", "1"));
+      const { checked } = await validate();
+      const rejection = () => checkSchemas(newDraft(machine.tables), { body, checked });
+      machine.do(make.put("other", "1"));
+      expect(rejection()).toBeUndefined();
+      machine.do(make.put("source", '"text"'));
+      expect(rejection()).toEqual({ kind: "checkOutdated" });
+    },
+  );
 });

@@ -79,6 +79,9 @@ describe("handshake", () => {
     const b = await open("n2", { access: secretOf("guessed") });
     const [errorAtA] = await refusedBoth(a, b);
     expect(errorAtA).toContain("refused with 401");
+    expect(a.events).toContainEqual(
+      expect.objectContaining({ kind: "outgoingClosed", status: 401 }),
+    );
     const answer = await rawRequest(a.address.peerUrl, {
       method: "POST",
       path: streamPath,
