@@ -1,7 +1,9 @@
 import { beforeEach, describe, expect, test, vi } from "vitest";
+import { applyEntries } from "../../../src/machine/apply.ts";
 import { definitionOf } from "../../../src/machine/commands/table.ts";
 import { checkSchemas } from "../../../src/machine/config/schema-check.ts";
 import { newDraft } from "../../../src/machine/state/draft.ts";
+import { readMeta } from "../../../src/machine/state/meta.ts";
 import { SchemaValidator } from "../../../src/service/writes/schema-validator.ts";
 import { memorySchemaChecks } from "../../contracts/memory-schema-checks.ts";
 import { MachineFixture, make } from "../machine/machine-fixture.ts";
@@ -71,6 +73,11 @@ test("the scan of changing values stops once its client has gone", async () => {
 
 describe("a value that a definition computes from another key", () => {
   const body = { kind: "configAdd" };
+  const put = (key: string, value: string) => {
+    const checked = { revision: readMeta(machine.tables).revision, finding: "kept" };
+    const command = { request: null, caller: null, checked, body: make.put(key, value) };
+    applyEntries(machine.tables, [machine.entry({ kind: "command", command })]);
+  };
   const validate = () =>
     new SchemaValidator(machine.tables, checks).validate(body, {
       force: false,
@@ -84,7 +91,7 @@ describe("a value that a definition computes from another key", () => {
   });
 
   test("must match the schema of the key that gets it", async () => {
-    machine.do(make.put("source", '"text"'));
+    put("source", '"text"');
     expect(await validate()).toMatchObject({
       violations: [{ key: "p/a", message: "must be number" }],
     });
@@ -93,12 +100,12 @@ describe("a value that a definition computes from another key", () => {
   test.each(["created", "changed"])(
     "is validated again if its source is %s meanwhile",
     async (how) => {
-      if (how === "changed") machine.do(make.put("source", "1"));
+      if (how === "changed") put("source", "1");
       const { checked } = await validate();
       const rejection = () => checkSchemas(newDraft(machine.tables), { body, checked });
-      machine.do(make.put("other", "1"));
+      put("other", "1");
       expect(rejection()).toBeUndefined();
-      machine.do(make.put("source", '"text"'));
+      put("source", '"text"');
       expect(rejection()).toEqual({ kind: "checkOutdated" });
     },
   );

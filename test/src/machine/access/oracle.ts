@@ -12,6 +12,7 @@ import {
 } from "../../../../src/machine/caller.ts";
 import type { Change, WatchTarget } from "../../../../src/machine/change.ts";
 import type { CommandBody, Outcome } from "../../../../src/machine/command.ts";
+import { definitionOf, keysPut, writesOf } from "../../../../src/machine/commands/table.ts";
 import { authorize, visibleTargets } from "../../../../src/machine/identity/authorize.ts";
 import { watchPermissions } from "../../../../src/machine/identity/permissions.ts";
 import type { Query, QueryResults } from "../../../../src/machine/query.ts";
@@ -129,6 +130,8 @@ class Judge {
       batches.flatMap((batch) => batch.changes),
     );
     this.#checkRows();
+    for (const { changes } of batches)
+      for (const change of changes) checkDeclared(attempt.body, change);
     return outcome;
   }
 
@@ -519,6 +522,25 @@ class Judge {
     const made = { principal: "me", ownedByLock: null } as LeaseRecord;
     return this.#before.get("leases", leaseKey(leaseId)) ?? made;
   }
+}
+
+/** Schemas and the audit log see only the keys that a command's definition declares. */
+function checkDeclared(body: CommandBody, { kind, key, reason }: Change): void {
+  // The end of a rollout writes a value that its start has declared.
+  if (kind === "configPut" && body.kind !== "rolloutEnd")
+    check(keysPut(body).includes(key), `wrote ${key}, which its definition does not declare`);
+  if (kind !== "configDeleted" || reason !== "deleted" || key.startsWith("_staged/")) return;
+  const { deletedKey, deletedPrefix } = definitionOf(body);
+  const declared = [
+    deletedKey?.(body),
+    ...writesOf(body)
+      .flat()
+      .map((write) => write.key),
+  ];
+  check(
+    deletedPrefix ? key.startsWith(deletedPrefix(body)) : declared.includes(key),
+    `deleted ${key}, which its definition does not declare`,
+  );
 }
 
 function selects(target: WatchTarget): (name: string) => boolean {
