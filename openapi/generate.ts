@@ -23,7 +23,7 @@ export async function generate(): Promise<ReadonlyMap<string, string>> {
   });
   // YAML aliases are shared objects, and the generator marks what it has visited, so it needs an
   // unshared copy.
-  const tree = JSON.parse(JSON.stringify(document)) as OpenAPI3;
+  const tree = JSON.parse(JSON.stringify(document, withoutCommonErrors)) as OpenAPI3;
   const types = await openapiTS(tree, {
     rootTypes: true,
     rootTypesNoSchemaPrefix: true,
@@ -34,6 +34,19 @@ export async function generate(): Promise<ReadonlyMap<string, string>> {
     ["types.ts", banner + astToString(types)],
     ["problems.ts", problemsModule(document as Node)],
   ]);
+}
+
+/**
+ * Leaves out the errors that any operation can return. The SDK's exported error types list those of
+ * one operation, and a program may switch over them exhaustively.
+ */
+function withoutCommonErrors(name: string, value: Node): unknown {
+  if (name === "responses") return { ...value, default: undefined, Common: undefined };
+  if (name !== "application/problem+json") return value;
+  const all = child(value, "schema")["oneOf"] as readonly Node[] | undefined;
+  if (all === undefined) return value;
+  const oneOf = all.filter((schema) => !("x-common" in schema));
+  return oneOf.length === 0 ? undefined : { ...value, schema: { oneOf } };
 }
 
 function problemsModule(document: Node): string {

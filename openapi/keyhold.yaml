@@ -18,9 +18,11 @@ info:
       name can also go in the query string: `/v1/config/-?exactKey=a//b`.
     - **Errors.** Every error but those of OAuth is `application/problem+json` (RFC 9457) with a stable `code`. Under `/v1`, an unknown query
       parameter is an error, so a typo is never ignored. An unknown path returns 404 `not_found`. A known path with the wrong
-      method returns 405 `method_not_allowed` with an `Allow` header. `x-refused` lists the errors that can occur before routing.
+      method returns 405 `method_not_allowed` with an `Allow` header. Any operation can fail before it runs, for example with
+      429 `rate_limited`. Its `default` response and the errors marked `x-common` declare that.
     - **Preconditions.** An operation that lists `If-Match` and `If-None-Match` evaluates them (RFC 9110). Every other mutation
       rejects them with 400. No mutation evaluates `If-Unmodified-Since`: it is rejected unless `If-Match` overrides it.
+      A condition of `x-conditions`, such as `dryRun` or `fence`, gets 400 in a place where the operation would ignore it.
     - **Retries and idempotency.** A mutation with `Idempotency-Key` and `Keyhold-Request-Since` runs at most once, however often,
       however late and on whichever node you retry it. If the cluster may have forgotten the request, it returns 504
       `outcome_unknown` with `forgotten`. With `Idempotency-Key` alone, the guarantee lasts while the cluster remembers the key:
@@ -144,6 +146,7 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/Unavailable" }
         "504": { $ref: "#/components/responses/RevisionNotReached" }
+        default: { $ref: "#/components/responses/Common" }
     delete:
       operationId: deletePrefix
       x-permission: delete:config
@@ -208,6 +211,7 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
+        default: { $ref: "#/components/responses/Common" }
   /v1/config/{key}:
     parameters:
       - $ref: "#/components/parameters/Key"
@@ -217,17 +221,19 @@ paths:
       x-permission: read:config
       tags: [config]
       summary: Read a key
-      description: Returns the key's entry. With `raw`, returns the stored bytes unchanged, with their own content type.
+      description: Returns the key's entry.
       parameters:
         - name: raw
           in: query
-          description: Return the value's bytes instead of the entry.
+          description: Makes this request an alias of `GET /v1/raw/{key}`, with that operation's responses. In a generated client, call that operation instead.
           schema: { type: boolean, default: false }
-        - name: revision
+        - &readRevision
+          name: revision
           in: query
           description: Read the key as of this revision.
           schema: { $ref: "#/components/schemas/Revision" }
-        - name: waitMs
+        - &readWaitMs
+          name: waitMs
           in: query
           description: |
             Long poll for up to this many milliseconds. The node waits while the response would be 304, or 404 if the request has
@@ -243,7 +249,7 @@ paths:
         - { lang: curl, source: "curl --fail-with-body \"$KEYHOLD/v1/config/payments/db/pool?raw=true\"" }
       responses:
         "200":
-          description: The entry, or the value's bytes with `raw`.
+          description: The entry.
           headers:
             <<: *readHeaders
             ETag: { $ref: "#/components/headers/ETag" }
@@ -251,8 +257,6 @@ paths:
             application/json:
               schema: { $ref: "#/components/schemas/ConfigEntry" }
               example: { key: payments/db/pool, value: { size: 20 }, contentType: application/json, version: 3, createRevision: 7, modRevision: 41, leaseId: null, author: null, comment: more load, updatedAt: "2026-11-21T08:00:00.000Z" }
-            "*/*":
-              schema: { type: string, format: binary, description: "The value's bytes, with `raw`." }
         "304":
           description: The key matches `If-None-Match`.
           headers:
@@ -268,6 +272,7 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/Unavailable" }
         "504": { $ref: "#/components/responses/RevisionNotReached" }
+        default: { $ref: "#/components/responses/Common" }
     put:
       operationId: putConfig
       x-permission: write:config
@@ -360,6 +365,7 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
+        default: { $ref: "#/components/responses/Common" }
     patch:
       operationId: patchConfig
       x-permission: read:config write:config
@@ -418,6 +424,7 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
+        default: { $ref: "#/components/responses/Common" }
     delete:
       operationId: deleteConfig
       x-permission: delete:config
@@ -455,6 +462,7 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
+        default: { $ref: "#/components/responses/Common" }
 
   /v1/leases:
     get:
@@ -492,6 +500,7 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/Unavailable" }
         "504": { $ref: "#/components/responses/RevisionNotReached" }
+        default: { $ref: "#/components/responses/Common" }
     post:
       operationId: grantLease
       x-permission: write:lease
@@ -529,6 +538,7 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
+        default: { $ref: "#/components/responses/Common" }
   /v1/leases/{id}:
     parameters:
       - $ref: "#/components/parameters/LeaseIdInPath"
@@ -556,9 +566,11 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/Unavailable" }
         "504": { $ref: "#/components/responses/RevisionNotReached" }
+        default: { $ref: "#/components/responses/Common" }
     delete:
       operationId: revokeLease
       x-permission: authenticated
+      x-ignores: [lock, fence, storeId]
       tags: [leases]
       summary: Revoke a lease
       description: Releases the lease's locks to the next waiters and deletes its keys, at most 64 per revision.
@@ -584,12 +596,14 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
+        default: { $ref: "#/components/responses/Common" }
   /v1/leases/{id}/keepalive:
     parameters:
       - $ref: "#/components/parameters/LeaseIdInPath"
     post:
       operationId: keepAliveLease
       x-permission: authenticated
+      x-ignores: [lock, fence, storeId]
       x-repeat: Renewing twice has the same effect as renewing once.
       tags: [leases]
       summary: Renew a lease
@@ -615,6 +629,7 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
+        default: { $ref: "#/components/responses/Common" }
 
   /v1/locks:
     get:
@@ -647,6 +662,7 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/Unavailable" }
         "504": { $ref: "#/components/responses/RevisionNotReached" }
+        default: { $ref: "#/components/responses/Common" }
   /v1/locks/{name}:
     parameters:
       - $ref: "#/components/parameters/LockName"
@@ -681,6 +697,7 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/Unavailable" }
         "504": { $ref: "#/components/responses/RevisionNotReached" }
+        default: { $ref: "#/components/responses/Common" }
   /v1/locks/{name}/acquire:
     parameters:
       - $ref: "#/components/parameters/LockName"
@@ -762,6 +779,7 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
+        default: { $ref: "#/components/responses/Common" }
   /v1/locks/{name}/release:
     parameters:
       - $ref: "#/components/parameters/LockName"
@@ -805,6 +823,7 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
+        default: { $ref: "#/components/responses/Common" }
   /v1/locks/{name}/verify:
     parameters:
       - $ref: "#/components/parameters/LockName"
@@ -845,6 +864,7 @@ paths:
         "415": { $ref: "#/components/responses/UnsupportedMediaType" }
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/Unavailable" }
+        default: { $ref: "#/components/responses/Common" }
   /v1/locks/{name}/queue/{ticket}:
     parameters:
       - $ref: "#/components/parameters/LockName"
@@ -857,6 +877,7 @@ paths:
     delete:
       operationId: cancelWait
       x-permission: acquire:lock
+      x-ignores: [lock, fence, storeId]
       tags: [locks]
       summary: Cancel a wait
       description: |
@@ -885,6 +906,7 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
+        default: { $ref: "#/components/responses/Common" }
   /v1/locks/{name}/holder:
     parameters:
       - $ref: "#/components/parameters/LockName"
@@ -895,10 +917,14 @@ paths:
       tags: [locks]
       summary: Break a lock
       description: |
-        Lets an administrator release another client's hold. If the lock has several holders, the oldest hold is released. The
+        Lets an administrator release another client's hold. Without `fence`, it releases the hold that is oldest by then. The
         former holder may believe for a while that it still has the lock; only fencing tokens protect against that. Returns 409
-        `not_holder` if the lock is free.
+        `not_holder` if the lock is free, or if no hold has `fence`.
       parameters:
+        - name: fence
+          in: query
+          description: Break only the hold with this fencing token, and never its successor. Requires cluster version 11.
+          schema: { $ref: "#/components/schemas/Fence" }
         - name: reason
           in: query
           description: |
@@ -906,6 +932,7 @@ paths:
           schema: { type: string, minLength: 1, maxLength: 256 }
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/RequestSince"
+        - $ref: "#/components/parameters/Store"
         - $ref: "#/components/parameters/Timeout"
       x-codeSamples:
         - { lang: curl, source: "curl --fail-with-body -X DELETE \"$KEYHOLD/v1/locks/orders/42/holder\"" }
@@ -925,6 +952,7 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
+        default: { $ref: "#/components/responses/Common" }
   /v1/locks/{name}/ask:
     parameters:
       - $ref: "#/components/parameters/LockName"
@@ -970,6 +998,7 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
+        default: { $ref: "#/components/responses/Common" }
 
   /v1/jobs:
     get:
@@ -1002,6 +1031,7 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/Unavailable" }
         "504": { $ref: "#/components/responses/RevisionNotReached" }
+        default: { $ref: "#/components/responses/Common" }
   /v1/jobs/{name}:
     parameters:
       - $ref: "#/components/parameters/LockName"
@@ -1036,6 +1066,7 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/Unavailable" }
         "504": { $ref: "#/components/responses/RevisionNotReached" }
+        default: { $ref: "#/components/responses/Common" }
     put:
       operationId: putJob
       x-permission: acquire:lock
@@ -1076,6 +1107,7 @@ paths:
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
         "507": { $ref: "#/components/responses/QuotaExceeded" }
+        default: { $ref: "#/components/responses/Common" }
     delete:
       operationId: deleteJob
       x-permission: break:lock
@@ -1108,6 +1140,7 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
+        default: { $ref: "#/components/responses/Common" }
   /v1/jobs/{name}/start:
     parameters:
       - $ref: "#/components/parameters/LockName"
@@ -1161,6 +1194,7 @@ paths:
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
         "507": { $ref: "#/components/responses/QuotaExceeded" }
+        default: { $ref: "#/components/responses/Common" }
   /v1/jobs/{name}/finish:
     parameters:
       - $ref: "#/components/parameters/LockName"
@@ -1206,6 +1240,7 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
+        default: { $ref: "#/components/responses/Common" }
   /v1/jobs/{name}/retry:
     parameters:
       - $ref: "#/components/parameters/LockName"
@@ -1252,6 +1287,7 @@ paths:
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
         "507": { $ref: "#/components/responses/QuotaExceeded" }
+        default: { $ref: "#/components/responses/Common" }
 
   /v1/batch:
     post:
@@ -1263,8 +1299,8 @@ paths:
       description: |
         Runs up to 512 operations, in a body of at most 1 MiB, and returns their results in the same order. Each operation behaves
         like a separate request, at a much lower cost. **A batch is not atomic**: a failed operation does not affect the others. A
-        malformed operation gets `invalid_request` as its result. The whole request fails only if the body is not a batch or
-        exceeds the limits for JSON bodies.
+        malformed operation gets `invalid_request` as its result. The whole request fails only if the body is not a batch,
+        exceeds the limits for JSON bodies, or has a write without `idempotencyKey` under an `Idempotency-Key` header.
 
         Operations on the same key, lock or lease run in batch order. An operation that attaches a key or lock to a lease is also
         ordered with the renewals and revocations of that lease, and a guarded write with the operations on its lock. With
@@ -1307,6 +1343,7 @@ paths:
         "413": { $ref: "#/components/responses/TooLarge" }
         "415": { $ref: "#/components/responses/UnsupportedMediaType" }
         "503": { $ref: "#/components/responses/Overloaded" }
+        default: { $ref: "#/components/responses/Common" }
 
   /v1/add/{key}:
     parameters:
@@ -1372,6 +1409,7 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
+        default: { $ref: "#/components/responses/Common" }
 
   /v1/check/{key}:
     parameters:
@@ -1415,6 +1453,7 @@ paths:
         "422": { $ref: "#/components/responses/SchemaViolation" }
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/Unavailable" }
+        default: { $ref: "#/components/responses/Common" }
 
   /v1/policies:
     get:
@@ -1446,7 +1485,53 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/Unavailable" }
         "504": { $ref: "#/components/responses/RevisionNotReached" }
+        default: { $ref: "#/components/responses/Common" }
 
+  /v1/raw/{key}:
+    parameters:
+      - $ref: "#/components/parameters/Key"
+      - $ref: "#/components/parameters/KeyInQuery"
+    get:
+      operationId: getRawConfig
+      x-permission: read:config
+      tags: [config]
+      summary: Read a value's bytes
+      description: Returns the stored bytes unchanged, with their own content type. Nodes before 0.7.0 have only `GET /v1/config/{key}?raw=true`.
+      parameters:
+        - *readRevision
+        - *readWaitMs
+        - $ref: "#/components/parameters/Consistency"
+        - $ref: "#/components/parameters/MinRevision"
+        - $ref: "#/components/parameters/Timeout"
+        - $ref: "#/components/parameters/IfMatch"
+        - $ref: "#/components/parameters/IfNoneMatch"
+      x-codeSamples:
+        - { lang: curl, source: "curl --fail-with-body \"$KEYHOLD/v1/raw/payments/db/pool\"" }
+      responses:
+        "200":
+          description: The value's bytes.
+          headers:
+            <<: *readHeaders
+            ETag: { $ref: "#/components/headers/ETag" }
+          content:
+            "*/*":
+              schema: { type: string, format: binary }
+        "304":
+          description: The key matches `If-None-Match`.
+          headers:
+            <<: *readHeaders
+            ETag: { $ref: "#/components/headers/ETag" }
+        "400": { $ref: "#/components/responses/InvalidReadRequest" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/PermissionDenied" }
+        "404": { $ref: "#/components/responses/KeyNotFound" }
+        "410": { $ref: "#/components/responses/Compacted" }
+        "412": { $ref: "#/components/responses/RevisionMismatch" }
+        "429": { $ref: "#/components/responses/LimitReached" }
+        "500": { $ref: "#/components/responses/Internal" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+        "504": { $ref: "#/components/responses/RevisionNotReached" }
+        default: { $ref: "#/components/responses/Common" }
   /v1/resolve/{key}:
     parameters:
       - $ref: "#/components/parameters/Key"
@@ -1488,6 +1573,7 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/Unavailable" }
         "504": { $ref: "#/components/responses/RevisionNotReached" }
+        default: { $ref: "#/components/responses/Common" }
 
   /v1/history/{key}:
     parameters:
@@ -1529,6 +1615,7 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/Unavailable" }
         "504": { $ref: "#/components/responses/RevisionNotReached" }
+        default: { $ref: "#/components/responses/Common" }
 
   /v1/changes:
     get:
@@ -1599,6 +1686,7 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/Unavailable" }
         "504": { $ref: "#/components/responses/RevisionNotReached" }
+        default: { $ref: "#/components/responses/Common" }
 
   /v1/watch:
     get:
@@ -1683,6 +1771,7 @@ paths:
         "429": { $ref: "#/components/responses/LimitReached" }
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/Unavailable" }
+        default: { $ref: "#/components/responses/Common" }
     post:
       operationId: openWatch
       x-permission: authenticated
@@ -1724,6 +1813,7 @@ paths:
         "415": { $ref: "#/components/responses/UnsupportedMediaType" }
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/Unavailable" }
+        default: { $ref: "#/components/responses/Common" }
 
   /v1/txn:
     post:
@@ -1786,6 +1876,7 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
+        default: { $ref: "#/components/responses/Common" }
 
   /v1/acquire:
     post:
@@ -1849,6 +1940,7 @@ paths:
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
         "507": { $ref: "#/components/responses/QuotaExceeded" }
+        default: { $ref: "#/components/responses/Common" }
 
   /v1/keepalive:
     post:
@@ -1884,6 +1976,7 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
+        default: { $ref: "#/components/responses/Common" }
 
   /v1/elections/{name}:
     parameters:
@@ -1917,6 +2010,7 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/Unavailable" }
         "504": { $ref: "#/components/responses/RevisionNotReached" }
+        default: { $ref: "#/components/responses/Common" }
 
   /v1/elections/{name}/campaign:
     parameters:
@@ -1974,6 +2068,7 @@ paths:
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
         "507": { $ref: "#/components/responses/QuotaExceeded" }
+        default: { $ref: "#/components/responses/Common" }
 
   /v1/elections/{name}/proclaim:
     parameters:
@@ -2019,6 +2114,7 @@ paths:
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
         "507": { $ref: "#/components/responses/QuotaExceeded" }
+        default: { $ref: "#/components/responses/Common" }
 
   /v1/elections/{name}/resign:
     parameters:
@@ -2061,6 +2157,7 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
+        default: { $ref: "#/components/responses/Common" }
 
   /v1/groups/{name}:
     parameters:
@@ -2096,6 +2193,7 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/Unavailable" }
         "504": { $ref: "#/components/responses/RevisionNotReached" }
+        default: { $ref: "#/components/responses/Common" }
 
   /v1/groups/{name}/join:
     parameters:
@@ -2141,6 +2239,7 @@ paths:
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
         "507": { $ref: "#/components/responses/QuotaExceeded" }
+        default: { $ref: "#/components/responses/Common" }
 
   /v1/groups/{name}/leave:
     parameters:
@@ -2183,6 +2282,7 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
+        default: { $ref: "#/components/responses/Common" }
 
   /v1/barriers/{key}:
     parameters:
@@ -2243,6 +2343,7 @@ paths:
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
         "507": { $ref: "#/components/responses/NoRoom" }
+        default: { $ref: "#/components/responses/Common" }
 
   /v1/diff/{key}:
     parameters:
@@ -2289,6 +2390,7 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/Unavailable" }
         "504": { $ref: "#/components/responses/RevisionNotReached" }
+        default: { $ref: "#/components/responses/Common" }
 
   /v1/rollback/{key}:
     parameters:
@@ -2349,6 +2451,7 @@ paths:
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
         "507": { $ref: "#/components/responses/NoRoom" }
+        default: { $ref: "#/components/responses/Common" }
 
   /v1/purge/{key}:
     parameters:
@@ -2399,6 +2502,7 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
+        default: { $ref: "#/components/responses/Common" }
 
   /v1/rollback:
     post:
@@ -2461,6 +2565,7 @@ paths:
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
         "507": { $ref: "#/components/responses/NoRoom" }
+        default: { $ref: "#/components/responses/Common" }
 
   /v1/rollouts/{key}/start:
     parameters:
@@ -2519,6 +2624,7 @@ paths:
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
         "507": { $ref: "#/components/responses/NoRoom" }
+        default: { $ref: "#/components/responses/Common" }
 
   /v1/rollouts/{key}/promote:
     parameters:
@@ -2567,6 +2673,7 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
+        default: { $ref: "#/components/responses/Common" }
 
   /v1/rollouts/{key}/abort:
     parameters:
@@ -2612,6 +2719,7 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
+        default: { $ref: "#/components/responses/Common" }
 
   /v1/change-requests:
     get:
@@ -2642,6 +2750,7 @@ paths:
         "401": { $ref: "#/components/responses/Unauthenticated" }
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/Unavailable" }
+        default: { $ref: "#/components/responses/Common" }
     post:
       operationId: proposeChanges
       x-permission: write:config
@@ -2687,6 +2796,7 @@ paths:
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
         "507": { $ref: "#/components/responses/NoRoom" }
+        default: { $ref: "#/components/responses/Common" }
 
   /v1/change-requests/{id}:
     parameters:
@@ -2738,6 +2848,7 @@ paths:
         "404": { $ref: "#/components/responses/ChangeRequestNotFound" }
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/Unavailable" }
+        default: { $ref: "#/components/responses/Common" }
 
   /v1/change-requests/{id}/approve:
     parameters:
@@ -2789,6 +2900,7 @@ paths:
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
         "507": { $ref: "#/components/responses/NoRoom" }
+        default: { $ref: "#/components/responses/Common" }
 
   /v1/change-requests/{id}/reject:
     parameters:
@@ -2831,6 +2943,7 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
+        default: { $ref: "#/components/responses/Common" }
 
   /v1/change-requests/{id}/withdraw:
     parameters:
@@ -2873,6 +2986,7 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
+        default: { $ref: "#/components/responses/Common" }
 
   /v1/change-requests/{id}/refresh:
     parameters:
@@ -2918,6 +3032,7 @@ paths:
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
         "507": { $ref: "#/components/responses/NoRoom" }
+        default: { $ref: "#/components/responses/Common" }
 
   /v1/change-records:
     get:
@@ -2949,6 +3064,7 @@ paths:
         "401": { $ref: "#/components/responses/Unauthenticated" }
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/Unavailable" }
+        default: { $ref: "#/components/responses/Common" }
 
   /v1/approve/{key}:
     parameters:
@@ -3004,6 +3120,7 @@ paths:
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
         "507": { $ref: "#/components/responses/NoRoom" }
+        default: { $ref: "#/components/responses/Common" }
 
   /v1/dump:
     get:
@@ -3035,6 +3152,7 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/Unavailable" }
         "504": { $ref: "#/components/responses/RevisionNotReached" }
+        default: { $ref: "#/components/responses/Common" }
 
   /v1/compact:
     post:
@@ -3075,6 +3193,7 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
+        default: { $ref: "#/components/responses/Common" }
 
   /v1/cluster:
     get:
@@ -3096,6 +3215,7 @@ paths:
         "401": { $ref: "#/components/responses/Unauthenticated" }
         "403": { $ref: "#/components/responses/PermissionDenied" }
         "500": { $ref: "#/components/responses/Internal" }
+        default: { $ref: "#/components/responses/Common" }
 
   /v1/cluster/nodes:
     get:
@@ -3120,6 +3240,7 @@ paths:
         "401": { $ref: "#/components/responses/Unauthenticated" }
         "403": { $ref: "#/components/responses/PermissionDenied" }
         "500": { $ref: "#/components/responses/Internal" }
+        default: { $ref: "#/components/responses/Common" }
 
   /v1/cluster/members:
     post:
@@ -3165,6 +3286,7 @@ paths:
         "503": { $ref: "#/components/responses/AdminUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
         "508": { $ref: "#/components/responses/ForwardLoop" }
+        default: { $ref: "#/components/responses/Common" }
   /v1/cluster/members/{id}:
     parameters:
       - $ref: "#/components/parameters/MemberId"
@@ -3209,6 +3331,7 @@ paths:
         "503": { $ref: "#/components/responses/UpdateUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
         "508": { $ref: "#/components/responses/ForwardLoop" }
+        default: { $ref: "#/components/responses/Common" }
     delete:
       operationId: removeMember
       x-permission: manage:cluster
@@ -3240,6 +3363,7 @@ paths:
         "503": { $ref: "#/components/responses/AdminUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
         "508": { $ref: "#/components/responses/ForwardLoop" }
+        default: { $ref: "#/components/responses/Common" }
   /v1/cluster/members/{id}/promote:
     parameters:
       - $ref: "#/components/parameters/MemberId"
@@ -3273,6 +3397,7 @@ paths:
         "503": { $ref: "#/components/responses/AdminUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
         "508": { $ref: "#/components/responses/ForwardLoop" }
+        default: { $ref: "#/components/responses/Common" }
   /v1/cluster/members/{id}/replace:
     parameters:
       - $ref: "#/components/parameters/MemberId"
@@ -3314,6 +3439,7 @@ paths:
         "503": { $ref: "#/components/responses/AdminUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
         "508": { $ref: "#/components/responses/ForwardLoop" }
+        default: { $ref: "#/components/responses/Common" }
   /v1/cluster/transfer:
     post:
       operationId: transferLeadership
@@ -3352,6 +3478,7 @@ paths:
         "503": { $ref: "#/components/responses/AdminUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
         "508": { $ref: "#/components/responses/ForwardLoop" }
+        default: { $ref: "#/components/responses/Common" }
 
   /v1/snapshot:
     get:
@@ -3384,6 +3511,7 @@ paths:
         "403": { $ref: "#/components/responses/PermissionDenied" }
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/Unavailable" }
+        default: { $ref: "#/components/responses/Common" }
 
   /v1/snapshot/full:
     get:
@@ -3411,6 +3539,7 @@ paths:
         "403": { $ref: "#/components/responses/PermissionDenied" }
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/Unavailable" }
+        default: { $ref: "#/components/responses/Common" }
 
   /v1/backups:
     get:
@@ -3436,6 +3565,7 @@ paths:
         "401": { $ref: "#/components/responses/Unauthenticated" }
         "403": { $ref: "#/components/responses/PermissionDenied" }
         "500": { $ref: "#/components/responses/Internal" }
+        default: { $ref: "#/components/responses/Common" }
 
   /v1/identity/self:
     get:
@@ -3464,6 +3594,7 @@ paths:
         "401": { $ref: "#/components/responses/Unauthenticated" }
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/Unavailable" }
+        default: { $ref: "#/components/responses/Common" }
   /v1/identity/permission:
     get:
       operationId: getPermission
@@ -3493,6 +3624,7 @@ paths:
         "401": { $ref: "#/components/responses/Unauthenticated" }
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/Unavailable" }
+        default: { $ref: "#/components/responses/Common" }
   /v1/identity/roles:
     get:
       operationId: listRoles
@@ -3519,6 +3651,7 @@ paths:
         "403": { $ref: "#/components/responses/PermissionDenied" }
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/Unavailable" }
+        default: { $ref: "#/components/responses/Common" }
   /v1/identity/roles/{role}:
     parameters:
       - { name: role, in: path, required: true, description: The role's name., schema: { $ref: "#/components/schemas/IdentityName" } }
@@ -3567,6 +3700,7 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
+        default: { $ref: "#/components/responses/Common" }
     delete:
       operationId: deleteRole
       x-permission: manage:identity
@@ -3595,6 +3729,7 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
+        default: { $ref: "#/components/responses/Common" }
   /v1/identity/principals:
     get:
       operationId: listPrincipals
@@ -3621,6 +3756,7 @@ paths:
         "403": { $ref: "#/components/responses/PermissionDenied" }
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/Unavailable" }
+        default: { $ref: "#/components/responses/Common" }
   /v1/identity/principals/{principal}:
     parameters:
       - { name: principal, in: path, required: true, description: The principal's name., schema: { $ref: "#/components/schemas/IdentityName" } }
@@ -3645,6 +3781,7 @@ paths:
         <<: *identityWritten
         "404": { $ref: "#/components/responses/RoleNotFound" }
         "409": { $ref: "#/components/responses/LastAdmin" }
+        default: { $ref: "#/components/responses/Common" }
     delete:
       operationId: deletePrincipal
       x-permission: manage:identity
@@ -3668,6 +3805,7 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
+        default: { $ref: "#/components/responses/Common" }
   /v1/identity/principals/{principal}/limits:
     parameters:
       - { name: principal, in: path, required: true, description: The principal's name., schema: { $ref: "#/components/schemas/IdentityName" } }
@@ -3710,6 +3848,7 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
+        default: { $ref: "#/components/responses/Common" }
   /v1/identity/tokens:
     get:
       operationId: listTokens
@@ -3736,6 +3875,7 @@ paths:
         "403": { $ref: "#/components/responses/PermissionDenied" }
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/Unavailable" }
+        default: { $ref: "#/components/responses/Common" }
     post:
       operationId: createToken
       x-permission: manage:identity
@@ -3776,6 +3916,7 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
+        default: { $ref: "#/components/responses/Common" }
   /v1/identity/tokens/{token}:
     parameters:
       - { name: token, in: path, required: true, description: "The token's id, never its secret.", schema: { $ref: "#/components/schemas/TokenId" } }
@@ -3802,6 +3943,7 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
+        default: { $ref: "#/components/responses/Common" }
   /v1/audit:
     get:
       operationId: listAudit
@@ -3856,6 +3998,7 @@ paths:
         "403": { $ref: "#/components/responses/PermissionDenied" }
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/Unavailable" }
+        default: { $ref: "#/components/responses/Common" }
 
   /sign-on:
     get:
@@ -3874,6 +4017,7 @@ paths:
               schema: { $ref: "#/components/schemas/SignOnSettings" }
         "404": { $ref: "#/components/responses/NoSignOn" }
         "503": { $ref: "#/components/responses/ProviderUnavailable" }
+        default: { $ref: "#/components/responses/Common" }
   /sign-on/token:
     post:
       operationId: getSignOnTokens
@@ -3909,6 +4053,7 @@ paths:
         "413": { $ref: "#/components/responses/TooLarge" }
         "415": { $ref: "#/components/responses/UnsupportedMediaType" }
         "503": { $ref: "#/components/responses/ProviderUnavailable" }
+        default: { $ref: "#/components/responses/Common" }
   /sign-on/revocation:
     post:
       operationId: revokeSignOnToken
@@ -3939,6 +4084,7 @@ paths:
         "413": { $ref: "#/components/responses/TooLarge" }
         "415": { $ref: "#/components/responses/UnsupportedMediaType" }
         "503": { $ref: "#/components/responses/ProviderUnavailable" }
+        default: { $ref: "#/components/responses/Common" }
 
   /livez:
     get:
@@ -3956,6 +4102,7 @@ paths:
             application/json:
               schema: { $ref: "#/components/schemas/Health" }
               example: { status: ok }
+        default: { $ref: "#/components/responses/Common" }
   /readyz:
     get:
       operationId: getReadiness
@@ -3976,6 +4123,7 @@ paths:
               schema: { $ref: "#/components/schemas/Health" }
               example: { status: ok, checks: [{ name: leader, ok: true, detail: n1 in term 4 }] }
         "503": { $ref: "#/components/responses/NotReady" }
+        default: { $ref: "#/components/responses/Common" }
   /metrics:
     get:
       operationId: getMetrics
@@ -3991,6 +4139,7 @@ paths:
               schema: { type: string }
         "401": { $ref: "#/components/responses/Unauthenticated" }
         "403": { $ref: "#/components/responses/PermissionDenied" }
+        default: { $ref: "#/components/responses/Common" }
   /openapi.json:
     get:
       operationId: getOpenApi
@@ -4004,6 +4153,7 @@ paths:
           content:
             application/json:
               schema: { type: object, additionalProperties: true }
+        default: { $ref: "#/components/responses/Common" }
 
 components:
   securitySchemes:
@@ -4239,7 +4389,7 @@ components:
         WWW-Authenticate: { description: "`Bearer`", required: true, schema: { const: Bearer } }
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/UnauthenticatedProblem" } } }
     PermissionDenied:
-      description: "`permission_denied`"
+      description: "`permission_denied`. Or `origin_not_allowed`, as for any operation."
       # A separate anchor, because YAML parsers reject more than 100 aliases of one anchor as a resource attack.
       headers: &problemHeaders
         Keyhold-Revision: { $ref: "#/components/headers/Keyhold-Revision" }
@@ -4248,7 +4398,12 @@ components:
         Keyhold-Leader: { $ref: "#/components/headers/Keyhold-Leader" }
         Keyhold-Store: { $ref: "#/components/headers/Keyhold-Store" }
         Keyhold-Position: { $ref: "#/components/headers/Keyhold-Position" }
-      content: { application/problem+json: { schema: { $ref: "#/components/schemas/PermissionDeniedProblem" } } }
+      content:
+        application/problem+json:
+          schema:
+            oneOf:
+              - $ref: "#/components/schemas/PermissionDeniedProblem"
+              - { $ref: "#/components/schemas/OriginNotAllowedProblem", x-common: true }
     RoleNotFound:
       description: "`role_not_found`"
       headers: *problemHeaders
@@ -4318,9 +4473,15 @@ components:
         application/json: { schema: { $ref: "#/components/schemas/OAuthError" } }
         application/problem+json: { schema: { $ref: "#/components/schemas/InvalidRequestProblem" } }
     ProviderUnavailable:
-      description: The provider cannot be reached, has failed, or does not accept the client ID or the client secret.
+      description: "The provider cannot be reached, has failed, or does not accept the client ID or the client secret. Or `no_leader`, `overloaded`, as for any operation."
       headers: *problemHeaders
-      content: { application/json: { schema: { $ref: "#/components/schemas/OAuthError" } } }
+      content:
+        application/json: { schema: { $ref: "#/components/schemas/OAuthError" } }
+        application/problem+json:
+          schema:
+            oneOf:
+              - { $ref: "#/components/schemas/NoLeaderProblem", x-common: true }
+              - { $ref: "#/components/schemas/OverloadedProblem", x-common: true }
     MethodNotAllowed:
       description: "`method_not_allowed`: the path does not support this method."
       headers:
@@ -4388,11 +4549,16 @@ components:
       headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/CompactedProblem" } } }
     RevisionMismatch:
-      description: "`revision_mismatch`: the precondition failed. The response has an ETag if the key exists."
+      description: "`revision_mismatch`: the precondition failed. The response has an ETag if the key exists. Or `store_changed`, as for any operation."
       headers:
         <<: *problemHeaders
         ETag: { description: The key's current ETag., schema: { $ref: "#/components/schemas/EntityTag" } }
-      content: { application/problem+json: { schema: { $ref: "#/components/schemas/RevisionMismatchProblem" } } }
+      content:
+        application/problem+json:
+          schema:
+            oneOf:
+              - $ref: "#/components/schemas/RevisionMismatchProblem"
+              - { $ref: "#/components/schemas/StoreChangedProblem", x-common: true }
     TooLarge:
       description: "`too_large`"
       headers: *problemHeaders
@@ -4492,16 +4658,43 @@ components:
               - $ref: "#/components/schemas/RequestMismatchProblem"
               - $ref: "#/components/schemas/SchemaViolationProblem"
     LimitReached:
-      description: "`limit_reached`"
+      description: "`limit_reached`. Or `rate_limited`, as for any operation."
       headers:
         <<: *problemHeaders
         Retry-After: { $ref: "#/components/headers/Retry-After" }
-      content: { application/problem+json: { schema: { $ref: "#/components/schemas/LimitReachedProblem" } } }
+      content:
+        application/problem+json:
+          schema:
+            oneOf:
+              - $ref: "#/components/schemas/LimitReachedProblem"
+              - { $ref: "#/components/schemas/RateLimitedProblem", x-common: true }
     QuotaExceeded:
       description: |
         `quota_exceeded`: nothing was written. Quotas never block deletes, releases, renewals, or puts that do not grow their key.
       headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/QuotaExceededProblem" } } }
+    Common:
+      description: An error that any operation can return, with a status that this one does not list. `x-refused` explains most of them.
+      headers:
+        <<: *writeHeaders
+        Retry-After: { description: With 429 and 503., schema: { type: integer, format: int64, minimum: 1 } }
+      content:
+        application/problem+json:
+          schema:
+            oneOf:
+              - $ref: "#/components/schemas/InvalidRequestProblem"
+              - $ref: "#/components/schemas/OriginNotAllowedProblem"
+              - $ref: "#/components/schemas/RequestTimeoutProblem"
+              - $ref: "#/components/schemas/StoreChangedProblem"
+              - $ref: "#/components/schemas/ExpectationFailedProblem"
+              - $ref: "#/components/schemas/MisdirectedRequestProblem"
+              - $ref: "#/components/schemas/RateLimitedProblem"
+              - $ref: "#/components/schemas/HeaderTooLargeProblem"
+              - $ref: "#/components/schemas/InternalProblem"
+              - $ref: "#/components/schemas/NoLeaderProblem"
+              - $ref: "#/components/schemas/OverloadedProblem"
+              - $ref: "#/components/schemas/ShuttingDownProblem"
+              - $ref: "#/components/schemas/RecoveringProblem"
     Malformed:
       description: "`invalid_request`: the request is not valid HTTP/1.1, or does not have exactly one Host header."
       headers: *problemHeaders
@@ -4545,11 +4738,18 @@ components:
         Retry-After: { $ref: "#/components/headers/Retry-After" }
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/OverloadedProblem" } } }
     Overloaded:
-      description: "`overloaded`: nothing was done."
+      description: "`overloaded`: nothing was done. Or `no_leader`, `shutting_down`, `recovering`, as for any operation."
       headers:
         <<: *problemHeaders
         Retry-After: { $ref: "#/components/headers/Retry-After" }
-      content: { application/problem+json: { schema: { $ref: "#/components/schemas/OverloadedProblem" } } }
+      content:
+        application/problem+json:
+          schema:
+            oneOf:
+              - $ref: "#/components/schemas/OverloadedProblem"
+              - { $ref: "#/components/schemas/NoLeaderProblem", x-common: true }
+              - { $ref: "#/components/schemas/ShuttingDownProblem", x-common: true }
+              - { $ref: "#/components/schemas/RecoveringProblem", x-common: true }
     Internal:
       description: "`internal`"
       headers: *problemHeaders
@@ -4570,7 +4770,7 @@ components:
               - $ref: "#/components/schemas/ShuttingDownProblem"
               - $ref: "#/components/schemas/RecoveringProblem"
     WriteUnavailable:
-      description: "`no_leader`, `overloaded`, `shutting_down`, `upgrade_in_progress`: nothing was written."
+      description: "`no_leader`, `overloaded`, `shutting_down`, `upgrade_in_progress`: nothing was written. Or `recovering`, as for any operation."
       headers:
         <<: *problemHeaders
         Retry-After: { $ref: "#/components/headers/Retry-After" }
@@ -4582,8 +4782,9 @@ components:
               - $ref: "#/components/schemas/OverloadedProblem"
               - $ref: "#/components/schemas/ShuttingDownProblem"
               - $ref: "#/components/schemas/UpgradeInProgressProblem"
+              - { $ref: "#/components/schemas/RecoveringProblem", x-common: true }
     AdminUnavailable:
-      description: "`no_leader`, `shutting_down`: nothing was changed."
+      description: "`no_leader`, `shutting_down`: nothing was changed. Or `overloaded`, `recovering`, as for any operation."
       headers:
         <<: *problemHeaders
         Retry-After: { $ref: "#/components/headers/Retry-After" }
@@ -4593,8 +4794,10 @@ components:
             oneOf:
               - $ref: "#/components/schemas/NoLeaderProblem"
               - $ref: "#/components/schemas/ShuttingDownProblem"
+              - { $ref: "#/components/schemas/OverloadedProblem", x-common: true }
+              - { $ref: "#/components/schemas/RecoveringProblem", x-common: true }
     UpdateUnavailable:
-      description: "`no_leader`, `shutting_down`, `upgrade_in_progress`: nothing was changed."
+      description: "`no_leader`, `shutting_down`, `upgrade_in_progress`: nothing was changed. Or `overloaded`, `recovering`, as for any operation."
       headers:
         <<: *problemHeaders
         Retry-After: { $ref: "#/components/headers/Retry-After" }
@@ -4605,6 +4808,8 @@ components:
               - $ref: "#/components/schemas/NoLeaderProblem"
               - $ref: "#/components/schemas/ShuttingDownProblem"
               - $ref: "#/components/schemas/UpgradeInProgressProblem"
+              - { $ref: "#/components/schemas/OverloadedProblem", x-common: true }
+              - { $ref: "#/components/schemas/RecoveringProblem", x-common: true }
     NotAdded:
       description: "`already_member`, `id_reused`, `too_many_members`, `membership_limit`, `change_in_progress`, `transfer_in_progress`"
       headers:
@@ -4699,11 +4904,16 @@ components:
         Retry-After: { $ref: "#/components/headers/Retry-After" }
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/ForwardLoopProblem" } } }
     NotReady:
-      description: "`not_ready`"
+      description: "`not_ready`. Or `overloaded`, as for any operation."
       headers:
         <<: *problemHeaders
         Retry-After: { $ref: "#/components/headers/Retry-After" }
-      content: { application/problem+json: { schema: { $ref: "#/components/schemas/NotReadyProblem" } } }
+      content:
+        application/problem+json:
+          schema:
+            oneOf:
+              - $ref: "#/components/schemas/NotReadyProblem"
+              - { $ref: "#/components/schemas/OverloadedProblem", x-common: true }
     OutcomeUnknown:
       description: "`outcome_unknown`"
       headers: *problemHeaders
@@ -5278,7 +5488,9 @@ components:
       type: object
       description: Has either `ttlMs` or `leaseId`.
       if: { required: [leaseId] }
-      then: { $ref: "#/components/schemas/LockRequestWithLease" }
+      then:
+        not: { type: object, required: [ttlMs, leaseId] }
+        allOf: [{ $ref: "#/components/schemas/LockRequestWithLease" }]
       else: { $ref: "#/components/schemas/LockRequestWithTtl" }
       properties:
         ttlMs: { $ref: "#/components/schemas/TtlMs" }
@@ -5644,7 +5856,7 @@ components:
       additionalProperties: false
       required: [names]
       if: { required: [leaseId] }
-      then: { not: { required: [ttlMs] } }
+      then: { not: { type: object, required: [ttlMs, leaseId] } }
       else: { required: [ttlMs] }
       properties: &locksFields
         names: { type: array, minItems: 1, maxItems: 32, uniqueItems: true, items: { $ref: "#/components/schemas/Key" } }
@@ -5702,7 +5914,7 @@ components:
       type: object
       additionalProperties: false
       if: { required: [leaseId] }
-      then: { not: { required: [ttlMs] } }
+      then: { not: { type: object, required: [ttlMs, leaseId] } }
       else: { required: [ttlMs] }
       properties:
         ttlMs: { $ref: "#/components/schemas/TtlMs" }
@@ -5739,7 +5951,7 @@ components:
       additionalProperties: false
       required: [member]
       if: { required: [leaseId] }
-      then: { not: { required: [ttlMs] } }
+      then: { not: { type: object, required: [ttlMs, leaseId] } }
       else: { required: [ttlMs] }
       properties:
         member: { $ref: "#/components/schemas/Key" }
@@ -5894,7 +6106,7 @@ components:
       additionalProperties: false
       required: [key]
       if: { required: [delete] }
-      then: { not: { required: [value] } }
+      then: { not: { type: object, required: [value, delete] } }
       else: { required: [value] }
       properties:
         key: { $ref: "#/components/schemas/Key" }
@@ -6224,7 +6436,7 @@ components:
       additionalProperties: false
       required: [operation, name]
       if: { required: [leaseId] }
-      then: { not: { required: [ttlMs] } }
+      then: { not: { type: object, required: [ttlMs, leaseId] } }
       else: { required: [ttlMs] }
       properties:
         operation: { const: acquireLock }
@@ -6329,7 +6541,7 @@ components:
       additionalProperties: false
       required: [key]
       if: { required: [delete] }
-      then: { not: { required: [value] } }
+      then: { not: { type: object, required: [value, delete] } }
       else: { required: [value] }
       properties:
         key: { $ref: "#/components/schemas/Key" }
@@ -7988,7 +8200,7 @@ components:
       additionalProperties: false
       required: [name]
       if: { required: [leaseId] }
-      then: { not: { required: [ttlMs] } }
+      then: { not: { type: object, required: [ttlMs, leaseId] } }
       else: { required: [ttlMs] }
       properties:
         name: { $ref: "#/components/schemas/Key" }
@@ -8112,7 +8324,7 @@ components:
       additionalProperties: false
       required: [operation, names]
       if: { required: [leaseId] }
-      then: { not: { required: [ttlMs] } }
+      then: { not: { type: object, required: [ttlMs, leaseId] } }
       else: { required: [ttlMs] }
       properties:
         operation: { const: acquireLocks }
@@ -8175,6 +8387,19 @@ components:
         name: { $ref: "#/components/schemas/Key" }
     EmptyMessage: { type: object, additionalProperties: false }
     PingAck: { type: object, required: [ok], properties: { ok: { const: true } } }
+
+# The names under which operations take each condition or safety option. An operation that takes one
+# rejects it in any other place. A mutation also rejects a `strict` one that it does not take at all.
+# An operation's `x-ignores` exempts names: clients send their whole hold along with its lease or ticket.
+x-conditions:
+  - { names: [dryRun], strict: true }
+  - { names: [If-Match, If-None-Match, expect, unchangedSince, conditions], strict: true }
+  - { names: [guard, lock, fence], strict: true }
+  - { names: [lease, leaseId] }
+  - { names: [Idempotency-Key] }
+  - { names: [Keyhold-Request-Since] }
+  - { names: [Keyhold-Store, storeId] }
+  - { names: [minRevision] }
 
 # Responses for a path or method that matches no operation.
 x-unmatched:

@@ -37,6 +37,16 @@ export type BodyOf<Id extends OperationId> = operations[Id] extends {
   ? Found
   : never;
 
+/** An item of `x-conditions`. */
+export type Condition = { readonly names: readonly string[]; readonly strict?: boolean };
+
+/** A parameter or a body field. With `list`, it is a field of each item of that array. */
+export type Input = {
+  readonly in: ValidationError["in"];
+  readonly name: string;
+  readonly list?: string;
+};
+
 export type Operation<Id extends OperationId = OperationId> = {
   readonly id: Id;
   readonly method: string;
@@ -51,6 +61,10 @@ export type Operation<Id extends OperationId = OperationId> = {
     request: IncomingMessage,
     path: Record<string, string>,
   ): Result<Parameters<Id>, ValidationError>;
+  readonly conditions: readonly Condition[];
+  /** The operation's `x-ignores`. */
+  readonly ignored: readonly string[];
+  inputs(): readonly Input[];
   checkBody(body: unknown): Result<BodyOf<Id>, ValidationError>;
 };
 
@@ -82,6 +96,7 @@ export type Contract = {
 type OperationObject = {
   readonly operationId: string;
   readonly "x-permission"?: string;
+  readonly "x-ignores"?: readonly string[];
   readonly responses: object;
   readonly parameters?: readonly (ParameterObject | { readonly $ref: string })[];
   readonly requestBody?: {
@@ -89,6 +104,7 @@ type OperationObject = {
   };
 };
 type Document = {
+  readonly "x-conditions": readonly Condition[];
   readonly paths: { readonly [template: string]: { readonly [method: string]: OperationObject } };
 };
 
@@ -108,6 +124,8 @@ export function createContract(document: object): Contract {
     allErrors: false,
     inlineRefs: false,
     validateSchema: false,
+    // Adds the failed schema to an error.
+    verbose: true,
   });
   addFormats(ajv);
   ajv.addSchema({ $id: documentId, ...document }, documentId);
@@ -131,6 +149,7 @@ export function createContract(document: object): Contract {
         object,
         parameters,
         source,
+        conditions: (document as Document)["x-conditions"],
       });
       operationsById.set(object.operationId, operation);
     }
@@ -179,6 +198,7 @@ function compileOperation(options: {
   readonly object: OperationObject;
   readonly parameters: readonly ParameterObject[];
   readonly source: SchemaSource;
+  readonly conditions: readonly Condition[];
 }): Operation {
   const { object, parameters, source } = options;
   const permission = object["x-permission"];
@@ -197,11 +217,28 @@ function compileOperation(options: {
     permission,
     isConditional: parameters.some(({ name }) => name === "If-Match"),
     parameters: reader.read as Operation["parameters"],
+    conditions: options.conditions,
+    ignored: object["x-ignores"] ?? [],
+    inputs: () => [...parameters, ...bodyInputs(jsonSchema ?? {}, source)],
     checkBody(body) {
       const validate = bodyCheckOf();
       return validate === undefined ? ok(body as never) : checked<never>(validate, body);
     },
   };
+}
+
+/** The fields of a body, and those of the items of its arrays. */
+function bodyInputs(body: JsonSchema, source: SchemaSource): readonly Input[] {
+  const fieldsOf = (schema: unknown = {}): Record<string, JsonSchema> => {
+    const { properties, oneOf = [] } = source.resolve(schema as JsonSchema);
+    return Object.assign({}, properties, ...(oneOf as unknown[]).map(fieldsOf));
+  };
+  return Object.entries(fieldsOf(body)).flatMap(([field, schema]): Input[] => [
+    { in: "body", name: field },
+    ...Object.keys(fieldsOf(source.resolve(schema)["items"])).map(
+      (name): Input => ({ in: "body", name, list: field }),
+    ),
+  ]);
 }
 
 /** Memoizes `make`. */

@@ -8,6 +8,7 @@ import { nameBytesMax, nameTextError, type TextError } from "../../src/service/s
 /** Paths that end with a key. */
 const keyRoots = [
   "config",
+  "raw",
   "add",
   "history",
   "check",

@@ -24,6 +24,8 @@ export type ValidationError = {
   readonly in: ParameterLocation | "body";
   readonly path: string;
   readonly message: string;
+  /** The name of the parameter or field, if the error is that it is unknown. */
+  readonly unknownInput?: string;
 };
 
 /** Resolves and compiles schemas that may refer to the rest of the spec. */
@@ -144,7 +146,12 @@ function splitQuery(
   for (const [sentAs, text] of new URLSearchParams(query)) {
     const name = known.get(sentAs);
     if (name === undefined)
-      return err({ in: "query", path: sentAs, message: "is not a parameter of this operation" });
+      return err({
+        in: "query",
+        path: sentAs,
+        message: "is not a parameter of this operation",
+        unknownInput: sentAs,
+      });
     if (Object.hasOwn(texts, name))
       return err({ in: "query", path: sentAs, message: "must be given at most once" });
     texts[name] = text;
@@ -181,23 +188,23 @@ export function firstError(
   location: ValidationError["in"],
 ): ValidationError {
   const found = validate.errors?.[0];
+  // The errors refer to the request, which the validator would retain.
+  validate.errors = null;
   if (found === undefined) return { in: location, path: "", message: "is not valid" };
+  const path = found.instancePath.slice(0, 200);
   // The spec uses `not` only for this.
-  if (found.keyword === "not")
-    return {
-      in: location,
-      path: found.instancePath,
-      message: "has properties that exclude each other",
-    };
-  const extra =
-    found.keyword === "additionalProperties"
-      ? `/${String(found.params["additionalProperty"])}`
-      : "";
-  const path = (found.instancePath + extra).slice(0, 200);
+  if (found.keyword === "not") {
+    const names = (found.schema as { readonly required: readonly string[] }).required.join(" and ");
+    return { in: location, path, message: `has ${names}, which exclude each other` };
+  }
+  if (found.keyword !== "additionalProperties")
+    return { in: location, path, message: found.message ?? "is not valid" };
+  const unknownInput = String(found.params["additionalProperty"]).slice(0, 200);
   return {
     in: location,
-    path,
-    message: extra === "" ? (found.message ?? "is not valid") : "is not a known property",
+    path: `${path}/${unknownInput}`.slice(0, 200),
+    message: "is not a known property",
+    unknownInput,
   };
 }
 

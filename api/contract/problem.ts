@@ -19,6 +19,8 @@ import { runShape } from "./wire-format.ts";
 export type ProblemCode = keyof typeof problems;
 
 export type Problem = {
+  /** The parameter or field that was rejected as unknown. It is not sent. */
+  readonly unknownInput?: string | undefined;
   readonly code: ProblemCode;
   /** For people: what failed, the limit or the actual value, and what to do. */
   readonly detail: string;
@@ -532,6 +534,7 @@ export function validationProblem(error: ValidationError): Problem {
   return {
     code: "invalid_request",
     detail: `${where} ${error.message}.`,
+    unknownInput: error.unknownInput,
     extensions: {
       errors: [
         {
@@ -550,10 +553,14 @@ export function notFound(path: string): Problem {
   return { code: "not_found", detail: `No operation has the path ${path.slice(0, 200)}. ${help}.` };
 }
 
-export function methodNotAllowed(method: string, allow: readonly string[]): Problem {
+export function methodNotAllowed(
+  method: string,
+  allow: readonly string[],
+  advice = `Allowed methods: ${allow.join(", ")}.`,
+): Problem {
   return {
     code: "method_not_allowed",
-    detail: `This path does not support ${method}. Allowed methods: ${allow.join(", ")}.`,
+    detail: `This path does not support ${method}. ${advice}`,
     extensions: { allow },
     headers: ["Allow", allow.join(", ")],
   };

@@ -7,7 +7,7 @@ import { anyone, type Caller } from "../../src/service/service.ts";
 import { type AuthContext, authenticateCaller } from "../auth/authenticate.ts";
 import { valueKindOf } from "../contract/headers.ts";
 import { invalidRequest, type Problem } from "../contract/problem.ts";
-import { rejectionOf } from "../limits/admission.ts";
+import { isUrgent, rejectionOf } from "../limits/admission.ts";
 import type { FlowControl } from "../limits/flow-control.ts";
 import { requestTimeoutOf } from "../limits/request-timeout.ts";
 import { bulkThresholdBytes, startDeadline } from "../limits/work-queues.ts";
@@ -39,6 +39,13 @@ export type Endpoint<Head, Body> = {
   readonly parseHead: (request: IncomingMessage) => Result<Head, Problem>;
   /** Only for small bodies. Without it, the handler receives the bytes. */
   readonly parseBody?: ((bytes: Buffer) => Result<Body, Problem>) | undefined;
+  /** Rejects a condition that the route would ignore. `strayBody` is one that it does not take. */
+  readonly findMisplaced?:
+    | undefined
+    | ((
+        headers: IncomingHttpHeaders,
+        parts: { head: Head; body: Body | undefined; strayBody: Buffer | undefined },
+      ) => Problem | null);
   /** A request that waits for a lock, a change or a barrier does not count as load. */
   readonly isLongPoll?: ((head: Head, body: Body | undefined) => boolean) | undefined;
 };
@@ -113,9 +120,10 @@ export async function admit<Head, Body>(
   const head = endpoint.parseHead(request);
   if (!head.ok) return head;
 
-  // Read the body. An unexpected one is discarded, or it would stay in memory until the response.
+  // Read the body.
   let bytes: Buffer = noBytes;
   let body: Body | undefined;
+  let strayBody: Buffer | undefined;
   if (endpoint.bodySize !== undefined) {
     const read = await readRequestBody({ request, response }, endpoint.bodySize, context.bodies);
     if (read === null || !read.ok) return read;
@@ -123,7 +131,16 @@ export async function admit<Head, Body>(
     if (parsed === undefined) bytes = read.value;
     else if (parsed.ok) body = parsed.value;
     else return parsed;
-  } else if (mayHaveBody(request)) request.resume();
+  } else if (endpoint.findMisplaced === undefined) {
+    // An unread body would stay in memory until the response.
+    if (mayHaveBody(request)) request.resume();
+  } else if (isFirst && mayHaveBody(request)) {
+    const read = await readStrayBody({ request, response }, operation, context);
+    if (read === null || !read.ok) return read;
+    strayBody = read.value;
+  }
+  const misplaced = endpoint.findMisplaced?.(headers, { head: head.value, body, strayBody });
+  if (misplaced) return err(misplaced);
 
   const leave = isShed || endpoint.isLongPoll?.(head.value, body) ? undefined : shedding.enter();
 
@@ -142,6 +159,27 @@ export async function admit<Head, Body>(
   }
 
   return ok({ caller, head: head.value, body, bytes, timeoutMs, isShed, leave });
+}
+
+/**
+ * Reads a body that the route does not take, so that it can be searched for conditions. One that is
+ * too large or compressed is an error, unless the request is a read or one of a lock's holder.
+ */
+async function readStrayBody(
+  exchange: { readonly request: IncomingMessage; readonly response: AppResponse },
+  operation: string | undefined,
+  { limits, bodies }: AdmitContext,
+): Promise<Result<Buffer, Problem> | null> {
+  const { method, headers } = exchange.request;
+  const size = { bytesMax: limits.bodyBytesMax, what: "The request body", hint: "" };
+  const read = await readRequestBody(exchange, size, bodies);
+  if (read === null) return null;
+  if (read.ok && (headers["content-encoding"] ?? "identity") === "identity") return read;
+  if (method === "GET" || method === "HEAD" || isUrgent(operation ?? "")) return ok(noBytes);
+  if (!read.ok && read.error.code !== "too_large") return read;
+  const detail =
+    "Nothing was done. This operation takes no body, and cannot check a large or compressed one for conditions. Remove it.";
+  return err(invalidRequest(detail, "body"));
 }
 
 function credentialsOf(
@@ -167,8 +205,6 @@ function ignoredCondition(
 }
 
 function unsupportedCondition(name: string): Problem {
-  return invalidRequest(
-    `This operation does not support ${name}, so it was not executed. Remove the header.`,
-    `header/${name}`,
-  );
+  const detail = `This operation does not support ${name}, so it was not executed. Remove the header.`;
+  return { ...invalidRequest(detail, `header/${name}`), unknownInput: name };
 }

@@ -4,6 +4,7 @@ import type { IncomingMessage } from "node:http";
 import type { Express, IRoute, Request, Response } from "express";
 import { err, type Result } from "../../src/base/result.ts";
 import type { Caller } from "../../src/service/service.ts";
+import { conditionCheckOf } from "../contract/conditions.ts";
 import type { BodyOf, Contract, Operation, OperationId, Parameters } from "../contract/contract.ts";
 import { isUtf8Charset, mediaTypeOf } from "../contract/headers.ts";
 import { parseJson } from "../contract/json-text.ts";
@@ -74,6 +75,7 @@ export type Router = {
 };
 
 type Route<Id extends OperationId> = {
+  readonly operation: Operation<Id>;
   readonly endpoint: Endpoint<Parameters<Id>, BodyOf<Id>>;
   readonly handler: Handler<Id>;
   readonly options: RouteOptions;
@@ -90,7 +92,7 @@ export function createRouter(app: Express, context: RouterContext): Router {
       const operation = context.contract.operation(id);
       const { template } = operation;
       const endpoint = endpointOf(operation, options, context);
-      const route = { endpoint, handler, options, context };
+      const route = { operation, endpoint, handler, options, context };
       const method = operation.method.toLowerCase() as "get" | "put" | "post" | "patch" | "delete";
       // Only a read can wait for the budget, because it can run again. The result of a write is
       // sent at once.
@@ -112,13 +114,13 @@ export function createRouter(app: Express, context: RouterContext): Router {
 
 /** Admits a request and runs its handler. Resolves with null if the client has disconnected. */
 async function handle<Id extends OperationId>(
-  { endpoint, handler, context }: Route<Id>,
+  { operation, endpoint, handler, context }: Route<Id>,
   request: Request,
   response: AppResponse,
 ): Promise<Reply | null> {
   const admitted = await admit(endpoint, request, response, context);
   if (admitted === null) return null;
-  if (!admitted.ok) return problemReply(admitted.error);
+  if (!admitted.ok) return problemReply(conditionCheckOf(operation).explain(admitted.error));
   const { caller, head, body, bytes, timeoutMs, isShed, leave } = admitted.value;
   try {
     const result = await handler({
@@ -133,7 +135,9 @@ async function handle<Id extends OperationId>(
       request,
       response,
     });
-    const reply = result.ok ? result.value : problemReply(result.error);
+    const reply = result.ok
+      ? result.value
+      : problemReply(conditionCheckOf(operation).explain(result.error));
     // Large text is encoded here, so that measuring and writing it do not each encode it again.
     const isLargeText = typeof reply.body === "string" && reply.body.length > largeTextLength;
     return isLargeText ? { ...reply, body: Buffer.from(reply.body) } : reply;
@@ -234,8 +238,12 @@ function endpointOf<Id extends OperationId>(
       return wrongType === null ? parameters : err(wrongType);
     },
     parseBody: hasJsonBody ? (bytes) => parseBody(operation, bytes) : undefined,
+    findMisplaced: operation.template.startsWith("/v1/")
+      ? (headers, { head, body, strayBody }) =>
+          conditionCheckOf(operation).misplacedIn({ headers, query: head.query, body, strayBody })
+      : undefined,
     isLongPoll:
-      hasJsonBody || id === "getConfig"
+      hasJsonBody || id === "getConfig" || id === "getRawConfig"
         ? ({ query }, body) => isLongPoll(id, body ?? query)
         : undefined,
   };

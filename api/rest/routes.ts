@@ -10,7 +10,7 @@ import {
 } from "../contract/problem.ts";
 import type { NodeFacts } from "../contract/wire-format.ts";
 import type { Diagnostics } from "../http/context.ts";
-import { type AppResponse, isForSocket } from "../http/native-classes.ts";
+import { type AppResponse, isForSocket, socketPath } from "../http/native-classes.ts";
 import { traceIdOf } from "../http/request-headers.ts";
 import type { WatchContext } from "../watch/context.ts";
 import { bindBatchRoute } from "./batches/batch-routes.ts";
@@ -41,6 +41,8 @@ import { createRouter, expressPath, type RouterContext } from "./router.ts";
 
 const upgradeMissing =
   "This path accepts only WebSocket connections. If there is a proxy, it must pass the Upgrade and Connection headers.";
+
+const socketAdvice = `Socket.IO needs the path ${socketPath} and the websocket transport. Connect with io(url + "/watch", { path: "${socketPath}", transports: ["websocket"] }).`;
 
 type Context = RouterContext & WatchContext;
 type FallbackContext = Pick<RouterContext, "responder" | "contract"> & Diagnostics;
@@ -83,19 +85,35 @@ export function bindRestRoutes(app: Express, context: Context, node: NodeFacts &
 /** Binds the responses 405, 404 and 500. Call it after all other routes are bound. */
 export function bindFallbacks(app: Express, context: FallbackContext): void {
   for (const [template, methods] of methodsByTemplate(context)) {
+    const advice = adviceOnActions(template, methods, context);
     app.route(expressPath(template)).all((request, response) => {
-      sendProblem(context, response, methodNotAllowed(request.method, methods));
+      sendProblem(context, response, methodNotAllowed(request.method, methods, advice));
     });
   }
-  app.use((request, response) => {
-    const lostUpgrade = isForSocket(request) && request.url.includes("transport=websocket");
-    sendProblem(
-      context,
-      response,
-      lostUpgrade ? invalidRequest(upgradeMissing, "header/Upgrade") : notFound(request.path),
-    );
-  });
+  app.use((request, response) => sendProblem(context, response, unmatched(request)));
   app.use(handleException(context));
+}
+
+/**
+ * A name can contain slashes, so `/v1/locks/a/renew` is the path of the lock `a/renew`. Its allowed
+ * methods alone would lead the client to a GET that succeeds and renews nothing.
+ */
+function adviceOnActions(
+  template: string,
+  methods: readonly string[],
+  { contract }: FallbackContext,
+): string | undefined {
+  const actions = contract.operations.filter((one) => one.template.startsWith(`${template}/`));
+  if (!template.endsWith("{name}") || actions.length === 0) return undefined;
+  const list = actions.map((one) => `${one.method} ${one.template}`).join(", ");
+  return `The actions are ${list}, without a trailing slash. To renew a hold, use POST /v1/leases/{id}/keepalive. With ${methods.join(" or ")}, all of the path after ${template.replace("{name}", "")} is the name.`;
+}
+
+function unmatched(request: Request): Problem {
+  if (isForSocket(request) && request.url.includes("transport=websocket"))
+    return invalidRequest(upgradeMissing, "header/Upgrade");
+  const isFromSocketIo = /\/socket\.io\/?$/.test(request.path) || /[?&]EIO=/.test(request.url);
+  return isFromSocketIo ? { code: "not_found", detail: socketAdvice } : notFound(request.path);
 }
 
 /** Logs an exception and responds with 500. */

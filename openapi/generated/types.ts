@@ -47,7 +47,7 @@ export interface paths {
         };
         /**
          * Read a key
-         * @description Returns the key's entry. With `raw`, returns the stored bytes unchanged, with their own content type.
+         * @description Returns the key's entry.
          */
         readonly get: operations["getConfig"];
         /**
@@ -380,9 +380,9 @@ export interface paths {
         readonly post?: never;
         /**
          * Break a lock
-         * @description Lets an administrator release another client's hold. If the lock has several holders, the oldest hold is released. The
+         * @description Lets an administrator release another client's hold. Without `fence`, it releases the hold that is oldest by then. The
          *     former holder may believe for a while that it still has the lock; only fencing tokens protect against that. Returns 409
-         *     `not_holder` if the lock is free.
+         *     `not_holder` if the lock is free, or if no hold has `fence`.
          */
         readonly delete: operations["breakLock"];
         readonly options?: never;
@@ -600,8 +600,8 @@ export interface paths {
          * Run a batch of operations
          * @description Runs up to 512 operations, in a body of at most 1 MiB, and returns their results in the same order. Each operation behaves
          *     like a separate request, at a much lower cost. **A batch is not atomic**: a failed operation does not affect the others. A
-         *     malformed operation gets `invalid_request` as its result. The whole request fails only if the body is not a batch or
-         *     exceeds the limits for JSON bodies.
+         *     malformed operation gets `invalid_request` as its result. The whole request fails only if the body is not a batch,
+         *     exceeds the limits for JSON bodies, or has a write without `idempotencyKey` under an `Idempotency-Key` header.
          *
          *     Operations on the same key, lock or lease run in batch order. An operation that attaches a key or lock to a lease is also
          *     ordered with the renewals and revocations of that lease, and a guarded write with the operations on its lock. With
@@ -700,6 +700,36 @@ export interface paths {
          *     merge patch such as `{"keysMax":500}` with `PATCH` to the same path. In a patch, null removes a rule.
          */
         readonly get: operations["getPolicies"];
+        readonly put?: never;
+        readonly post?: never;
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
+    readonly "/v1/raw/{key}": {
+        readonly parameters: {
+            readonly query?: {
+                /**
+                 * @description The key, with `-` in its place in the path: `/v1/config/-?exactKey=a//b`. Use this form behind a proxy if the key has empty
+                 *     segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings. `key` is an
+                 *     alias of this parameter, and the only spelling that nodes before 0.4.0 accept.
+                 */
+                readonly exactKey?: components["parameters"]["KeyInQuery"];
+            };
+            readonly header?: never;
+            readonly path: {
+                /** @description The key, with slashes raw or as `%2F`. Send `-` if the key is in the query string. */
+                readonly key: components["parameters"]["Key"];
+            };
+            readonly cookie?: never;
+        };
+        /**
+         * Read a value's bytes
+         * @description Returns the stored bytes unchanged, with their own content type. Nodes before 0.7.0 have only `GET /v1/config/{key}?raw=true`.
+         */
+        readonly get: operations["getRawConfig"];
         readonly put?: never;
         readonly post?: never;
         readonly delete?: never;
@@ -5656,7 +5686,7 @@ export interface components {
                 readonly "application/problem+json": components["schemas"]["UnauthenticatedProblem"];
             };
         };
-        /** @description `permission_denied` */
+        /** @description `permission_denied`. Or `origin_not_allowed`, as for any operation. */
         readonly PermissionDenied: {
             headers: {
                 readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -5882,7 +5912,7 @@ export interface components {
                 readonly "application/problem+json": components["schemas"]["InvalidRequestProblem"];
             };
         };
-        /** @description The provider cannot be reached, has failed, or does not accept the client ID or the client secret. */
+        /** @description The provider cannot be reached, has failed, or does not accept the client ID or the client secret. Or `no_leader`, `overloaded`, as for any operation. */
         readonly ProviderUnavailable: {
             headers: {
                 readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -6066,7 +6096,7 @@ export interface components {
                 readonly "application/problem+json": components["schemas"]["CompactedProblem"];
             };
         };
-        /** @description `revision_mismatch`: the precondition failed. The response has an ETag if the key exists. */
+        /** @description `revision_mismatch`: the precondition failed. The response has an ETag if the key exists. Or `store_changed`, as for any operation. */
         readonly RevisionMismatch: {
             headers: {
                 readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -6311,7 +6341,7 @@ export interface components {
                 readonly "application/problem+json": components["schemas"]["RequestMismatchProblem"] | components["schemas"]["SchemaViolationProblem"];
             };
         };
-        /** @description `limit_reached` */
+        /** @description `limit_reached`. Or `rate_limited`, as for any operation. */
         readonly LimitReached: {
             headers: {
                 readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -6482,7 +6512,7 @@ export interface components {
                 readonly "application/problem+json": components["schemas"]["OverloadedProblem"];
             };
         };
-        /** @description `overloaded`: nothing was done. */
+        /** @description `overloaded`: nothing was done. Or `no_leader`, `shutting_down`, `recovering`, as for any operation. */
         readonly Overloaded: {
             headers: {
                 readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -6532,7 +6562,7 @@ export interface components {
                 readonly "application/problem+json": components["schemas"]["NoLeaderProblem"] | components["schemas"]["OverloadedProblem"] | components["schemas"]["ShuttingDownProblem"] | components["schemas"]["RecoveringProblem"];
             };
         };
-        /** @description `no_leader`, `overloaded`, `shutting_down`, `upgrade_in_progress`: nothing was written. */
+        /** @description `no_leader`, `overloaded`, `shutting_down`, `upgrade_in_progress`: nothing was written. Or `recovering`, as for any operation. */
         readonly WriteUnavailable: {
             headers: {
                 readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -6548,7 +6578,7 @@ export interface components {
                 readonly "application/problem+json": components["schemas"]["NoLeaderProblem"] | components["schemas"]["OverloadedProblem"] | components["schemas"]["ShuttingDownProblem"] | components["schemas"]["UpgradeInProgressProblem"];
             };
         };
-        /** @description `no_leader`, `shutting_down`: nothing was changed. */
+        /** @description `no_leader`, `shutting_down`: nothing was changed. Or `overloaded`, `recovering`, as for any operation. */
         readonly AdminUnavailable: {
             headers: {
                 readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -6564,7 +6594,7 @@ export interface components {
                 readonly "application/problem+json": components["schemas"]["NoLeaderProblem"] | components["schemas"]["ShuttingDownProblem"];
             };
         };
-        /** @description `no_leader`, `shutting_down`, `upgrade_in_progress`: nothing was changed. */
+        /** @description `no_leader`, `shutting_down`, `upgrade_in_progress`: nothing was changed. Or `overloaded`, `recovering`, as for any operation. */
         readonly UpdateUnavailable: {
             headers: {
                 readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -6713,7 +6743,7 @@ export interface components {
                 readonly "application/problem+json": components["schemas"]["ForwardLoopProblem"];
             };
         };
-        /** @description `not_ready` */
+        /** @description `not_ready`. Or `overloaded`, as for any operation. */
         readonly NotReady: {
             headers: {
                 readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -7550,7 +7580,7 @@ export interface operations {
                  *     alias of this parameter, and the only spelling that nodes before 0.4.0 accept.
                  */
                 readonly exactKey?: components["parameters"]["KeyInQuery"];
-                /** @description Return the value's bytes instead of the entry. */
+                /** @description Makes this request an alias of `GET /v1/raw/{key}`, with that operation's responses. In a generated client, call that operation instead. */
                 readonly raw?: boolean;
                 /** @description Read the key as of this revision. */
                 readonly revision?: components["schemas"]["Revision"];
@@ -7593,7 +7623,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The entry, or the value's bytes with `raw`. */
+            /** @description The entry. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -7625,7 +7655,6 @@ export interface operations {
                      *     }
                      */
                     readonly "application/json": components["schemas"]["ConfigEntry"];
-                    readonly "*/*": string;
                 };
             };
             /** @description The key matches `If-None-Match`. */
@@ -8894,6 +8923,8 @@ export interface operations {
                  *     `name` is an alias of this parameter, and the only spelling that nodes before 0.4.0 accept.
                  */
                 readonly exactName?: components["parameters"]["LockNameInQuery"];
+                /** @description Break only the hold with this fencing token, and never its successor. Requires cluster version 11. */
+                readonly fence?: components["schemas"]["Fence"];
                 /** @description Why the lock is being broken. The audit log records it, and watchers receive it as the release's `comment`. */
                 readonly reason?: string;
             };
@@ -8909,6 +8940,12 @@ export interface operations {
                  *     with `forgotten`.
                  */
                 readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
+                /**
+                 * @description The id of the store that this request is meant for, from `storeId` or the `Keyhold-Store` response header. Any other store
+                 *     does nothing and returns 412 `store_changed`, so it never mistakes an earlier cluster's fencing token, lease or revision
+                 *     for its own.
+                 */
+                readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
                  * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
                  *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
@@ -10068,6 +10105,102 @@ export interface operations {
             readonly 400: components["responses"]["InvalidRequest"];
             readonly 401: components["responses"]["Unauthenticated"];
             readonly 403: components["responses"]["PermissionDenied"];
+            readonly 500: components["responses"]["Internal"];
+            readonly 503: components["responses"]["Unavailable"];
+            readonly 504: components["responses"]["RevisionNotReached"];
+        };
+    };
+    readonly getRawConfig: {
+        readonly parameters: {
+            readonly query?: {
+                /**
+                 * @description The key, with `-` in its place in the path: `/v1/config/-?exactKey=a//b`. Use this form behind a proxy if the key has empty
+                 *     segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings. `key` is an
+                 *     alias of this parameter, and the only spelling that nodes before 0.4.0 accept.
+                 */
+                readonly exactKey?: components["parameters"]["KeyInQuery"];
+                /** @description Read the key as of this revision. */
+                readonly revision?: components["schemas"]["Revision"];
+                /**
+                 * @description Long poll for up to this many milliseconds. The node waits while the response would be 304, or 404 if the request has
+                 *     no `If-None-Match`. Cannot be combined with `revision`.
+                 */
+                readonly waitMs?: number;
+                /**
+                 * @description A `linearizable` read sees every write that was acknowledged before the request was sent. A `stale` read sees what this
+                 *     node has applied.
+                 */
+                readonly consistency?: components["parameters"]["Consistency"];
+                /** @description Wait until this node has reached this revision, for example to read your own writes with `stale`. */
+                readonly minRevision?: components["parameters"]["MinRevision"];
+            };
+            readonly header?: {
+                /**
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum. Without this header, the time that a large write spends in a moving queue does not count.
+                 */
+                readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
+                /**
+                 * @description The key must have one of these ETags, or exist if the value is `*`. Otherwise the response is 412. Comparison is strong, so a weak tag
+                 *     (`W/"41"`) never matches. A single revision may omit its quotes. With an `Idempotency-Key`, send `*` or a single tag.
+                 */
+                readonly "If-Match"?: components["parameters"]["IfMatch"];
+                /**
+                 * @description The key must have none of these ETags, or not exist if the value is `*`. Otherwise a read returns 304 and a write returns 412.
+                 *     Comparison is weak. A write cannot combine this header with `If-Match`, and with an `Idempotency-Key` it accepts only `*`.
+                 */
+                readonly "If-None-Match"?: components["parameters"]["IfNoneMatch"];
+            };
+            readonly path: {
+                /** @description The key, with slashes raw or as `%2F`. Send `-` if the key is in the query string. */
+                readonly key: components["parameters"]["Key"];
+            };
+            readonly cookie?: never;
+        };
+        readonly requestBody?: never;
+        readonly responses: {
+            /** @description The value's bytes. */
+            readonly 200: {
+                headers: {
+                    readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
+                    readonly "Keyhold-Term": components["headers"]["Keyhold-Term"];
+                    readonly "Keyhold-Served-By": components["headers"]["Keyhold-Served-By"];
+                    readonly "Keyhold-Leader": components["headers"]["Keyhold-Leader"];
+                    readonly "Keyhold-Store": components["headers"]["Keyhold-Store"];
+                    readonly "Keyhold-Position": components["headers"]["Keyhold-Position"];
+                    readonly "Keyhold-Consistency": components["headers"]["Keyhold-Consistency"];
+                    readonly "Keyhold-Staleness-Ms": components["headers"]["Keyhold-Staleness-Ms"];
+                    readonly ETag: components["headers"]["ETag"];
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "*/*": string;
+                };
+            };
+            /** @description The key matches `If-None-Match`. */
+            readonly 304: {
+                headers: {
+                    readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
+                    readonly "Keyhold-Term": components["headers"]["Keyhold-Term"];
+                    readonly "Keyhold-Served-By": components["headers"]["Keyhold-Served-By"];
+                    readonly "Keyhold-Leader": components["headers"]["Keyhold-Leader"];
+                    readonly "Keyhold-Store": components["headers"]["Keyhold-Store"];
+                    readonly "Keyhold-Position": components["headers"]["Keyhold-Position"];
+                    readonly "Keyhold-Consistency": components["headers"]["Keyhold-Consistency"];
+                    readonly "Keyhold-Staleness-Ms": components["headers"]["Keyhold-Staleness-Ms"];
+                    readonly ETag: components["headers"]["ETag"];
+                    readonly [name: string]: unknown;
+                };
+                content?: never;
+            };
+            readonly 400: components["responses"]["InvalidReadRequest"];
+            readonly 401: components["responses"]["Unauthenticated"];
+            readonly 403: components["responses"]["PermissionDenied"];
+            readonly 404: components["responses"]["KeyNotFound"];
+            readonly 410: components["responses"]["Compacted"];
+            readonly 412: components["responses"]["RevisionMismatch"];
+            readonly 429: components["responses"]["LimitReached"];
             readonly 500: components["responses"]["Internal"];
             readonly 503: components["responses"]["Unavailable"];
             readonly 504: components["responses"]["RevisionNotReached"];

@@ -269,7 +269,12 @@ export type CommandBody =
     }
   | { readonly kind: "lockCancel"; readonly name: string; readonly ticket: Ticket }
   /** Ends the hold without its holder's consent, for operators. */
-  | { readonly kind: "lockBreak"; readonly name: string; readonly reason?: string }
+  | {
+      readonly kind: "lockBreak";
+      readonly name: string;
+      readonly reason?: string;
+      readonly fence?: Fence;
+    }
   /**
    * Asks the holders to release the lock, and only notifies them. `by` is used when authentication
    * is off.

@@ -108,3 +108,5 @@ export const waitingSetsSinceVersion = 10;
 
 /** Only the grant that completes a waiting set renews its lease. */
 export const finalGrantRenewsSinceVersion = 11;
+/** A break can name its hold by the fencing token. */
+export const fencedBreakSinceVersion = 11;

@@ -88,6 +88,7 @@ export const frozenCommands: Readonly<Record<string, string>> = {
   "with an override": "1201016b0008037768790000",
   "with terms": "0605016e01904e0000026501ac0200",
   "a set that waits": "1205016e01904e01000101016d0000",
+  "a break with a fence": "1208016e01070000",
   "with a reason": "0608016e0377687900",
   "with more comparisons": "02110202016b0303016b030001ff000000",
   "with an origin":

@@ -273,6 +273,7 @@ const cases: readonly Case[] = [
     by: null,
     body: { ...make.acquire("n", { waitMs: 1 }), others: ["m"] },
   },
+  { name: "a break with a fence", by: null, body: { ...make.breakLock("n"), fence: 7 } },
   { name: "with a reason", by: null, body: { ...make.breakLock("n"), reason: "why" } },
   {
     name: "with more comparisons",

@@ -23,6 +23,8 @@ const harmless = [
   /^openfeature:KeyholdProvider\(0\)\.config\./,
   // It is still sent on a watch that is opened as the first release opened it.
   /^Watch\w+\.seq may be missing$/,
+  // `?raw=true` still returns the bytes, as an alias of the operation that now declares them.
+  /^GET \/v1\/config\/\{key\} 200\(\*\/\*\) is gone$/,
 ];
 const harmful = (found: string[]) => found.filter((one) => !harmless.some((is) => is.test(one)));
 

@@ -22,6 +22,7 @@ import { batchBytesMax } from "../../limits/work-queues.ts";
 import { jsonText, type RouteResult } from "../../operations/handler.ts";
 import type { WatchContext } from "../../watch/context.ts";
 import { checkJsonType, type Exchange, type Router } from "../router.ts";
+import { conditionCheckOf } from "../../contract/conditions.ts";
 import {
   type BatchOperation,
   batchSchemas,
@@ -125,12 +126,19 @@ async function runBatch(
   const all = operations.map((one) =>
     !isUnicode && hasLoneSurrogate(one) ? err(notUnicode) : check(one),
   );
+  const conditions = conditionCheckOf(context.contract.operation("runBatch"));
+  if (
+    exchange.request.headers["idempotency-key"] !== undefined &&
+    all.some((one) => one.ok && !isSafeToRetry(one.value))
+  )
+    return err(conditions.misplaced({ in: "header", name: "Idempotency-Key" }));
+
   const mayDelay =
     exchange.bytes.length <= smallRequestBytesMax &&
     !all.some((one) => one.ok && isUrgent(one.value.operation));
   const delayWithinMs = mayDelay ? exchange.timeoutMs : undefined;
   const started = all.map((checked) => {
-    if (!checked.ok) return results.text(checked);
+    if (!checked.ok) return results.text(err(conditions.explain(checked.error)));
     const operation = checked.value;
     const { caller, isShed } = exchange;
     const arrival = { operation: operation.operation, caller, isShed, delayWithinMs };
@@ -143,6 +151,10 @@ async function runBatch(
     return inOrder ? order.add(operation, begin) : begin(false);
   });
   return jsonText(`{"answers":[${(await Promise.all(started)).join(",")}]}`);
+}
+
+function isSafeToRetry(one: BatchOperation): boolean {
+  return "idempotencyKey" in one || one.operation === "keepAliveLease" || readsOnly(one);
 }
 
 type BatchExchange = Pick<Exchange<"runBatch">, "caller" | "response" | "timeoutMs">;

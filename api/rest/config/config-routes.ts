@@ -40,15 +40,18 @@ import { canBeStaged, checkValue, decodeComment, valueSize, type WrittenEntry } 
 
 /** Get and put are bound first, because they are the most frequent. */
 export function bindConfigRoutes(router: Router, context: WaitContext): void {
-  router.bind("getConfig", (exchange) =>
-    (exchange.query.waitMs === undefined ? getConfig : pollConfig)(exchange, context),
-  );
+  const read = (exchange: Exchange<"getConfig">) =>
+    (exchange.query.waitMs === undefined ? getConfig : pollConfig)(exchange, context);
+  router.bind("getConfig", read);
   router.bind("putConfig", (exchange) => putConfig(exchange, context), {
     rawBody: valueSize(context),
   });
   router.bind("checkConfig", (exchange) => checkConfig(exchange, context), {
     rawBody: valueSize(context),
   });
+  router.bind("getRawConfig", (exchange) =>
+    read({ ...exchange, query: { ...exchange.query, raw: true } }),
+  );
   router.bind("getPolicies", (exchange) => getPolicies(exchange, context));
   router.bind("deleteConfig", (exchange) => deleteConfig(exchange, context));
   router.bind("listConfig", (exchange) => listConfig(exchange, context), {

@@ -1,4 +1,4 @@
-import { waitersShownMax } from "../../../src/service/service.ts";
+import { toFence, waitersShownMax } from "../../../src/service/service.ts";
 import { lockShape } from "../../../src/wire/shapes.ts";
 import { decodeCursor } from "../../contract/cursor.ts";
 import { commentOf, ownerOf } from "../../contract/fields.ts";
@@ -106,8 +106,10 @@ async function breakLock(
   const reason = commentOf(exchange.query.reason, "query/reason");
   if (!reason.ok) return reason;
   const why = reason.value === null ? {} : { reason: reason.value };
+  const { fence } = exchange.query;
+  const which = fence === undefined ? {} : { fence: toFence(fence) };
   const broken = await context.service.execute<"lockBreak">(
-    { kind: "lockBreak", name: path.name, ...why },
+    { kind: "lockBreak", name: path.name, ...why, ...which },
     options,
   );
   if (!broken.ok) return fail(broken.error, context);

@@ -1,6 +1,7 @@
 import type { ComponentChildren } from "preact";
 import { useId, useState } from "preact/hooks";
 import type { Lock } from "../../../openapi/client/index.ts";
+import { lacksFencedBreak } from "../../../src/isomorphic/changes/fenced-break.ts";
 import { authorOf } from "../../../src/machine/caller.ts";
 import { client } from "../cluster.ts";
 import { Elapsed, Remaining, usePolled } from "../countdown.tsx";
@@ -169,21 +170,32 @@ function LockActions(props: {
   const { name, holders, children } = props;
   const denial = useDenial([{ kind: "lock", verb: "break", name }]);
   const reasonId = useId();
-  const [dialog, setDialog] = useState<"ask" | "break">();
+  const [dialog, setDialog] = useState<"ask" | "break" | "breakOldest">();
+  // The hold that the dialog was opened for. `holders` keeps changing while it is open.
+  const [target, setTarget] = useState<Holder>();
+  const [oldest] = holders;
   const [reason, setReason] = useState("");
   const [outcome, setOutcome] = useState<{ readonly done?: string; readonly problem?: string }>({});
   const open = (next: typeof dialog) => {
     setOutcome({});
     setReason("");
+    setTarget(oldest);
     setDialog(next);
   };
   const confirm = async () => {
     const why = reason === "" ? {} : { reason };
+    const which = dialog === "break" && target && { fence: target.fence };
     const by = self.value && authorOf(self.value);
     const result = await (dialog === "ask"
       ? client.locks.askForRelease(name, { ...why, ...(by && { by }) })
-      : client.locks.break(name, why));
+      : client.locks.break(name, { ...why, ...which }));
+    if (!result.ok && dialog === "break" && lacksFencedBreak(result.error))
+      return setDialog("breakOldest");
     setDialog(undefined);
+    if (!result.ok && dialog === "break" && result.error.code === "not_holder")
+      return setOutcome({
+        problem: `Nothing was broken: that hold has ended. ${result.error.detail}`,
+      });
     if (!result.ok) return setOutcome({ problem: failedWrite(result.error) });
     setOutcome({
       done:
@@ -203,7 +215,6 @@ function LockActions(props: {
       />
     </label>
   );
-  const [oldest] = holders;
   return (
     <>
       <header>
@@ -231,14 +242,23 @@ function LockActions(props: {
           {reasonField("Reason, for the holders")}
         </Confirm>
       )}
-      {dialog === "break" && (
+      {dialog === "break" && target && (
         <Confirm title="Break this lock?" action="Break lock" name={name} {...shared}>
           <p>
-            This ends the {holders.length > 1 ? "oldest" : "current"} hold
-            {oldest && `, now that of ${ownerOf(oldest)}`}. The holder may keep working until its
-            next renewal. Until then, only a check of the fencing token stops its writes.
+            This ends the hold of {ownerOf(target)}, with fence {target.fence}. The holder may keep
+            working until its next renewal. Until then, only a check of the fencing token stops its
+            writes.
           </p>
           {reasonField("Reason, for the audit log")}
+        </Confirm>
+      )}
+      {dialog === "breakOldest" && (
+        <Confirm title="Break the oldest hold?" action="Break oldest hold" name={name} {...shared}>
+          <p>
+            Nothing was broken, because a break cannot name its hold until every node is upgraded.
+            You can end whichever hold is oldest when you confirm
+            {oldest && `, now that of ${ownerOf(oldest)}, with fence ${oldest.fence}`}.
+          </p>
         </Confirm>
       )}
     </>

@@ -372,7 +372,7 @@ export const clientSignatures = {
     list: read({ options: selecting({ prefix: optionalName, ...paging, ...reading }) }),
     cancelWait: write({ name, ticket: required(digits, "invalid"), options: mutation }),
     askForRelease: write({ name, options: object({ by: text, reason: text, ...writing }) }),
-    break: write({ name, options: object({ reason: text, ...writing }) }),
+    break: write({ name, options: object({ reason: text, fence: strict(number), ...writing }) }),
   },
   jobs: {
     schedule: stream({

@@ -17,7 +17,7 @@ export async function mutate<Operation extends keyof operations>(
   options: WriteOptions,
   call: Pick<
     Call<Operation>,
-    "operation" | "name" | "send" | "batched" | "storeId" | "closed" | "footprint"
+    "operation" | "name" | "send" | "batched" | "storeId" | "closed" | "footprint" | "hasFallback"
   >,
 ): CallResult<Operation> {
   const { timeoutMs, signal } = options;

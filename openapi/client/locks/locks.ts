@@ -215,7 +215,14 @@ export type LockClient = {
    */
   readonly break: (
     name: string,
-    options?: WriteOptions & { readonly reason?: string },
+    options?: WriteOptions & {
+      readonly reason?: string;
+      /**
+       * Breaks only the hold with this fencing token, and otherwise fails with `not_holder`. While
+       * a node is older than 0.7.0, it fails with `upgrade_in_progress` or `invalid_request`.
+       */
+      readonly fence?: number;
+    },
   ) => Promise<Result<wire.LockReleased, ProblemOf<"breakLock"> | ClientError>>;
 };
 
@@ -351,14 +358,15 @@ function createLockAdmin(
           rest.POST("/v1/locks/{name}/ask", { ...target, params: { path: { name } }, body }),
       });
     },
-    break: async (name, { reason, ...options } = {}) =>
+    break: async (name, { reason, fence, ...options } = {}) =>
       mutate(transport, options, {
         operation: "breakLock",
         name,
+        hasFallback: fence !== undefined,
         send: (target) =>
           rest.DELETE("/v1/locks/{name}/holder", {
             ...target,
-            params: { path: { name }, query: defined({ reason }) },
+            params: { path: { name }, query: defined({ reason, fence }) },
           }),
       }),
   };

@@ -2,10 +2,11 @@ import { userInfo } from "node:os";
 import { type Command, Option } from "commander";
 import type { Lock } from "../../../openapi/client/index.ts";
 import { defined } from "../../../openapi/client/options.ts";
+import { lacksFencedBreak } from "../../isomorphic/changes/fenced-break.ts";
 import { allItems, onCluster, withClusterFlags } from "../cluster/session.ts";
 import type { LockRunFlags } from "../programs/lock-run.ts";
 import { duration, integer, lifetime, timeOption } from "../terminal/flag-values.ts";
-import { examples, failWith, say } from "../terminal/messages.ts";
+import { examples, fail, failWith, say } from "../terminal/messages.ts";
 import { type Cell, formatDuration } from "../terminal/text.ts";
 
 /** The flags that a scheduled job cannot use, because it needs one exclusive lock. */
@@ -211,14 +212,27 @@ function defineBreak(command: Command): void {
     )
     .argument("<name>", "lock name")
     .option("-r, --reason <text>", "reason to tell the holder and record in the audit log")
+    .option(
+      "--fence <number>",
+      "break only the hold with this fencing token, from `lock show`",
+      integer(1, Number.MAX_SAFE_INTEGER),
+    )
     .addHelpText(
       "after",
-      examples("keyhold lock break reports/nightly --reason 'the host was decommissioned'"),
+      examples(
+        "keyhold lock break reports/nightly --fence 44 --reason 'the host was decommissioned'",
+      ),
     )
     .action(
-      onCluster<{ readonly reason?: string }, [string]>(
-        async ({ client, flags: { reason }, print }, name) => {
-          const broken = await client.locks.break(name, defined({ reason }));
+      onCluster<{ readonly reason?: string; readonly fence?: number }, [string]>(
+        async ({ client, flags, print }, name) => {
+          const options = defined({ reason: flags.reason, fence: flags.fence });
+          const broken = await client.locks.break(name, options);
+          if (!broken.ok && flags.fence !== undefined && lacksFencedBreak(broken.error))
+            return fail(
+              "unavailable",
+              `${name} was not broken: --fence needs 0.7.0 or newer on every node. Omit it to break whichever hold is oldest.`,
+            );
           if (!broken.ok) return failWith(name, broken.error);
           const { fence, revision } = broken.value;
           await print({

@@ -30,6 +30,7 @@ import { askGrowth, holdGrowth } from "../state/usage.ts";
 import type { LeaseChoice, LeaseId, LeaseRecord, LockHold, LockRecord, Ticket } from "../types.ts";
 import {
   breakNoticeSinceVersion,
+  fencedBreakSinceVersion,
   joinedLocksSinceVersion,
   waitingSetsSinceVersion,
 } from "../versions.ts";
@@ -149,6 +150,9 @@ export const lockCommands: Definitions<Extract<CommandKind, `lock${string}`>> = 
     sinceVersion: 1,
     fields: field.fields({ name: field.name }),
     optionalFields: field.optionalFields({ reason: field.text(1, commentBytesMax) }),
+    taggedFields: field.taggedFields({
+      fence: { tag: 1, sinceVersion: fencedBreakSinceVersion, codec: field.integer() },
+    }),
     permissions: mayBreak,
     audited: true,
     apply: lockBreak,
@@ -423,12 +427,13 @@ function lockCancel(draft: Draft, command: BodyOf<"lockCancel">): OutcomeOf<"loc
   return ok({ revision: endWait(draft, { name, record, reason: "cancelled" }) });
 }
 
-/** Ends the oldest hold, whichever principal has it. */
+/** Ends the hold with `fence`, or without one the oldest hold, whichever principal has it. */
 function lockBreak(draft: Draft, command: BodyOf<"lockBreak">): OutcomeOf<"lockBreak"> {
   const { name, reason: comment } = command;
   expireHolders(draft, name);
-  const hold = readLock(draft.tables, name).holders[0];
-  if (hold === undefined) return err({ kind: "notHolder", fence: null });
+  const { holders } = readLock(draft.tables, name);
+  const hold = holders.find((one) => command.fence === undefined || one.fence === command.fence);
+  if (hold === undefined) return err({ kind: "notHolder", fence: holders[0]?.fence ?? null });
   const { fence, leaseId } = hold;
   const { ownedByLock, principal } = leaseOf(draft, leaseId);
   const endedLeaseId = ownedByLock === name || hold.together === true ? leaseId : null;

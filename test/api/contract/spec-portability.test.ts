@@ -62,6 +62,28 @@ test("the JSON body of every operation is an object or any value, so that it get
   expect(unions.map(([path]) => path)).toEqual([]);
 });
 
+const resolved = (node) =>
+  node?.$ref
+    ?.split("/")
+    .slice(1)
+    .reduce((inner, name) => inner[name], document) ?? node;
+const operations = nodesOf(document["paths"]).filter(([, node]) => "operationId" in node);
+
+test("every operation declares the errors that precede routing, under their status or by default", () => {
+  const problemsOf = (response) => JSON.stringify(resolved(response) ?? {}).match(/\w+Problem\b/g);
+  for (const [path, { responses }] of operations)
+    for (const [status, refusal] of Object.entries(document["x-refused"]))
+      expect(problemsOf(responses[status] ?? responses.default), `${path} ${status}`).toEqual(
+        expect.arrayContaining(problemsOf(refusal)),
+      );
+});
+
+test("no success has two media types, which generators turn into a union or a Blob", () => {
+  const successes = nodesOf(document["paths"]).filter(([path]) => /\/2\d\d\/content$/.test(path));
+  expect(successes.length).toBeGreaterThan(90);
+  expect(successes.filter(([, content]) => Object.keys(content).length > 1)).toEqual([]);
+});
+
 test("every key or lock name in a path may have its slashes raw", () => {
   const named = Object.entries(document["paths"] as Record<string, Node>).filter(([, item]) =>
     /parameters\/(Key|LockName)"/.test(JSON.stringify(item["parameters"] ?? [])),

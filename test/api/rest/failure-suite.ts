@@ -11,6 +11,7 @@ const of = (...ids: readonly OperationId[]) => ids.map((id) => ({ id, ...samples
 const reads = of(
   "listConfig",
   "getConfig",
+  "getRawConfig",
   "resolveConfig",
   "diffConfig",
   "dumpConfig",
@@ -143,13 +144,13 @@ const faults: readonly {
     fault: { kind: "compacted", compactRevision: toRevision(7) },
     code: "compacted",
     status: 410,
-    samples: [...reads.slice(0, 4), ...rollbacks, ...of("purgeConfig")],
+    samples: [...reads.slice(0, 5), ...rollbacks, ...of("purgeConfig")],
   },
   {
     fault: { kind: "futureRevision", revision: toRevision(7) },
     code: "future_revision",
     status: 400,
-    samples: [...reads.slice(0, 4), ...rollbacks, ...of("deletePrefix")],
+    samples: [...reads.slice(0, 5), ...rollbacks, ...of("deletePrefix")],
   },
   {
     fault: { kind: "requestForgotten", requestId: "r" },

@@ -73,6 +73,36 @@ describe.skipIf(!hasBrowser)("the console", () => {
     await checkLooks(page, "lock");
   });
 
+  test("does not break the successor of the hold that its dialog shows", async () => {
+    const stuck = await acquire("orders", "handed", { owner: "stuck" });
+    const page = await open("admin", "locks/handed");
+    await button(page, "Break").click();
+    await page.getByLabel("To confirm").fill("handed");
+    await send("orders", "DELETE", `/v1/leases/${stuck.leaseId}`);
+    const next = await acquire("billing", "handed", { owner: "healthy" });
+    await page.locator("table").getByText(next.leaseId, { exact: true }).waitFor();
+
+    await button(page, "Break lock").click();
+    await page.getByText("Nothing was broken").waitFor();
+    await send("billing", "DELETE", `/v1/leases/${next.leaseId}`);
+  });
+
+  test("asks again before it breaks a lock without a fence, during an upgrade", async () => {
+    const { fence } = await acquire("orders", "mixed", {});
+    const page = await open("admin", "locks/mixed");
+    const problem = { status: 503, code: "upgrade_in_progress", title: "", detail: "", type: "" };
+    await page.route(/holder.*fence=/, (route) =>
+      route.fulfill({ status: 503, contentType: "application/problem+json", json: problem }),
+    );
+    await button(page, "Break").click();
+    for (const action of ["Break lock", "Break oldest hold"]) {
+      await button(page, action).waitFor();
+      await page.getByLabel("To confirm").fill("mixed");
+      await button(page, action).click();
+    }
+    await page.getByText(`Broke the hold with fence ${fence}.`).waitFor();
+  });
+
   test("shows every holder of a shared lock, and lets only a caller with the permission request their release", async () => {
     for (const owner of ["orders", "billing"])
       await acquire(owner, "report", { owner: `${owner}-1`, limit: 2 });

@@ -17,6 +17,7 @@ export const samples: Readonly<Record<OperationId, Sample>> = {
   putConfig: { method: "PUT", path: "/v1/config/k", body: {} },
   addConfig: { method: "POST", path: "/v1/add/k", body: {} },
   checkConfig: { method: "POST", path: "/v1/check/k", body: {} },
+  getRawConfig: { method: "GET", path: "/v1/raw/k" },
   resolveConfig: { method: "GET", path: "/v1/resolve/k" },
   getPolicies: { method: "GET", path: "/v1/policies" },
   patchConfig: { method: "PATCH", path: "/v1/config/k", body: {} },

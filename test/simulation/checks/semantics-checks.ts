@@ -141,7 +141,7 @@ export class SemanticsAudit {
   }
 
   #released(
-    { name, leaseId, reason, expired, comment }: Extract<Change, { kind: "lockReleased" }>,
+    { name, fence, leaseId, reason, expired, comment }: Extract<Change, { kind: "lockReleased" }>,
     { body, nowMs }: ReplayedEntry,
   ): void {
     const { by = null, count = 1, innerDelayMs = 0 } = this.#holds.get(name) ?? {};
@@ -160,8 +160,8 @@ export class SemanticsAudit {
     if (reason === "broken" && body?.kind === "lockBreak")
       this.#check(
         "terms of holds",
-        comment === body.reason,
-        `the break of ${name} lost its reason`,
+        comment === body.reason && fence === (body.fence ?? fence),
+        `the break of ${name} lost its reason or its fence`,
       );
     if (by?.kind !== "lockAcquire" || by.lockDelayMs === undefined || reason === "released") return;
     // The workload never revokes the leases of these holds.

@@ -163,6 +163,7 @@ function* withLocks(random: RandomStream): Scenario {
       { kind: "lockProclaim", ...held, owner: `owner ${left}` },
       { kind: "lockAsk", name, by: null, reason: null },
       { kind: "lockBreak", name, reason: "to see" },
+      { kind: "lockBreak", ...guard },
       { ...make.put("guarded", `${held.fence}`), guard },
       { ...make.remove("guarded"), guard },
       { ...make.add("guarded", 1), guard },

@@ -112,7 +112,10 @@ export function commandCall(body: CommandBody, name: RequestIdentity, holdMs: nu
     case "lockAsk":
       return json("POST", `/v1/locks/${body.name}/ask`, { by: body.by });
     case "lockBreak":
-      return bare("DELETE", `/v1/locks/${body.name}/holder`);
+      return bare(
+        "DELETE",
+        `/v1/locks/${body.name}/holder${body.fence === undefined ? "" : `?fence=${body.fence}`}`,
+      );
     default:
       throw new Error(`no route for ${body.kind}`);
   }

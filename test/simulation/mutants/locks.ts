@@ -2,6 +2,18 @@ import type { Mutant } from "./mutant.ts";
 
 export const lockMutants: readonly Mutant[] = [
   {
+    name: "break-ignores-its-fence",
+    why: "A break of a hold that has ended hits its successor.",
+    caughtBy: "test/src/machine/locks.test.ts",
+    edits: [
+      {
+        file: "src/machine/commands/lock-commands.ts",
+        find: "one.fence === command.fence",
+        replace: "true",
+      },
+    ],
+  },
+  {
     name: "finished-tick-made-up",
     why: "A caller that makes up interruptions also repeats a tick that has finished.",
     edits: [

@@ -110,6 +110,8 @@ export function lockSuite(workspaceOf: () => Workspace): void {
       await hasPid("first-share.pid");
       start(...share, "echo $$ > second-share.pid; sleep 60");
       await hasPid("second-share.pid");
+      const stale = await keyhold("lock", "break", "jobs/shared", "--fence", "999999");
+      expect(stale).toMatchObject({ status: 4, stderr: expect.stringContaining("now held") });
       const first = await keyhold("lock", "break", "jobs/shared");
       expect(first).toMatchObject({
         status: 0,

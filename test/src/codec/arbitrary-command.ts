@@ -286,7 +286,10 @@ const rows: Rows = {
   ),
   lockRelease: fc.record({ name, leaseId, fence: count.map(toFence) }),
   lockCancel: fc.record({ name, ticket: count.map(toTicket) }),
-  lockBreak: fc.record({ name, reason: name }, { requiredKeys: ["name"] }),
+  lockBreak: fc.record(
+    { name, reason: name, fence: count.map(toFence) },
+    { requiredKeys: ["name"] },
+  ),
   lockAsk: fc.record({ name, by: textOrNull, reason: textOrNull }),
   jobPut: fc.record({ name, schedule }),
   jobStart: fc.record({

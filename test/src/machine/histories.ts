@@ -10,7 +10,7 @@ import { readMeta } from "../../../src/machine/state/meta.ts";
 import { leaseIdAt, toFence, toRevision, toTicket } from "../../../src/machine/types.ts";
 import {
   clusterVersionSupported,
-  taggedGuardSinceVersion,
+  fencedBreakSinceVersion, taggedGuardSinceVersion,
   waitingSetsSinceVersion,
 } from "../../../src/machine/versions.ts";
 import { toClusterTimeMs, toLogIndex, toNodeId, toTerm } from "../../../src/raft/types.ts";
@@ -325,6 +325,8 @@ function bodyOf(plan: Plan, model: NaiveModel, clusterVersion: number): CommandB
       };
     }
     case "break":
+      if (ttlMs % 2 === 0 && clusterVersion >= fencedBreakSinceVersion)
+        return { kind: "lockBreak", ...held };
       return { kind: "lockBreak", name, ...(plan.existing && { reason: "why" }) };
     case "ask":
       return { kind: "lockAsk", name, by: "cy", reason: stale ? null : "why" };

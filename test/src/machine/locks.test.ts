@@ -123,6 +123,22 @@ describe("a lock", () => {
     expect(fixture.told(4)).toEqual(["4 lockGranted"]);
   });
 
+  test("stays with the successor when a break names the hold that has ended", () => {
+    const fixture = new MachineFixture();
+    fixture.do(make.acquire("a"));
+    fixture.do(make.acquire("a", { waitMs: 1_000 }));
+    const named = { ...make.breakLock("a"), fence: 1 };
+    expect(fixture.do(named)).toEqual({ revision: 3, fence: 1 });
+    expect(fixture.run(named)).toEqual({ ok: false, error: { kind: "notHolder", fence: 4 } });
+  });
+
+  test("that is shared loses the hold that a break names, and not the oldest", () => {
+    const fixture = new MachineFixture();
+    for (let i = 0; i < 2; i++) fixture.do({ ...make.acquire("a"), limit: 2 });
+    expect(fixture.do({ ...make.breakLock("a"), fence: 2 }).fence).toBe(2);
+    expect(fixture.do(make.breakLock("a")).fence).toBe(1);
+  });
+
   test("that is free cannot be broken", () => {
     expect(new MachineFixture().run(make.breakLock("a"))).toEqual({
       ok: false,

@@ -121,8 +121,10 @@ export class NaiveModel extends NaiveLocks {
       case "lockRelease":
         return this.#changeHold(body);
       case "lockBreak": {
-        const [holder] = this.settle(body.name);
-        if (holder === undefined) return err({ kind: "notHolder", fence: null });
+        const holders = this.settle(body.name);
+        const oldest = holders[0]?.fence ?? null;
+        const holder = holders.find(({ fence }) => fence === (body.fence ?? oldest));
+        if (holder === undefined) return err({ kind: "notHolder", fence: oldest });
         return ok({
           revision: this.endHold(holder, "broken", body.reason),
           fence: toFence(holder.fence),

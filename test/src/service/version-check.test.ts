@@ -103,6 +103,15 @@ test("what version 5 added to commands that were there before waits for that ver
     ]);
 });
 
+test("a break with a fence waits until every node would enforce it", () => {
+  const cluster = DriverCluster.unregistered();
+  for (const machine of cluster.machines)
+    cluster.register(machine, machine === cluster.n3 ? 10 : 11);
+  expect(cluster.propose(cluster.n1, { ...breakLock, fence: toFence(1) })).toEqual([
+    { kind: "upgradeInProgress", needs: 11, clusterVersion: 10 },
+  ]);
+});
+
 test("a guard on an addition or a transaction waits until every node would enforce it", () => {
   const cluster = DriverCluster.unregistered();
   for (const machine of cluster.machines) cluster.register(machine, machine === cluster.n3 ? 7 : 8);

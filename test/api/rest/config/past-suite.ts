@@ -6,6 +6,18 @@ import { until } from "../../../kit/until.ts";
 export function describePast(api: () => TestApi): void {
   const { get, post, put, remove, written } = callsOf(api);
 
+  test("a raw read returns a past value alone, and honours conditions", async () => {
+    const old = await written("bare/a", 1);
+    await put("bare/a", 2);
+    expect((await get(`raw/bare/a?revision=${old}`)).text).toBe("1");
+    expect(await outcomeOf(get("raw/bare/none"))).toBe("key_not_found");
+    expect(await outcomeOf(get("raw/bare/a?raw=true"))).toBe("invalid_request");
+    const statusWith = async (headers) =>
+      (await sendRaw(api(), "GET", "/v1/raw/bare/a", { headers })).status;
+    expect(await statusWith({ "if-match": `"${old}"` })).toBe(412);
+    expect(await statusWith({ "if-none-match": "*" })).toBe(304);
+  });
+
   test("the changes under a prefix are listed in pages, by key and newest first", async () => {
     const since = await written("listed/a", 1);
     await put("listed/b", 1);
@@ -258,5 +270,6 @@ export function describePast(api: () => TestApi): void {
     await calls.post("rollback/kept", { toRevision });
     expect((await calls.get("config/kept")).body["value"]).toBe("old");
     expect(await outcomeOf(calls.get("config/none?waitMs=9"))).toBe("limit_reached");
+    expect(await outcomeOf(calls.get("raw/none?waitMs=9"))).toBe("limit_reached");
   });
 }
