@@ -191,7 +191,10 @@ function reportFailure(socket: Socket, failed: CloseHandler<"unauthenticated">):
     const failure = code === undefined ? failureIn(cause) : "busy";
     failed(`cannot connect: ${error.message}${cause}`, undefined, failure);
   });
-  socket.on("disconnect", (reason: string) => failed(reason));
+  // A node dismisses its clients when it restarts, which is no sign of a proxy.
+  socket.on("disconnect", (reason: string) =>
+    failed(reason, undefined, reason === "io server disconnect" ? "busy" : undefined),
+  );
 }
 
 /** The library's own message is "websocket error". On Node.js, `description` has the cause. */
