@@ -1,3 +1,4 @@
+import { maskedUrl } from "./base/masked-url.ts";
 import type { JsonForm } from "./config/value.ts";
 import { type ClientTls, type Http, httpOf } from "./connection/host-fetch.ts";
 import { wireJsonOf } from "./connection/json.ts";
@@ -304,9 +305,7 @@ function bearer(token: string): string {
 function toBaseUrl(endpoint: string): string {
   const url = URL.canParse(endpoint) ? new URL(endpoint) : undefined;
   if (url === undefined || !/^https?:$/.test(url.protocol))
-    throw new TypeError(
-      `endpoint ${String(endpoint).replace(/^(\w+:\/\/)?.*@/s, "$1***@")} is not an http(s) URL`,
-    );
+    throw new TypeError(`endpoint ${maskedUrl(String(endpoint))} is not an http(s) URL`);
   return url.origin + url.pathname.replace(/\/+$/, "");
 }
 

@@ -1,6 +1,7 @@
 #!/usr/bin/env node
 import { readFileSync } from "node:fs";
 import { Command } from "commander";
+import { maskedUrl } from "../../openapi/client/base/masked-url.ts";
 import { messageOf } from "../base/assert.ts";
 import { addConnectionFlags, connectionFlags } from "./cluster/connection-flags.ts";
 import { setupGroup, subcommands } from "./subcommands.ts";
@@ -74,9 +75,14 @@ function subcommandHint(command: Command): string {
   return `(subcommands: ${names}${keys}; run with --help for usage)`;
 }
 
-/** Commander repeats an invalid argument, which may be a URL with a password or without a scheme. */
+/** Commander repeats an invalid argument in quotes. With a colon and an `@`, it may be a URL. */
 function withoutCredentials(text: string): string {
-  return text.replace(/\b(\w+:\/\/)\S*@|(?<=[\s'])[^\s'/]+@(?=[\w.-]+:\d)/g, "$1***@");
+  const colon = text.indexOf(":", text.indexOf("'"));
+  const quote = text.lastIndexOf(" '", colon);
+  const end = text.lastIndexOf("'");
+  if (quote < 0 || colon > end) return text;
+  const start = quote + (/^ '(?:--[\w-]+=)?/.exec(text.slice(quote))?.[0].length ?? 0);
+  return text.slice(0, start) + maskedUrl(text.slice(start, end)) + text.slice(end);
 }
 
 function withSubcommands(command: Command): readonly Command[] {

@@ -1,6 +1,8 @@
 /** `keyhold certs`: a private CA for clusters that have no other source of certificates. */
 
+import { isIP } from "node:net";
 import { type Command, InvalidArgumentError } from "commander";
+import { maskedUrl } from "../../../openapi/client/base/masked-url.ts";
 import { messageOf } from "../../base/assert.ts";
 import { options } from "../../settings/options.ts";
 import { type CertificateSettings, certifyClient, certifyNode } from "../certificate-settings.ts";
@@ -18,12 +20,16 @@ export function defineCerts(command: Command): void {
       "create a node certificate and print the settings that use it; the first run also creates the CA",
     )
     .argument("<id>", "node ID", nodeId)
-    .argument("[hosts...]", "DNS names and IP addresses of the node, in addition to localhost")
+    .argument(
+      "[hosts...]",
+      "DNS names and IP addresses of the node, in addition to localhost",
+      addHost,
+    )
     .option("--dir <dir>", "directory for the CA and the certificates", "certs")
     .option("--days <count>", "validity period in days", integer(1, 3650), 365)
     .addHelpText("after", examples("keyhold certs node n1 10.0.0.1 n1.example.org > n1.env"))
-    .action((id: string, hosts: readonly string[], { dir, days }: Flags) =>
-      printSettings(id, certifyNode(id, { dir, hosts, days })),
+    .action((id: string, hosts: readonly string[] | undefined, { dir, days }: Flags) =>
+      printSettings(id, certifyNode(id, { dir, hosts: hosts ?? [], days })),
     );
   command
     .command("client")
@@ -54,4 +60,15 @@ async function printSettings(name: string, issued: Promise<CertificateSettings>)
 function nodeId(text: string): string {
   if (options.nodeId.pattern.test(text)) return text;
   throw new InvalidArgumentError(`It must be ${options.nodeId.bound}.`);
+}
+
+/** Takes an IPv6 address also in brackets, as a URL has it. */
+function addHost(text: string, earlier: readonly string[] = []): readonly string[] {
+  const inner = text.replace(/^\[(.*)\]$/, "$1");
+  const host = isIP(inner) === 0 ? text : inner;
+  if (isIP(host) === 0 && /[:/[\],\s]/.test(host))
+    say(
+      `Warning: ${maskedUrl(host)} matches no host. Pass each name or address by itself, without a scheme or port.`,
+    );
+  return [...earlier, host];
 }

@@ -1,5 +1,6 @@
 import { resolve } from "node:path";
 import { type Command, Option } from "commander";
+import { maskedUrl } from "../../../openapi/client/base/masked-url.ts";
 import { defined } from "../../../openapi/client/options.ts";
 import { messageOf } from "../../base/assert.ts";
 import {
@@ -46,7 +47,7 @@ export function defineContext(command: Command): void {
             rows: items.map((item) => [
               item.current ? "*" : "",
               item.name,
-              item.endpoints.join(","),
+              item.endpoints.map(maskedUrl).join(","),
             ]),
           },
         },

@@ -1,4 +1,5 @@
 import { InvalidArgumentError, Option } from "commander";
+import { maskedUrl } from "../../../openapi/client/base/masked-url.ts";
 
 const msOfUnit: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };
 const dayMs = 86_400_000;
@@ -37,7 +38,7 @@ export function integer(min: number, max: number): (text: string) => number {
   return (text) => {
     const value = Number(text);
     if (text.trim() === "" || !Number.isSafeInteger(value) || value < min || value > max) {
-      throw new InvalidArgumentError(`${text} is not an integer from ${min} to ${max}.`);
+      throw new InvalidArgumentError(`${maskedUrl(text)} is not an integer from ${min} to ${max}.`);
     }
     return value;
   };
@@ -58,8 +59,10 @@ export function urls(text: string): readonly string[] {
   const found = text.split(",").map((part) => part.trim().replace(/\/+$/, ""));
   for (const url of found) {
     if (!/^https?:\/\/./.test(url) || !URL.canParse(url)) {
+      // A password may have a comma, so any part may be a piece of one.
+      const name = text.includes("@") ? "An endpoint" : url;
       throw new InvalidArgumentError(
-        `${url === "" ? "An empty endpoint" : url} is not an HTTP or HTTPS URL, such as http://10.0.0.1:7001.`,
+        `${url === "" ? "An empty endpoint" : name} is not an HTTP or HTTPS URL, such as http://10.0.0.1:7001.`,
       );
     }
   }

@@ -120,6 +120,10 @@ test("an owner cannot forge a line of output or of an error", async () => {
 test.for([
   ["status", "--endpoints", "http://user:secret@127.0.0.1:99999"],
   ["status", "--endpoints", "user:secret@127.0.0.1:1"],
+  ["status", "--endpoints", "http://user:secret 'a' secret@127.0.0.1:99999"],
+  ["status", "--endpoints", "http://user:secret,secret@127.0.0.1:1"],
+  ["status", "--endpoints", "user:secret@127.0.0.1"],
+  ["status", "--endpoints", "secret@127.0.0.1:1"],
   ["status", "--no-such-flag=http://user:secret@127.0.0.1:1", "--json"],
   ["bridge", "redis", "--to=redis://:secret/1@127.0.0.1:1"],
 ])("a usage error does not repeat the password of a URL: %s %s %s", async (args) => {
