@@ -13,8 +13,8 @@ import {
   parentsOf,
 } from "./layers.ts";
 
-/** The value of a key. `position` orders the keys: as in the snapshot, then as they were created. */
-export type Stored = { readonly value: unknown; readonly position: number };
+/** The value of a key, and the `positionOf` that key. */
+export type Stored = { readonly value: unknown; readonly position: string };
 
 /** New values by key. Undefined deletes the key. */
 export type Edits = ReadonlyMap<string, Stored | undefined>;
@@ -25,7 +25,7 @@ export type StoredValues = ReadonlyMap<string, unknown>;
 /** Where a name goes in the config object, and with what value. An empty path leaves it out. */
 export type Placement = { readonly path: readonly string[]; readonly value: unknown };
 
-export type Row = Placement & { readonly named: Layered; readonly position: number };
+export type Row = Placement & { readonly named: Layered; readonly position: string };
 
 /** New rows by name. Undefined removes the name. */
 type RowChanges = ReadonlyMap<string, Row | undefined>;
@@ -213,6 +213,16 @@ export class Version {
   }
 }
 
-function byPosition(a: { readonly position: number }, b: { readonly position: number }): number {
-  return a.position - b.position;
+/**
+ * Returns a text that `<` orders as a node orders the keys, by code point. A program that saw the
+ * keys being created then has the same order as one that starts from a snapshot.
+ */
+export function positionOf(key: string): string {
+  return key.replace(/[\ud800-\udbff\uffff]/g, (unit) =>
+    unit === "\uffff" ? `${unit}\0` : `\uffff${unit}`,
+  );
+}
+
+function byPosition(a: Pick<Stored, "position">, b: Pick<Stored, "position">): number {
+  return a.position > b.position ? 1 : a.position < b.position ? -1 : 0;
 }

@@ -25,6 +25,7 @@ import {
   type Edits,
   LiveTable,
   type Placement,
+  positionOf,
   type Stored,
   type StoredValues,
   type Version,
@@ -111,7 +112,6 @@ export class LiveValues {
   /** The newest values that are not in the table: new ones, and those that were rejected. */
   #pending = new Map<string, Stored | undefined>();
   readonly #misplaced = new Map<string, string>();
-  #nextPosition = 0;
   readonly #defaults: Fields;
   /** The index of each name in the defaults. */
   readonly #defaultOrder: ReadonlyMap<string, number>;
@@ -162,8 +162,7 @@ export class LiveValues {
         this.#misplaced.delete(key);
         continue;
       }
-      const position = (pending.has(key) ? pending : stored).get(key)?.position;
-      pending.set(key, { value, position: position ?? this.#nextPosition++ });
+      pending.set(key, { value, position: positionOf(key) });
       const misplacement = this.#misplacementOf(key);
       if (misplacement !== undefined) this.#misplaced.set(key, misplacement);
     }
@@ -177,7 +176,7 @@ export class LiveValues {
     const newest: Edits = this.#pending;
     const rejected = new Map<string, readonly SchemaIssue[]>();
     const without = (edits: Edits, keys: readonly string[]) =>
-      withKeys(edits, keys, (key) => this.#reverted(key));
+      withKeys(edits, keys, (key) => this.#table.stored.get(key));
     let edits = newest;
     let checked = this.#check(edits);
     const issuesOfNewest = checked.ok ? [] : checked.error.issues;
@@ -242,7 +241,7 @@ export class LiveValues {
     if (named.size > 0) return named;
 
     const isSuspect = (key: string) => {
-      const trial = this.#check(withKeys(edits, [key], () => this.#reverted(key)));
+      const trial = this.#check(withKeys(edits, [key], () => this.#table.stored.get(key)));
       return trial.ok || trial.error.issues.length < issues.length;
     };
     // A rule on the whole object names no key. Blaming the latest write first makes a program that
@@ -370,14 +369,6 @@ export class LiveValues {
       [...edits.keys()].filter((key) => edits.get(key) === undefined),
     );
     return [...written, ...deleted].map(({ key }) => key);
-  }
-
-  /** The last valid value of a key, at the position of its newest one, or last if it is deleted. */
-  #reverted(key: string): Stored | undefined {
-    const valid = this.#table.stored.get(key);
-    return (
-      valid && { ...valid, position: this.#pending.get(key)?.position ?? this.#nextPosition++ }
-    );
   }
 
   /** Returns the reason if a key does not set the property that it is evidently meant for. */

@@ -8,6 +8,7 @@ import type {
 } from "../../../openapi/client/index.ts";
 import { watchResolved } from "../../../openapi/client/live/resolved-watch.ts";
 import { StoreGuard } from "../../../openapi/client/live/store-guard.ts";
+import { compareKeys } from "../../machine/state/tables.ts";
 import { TimeLimit } from "../../system/time-limit.ts";
 import { type Failure, say } from "../terminal/messages.ts";
 import { noticeWatchStatus } from "../terminal/retry-notices.ts";
@@ -76,7 +77,9 @@ function createGuard(
     const keys = guard.filter(storeId ?? "", { changes: [...stored], isWhole: true }, () => [
       ...last,
     ]);
-    last = new Map(keys.flatMap(([key, entry]) => (entry === undefined ? [] : [[key, entry]])));
+    // A merged map must have the same order in a process that has just started.
+    const sorted = keys.toSorted(([a], [b]) => compareKeys(a, b));
+    last = new Map(sorted.flatMap(([key, entry]) => (entry === undefined ? [] : [[key, entry]])));
     return last;
   };
 }

@@ -36,7 +36,10 @@ export function defineApply(command: Command): void {
     .option("--prefix <text>", "prefix to add to each key", "")
     .option("-n, --dry-run", "show the changes, and which would be rejected, without writing them")
     .option("--prune", "delete keys under the prefix that are not in the file")
-    .option("--force", "overwrite keys that changed after the export")
+    .option(
+      "--force",
+      "overwrite keys that changed after the export, or differ only in their order",
+    )
     .addOption(amendOption())
     .addOption(dropRolloutOption())
     .option("-m, --comment <text>", "comment to record in the history")
@@ -87,7 +90,11 @@ export function defineDiff(command: Command): void {
     )
     .action(
       onCluster<FileFlags, [string]>(async ({ client, flags, format, print }, path) => {
-        const planned = await planFile(client, path, { ...flags, prune: "ifScoped", force: true });
+        const planned = await planFile(client, path, {
+          ...flags,
+          prune: "ifScoped",
+          force: "values",
+        });
         if ("exit" in planned) return planned.exit;
         await print(reportOf(planned.plan, await maskingFor({ client, flags, format })));
         return planned.plan.steps.length === 0 ? "ok" : "found";

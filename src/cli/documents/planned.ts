@@ -124,12 +124,12 @@ export function withPrefix(prefix: string, entries: Document["entries"]): Docume
 
 /**
  * Plans `apply` or `diff` for a file. `prune` is `"ifScoped"` to list extra keys only where the
- * file has a prefix.
+ * file has a prefix. `force` is `"values"` to override the store's values, but not their order.
  */
 export async function planFile(
   client: KeyholdClient,
   path: string,
-  flags: FileFlags & { readonly prune?: true | "ifScoped"; readonly force?: true },
+  flags: FileFlags & { readonly prune?: true | "ifScoped"; readonly force?: true | "values" },
 ): Promise<Planned | Ended> {
   const document = documentAt(path, flags);
   if (!document.ok) return { exit: fail("usage", document.error) };
@@ -168,11 +168,12 @@ export async function planFile(
     if (storeId.value === exportedFrom.storeId) applied = appliedOf(path, exportedFrom);
   }
   const prunePrefix = flags.prune === undefined ? undefined : scope;
-  const baseRevisionOf = flags.force === true ? undefined : applied?.baseRevisionOf;
+  const baseRevisionOf = flags.force === undefined ? applied?.baseRevisionOf : undefined;
   const planned = await planFor(client, {
     entries,
     prunePrefix,
     baseRevisionOf,
+    writesOrder: flags.force === true,
     isSameValue: (stored, value) => isSameAsInFile(stored, value, document.value),
   });
   return "exit" in planned ? planned : { ...planned, applied };
@@ -235,9 +236,9 @@ export function rejectConflicts({ conflicts }: Plan, show: ShowValue): Exit | un
 
 /** Describes the steps in every output format. */
 export function reportOf(
-  { steps, kept }: Plan,
+  { steps, kept, reordered }: Plan,
   show: ShowValue,
-  ifEmpty = "nothing differs",
+  ifEmpty = reordered.length === 0 ? "nothing differs" : "only the order differs",
 ): Report {
   const items = steps.map((step) => ({
     key: step.key,
@@ -249,6 +250,8 @@ export function reportOf(
   const shown = (key: string, value: unknown) =>
     truncateLine(show(key, value).slice(0, 4 * displayLengthMax), displayLengthMax);
   for (const key of kept) say(`Kept ${key}: it changed in the store after the export.`);
+  for (const key of reordered)
+    say(`Only the order of a map differs in ${key}. To write it, use \`keyhold apply --force\`.`);
   const rows = steps.map((step) => [
     kindOf(step),
     step.key,

@@ -6,7 +6,7 @@ import {
   type ProposedChange,
   type RecordedChange,
 } from "../../../openapi/client/index.ts";
-import { type FieldChange, isEqual, merged, threeWay } from "./three-way.ts";
+import { type FieldChange, hasSameOrder, isEqual, merged, threeWay } from "./three-way.ts";
 
 export type Merge = {
   /** The request with its merged values. In a conflict, the proposed value stands. */
@@ -51,7 +51,7 @@ function mergeChange(
     return { change, fields: [{ path: "", ...versions, isConflict }] };
   }
   const [value, fields] = [merged(versions), threeWay(versions)];
-  if (isEqual(value, entry.value)) return { change, fields };
+  if (isEqual(value, entry.value) && hasSameOrder(value, entry.value)) return { change, fields };
   return { change: { ...change, proposed: { ...proposed, entry: { ...entry, value } } }, fields };
 }
 

@@ -3,6 +3,7 @@
  * conflict because both the file and the store changed. The CLI and the console both plan with it.
  */
 import type { ConfigItem } from "../../../openapi/client/index.ts";
+import { hasSameOrder } from "./three-way.ts";
 import type { Content } from "./writes.ts";
 
 /** The state that a file describes. */
@@ -10,6 +11,8 @@ export type Desired<Entry extends Partial<Content> = Content> = {
   readonly entries: ReadonlyMap<string, Entry>;
   /** Whether a stored value needs no write. Content types are compared separately. */
   readonly isSameValue: (stored: unknown, value: unknown) => boolean;
+  /** Also writes a value that differs only in the order of a map. */
+  readonly writesOrder?: boolean;
   /** Keys under this prefix that the file lacks are deleted. Undefined deletes nothing. */
   readonly prunePrefix?: string | undefined;
   /** Also deletes keys on a lease, which otherwise belong to the process that renews the lease. */
@@ -44,6 +47,8 @@ export type Plan<Entry = Content> = {
   readonly steps: readonly Step<Entry>[];
   readonly conflicts: readonly Conflict[];
   readonly kept: readonly string[];
+  /** The keys that differ only in the order of a map, and are not written. */
+  readonly reordered: readonly string[];
 };
 
 /**
@@ -101,10 +106,16 @@ export function planOf<Entry extends Partial<Content>>(
   const steps: Step<Entry>[] = [];
   const conflicts: Conflict[] = [];
   const kept: string[] = [];
+  const reordered: string[] = [];
 
   for (const [key, after] of entries) {
     const before = current.get(key);
-    if (before !== undefined && isSame(desired, before, after)) continue;
+    if (before !== undefined && isSame(desired, before, after)) {
+      if (hasSameOrder(before.value, after.value)) continue;
+      if (desired.writesOrder === true) steps.push({ key, before, after });
+      else reordered.push(key);
+      continue;
+    }
     const base = bases.get(key);
     if (!bases.has(key) || (base === null && before === undefined))
       steps.push({ key, before, after });
@@ -118,7 +129,7 @@ export function planOf<Entry extends Partial<Content>>(
     if (baseRevisionOf !== undefined && before.modRevision > baseRevisionOf(key)) kept.push(key);
     else steps.push({ key, before, after: undefined });
   }
-  return { steps, conflicts, kept };
+  return { steps, conflicts, kept, reordered };
 }
 
 /** A file without content types, such as a flat export, matches a stored value of any type. */

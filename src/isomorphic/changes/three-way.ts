@@ -55,6 +55,14 @@ export function isEqual(a: unknown, b: unknown): boolean {
   );
 }
 
+/** Whether the maps in two equal values also have their names in the same order. */
+export function hasSameOrder(a: unknown, b: unknown): boolean {
+  if (Array.isArray(a) && Array.isArray(b)) return a.every((item, at) => hasSameOrder(item, b[at]));
+  if (!isRecord(a) || !isRecord(b)) return true;
+  const names = Object.keys(b);
+  return Object.keys(a).every((name, at) => name === names[at] && hasSameOrder(a[name], b[name]));
+}
+
 /** Applies the changes from `base` to `yours` onto `theirs`. In a conflict, `yours` wins. */
 export function merged(versions: {
   readonly base: unknown;
@@ -62,14 +70,33 @@ export function merged(versions: {
   readonly yours: unknown;
 }): unknown {
   const { base, theirs, yours } = versions;
-  if (isEqual(base, yours)) return theirs;
-  if (!isRecord(base) || !isRecord(theirs) || !isRecord(yours)) return yours;
-  const names = [...new Set([...Object.keys(theirs), ...Object.keys(yours)])];
+  const isUnchanged = isEqual(base, yours);
+  if (isUnchanged && hasSameOrder(base, yours)) return theirs;
+  // A new order alone is no conflict, so it must not undo a new value.
+  if (!isRecord(base) || !isRecord(theirs) || !isRecord(yours))
+    return isUnchanged && !isEqual(base, theirs) ? theirs : yours;
+  const hasMoved = !isEqual(sharedNames(base, yours), sharedNames(yours, base));
+  const names = hasMoved ? interleaved(yours, theirs) : interleaved(theirs, yours);
   const fields = names.map((name) => [
     name,
     merged({ base: own(base, name), theirs: own(theirs, name), yours: own(yours, name) }),
   ]);
   return Object.fromEntries(fields.filter(([, value]) => value !== undefined));
+}
+
+function sharedNames(record: JsonRecord, other: JsonRecord): readonly string[] {
+  return Object.keys(record).filter((name) => Object.hasOwn(other, name));
+}
+
+/** The names of `main`. Each further name of `other` stays before the shared one that follows it. */
+function interleaved(main: JsonRecord, other: JsonRecord): readonly string[] {
+  const before = new Map<string, readonly string[]>();
+  const further: string[] = [];
+  for (const name of Object.keys(other)) {
+    if (Object.hasOwn(main, name)) before.set(name, further.splice(0));
+    else further.push(name);
+  }
+  return [...Object.keys(main).flatMap((name) => [...(before.get(name) ?? []), name]), ...further];
 }
 
 type JsonRecord = { readonly [name: string]: unknown };

@@ -1,11 +1,11 @@
 import { printParseErrorCode, visit } from "jsonc-parser";
 import { numberAsWritten } from "../../base/exact-json.ts";
-import { depthMax, FormatError, tooDeep } from "./reading.ts";
+import { depthMax, FormatError, objectOf, tooDeep, type Warn } from "./reading.ts";
 
 type Open = { readonly items: unknown[] | Map<string, unknown>; name: string };
 
 /** Parses JSON that may have comments and trailing commas. Throws FormatError. */
-export function parseJson(text: string): unknown {
+export function parseJson(text: string, warn?: Warn): unknown {
   const root: unknown[] = [];
   const outer: Open[] = [];
   let open: Open = { items: root, name: "" };
@@ -18,7 +18,7 @@ export function parseJson(text: string): unknown {
   const end = () => {
     const { items } = open;
     open = outer.pop() ?? open;
-    add(Array.isArray(items) ? items : Object.fromEntries(items));
+    add(Array.isArray(items) ? items : objectOf(items, outer.length > 0 ? warn : undefined));
   };
   visit(
     text,

@@ -22,7 +22,7 @@ export type ParseOptions = {
 
 const parsers: Readonly<Record<Syntax, (text: string, warn: Warn) => readonly unknown[]>> = {
   yaml: parseYaml,
-  json: (text) => [parseJson(text)],
+  json: (text, warn) => [parseJson(text, warn)],
   env: (text, warn) => [parseDotenv(text, warn)],
   toml: (text) => [parseToml(text)],
   ini: (text, warn) => [parseIni(text, warn)],

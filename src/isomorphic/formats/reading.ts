@@ -43,3 +43,15 @@ export function numberWarning(value: unknown): string | undefined {
   if (!(value instanceof ExactNumber) || /^-?\d+\.0$/.test(value.text)) return undefined;
   return `${value.text}, a number that JavaScript programs read as ${Number(value.text)}`;
 }
+
+/** Turns a map of a file into an object. JavaScript puts names such as `404` first, in rising order. */
+export function objectOf(map: ReadonlyMap<string, unknown>, warn: Warn | undefined): object {
+  const object = Object.fromEntries(map);
+  const names = map.keys();
+  const moved = Object.keys(object).find((name) => name !== names.next().value);
+  if (moved !== undefined)
+    warn?.(
+      `has a map in which ${moved} moves up, because whole numbers come first. If the order matters, use a list`,
+    );
+  return object;
+}

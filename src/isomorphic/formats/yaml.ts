@@ -18,6 +18,7 @@ import {
   FormatError,
   fileBytesMax,
   isFields,
+  objectOf,
   tooDeep,
   type Warn,
 } from "./reading.ts";
@@ -153,7 +154,8 @@ class Converter {
       own.add(name);
       fields.set(name, converted);
     }
-    return Object.fromEntries(fields);
+    // The outermost names are keys, which have no order of their own.
+    return objectOf(fields, depth > 1 ? this.#warn : undefined);
   }
 
   /** Names are text, so `007:` and `1.10:` stay as they are written. */

@@ -102,9 +102,13 @@ describe("random documents in three layers", () => {
     depth > 0 && isMap(value) && Object.keys(value).length > 0
       ? Object.entries(value).flatMap(([name, inner]) => keysOf(`${key}/${name}`, inner, depth - 1))
       : [[key, value]];
+  /** In the order in which a node lists them. */
   const storedOf = (layers) =>
     Object.fromEntries(
-      layers.flatMap(([one, depth], at) => keysOf("abc"[at], one, depth)).filter(([key]) => key[1]),
+      layers
+        .flatMap(([one, depth], at) => keysOf("abc"[at], one, depth))
+        .filter(([key]) => key[1])
+        .sort(([a], [b]) => (a < b ? -1 : 1)),
     );
   const leavesOf = (value): [string, unknown][] =>
     keysOf("", value, 9)

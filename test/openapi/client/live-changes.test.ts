@@ -156,6 +156,18 @@ test("a change prints, copies and compares like a plain object", async () => {
   expect(changes[0]).toStrictEqual(plain);
 });
 
+describe("the order of the names", () => {
+  test("is that of a node's list, whenever the keys were created", async () => {
+    const names = ["B", "a", "a/b", "\uff5e", "\uffff", "\uffff\uff5e", "😀"];
+    const { node, live } = await follow([]);
+    await node.commit(
+      live,
+      names.toReversed().map((name) => [[`a/${name}`, 1]]),
+    );
+    expect(Object.keys(live.value)).toEqual(names);
+  });
+});
+
 describe("after any changes", () => {
   const name = fc.constantFrom("x", "y", "x/p", "x/q", "x/p/r", "y/p", "z/p", "7", "__proto__");
   const value = fc.constantFrom(
@@ -183,7 +195,7 @@ describe("after any changes", () => {
   const take = (node, live, { writes, isCompacted }) =>
     isCompacted ? node.compact(live, writes) : node.commit(live, [writes]);
   const storedIn = (node: ScriptedNode) =>
-    [...node.stored].map(([key, entry]) => [key, entry.value]);
+    [...node.stored.keys()].sort().map((key) => [key, node.stored.get(key).value]);
   const defaults = { y: { q: 9 }, w: 0 };
   const rules = [
     [["a/"], undefined],
@@ -202,8 +214,7 @@ describe("after any changes", () => {
         const expected = [new Map(Object.entries(defaults))];
         const values = [live.value];
         for (const step of steps) {
-          // A snapshot may reorder the fields of a merged map, which is no change of any key.
-          await take(node, live, { ...step, isCompacted: step.isCompacted && merge !== "deep" });
+          await take(node, live, step);
           const { names } = new Layers(prefixes, merge).merge(storedIn(node));
           const fields = new Map(Object.entries(defaults));
           for (const { name, value } of [...names.values()].sort((a, b) => a.layer - b.layer))
