@@ -41,10 +41,7 @@ export class UnsupportedClusterVersion extends Error {
 
 type NodeState = {
   readonly raft: {
-    readonly status: Pick<
-      RaftStatus,
-      "role" | "currentTerm" | "commitIndex" | "membership" | "memberships" | "lostLog" | "leaderId"
-    >;
+    readonly status: Pick<RaftStatus, "role" | "currentTerm" | "leaderId" | "membership">;
   };
   readonly tables: TableReader;
 };
@@ -63,10 +60,13 @@ export class VersionCheck {
     this.newest = Math.max(clusterVersionSupported, ...Object.values(software.commandSince));
   }
 
-  /** Returns an error if the command may not be proposed yet. */
+  /**
+   * Returns an error if the command may not be proposed yet. An applied version is committed, so it
+   * precedes the command in the log of any leader, which therefore need not check again.
+   */
   refusal(
     { caller, body }: Pick<NewCommand, "caller" | "body">,
-    { raft, tables }: NodeState,
+    { tables }: NodeState,
   ):
     | {
         readonly kind: "upgradeInProgress";
@@ -81,21 +81,7 @@ export class VersionCheck {
       contentSinceVersion(body),
     );
     if (needs <= clusterVersion) return undefined;
-    // A single node raises the version before it writes anything else, so it can accept every
-    // command from the start.
-    if (this.#isAlone(raft) && needs <= this.#software.supported) return undefined;
     return { kind: "upgradeInProgress", needs, clusterVersion };
-  }
-
-  /**
-   * Until the removal of the last other member is committed, that one may still be the leader. A
-   * quarantined node knows only its first membership.
-   */
-  #isAlone({ status }: NodeState["raft"]): boolean {
-    const { membership, memberships, commitIndex, lostLog } = status;
-    const members = membersOf(membership);
-    const isSettled = lostLog === null && memberships.every(({ index }) => index <= commitIndex);
-    return isSettled && members.length === 1 && members[0] === this.#self;
   }
 
   /**
@@ -129,10 +115,7 @@ export class VersionCheck {
     if (payload.kind === "clusterVersion") this.#check(payload.version);
   }
 
-  /**
-   * The version that this node should propose now, if it is the leader. It must be proposed before
-   * the commands of the same step, which may depend on it in a single-node cluster.
-   */
+  /** The version that this node should propose now, if it is the leader. */
   wanted({ raft: { status }, tables }: NodeState): number | undefined {
     if (status.role !== "leader") return undefined;
     const { clusterVersion } = readMeta(tables);

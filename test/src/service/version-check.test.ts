@@ -204,21 +204,10 @@ test("a command carries its origin only once all nodes can read it", () => {
   ]);
 });
 
-test.for([
-  { member: "n1", commitIndex: 5, error: undefined },
-  // The leader that is being removed would append the command without raising the version.
-  { member: "n1", commitIndex: 4, error: "upgradeInProgress" },
-  // This node has been removed, and the other may run an older release.
-  { member: "n2", commitIndex: 5, error: "upgradeInProgress" },
-  // A quarantined founder is back at its first membership, although the cluster has grown.
-  { member: "n1", commitIndex: 5, lostLog: { term: 3 }, error: "upgradeInProgress" },
-])(
-  "if entry 5 leaves only $member and $commitIndex is committed, n1 answers a new command with $error",
-  ({ member, commitIndex, lostLog = null, error }) => {
-    const membership = { voters: [member], votersOutgoing: [], learners: [], learnersNext: [] };
-    const status = { membership, memberships: [{ index: 5, membership }], commitIndex, lostLog };
-    const node = { raft: { status }, tables: MachineFixture.at(1).tables };
-    const check = new VersionCheck(toNodeId("n1"), newer);
-    expect(check.refusal({ caller: null, body: breakLock }, node)?.kind).toBe(error);
-  },
-);
+test("the only member proposes no command before its version has risen", () => {
+  const membership = { voters: ["n1"], votersOutgoing: [], learners: [], learnersNext: [] };
+  const status = { membership, memberships: [], commitIndex: 5, lostLog: null, leaderId: "n1" };
+  const node = { raft: { status }, tables: MachineFixture.at(1).tables };
+  const check = new VersionCheck(toNodeId("n1"), newer);
+  expect(check.refusal({ caller: null, body: breakLock }, node)?.kind).toBe("upgradeInProgress");
+});
