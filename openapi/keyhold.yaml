@@ -6781,6 +6781,7 @@ components:
               id: { type: string }
               clusterId: { type: string }
               peerUrl: { type: string }
+        skippedEntries: { type: integer, format: int64, minimum: 0, description: "Committed entries that this node has skipped since its start, because it could not read them. Releases up to 0.6.0 omit it." }
         stateMismatch:
           description: Set if this node's state differed from that of the leader `leaderId` at the log index `index`. Either of the two may be corrupt. It is null again after a complete comparison without a difference, or once a majority has sided with this node. Nodes of release 0.1 omit it.
           type: [object, "null"]

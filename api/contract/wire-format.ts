@@ -198,6 +198,7 @@ export function clusterShape(
     quarantined: status.quarantined,
     voteWithheld: status.voteWithheld,
     stateMismatch: status.stateMismatch,
+    skippedEntries: status.skippedEntries,
     diverged: status.diverged,
     replacedBy: status.replacedBy,
     foreignPeers: status.foreignPeers,

@@ -4131,6 +4131,11 @@ export interface components {
                 readonly clusterId: string;
                 readonly peerUrl: string;
             }[];
+            /**
+             * Format: int64
+             * @description Committed entries that this node has skipped since its start, because it could not read them. Releases up to 0.6.0 omit it.
+             */
+            readonly skippedEntries?: number;
             /** @description Set if this node's state differed from that of the leader `leaderId` at the log index `index`. Either of the two may be corrupt. It is null again after a complete comparison without a difference, or once a majority has sided with this node. Nodes of release 0.1 omit it. */
             readonly stateMismatch?: {
                 /** Format: int64 */

@@ -70,6 +70,13 @@ export function findingsOf(view: ClusterView, endpoints: readonly string[]): rea
     ...lineageFindings(view),
     ...members.flatMap(({ id, own }) => (own?.diverged === true ? [divergedFinding(id)] : [])),
     ...mismatchFindings(view),
+    ...members.flatMap(({ id, own }) =>
+      warnIf(
+        (own?.skippedEntries ?? 0) > 0,
+        `${id} has skipped committed entries that it could not read: ${own?.skippedEntries}`,
+        "its state may differ; see docs/operations/troubleshooting.md#replicas-differ",
+      ),
+    ),
     ...readinessFindings(view),
     ...namesakes.flatMap(namesakeFindings),
     ...unreachable

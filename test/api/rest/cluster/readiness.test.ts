@@ -46,3 +46,10 @@ test("a waiting node's reason reaches /readyz, the metric and doctor, whatever i
     { url, reason, cause: "reworded", backup },
   ]);
 });
+
+test("the status counts the entries that the node has skipped", async () => {
+  const api = await startApi();
+  onTestFinished(() => api.stop());
+  api.service.show({ skippedEntries: 2 });
+  expect(await (await fetch(`${api.url}/v1/cluster`)).json()).toMatchObject({ skippedEntries: 2 });
+});

@@ -256,6 +256,17 @@ describe("cluster health", () => {
     },
   );
 
+  test("doctor warns of a node that has skipped an entry", () => {
+    const healthy = view([true, true, true]);
+    const members = healthy.members.map((one, at) => ({
+      ...one,
+      own: { ...one.own, skippedEntries: [undefined, 0, 2][at] },
+    }));
+    expect(findingsOf({ ...healthy, members }, ["http://n1"]).slice(1)).toMatchObject([
+      { level: "warning", what: "n3 has skipped committed entries that it could not read: 2" },
+    ]);
+  });
+
   test("doctor suggests replacing a member only while there is a quorum", () => {
     const advice = (seen: ClusterView) => findingsOf(seen, ["http://n1"])[1]?.help;
     expect(advice(view([true, true, false]))).toContain("member replace");
