@@ -91,7 +91,7 @@ class CallRun {
   readonly #turn: Turn | undefined;
   readonly #unlink: () => void;
   readonly #servedBefore: number;
-  /** The attempts that have failed, other than at a busy node. */
+  /** The attempts that have failed, other than at a node that may only be slow. */
   #failures = 0;
   #mayRefreshPosition: boolean;
   #lastFailure: FailedAttempt | undefined;
@@ -246,7 +246,7 @@ class CallRun {
       budget.earn();
       queue.served += 1;
       queue.lastFailure = undefined;
-    } else if (kind !== "busy") this.#failures += 1;
+    } else if (kind !== "busy" && kind !== "timedOut") this.#failures += 1;
     if (path === undefined) return;
     const nowMs = settings.environment.clock.monotonicMs();
     const tookMs = longPollMs || !this.#sentAt ? undefined : nowMs - this.#sentAt.monotonicMs;

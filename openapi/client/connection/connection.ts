@@ -2,6 +2,7 @@
 import { LinkedList } from "../base/linked-list.ts";
 import { onAbort } from "../base/signals.ts";
 import type { Settings } from "../options.ts";
+import type { Sendable } from "./call-types.ts";
 import { type Effect, Health, type Observation, type Path, reviewMs } from "./health.ts";
 import type { SeenPosition } from "./idempotency.ts";
 import { Link } from "./link.ts";
@@ -37,6 +38,8 @@ export class Connection {
   #callsSinceReview = 0;
   #hasCalls = false;
   #hasWarned = false;
+  /** Calls wait for a link, so any observation may give them a way. */
+  #isLinkAwaited = false;
   #cancelReview: (() => void) | undefined;
 
   constructor(parts: Parts) {
@@ -49,15 +52,26 @@ export class Connection {
   readonly observe = (observation: Observation<Link>): void => {
     const { current } = this.health;
     this.#execute(this.health.observe(observation, this.#nowMs()));
-    if (this.health.current !== current) this.#parts.onCapacity();
+    if (this.health.current !== current || this.#isLinkAwaited) this.#parts.onCapacity();
+    this.#isLinkAwaited = false;
   };
 
   /** Where the next calls go. */
-  route(): Path<Link> {
+  route(isRenewal = false): Path<Link> {
     const { health } = this;
     if (this.#parts.settings.callsOver !== "socket") return { endpoint: health.current };
     for (const link of health.links) link.checkBytes();
-    return health.route();
+    return health.route(isRenewal);
+  }
+
+  /** Whether a call for which `route` has no link must wait for one. Opens it if necessary. */
+  awaitsLink(call: Sendable): boolean {
+    const { health } = this;
+    const suspended = this.#parts.settings.callsOver === "socket" ? health.suspended() : undefined;
+    if (!call.mayUseLink || suspended?.link.calls?.takes(call) !== true) return false;
+    if (suspended.needsDial && this.dialForCalls(health.current) === undefined) return false;
+    this.#isLinkAwaited = true;
+    return true;
   }
 
   /** Starts the reviews, which open a link if the work lasts. `isShared`: a link could carry it. */
@@ -178,7 +192,7 @@ export class Connection {
   /** A renewal subscribes its link to the notices about its lease. */
   #followLeases(): void {
     const { leases } = this.#parts;
-    const calls = leases.isEmpty ? undefined : this.route().link?.calls;
+    const calls = leases.isEmpty ? undefined : this.route(true).link?.calls;
     if (calls !== undefined) leases.followOn(calls);
   }
 
@@ -207,6 +221,7 @@ export class Connection {
     for (const link of this.health.links) link.checkBytes();
     this.#execute(this.health.review(demand, this.#nowMs()));
     this.#followLeases();
+    this.#parts.onCapacity();
   }
 
   /** Returns to the state of a new client. A release that is in flight continues over HTTP. */

@@ -8,10 +8,10 @@ import { Backoff, rareRetries } from "./retries.ts";
 import type { ConnectFailure } from "./socket.ts";
 
 /**
- * `good`: it served last, or is untried. `slow`: it responds, but has not served. `silent`: it has
- * not responded in time. `down`: a connection to it was refused or has broken.
+ * `good`: it served last, or is untried. `slow`: it is late or overloaded, and keeps the calls until
+ * a better endpoint has a link. `failed`: it has not responded, or cannot serve.
  */
-export type Verdict = "good" | "slow" | "silent" | "down";
+export type Verdict = "good" | "slow" | "failed";
 
 /** Why a link does not serve. `code` is set if the node rejected the token or the request. */
 export type LinkFailure = {
@@ -114,7 +114,8 @@ type Endpoint = {
   failingSinceMs: number | undefined;
   /** A watch cannot do without a link, so it dials again soon. Calls have HTTP, so they do rarely. */
   readonly dials: Readonly<Record<"forWatches" | "forCalls", Backoff>>;
-  hasServedSinceDial: boolean;
+  /** `confirmed`: a socket has failed in a way that no restart explains, and HTTP has served since. */
+  blocksSockets: "no" | "suspected" | "confirmed";
   /** Of the latest socket that did not connect. */
   dialFailure: LinkFailure & { readonly awaitedUpgrade: boolean };
 };
@@ -167,12 +168,33 @@ export class Health<Link extends LinkStatus> {
     return this.#endpoint(endpoint).verdict;
   }
 
-  /** A link that is ready, to the current endpoint or another good one. Otherwise HTTP. */
-  route(): Path<Link> {
+  /** A link that is ready: to the current endpoint, a good one or a slow one. Otherwise HTTP. */
+  route(isRenewal = false): Path<Link> {
     const link =
       this.readyLink(this.current) ??
-      this.links.find((one) => isReady(one) && this.verdictOf(one.endpoint) === "good");
+      this.#readyAt("good") ??
+      // A node that is cut off answers pings too, and a renewal has no time to try it again.
+      (isRenewal ? undefined : this.#readyAt("slow"));
     return { endpoint: link?.endpoint ?? this.current, link };
+  }
+
+  /**
+   * If `route` has no link although one is open, calls wait for a link instead of taking HTTP. There
+   * they would each pay for a handshake, at a time when the cluster may only be slow. Returns the open
+   * link, and whether the wait needs a handshake with the current endpoint, or only a pong from it.
+   */
+  suspended(): { readonly link: Link; readonly needsDial: boolean } | undefined {
+    const [link, second] = this.links.filter(mayCarryCalls);
+    const atCurrent = this.find(this.current, (one) => isOpen(one) || one.state === "stalled");
+    // Its handshake is overdue, or it cannot carry calls.
+    if (link === undefined || atCurrent?.isInDoubt === false) return undefined;
+    if (atCurrent === undefined) return { link, needsDial: true };
+    // The pong is overdue. Behind a load balancer, a second link may reach another node.
+    return { link, needsDial: second === undefined && atCurrent.silentMs >= reviewMs };
+  }
+
+  #readyAt(verdict: Verdict): Link | undefined {
+    return this.links.find((link) => isReady(link) && this.verdictOf(link.endpoint) === verdict);
   }
 
   /**
@@ -212,7 +234,7 @@ export class Health<Link extends LinkStatus> {
       this.#weigh(kind, path, nowMs);
       // It was worth waiting for, but another node may be idle.
       if (kind === "served" && (observation.tookMs ?? 0) > this.#options.attemptTimeoutMs)
-        this.#fail(path.endpoint, "slow", nowMs);
+        this.#fail(path.endpoint, "busy", nowMs);
     } else if (observation.link.state !== "closed") this.#observeLink(observation, nowMs);
     return this.#takeEffects();
   }
@@ -233,7 +255,8 @@ export class Health<Link extends LinkStatus> {
       return [{ kind: "rest" }];
     }
 
-    if (this.find(this.current, isOpen) === undefined) this.current = this.route().endpoint;
+    if (this.find(this.current, isOpen) === undefined) 
+      this.current = this.#readyAt("good")?.endpoint ?? this.current;
     const primary = this.find(this.current, isUsable);
     for (const link of this.links) {
       const isKept = link === primary || link.hasWatches || link.hasCallers;
@@ -256,11 +279,10 @@ export class Health<Link extends LinkStatus> {
     if (evidence === "served") {
       known.verdict = "good";
       path.failingSinceMs = undefined;
-      known.hasServedSinceDial = true;
+      if (known.blocksSockets === "suspected") known.blocksSockets = "confirmed";
       return;
     }
-    const isAnswer = evidence === "busy" || evidence === "rejected";
-    this.#fail(endpoint, isAnswer ? "slow" : evidence === "broken" ? "down" : "silent", nowMs);
+    this.#fail(endpoint, evidence, nowMs);
     if (evidence === "busy") return;
 
     // A load balancer can tie a connection to a node that is cut off. Once every endpoint has had
@@ -272,15 +294,16 @@ export class Health<Link extends LinkStatus> {
     else this.#effects.push({ kind: "closeIdle", endpoint });
   }
 
-  #fail(endpoint: string, verdict: Verdict, nowMs: number): void {
+  #fail(endpoint: string, evidence: Exclude<Evidence, "served">, nowMs: number): void {
+    const verdict: Verdict = evidence === "busy" ? "slow" : "failed";
     Object.assign(this.#endpoint(endpoint), { verdict, failedAtMs: nowMs });
     if (this.current === endpoint) this.current = this.#next();
-    if (verdict === "slow") return;
+    if (evidence === "busy" || evidence === "rejected") return;
 
     // The endpoint's other connections may be as dead, and so may the links that nothing has tried.
-    if (verdict === "silent") this.#effects.push({ kind: "closeIdle", endpoint });
+    if (evidence === "timedOut") this.#effects.push({ kind: "closeIdle", endpoint });
     for (const link of this.links) {
-      const isUntried = verdict === "silent" && link.unusedReviews > 0;
+      const isUntried = evidence === "timedOut" && link.unusedReviews > 0;
       if (!link.takesCalls || !(link.endpoint === endpoint || isUntried)) continue;
       link.isInDoubt = true;
       if (!link.owesPong) this.#ping(link);
@@ -316,9 +339,9 @@ export class Health<Link extends LinkStatus> {
         return;
       case "ponged":
         this.#heard(link);
+        if (link.isInDoubt && known.verdict === "failed") known.verdict = "slow";
         link.isInDoubt = false;
         link.owesPong = false;
-        if (known.verdict !== "good") known.verdict = "slow";
         return;
       case "expired":
         link.isRetired = true;
@@ -378,25 +401,25 @@ export class Health<Link extends LinkStatus> {
     if (state === "connecting") this.#dialFailed(link, nowMs);
     // A proxy may break each socket right after its handshake.
     else if (takesCalls && reviews * reviewMs < silentMs) this.#socketFailed(link, nowMs);
-    if (wasInUse) this.#linkFailed(link, "down", nowMs);
+    if (wasInUse) this.#linkFailed(link, "broken", nowMs);
   }
 
   /** The cause may have ended the unused links too, without a sign. A new link shows that sooner. */
-  #linkFailed(link: Link, verdict: Verdict, nowMs: number): void {
+  #linkFailed(link: Link, evidence: "broken" | "timedOut", nowMs: number): void {
     for (const other of this.links)
       if (other !== link && other.unusedReviews > 0 && !other.hasWatches && !other.hasCallers)
         this.#effects.push({ kind: "close", link: other });
-    this.#fail(link.endpoint, verdict, nowMs);
+    this.#fail(link.endpoint, evidence, nowMs);
   }
 
   #socketFailed({ endpoint, failure }: Link, nowMs: number): void {
     const known = this.#endpoint(endpoint);
-    const isRepeated = known.dials.forCalls.failures > 0 && known.hasServedSinceDial;
-    const isOfSockets = failure.code === undefined && failure.cause !== "down";
+    const isRepeated = known.dials.forCalls.failures > 0 && known.blocksSockets === "confirmed";
+    const isOfSockets = failure.code === undefined && failure.cause !== "down" && failure.cause !== "busy";
     if (failure.cause === "unloadable" || (isRepeated && isOfSockets && known.verdict === "good"))
       this.#effects.push({ kind: "warn", endpoint, reason: failure.detail });
     known.dials.forCalls.failed(nowMs);
-    known.hasServedSinceDial = false;
+    known.blocksSockets = isOfSockets ? "suspected" : "no";
   }
 
   #dialFailed(link: Link, nowMs: number): void {
@@ -438,7 +461,7 @@ export class Health<Link extends LinkStatus> {
     if (link.silentMs === reviewMs || isQuiet) this.#ping(link);
     if (isSilent(link)) {
       link.failure = { detail: `no response within ${link.silentMs} ms`, cause: "timeout" };
-      if (!wasSilent && !link.isRetired) this.#linkFailed(link, "silent", nowMs);
+      if (!wasSilent && !link.isRetired) this.#linkFailed(link, "timedOut", nowMs);
       this.#effects.push({ kind: "announce", link });
     }
     if ((link.silentMs >= deadMs && !link.hasWatches) || link.unusedReviews * reviewMs > surplusMs)
@@ -477,7 +500,7 @@ export class Health<Link extends LinkStatus> {
           forWatches: new Backoff(retry, random),
           forCalls: new Backoff(rareRetries, random),
         },
-        hasServedSinceDial: false,
+        blocksSockets: "no",
         dialFailure: { detail: "no response", cause: "timeout", awaitedUpgrade: true },
       };
       this.#endpoints.set(url, known);
@@ -510,6 +533,10 @@ function isUsable(link: LinkStatus): boolean {
   return link.takesCalls && isOpen(link);
 }
 
+function mayCarryCalls(link: LinkStatus): boolean {
+  return link.takesCalls && !link.isRetired && link.reviewsSinceBulk > 1;
+}
+
 function isReady(link: LinkStatus): boolean {
-  return isUsable(link) && !link.isInDoubt && link.reviewsSinceBulk > 1;
+  return mayCarryCalls(link) && isOpen(link) && !link.isInDoubt;
 }

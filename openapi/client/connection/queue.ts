@@ -69,7 +69,8 @@ export class Queue {
       this.#isFlushScheduled = false;
       const path = this.#connection.route();
       for (const lane of lanes) {
-        if (this.#waiting[lane].length > 0) this.#flush(lane, path);
+        if (this.#waiting[lane].length > 0)
+          this.#flush(lane, lane === "renewal" ? this.#connection.route(true) : path);
         // Renewals and long polls have a message of their own, which a node parses sooner.
         if (lane === "poll" || lane === "ordinary") path.link?.calls?.flush();
       }
@@ -82,6 +83,8 @@ export class Queue {
     const calls = lane === "alone" ? undefined : path.link?.calls;
     const endpoint = this.#connection.health.current;
     const http = this.#httpOf(endpoint);
+    // A renewal must reach another node at once, because this one may be silent.
+    const mayAwaitLink = path.link === undefined && lane !== "renewal" && lane !== "alone";
     const batches: Batch[] = [];
     let taken = 0;
     for (const call of waiting) {
@@ -90,6 +93,8 @@ export class Queue {
       } else if (call.mayUseLink && calls?.takes(call)) {
         if (!calls.hasCapacity(lane)) break;
         calls.add(call, lane, call.start(path));
+      } else if (mayAwaitLink && this.#connection.awaitsLink(call)) {
+        break;
       } else if (lane === "poll" && !this.#mayPoll(call, endpoint)) {
         // The waiter keeps its position, and asks again after a backoff.
         call.holdMs = 0;

@@ -56,9 +56,9 @@ function start(endpoints = ["a", "b", "c"], random = () => 0) {
 describe("the verdict", () => {
   test.each([
     ["busy", "slow"],
-    ["rejected", "slow"],
-    ["timedOut", "silent"],
-    ["broken", "down"],
+    ["rejected", "failed"],
+    ["timedOut", "failed"],
+    ["broken", "failed"],
   ])("after %s is %s, on a link as over HTTP, until the endpoint serves", (kind, verdict) => {
     for (const hasLink of [false, true]) {
       const { health, note, open } = start();
@@ -241,6 +241,51 @@ describe("a socket is opened", () => {
       [[], []],
     ]);
   });
+});
+
+test.each([
+  ["down", "busy"],
+  ["busy", "busy"],
+  ["down", undefined],
+  [undefined, "busy"],
+])("a restart whose sockets fail as %s and %s gives no warning", (...causes) => {
+  const { dial, observe, note } = start(["a"]);
+  const effects = causes.flatMap((cause) => {
+    note("served", "a");
+    return observe({ kind: "closed", link: dial("a"), failure: { detail: "", cause } });
+  });
+  expect(effects).toEqual([]);
+});
+
+describe("while the next endpoint has no link", () => {
+  test("calls stay on the link of a slow node, and renewals leave it", () => {
+    const { health, open, note, review } = start();
+    const link = open("a");
+    note("busy", "a", { link });
+    expect([health.route().link, health.route(true)]).toEqual([link, { endpoint: "b" }]);
+    expect(review(1, { isHolding: true })).toEqual(["dial b"]);
+  });
+
+  test("calls wait for one after a timeout, until its handshake is overdue or a pong arrives", () => {
+    const { health, open, note, dial, observe } = start();
+    const link = open("a");
+    note("timedOut", "a", { link });
+    expect(health.suspended()).toEqual({ link, needsDial: true });
+    observe({ kind: "stalled", link: dial("b"), failure: { detail: "" } });
+    expect(health.suspended()).toBeUndefined();
+    observe({ kind: "ponged", link });
+    expect(health.route().link).toBe(link);
+  });
+});
+
+test("a client with one endpoint opens a second link only if a pong is overdue, and no third", () => {
+  const { health, open, note, review } = start(["a"]);
+  note("timedOut", "a", { link: open("a") });
+  expect(health.suspended().needsDial).toBe(false);
+  review(2);
+  expect(health.suspended().needsDial).toBe(true);
+  note("timedOut", "a", { link: open("a") });
+  expect(health.suspended().needsDial).toBe(false);
 });
 
 test("after any history, calls go only to a link that is open and has answered since a timeout", () => {
