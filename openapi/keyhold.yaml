@@ -182,6 +182,7 @@ paths:
         - $ref: "#/components/parameters/Override"
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/RequestSince"
+        - $ref: "#/components/parameters/Follows"
         - $ref: "#/components/parameters/Store"
         - $ref: "#/components/parameters/Timeout"
       x-codeSamples:
@@ -314,6 +315,7 @@ paths:
         - $ref: "#/components/parameters/Override"
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/RequestSince"
+        - $ref: "#/components/parameters/Follows"
         - $ref: "#/components/parameters/Store"
         - $ref: "#/components/parameters/Timeout"
       x-codeSamples:
@@ -439,6 +441,7 @@ paths:
         - $ref: "#/components/parameters/Override"
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/RequestSince"
+        - $ref: "#/components/parameters/Follows"
         - $ref: "#/components/parameters/Store"
         - $ref: "#/components/parameters/Timeout"
       x-codeSamples:
@@ -1370,6 +1373,7 @@ paths:
         - $ref: "#/components/parameters/Override"
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/RequestSince"
+        - $ref: "#/components/parameters/Follows"
         - $ref: "#/components/parameters/Store"
         - $ref: "#/components/parameters/Timeout"
       x-codeSamples:
@@ -1842,6 +1846,7 @@ paths:
         - $ref: "#/components/parameters/Override"
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/RequestSince"
+        - $ref: "#/components/parameters/Follows"
         - $ref: "#/components/parameters/Store"
         - $ref: "#/components/parameters/Timeout"
       x-codeSamples:
@@ -2085,6 +2090,7 @@ paths:
       parameters:
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/RequestSince"
+        - $ref: "#/components/parameters/Follows"
         - $ref: "#/components/parameters/Store"
         - $ref: "#/components/parameters/Timeout"
       x-codeSamples:
@@ -4309,6 +4315,11 @@ components:
         every retry. If the request may have run and been forgotten since that position, the response is 504 `outcome_unknown`
         with `forgotten`.
       schema: { $ref: "#/components/schemas/Position" }
+    Follows:
+      name: follows
+      in: query
+      description: Orders this write after others that are still in flight.
+      schema: { $ref: "#/components/schemas/Follows" }
     Store:
       name: Keyhold-Store
       in: header
@@ -4962,6 +4973,13 @@ components:
       type: string
       pattern: "^[!-~]{1,128}$"
       example: 3f0c5f1e-6a57-4a43-9d7a-9d1c5f7f4f10
+    Follows:
+      type: string
+      description: |
+        The idempotency keys of up to 16 writes of the same principal, separated by spaces. This write is executed only after them,
+        whether they have succeeded or not. If one does not reach the log within a quarter of the timeout, this write gets 503
+        `overloaded` with the limit `followsMs`. A retry may name other keys. Nodes up to version 0.6.0 reject it.
+      pattern: "^[!-~]{1,128}( [!-~]{1,128}){0,15}$"
     Position:
       type: string
       pattern: '^[!-~]{1,128}\.[0-9]{1,15}$'
@@ -6392,6 +6410,7 @@ components:
         guard: { $ref: "#/components/schemas/WriteGuard" }
         idempotencyKey: { $ref: "#/components/schemas/IdempotencyKey" }
         requestSince: { $ref: "#/components/schemas/Position" }
+        follows: { $ref: "#/components/schemas/Follows" }
     DeleteConfigOperation:
       type: object
       description: Deletes a key.
@@ -6407,6 +6426,7 @@ components:
         guard: { $ref: "#/components/schemas/WriteGuard" }
         idempotencyKey: { $ref: "#/components/schemas/IdempotencyKey" }
         requestSince: { $ref: "#/components/schemas/Position" }
+        follows: { $ref: "#/components/schemas/Follows" }
     AddConfigOperation:
       type: object
       description: Adds to a counter.
@@ -6419,6 +6439,7 @@ components:
         guard: { $ref: "#/components/schemas/WriteGuard" }
         idempotencyKey: { $ref: "#/components/schemas/IdempotencyKey" }
         requestSince: { $ref: "#/components/schemas/Position" }
+        follows: { $ref: "#/components/schemas/Follows" }
     WriteGuard:
       type: object
       description: As the query parameters `lock` and `fence`. Nodes up to version 0.5.0 reject it.
@@ -8320,6 +8341,7 @@ components:
         guard: { $ref: "#/components/schemas/WriteGuard" }
         idempotencyKey: { $ref: "#/components/schemas/IdempotencyKey" }
         requestSince: { $ref: "#/components/schemas/Position" }
+        follows: { $ref: "#/components/schemas/Follows" }
     AcquireLocksOperation:
       type: object
       additionalProperties: false

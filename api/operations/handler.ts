@@ -90,11 +90,17 @@ type WriteHeaders = OverrideHeader & {
   readonly "Keyhold-Request-Since"?: string;
 };
 
-type WriteCall = Call & { readonly headers: WriteHeaders; readonly response: AppResponse };
+type WriteCall = Call & {
+  readonly headers: WriteHeaders;
+  readonly query?: { readonly follows?: string; readonly [other: string]: unknown };
+  readonly response: AppResponse;
+};
 
-export function writeOptionsOf({ caller, headers, timeoutMs, response }: WriteCall): WriteOptions {
+export function writeOptionsOf(call: WriteCall): WriteOptions {
+  const { caller, headers, query, timeoutMs, response } = call;
+  const { "Idempotency-Key": idempotencyKey, "Keyhold-Request-Since": requestSince } = headers;
   return namedWriteOptionsOf(
-    { idempotencyKey: headers["Idempotency-Key"], requestSince: headers["Keyhold-Request-Since"] },
+    { idempotencyKey, requestSince, follows: query?.follows },
     { caller, timeoutMs, isPatient: isPatient(response.req) },
   );
 }
@@ -102,15 +108,17 @@ export function writeOptionsOf({ caller, headers, timeoutMs, response }: WriteCa
 export type NamedWrite = {
   readonly idempotencyKey?: string | undefined;
   readonly requestSince?: string | undefined;
+  readonly follows?: string | undefined;
 };
 
 /** As `writeOptionsOf`, for a write that has fields in place of headers. */
 export function namedWriteOptionsOf(
-  { idempotencyKey, requestSince }: NamedWrite,
+  { idempotencyKey, requestSince, follows }: NamedWrite,
   { caller, timeoutMs, isPatient }: Call & { readonly isPatient: boolean },
 ): WriteOptions {
   const since = requestSince === undefined ? null : parsePosition(requestSince);
-  return { caller, requestId: idempotencyKey ?? null, since, timeoutMs, isPatient };
+  const requestId = idempotencyKey ?? null;
+  return { caller, requestId, since, follows: follows?.split(" "), timeoutMs, isPatient };
 }
 
 /**

@@ -59,7 +59,9 @@ const overloads: Record<OverloadLimit, string> = {
   batchTimeoutMs: "Such a request, or an operation in a batch, timed out before it started.",
   batchAnswerBytes:
     "The result does not fit into the batch's response or the socket's output. Send this read as a separate request.",
-  callsInFlight: "Too many calls on one Socket.IO connection have no answer yet.",
+  callsInFlight:
+    "Too many calls on one Socket.IO connection have no answer yet. With the title `Client has a backlog`, the call waited too long in the SDK.",
+  followsMs: "A write that this one `follows` has not reached the log in time.",
   heavyRequestsMax:
     "An expensive request, such as a rollback or a wide transaction, waited half its timeout for a slot.",
   refusalsAtOnceMax:

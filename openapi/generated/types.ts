@@ -2325,6 +2325,12 @@ export interface components {
         /** @example 3f0c5f1e-6a57-4a43-9d7a-9d1c5f7f4f10 */
         readonly IdempotencyKey: string;
         /**
+         * @description The idempotency keys of up to 16 writes of the same principal, separated by spaces. This write is executed only after them,
+         *     whether they have succeeded or not. If one does not reach the log within a quarter of the timeout, this write gets 503
+         *     `overloaded` with the limit `followsMs`. A retry may name other keys. Nodes up to version 0.6.0 reject it.
+         */
+        readonly Follows: string;
+        /**
          * @description A `StoreId`, a dot, and a log index.
          * @example 0b8b3a52-6c0e-4f5e-9f57-6a3c1d2e4f50.1042
          */
@@ -3653,6 +3659,7 @@ export interface components {
             readonly guard?: components["schemas"]["WriteGuard"];
             readonly idempotencyKey?: components["schemas"]["IdempotencyKey"];
             readonly requestSince?: components["schemas"]["Position"];
+            readonly follows?: components["schemas"]["Follows"];
         };
         /** @description Deletes a key. */
         readonly DeleteConfigOperation: {
@@ -3664,6 +3671,7 @@ export interface components {
             readonly guard?: components["schemas"]["WriteGuard"];
             readonly idempotencyKey?: components["schemas"]["IdempotencyKey"];
             readonly requestSince?: components["schemas"]["Position"];
+            readonly follows?: components["schemas"]["Follows"];
         };
         /** @description Adds to a counter. */
         readonly AddConfigOperation: {
@@ -3692,6 +3700,7 @@ export interface components {
             readonly guard?: components["schemas"]["WriteGuard"];
             readonly idempotencyKey?: components["schemas"]["IdempotencyKey"];
             readonly requestSince?: components["schemas"]["Position"];
+            readonly follows?: components["schemas"]["Follows"];
         };
         /** @description As the query parameters `lock` and `fence`. Nodes up to version 0.5.0 reject it. */
         readonly WriteGuard: {
@@ -5607,6 +5616,7 @@ export interface components {
             readonly guard?: components["schemas"]["WriteGuard"];
             readonly idempotencyKey?: components["schemas"]["IdempotencyKey"];
             readonly requestSince?: components["schemas"]["Position"];
+            readonly follows?: components["schemas"]["Follows"];
         };
         readonly AcquireLocksOperation: {
             /** @constant */
@@ -6882,6 +6892,8 @@ export interface components {
          *     with `forgotten`.
          */
         readonly RequestSince: components["schemas"]["Position"];
+        /** @description Orders this write after others that are still in flight. */
+        readonly Follows: components["schemas"]["Follows"];
         /**
          * @description The id of the store that this request is meant for, from `storeId` or the `Keyhold-Store` response header. Any other store
          *     does nothing and returns 412 `store_changed`, so it never mistakes an earlier cluster's fencing token, lease or revision
@@ -6938,6 +6950,7 @@ export type Ticket = components['schemas']['Ticket'];
 export type LeaseId = components['schemas']['LeaseId'];
 export type Key = components['schemas']['Key'];
 export type IdempotencyKey = components['schemas']['IdempotencyKey'];
+export type Follows = components['schemas']['Follows'];
 export type Position = components['schemas']['Position'];
 export type EntityTag = components['schemas']['EntityTag'];
 export type Consistency = components['schemas']['Consistency'];
@@ -7369,6 +7382,7 @@ export type ParameterOverride = components['parameters']['Override'];
 export type ParameterAuthor = components['parameters']['Author'];
 export type ParameterIdempotencyKey = components['parameters']['IdempotencyKey'];
 export type ParameterRequestSince = components['parameters']['RequestSince'];
+export type ParameterFollows = components['parameters']['Follows'];
 export type ParameterStore = components['parameters']['Store'];
 export type ParameterTimeout = components['parameters']['Timeout'];
 export type ParameterVerbose = components['parameters']['Verbose'];
@@ -7504,6 +7518,8 @@ export interface operations {
                 readonly lock?: components["parameters"]["GuardLock"];
                 /** @description The fencing token of the hold on `lock`. */
                 readonly fence?: components["parameters"]["GuardFence"];
+                /** @description Orders this write after others that are still in flight. */
+                readonly follows?: components["parameters"]["Follows"];
             };
             readonly header?: {
                 /**
@@ -7710,6 +7726,8 @@ export interface operations {
                 readonly lock?: components["parameters"]["GuardLock"];
                 /** @description The fencing token of the hold on `lock`. */
                 readonly fence?: components["parameters"]["GuardFence"];
+                /** @description Orders this write after others that are still in flight. */
+                readonly follows?: components["parameters"]["Follows"];
             };
             readonly header?: {
                 /**
@@ -7858,6 +7876,8 @@ export interface operations {
                 readonly lock?: components["parameters"]["GuardLock"];
                 /** @description The fencing token of the hold on `lock`. */
                 readonly fence?: components["parameters"]["GuardFence"];
+                /** @description Orders this write after others that are still in flight. */
+                readonly follows?: components["parameters"]["Follows"];
             };
             readonly header?: {
                 /**
@@ -9856,6 +9876,8 @@ export interface operations {
                 readonly lock?: components["parameters"]["GuardLock"];
                 /** @description The fencing token of the hold on `lock`. */
                 readonly fence?: components["parameters"]["GuardFence"];
+                /** @description Orders this write after others that are still in flight. */
+                readonly follows?: components["parameters"]["Follows"];
             };
             readonly header?: {
                 /**
@@ -10637,6 +10659,8 @@ export interface operations {
                 readonly lock?: components["parameters"]["GuardLock"];
                 /** @description The fencing token of the hold on `lock`. */
                 readonly fence?: components["parameters"]["GuardFence"];
+                /** @description Orders this write after others that are still in flight. */
+                readonly follows?: components["parameters"]["Follows"];
             };
             readonly header?: {
                 /**
@@ -11154,6 +11178,8 @@ export interface operations {
                  *     `name` is an alias of this parameter, and the only spelling that nodes before 0.4.0 accept.
                  */
                 readonly exactName?: components["parameters"]["LockNameInQuery"];
+                /** @description Orders this write after others that are still in flight. */
+                readonly follows?: components["parameters"]["Follows"];
             };
             readonly header?: {
                 /**

@@ -3,12 +3,12 @@
 // described in machine/commands.
 //
 //   layout | tag | [principal] | fields | [optional fields] | [tagged fields]
-//          | request or 0 | [credential] | [checked] | [origin]
+//          | request or 0 | [credential] | [checked] | [follows] | [origin]
 //
 // The layout is `commandLayout` plus one bit each for a caller, a schema validation, optional
-// fields and tagged fields. The request holds a fingerprint of all the bytes before it. That
-// includes the principal, so a remembered outcome belongs to the principal that sent the request
-// first. It excludes the result of schema validation, which may differ in a retry.
+// fields, tagged fields and `follows`. The request holds a fingerprint of all the bytes before it.
+// That includes the principal, so a remembered outcome belongs to the principal that sent the
+// request first. It excludes `checked` and `follows`, which may differ in a retry.
 //
 // A batch is `batchLayout`, the number of its commands, and each of them after its length.
 import { Buffer } from "node:buffer";
@@ -48,6 +48,7 @@ import {
   addressBytesMax,
   batchCommandsMax,
   displayNameBytesMax,
+  followsMax,
   groupsPerPersonMax,
   requestIdBytesMax,
 } from "../machine/limits.ts";
@@ -62,7 +63,8 @@ const checkedBit = 2;
 const optionalBit = 4;
 const batchLayout = commandLayout + 8;
 const taggedBit = 16;
-const knownBits = callerBit | checkedBit | optionalBit | taggedBit;
+const followsBit = 32;
+const knownBits = callerBit | checkedBit | optionalBit | taggedBit | followsBit;
 
 const requestId = field.identifier(requestIdBytesMax);
 const kindField = field.oneOf(kindsByTag, "body.kind");
@@ -99,6 +101,7 @@ const checkedField = named(
     finding: field.oneOf(["kept", "broken", "forced"]),
   }),
 );
+const followsField = named("follows", field.list(requestId, 1, followsMax));
 const batchLengthField = field.integer(2, batchCommandsMax, "batch.length");
 const originField = named(
   "origin",
@@ -115,7 +118,8 @@ const writer = createWriter(commandBytesMax + 512 * 1024);
  * Encodes a command into bytes that the caller owns. Throws MalformedCommand with the invalid
  * field.
  */
-export function encodeCommand({ caller, request, origin, checked, body }: NewCommand): Uint8Array {
+export function encodeCommand(command: NewCommand): Uint8Array {
+  const { caller, request, origin, checked, follows, body } = command;
   writer.offset = 1;
   kindField.write(writer, body.kind);
   const { fields, optionalFields, taggedFields } = definitionOf(body);
@@ -144,10 +148,9 @@ export function encodeCommand({ caller, request, origin, checked, body }: NewCom
     },
   );
   if (caller !== null) credentialField.write(writer, caller.credential);
-  if (checked !== undefined) {
-    writer.bytes[0] = layout + checkedBit;
-    checkedField.write(writer, checked);
-  }
+  writer.bytes[0] = layout + (checked ? checkedBit : 0) + (follows ? followsBit : 0);
+  if (checked !== undefined) checkedField.write(writer, checked);
+  if (follows !== undefined) followsField.write(writer, follows);
   if (origin !== undefined && isAudited(body)) originField.write(writer, origin);
   if (writer.offset > commandBytesMax) throw tooLong();
   return Buffer.from(writtenBytes(writer));
@@ -235,6 +238,7 @@ function readCommand(reader: ByteReader): Command {
       : { kind: "principal" as const, name: principal, credential: credentialField.read(reader) };
   const command: { -readonly [Name in keyof Command]: Command[Name] } = { request, caller, body };
   if (bits & checkedBit) command.checked = checkedField.read(reader);
+  if (bits & followsBit) command.follows = followsField.read(reader);
   if (!isAtEnd(reader) && isAudited(body)) command.origin = originField.read(reader);
   return command;
 }

@@ -24,7 +24,13 @@ import { type Draft, hasLongHistory, newDraft, type ValidatedDraft } from "./sta
 import { metaKey } from "./state/keys.ts";
 import { waitingTicket } from "./state/layouts.ts";
 import { hasDeadlines, readMeta } from "./state/meta.ts";
-import { forgetRequests, recallRequest, rememberRequest, scopedRequest } from "./state/requests.ts";
+import {
+  forgetRequests,
+  hasOutcome,
+  recallRequest,
+  rememberRequest,
+  scopedRequest,
+} from "./state/requests.ts";
 import type { TableWrite, TableWriter } from "./state/tables.ts";
 import { toRevision } from "./types.ts";
 import { idleExpirySinceVersion, stagedKeyRetentionSinceVersion } from "./versions.ts";
@@ -161,8 +167,12 @@ function raiseClusterVersion(draft: Draft, version: number): void {
  * Authorizes the command again, because permissions may have been revoked since it was proposed.
  */
 function executeAsCaller(draft: Draft, command: Command): Outcome {
-  const { caller, body } = command;
+  const { caller, body, follows } = command;
   draft.requester = command;
+  // This comes first, because later requests take any remembered outcome, even a denial, as proof
+  // that the earlier ones have theirs.
+  if (follows?.some((id) => !hasOutcome(draft.tables, caller?.name, id)))
+    return err({ kind: "outOfOrder" });
   if (caller === null) return executeOnce(draft, command, undefined);
   const authorized = authorize(draft.tables, {
     caller,

@@ -387,6 +387,8 @@ export type Command = {
   readonly caller: PrincipalCaller | null;
   /** The result of schema validation, if the command needed it. */
   readonly checked?: Checked;
+  /** The IDs of the caller's requests that must have an outcome before this one is executed. */
+  readonly follows?: readonly string[];
   /** Only audited commands carry it. */
   readonly origin?: Origin;
   readonly body: CommandBody;
@@ -431,6 +433,7 @@ export const urgentKinds: ReadonlySet<CommandKind> = new Set([
 export type NewCommand = Pick<Command, "caller" | "body"> & {
   readonly request: CommandName | null;
   readonly checked?: Command["checked"];
+  readonly follows?: Command["follows"];
   readonly origin?: Command["origin"];
 };
 
@@ -713,7 +716,13 @@ export type LimitName =
  */
 export type CheckOutdated = { readonly kind: "checkOutdated" };
 
-export type Outcome = Result<CommandResults[keyof CommandResults], CommandError | CheckOutdated>;
+/** A request that the command follows has no outcome yet. Nothing is executed or remembered. */
+type OutOfOrder = { readonly kind: "outOfOrder" };
+
+export type Outcome = Result<
+  CommandResults[keyof CommandResults],
+  CommandError | CheckOutdated | OutOfOrder
+>;
 export type OutcomeOf<Kind extends keyof CommandResults> = Result<
   CommandResults[Kind],
   CommandError

@@ -332,6 +332,8 @@ export const quotaBytesDefault = 128 * 1024 * 1024;
 
 /** Remembered requests: 20 s at 5,000 per second, which is longer than a client retries. */
 export const requestsMax = 100_000;
+/** The requests that one command can follow. Apply looks up each. */
+export const followsMax = 16;
 /** Milliseconds of cluster time after which a request is forgotten. */
 export const requestAgeMsMax = 24 * 60 * 60 * 1000;
 /** Requests that one entry forgets at most. An entry adds one. */

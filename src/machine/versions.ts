@@ -110,3 +110,5 @@ export const waitingSetsSinceVersion = 10;
 export const finalGrantRenewsSinceVersion = 11;
 /** A break can name its hold by the fencing token. */
 export const fencedBreakSinceVersion = 11;
+/** A command can name the requests that it follows. */
+export const followsSinceVersion = 11;

@@ -366,6 +366,10 @@ export class KeyholdNode implements KeyholdService {
     return longPoll ?? written;
   }
 
+  awaitFollowed(options: WriteOptions): Promise<Result<null, ServiceError>> {
+    return this.#writer.awaitFollowed(options);
+  }
+
   check(command: CommandBody, options: CallOptions): Promise<Result<null, ServiceError>> {
     return this.#writer.check(command, options);
   }

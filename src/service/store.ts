@@ -33,6 +33,7 @@ import { type StateWait, StateWaits } from "./state-waits.ts";
 import type { CommandResult } from "./types.ts";
 import { type SoftwareVersion, softwareVersion, VersionCheck } from "./version-check.ts";
 import { Commands } from "./writes/commands.ts";
+import { Predecessors } from "./writes/predecessors.ts";
 import { Renewals } from "./writes/renewals.ts";
 import { WriteWindow, windowBytesDefault } from "./writes/write-window.ts";
 
@@ -86,6 +87,8 @@ type UnencodedCommand = {
   readonly request: CommandName | null;
   /** The result of schema validation, if the command needed it. */
   readonly checked?: Checked | undefined;
+  /** Only from `followsSinceVersion` on. */
+  readonly follows?: readonly string[] | undefined;
 };
 
 type Submission = {
@@ -112,6 +115,7 @@ const batching = { lengthMax: batchCommandsMax, join: encodeBatch };
 export class Store {
   readonly driver: Driver<Applied>;
   readonly stateCheck: StateCheck;
+  readonly predecessors: Predecessors;
   readonly #versions: VersionCheck;
   readonly #commands: Commands;
   readonly #renewals: Renewals;
@@ -138,6 +142,7 @@ export class Store {
     this.#versions = new VersionCheck(options.raft.id, options.software ?? softwareVersion);
     this.#versions.checkState(tables);
     this.#commands = new Commands(this.#versions, (index) => this.stateCheck.skipped(index));
+    this.predecessors = new Predecessors(tables);
     this.#renewals = new Renewals({
       leaseIdsMax: options.renewalsPerCommandMax,
       clock: ports.clock,
@@ -180,13 +185,13 @@ export class Store {
    * `MalformedCommand` for one that could not be decoded, because every node would skip it.
    */
   encode(unencoded: UnencodedCommand): Result<Uint8Array, CommandResult> {
-    const { body, request, checked } = unencoded;
+    const { body, request, checked, follows } = unencoded;
     const caller = loggedCaller(unencoded.caller);
     const { driver } = this;
     // Once every member runs this release, they can all read everything.
     const isUpgrading = readMeta(driver.tables).clusterVersion < this.#versions.newest;
     const { origin } = isUpgrading ? this.#versions.originOf(unencoded, driver.tables) : unencoded;
-    const command = encodeCommand({ caller, request, checked, origin, body });
+    const command = encodeCommand({ caller, request, checked, follows, origin, body });
     const error = isUpgrading ? this.#versions.refusal({ caller, body }, driver) : undefined;
     return error === undefined ? ok(command) : err(error);
   }
@@ -275,7 +280,10 @@ export class Store {
         this.stateCheck.stateReplaced();
         events.onStateReplaced();
       },
-      caughtUp: () => this.#stateWaits.check(tables),
+      caughtUp: () => {
+        this.#stateWaits.check(tables);
+        this.predecessors.check();
+      },
       buffer: {
         get ready() {
           return renewals.ready;
@@ -302,11 +310,13 @@ export class Store {
         renewals.expire(nowMs);
         this.#window.expire(nowMs);
         this.#stateWaits.expire(nowMs);
+        this.predecessors.expire(nowMs);
       },
       close: () => {
         renewals.close();
         this.#window.close();
         this.#stateWaits.close();
+        this.predecessors.close();
       },
     };
   }

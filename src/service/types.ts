@@ -133,6 +133,8 @@ export type WriteOptions = {
    * remembered.
    */
   readonly since?: StorePosition | null;
+  /** The IDs of the caller's requests that must be executed first, with whatever outcome. */
+  readonly follows?: readonly string[] | undefined;
   /** The write fails with `noLeader` or `outcomeUnknown` after this long. */
   readonly timeoutMs: number;
   /**
@@ -357,6 +359,11 @@ export interface KeyholdService {
     command: Extract<CommandBody, { readonly kind: Kind }>,
     options: WriteOptions,
   ): Promise<Result<CommandResults[Kind], ServiceError>>;
+  /**
+   * Waits until the requests that a write follows are on their way to the log, as `execute` does.
+   * Call it before the write takes a slot that they may still need.
+   */
+  awaitFollowed(options: WriteOptions): Promise<Result<null, ServiceError>>;
   /** Runs the schema validation of a write without executing it. */
   check(command: CommandBody, options: CallOptions): Promise<Result<null, ServiceError>>;
   /**

@@ -19,6 +19,7 @@ import {
   limitConcurrency,
   type RouteResult,
   readOptionsOf,
+  timeLeft,
 } from "../../operations/handler.ts";
 import type { Exchange, Router } from "../router.ts";
 import { guardOf } from "./config-routes.ts";
@@ -53,7 +54,14 @@ function emptyAtTime(timeMs: number) {
 }
 
 export function bindPrefixRoutes(router: Router, context: RouteContext): void {
-  router.bind("deletePrefix", limitConcurrency(deletePrefix, context));
+  const limitedDelete = limitConcurrency(deletePrefix, context);
+  router.bind("deletePrefix", async (exchange) => {
+    const leftMs = timeLeft(exchange.timeoutMs, context);
+    const turn = await context.service.awaitFollowed(keyWriteOptionsOf(exchange, context));
+    return turn.ok
+      ? limitedDelete({ ...exchange, timeoutMs: leftMs() })
+      : fail(turn.error, context);
+  });
   router.bind("rollbackPrefix", limitConcurrency(rollback, context));
 }
 

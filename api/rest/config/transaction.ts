@@ -40,7 +40,9 @@ export async function transact(
   };
   const { conditions = [], writes = [], otherwise = [] } = request;
   const isWide = Math.max(conditions.length, writes.length, otherwise.length) > narrowKeysMax;
-  return isWide ? context.wideTransactions(deadline, run) : run(write.timeoutMs);
+  if (!isWide) return run(write.timeoutMs);
+  const turn = await context.service.awaitFollowed(write);
+  return turn.ok ? context.wideTransactions(deadline, run) : fail(turn.error, context);
 }
 
 function commandOf(request: Parameters<typeof transact>[0], context: RouteContext) {

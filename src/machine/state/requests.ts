@@ -76,6 +76,18 @@ function matchesMigrated(fingerprint: string, kind: CommandBody["kind"]): boolea
   );
 }
 
+/** Whether this principal's request is remembered, under either of the ids of `scopedRequest`. */
+export function hasOutcome(
+  tables: TableWriter,
+  principal: string | undefined,
+  id: string,
+): boolean {
+  const first = rememberedRequest(tables, id);
+  if (principal === undefined) return first !== undefined;
+  if (first !== undefined && (first.principal ?? principal) === principal) return true;
+  return rememberedRequest(tables, principal + principalEnd + id) !== undefined;
+}
+
 /** What is remembered under a request id. */
 export function rememberedRequest(tables: TableWriter, id: string): RequestRecord | undefined {
   return tables.requestIds.find(tables, id);

@@ -1,7 +1,12 @@
 import { err, ok, type Result } from "../../base/result.ts";
 import { Semaphore } from "../../flow/limits.ts";
 import { isTrusted } from "../../machine/caller.ts";
-import { type CommandBody, type CommandResults, urgentKinds } from "../../machine/command.ts";
+import {
+  type Checked,
+  type CommandBody,
+  type CommandResults,
+  urgentKinds,
+} from "../../machine/command.ts";
 import {
   changesRules,
   commandPermissions,
@@ -10,10 +15,12 @@ import {
   withOverrideReason,
 } from "../../machine/commands/table.ts";
 import { readMeta } from "../../machine/state/meta.ts";
+import { followsSinceVersion } from "../../machine/versions.ts";
 import type { Clock, Timers } from "../../replica/ports.ts";
 import type { ReadIndexResult } from "../../replica/read-index.ts";
 import type { Activity } from "../activity.ts";
 import type { Authorizer } from "../authorization.ts";
+import { type Overloaded, overloaded } from "../pending-limits.ts";
 import type { Store } from "../store.ts";
 import type { CallOptions, CommandResult, ServiceError, WriteOptions } from "../types.ts";
 import type { PendingWrites } from "./pending-writes.ts";
@@ -30,6 +37,9 @@ type WriterParts = {
   readonly timers: Pick<Timers, "after">;
   readonly schemas: SchemaChecks;
 };
+
+/** The share of its time for which a write waits for those that it follows. They may be lost. */
+const followsShare = 1 / 4;
 
 /** Takes the commands of clients to the log: puts, locks, leases and all others. */
 export class Writer {
@@ -83,6 +93,14 @@ export class Writer {
     });
     if (!permit.ok) return this.#finish(permit.error, startedAtMs);
 
+    // Otherwise it waits until they are applied. Each rule outdates the validation of the next.
+    const mayFollow =
+      options.follows !== undefined &&
+      readMeta(store.driver.tables).clusterVersion >= followsSinceVersion &&
+      !changesRules(body);
+    const follows = mayFollow ? options.follows : undefined;
+    let proposal = 0;
+    let checked: Checked | undefined;
     let validation: Validation | undefined;
     let mustValidate =
       (writes ?? computed) !== undefined &&
@@ -96,18 +114,30 @@ export class Writer {
 
       for (;;) {
         // Validate, if a schema exists or the command sets a rule.
-        if (mustValidate)
+        if (mustValidate) {
           validation ??= new Validation(body, { deadlineMs, force }, this.#validations);
-        const checked = validation && (await validation.nextRound());
-        if (checked?.ok === false) return this.#finish(checked.error, startedAtMs);
+          const round = await validation.nextRound();
+          if (!round.ok) return this.#finish(round.error, startedAtMs);
+          checked = round.value;
+        }
+
+        // Wait for the requests that it follows. If it has passed one, that must be proposed anew.
+        if (options.follows !== undefined) {
+          const proposedAfter = mayFollow ? proposal : Number.POSITIVE_INFINITY;
+          const timeoutMs = deadlineMs - clock.monotonicMs();
+          const turn = await this.awaitFollowed({ ...options, timeoutMs }, proposedAfter);
+          if (!turn.ok) return this.#finish(turn.error, startedAtMs);
+        }
 
         // Encode. These bytes are forwarded, replicated, logged and applied.
-        const command = store.encode({ body, caller, origin, request, checked: checked?.value });
+        const command = store.encode({ body, caller, origin, request, checked, follows });
         if (!command.ok) return this.#finish(command.error, startedAtMs);
 
         // Propose, and wait until this node has applied the entry.
+        proposal = store.predecessors.proposed(requestId);
         const result = await new Promise<CommandResult>((resolve) => {
           const settle = (ended: CommandResult): void => {
+            store.predecessors.settled(requestId);
             if (ended.kind === "applied" && ended.outcome.ok)
               onSuccess?.(ended.outcome.value as CommandResults[Kind]);
             resolve(ended);
@@ -118,14 +148,25 @@ export class Writer {
         const error = result.kind === "applied" && !result.outcome.ok && result.outcome.error.kind;
         if (error === "schemaViolation" && validation !== undefined)
           return this.#finish(validation.rejection(), startedAtMs);
-        if (error !== "checkOutdated") return this.#finish(result, startedAtMs);
         // A schema or a value has changed since, or the first schema had not reached this node.
-        mustValidate = true;
+        mustValidate = error === "checkOutdated";
+        if (!mustValidate && error !== "outOfOrder") return this.#finish(result, startedAtMs);
       }
     } finally {
       validation?.release();
       permit.value();
     }
+  }
+
+  async awaitFollowed(
+    { follows = [], caller, timeoutMs }: WriteOptions,
+    proposedAfter = 0,
+  ): Promise<Result<null, Overloaded>> {
+    const { store, clock } = this.#parts;
+    const waitMs = Math.max(0, Math.round(followsShare * timeoutMs));
+    const successor = { follows, caller, proposedAfter };
+    const mayPropose = await store.predecessors.wait(successor, clock.monotonicMs() + waitMs);
+    return mayPropose ? ok(null) : err(overloaded("followsMs", waitMs));
   }
 
   /** Validates without proposing, against a state that includes every acknowledged write. */

@@ -266,7 +266,8 @@ function executedCommands(tables: TableWriter, entry: Entry): readonly (Command 
  */
 function isPassedOver(outcome: Outcome | undefined): boolean {
   return (
-    outcome?.ok === false && ["requestForgotten", "checkOutdated"].includes(outcome.error.kind)
+    outcome?.ok === false &&
+    ["requestForgotten", "checkOutdated", "outOfOrder"].includes(outcome.error.kind)
   );
 }
 

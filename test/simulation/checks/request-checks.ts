@@ -26,9 +26,10 @@ export function checkRequests(
   const executed = new Map<string, number>();
   const outcomes = new Map<string, Set<string>>();
   for (const { index, request } of facts) {
-    // The request id may have been forgotten, or a schema has changed. The request was neither
-    // executed nor remembered.
-    if (request === null || /^(requestForgotten|checkOutdated) /.test(request.outcome)) continue;
+    // The request id may have been forgotten, a schema has changed, or the request came too early.
+    // It was neither executed nor remembered.
+    if (request === null || /^(requestForgotten|checkOutdated|outOfOrder) /.test(request.outcome))
+      continue;
     const before = executed.get(request.id);
     if (request.executed && before !== undefined)
       find(`request ${request.id} was carried out at ${before} and again at ${index}`);

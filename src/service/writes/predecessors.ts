@@ -1,0 +1,99 @@
+import type { Caller } from "../../machine/caller.ts";
+import { hasOutcome } from "../../machine/state/requests.ts";
+import type { TableWriter } from "../../machine/state/tables.ts";
+
+type Successor = {
+  /** The request IDs of its predecessors. */
+  readonly follows: readonly string[];
+  readonly caller: Caller;
+  /** A predecessor that is not applied must have a proposal with a higher number than this. */
+  readonly proposedAfter: number;
+};
+
+type Waiter = Successor & {
+  readonly deadlineMs: number;
+  readonly settle: (mayPropose: boolean) => void;
+};
+
+/**
+ * Delays a write until the writes that it follows are applied, or were proposed by this node. They
+ * may arrive later, on another connection or through another node.
+ *
+ * Proposals can still be lost or reordered, so apply checks the order. This only makes that check
+ * succeed in the usual case.
+ */
+export class Predecessors {
+  readonly #tables: TableWriter;
+  /** The number of each request's proposal, until that has a result. */
+  readonly #proposals = new Map<string, number>();
+  /** By the first predecessor that each lacks. */
+  readonly #waiters = new Map<string, Waiter[]>();
+  #lastNumber = 0;
+  #isClosed = false;
+
+  constructor(tables: TableWriter) {
+    this.#tables = tables;
+  }
+
+  /** Returns the proposal's number. Call `settled` when it has a result. */
+  proposed(requestId: string | null): number {
+    this.#lastNumber += 1;
+    if (requestId !== null) {
+      this.#proposals.set(requestId, this.#lastNumber);
+      this.#wake(requestId);
+    }
+    return this.#lastNumber;
+  }
+
+  settled(requestId: string | null): void {
+    if (requestId !== null) this.#proposals.delete(requestId);
+  }
+
+  /** The first predecessor that a write must still wait for. */
+  #missingFor({ follows, caller, proposedAfter }: Successor): string | undefined {
+    const principal = caller.kind === "principal" ? caller.name : undefined;
+    return follows.find(
+      (id) =>
+        (this.#proposals.get(id) ?? 0) <= proposedAfter && !hasOutcome(this.#tables, principal, id),
+    );
+  }
+
+  /** Resolves with false at the deadline. At shutdown, the proposal itself fails. */
+  wait(successor: Successor, deadlineMs: number): Promise<boolean> {
+    return new Promise((settle) => this.#add({ ...successor, deadlineMs, settle }));
+  }
+
+  /** Call it when entries were applied. */
+  check(): void {
+    if (this.#waiters.size === 0) return;
+    for (const [id, waiters] of [...this.#waiters])
+      if (waiters.some((waiter) => this.#missingFor(waiter) !== id)) this.#wake(id);
+  }
+
+  expire(nowMs: number): void {
+    for (const [id, waiters] of this.#waiters) {
+      const left = waiters.filter(({ deadlineMs }) => deadlineMs > nowMs);
+      if (left.length === 0) this.#waiters.delete(id);
+      else this.#waiters.set(id, left);
+      for (const { deadlineMs, settle } of waiters) if (deadlineMs <= nowMs) settle(false);
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const id of this.#waiters.keys()) this.#wake(id);
+  }
+
+  #add(waiter: Waiter): void {
+    const id = this.#isClosed ? undefined : this.#missingFor(waiter);
+    if (id === undefined) waiter.settle(true);
+    else if (this.#waiters.get(id)?.push(waiter) === undefined) this.#waiters.set(id, [waiter]);
+  }
+
+  #wake(id: string): void {
+    const waiters = this.#waiters.get(id);
+    if (waiters === undefined) return;
+    this.#waiters.delete(id);
+    for (const waiter of waiters) this.#add(waiter);
+  }
+}
