@@ -29,6 +29,11 @@ const bounds = {
   slowForMs: 10_000,
   /** Those that the nodes accepted from the start of the fault, as a mean. */
   newConnectionsPerClient: 2,
+  /**
+   * The REST connections that calls other than renewals have opened, unless a node was killed. Real
+   * clients pay for their handshakes too, so a few here are a storm there.
+   */
+  connectionsForCalls: 0,
   /** For the worst client, these two allow a socket and a REST connection to each node. */
   attemptsOfOneClient: 6,
   openConnectionsOfOneClient: 6,
@@ -73,6 +78,8 @@ export async function runOverload(fault: OverloadFault, seed: number): Promise<O
 
   const counts = fleet.applications.map(({ process }) => process.connections.counts);
   for (const count of counts) Object.assign(count, { attempts: 0, accepted: 0 });
+  const openedFor = fleet.applications.map(({ process }) => process.connections.openedFor);
+  for (const urls of openedFor) urls.length = 0;
   await faults[fault](world, fleet);
   const endedAtMs = scheduler.nowMs;
   await world.pass(observedMs + promptMs);
@@ -83,6 +90,10 @@ export async function runOverload(fault: OverloadFault, seed: number): Promise<O
     locksLost: fleet.applications.filter(({ hold }) => hold.signal.aborted).length,
     slowForMs,
     newConnectionsPerClient: counts.reduce((sum, { accepted }) => sum + accepted, 0) / applications,
+    connectionsForCalls:
+      fault === "a leader kill"
+        ? 0
+        : openedFor.flat().filter((url) => !url.endsWith("/keepalive")).length,
     attemptsOfOneClient: Math.max(...counts.map(({ attempts }) => attempts)),
     openConnectionsOfOneClient: Math.max(...counts.map(({ openMax }) => openMax)),
   };

@@ -20,6 +20,8 @@ export type Connection = {
 export class SdkConnections {
   /** `openMax` includes the connections that were still being opened. */
   readonly counts = { attempts: 0, accepted: 0, openMax: 0 };
+  /** The URLs of the requests that have opened a connection. */
+  readonly openedFor: string[] = [];
   readonly #scheduler: Scheduler;
   readonly #route: (origin: string) => number;
   readonly #open = new Set<Connection>();
@@ -58,7 +60,10 @@ export class SdkConnections {
     const connection = [...this.#idle.keys()].findLast(({ origin }) =>
       url.startsWith(`${origin}/`),
     );
-    if (connection === undefined) return this.dial(url);
+    if (connection === undefined) {
+      this.openedFor.push(url);
+      return this.dial(url);
+    }
     this.#idle.delete(connection);
     return connection;
   }
