@@ -180,3 +180,14 @@ export function captureContext(): (callback: () => void) => void {
   const resource = new asyncHooks.AsyncResource("Keyhold");
   return (callback) => resource.runInAsyncScope(callback);
 }
+
+type Storage<Value> = {
+  run<Result>(value: Value, work: () => Result): Result;
+  getStore(): Value | undefined;
+  disable(): void;
+};
+
+/** An AsyncLocalStorage, or undefined in a browser. */
+export function newContextStorage<Value>(): Storage<Value> | undefined {
+  return asyncHooks && new asyncHooks.AsyncLocalStorage<Value>();
+}

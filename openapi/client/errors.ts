@@ -147,7 +147,10 @@ const rows = {
   },
   internal: { retryable: false, meaning: "the node had an unexpected error" },
   no_leader: { retryable: true, meaning: "no leader could be reached; nothing was written" },
-  overloaded: { retryable: true, meaning: "the node is overloaded; nothing was written" },
+  overloaded: {
+    retryable: true,
+    meaning: "the node is overloaded, or the client has a backlog; nothing was written",
+  },
   shutting_down: { retryable: true, meaning: "the node is shutting down; nothing was written" },
   not_ready: { retryable: false, meaning: "the node is not ready for traffic" },
   outcome_unknown: { retryable: true, meaning: "the write may or may not take effect" },
@@ -298,7 +301,7 @@ export function lastErrorIn({ detail }: { readonly detail: string }): string | u
 export function overloaded(detail: string, max: number): wire.OverloadedProblem {
   return {
     type: "urn:keyhold:problem:overloaded",
-    title: "Node is overloaded",
+    title: "Client has a backlog",
     status: 503,
     code: "overloaded",
     detail,
@@ -324,6 +327,32 @@ export function storeChanged(): wire.StoreChangedProblem {
 export function invalidRequest(detail: string): wire.InvalidRequestProblem {
   const type = "urn:keyhold:problem:invalid_request";
   return { type, title: "Invalid request", status: 400, code: "invalid_request", detail };
+}
+
+/**
+ * The type of `result` in the errors that calls return. With the function's own type, one call's error
+ * could not be returned as another's. Assign the error to `UsingError<Value>` to get that type.
+ */
+// biome-ignore lint/suspicious/noExplicitAny: `unknown` would break the programs that read it.
+export type AnyResult = any;
+
+/**
+ * Adds what the user's function returned to an error. Errors get logged, so a result that JSON cannot
+ * hold, such as a BigInt or a cycle, is left out of the error's JSON.
+ */
+export function withResult<Failure extends object, Value>(
+  error: Failure,
+  result: Value,
+): Failure & { readonly result: Value } {
+  function toJSON(this: { readonly result: Value }): object {
+    try {
+      JSON.stringify(this.result);
+      return { ...this };
+    } catch {
+      return { ...this, result: undefined };
+    }
+  }
+  return Object.defineProperty({ ...error, result }, "toJSON", { value: toJSON });
 }
 
 /** The abort reason of a hold's signal. It says why the lock can no longer be relied on. */

@@ -172,6 +172,7 @@ export function createClusterClient(transport: Transport): ClusterClient {
       operation,
       send,
       mutates: true,
+      footprint: "unordered",
       timeoutMs,
       attemptTimeoutMs,
       signal,
@@ -185,6 +186,7 @@ export function createClusterClient(transport: Transport): ClusterClient {
         transport.rest.POST("/v1/compact", { ...target, body: { revision } });
       const reply = await transport.call({
         operation: "compactHistory",
+        footprint: "unordered",
         send,
         mutates: true,
         timeoutMs,

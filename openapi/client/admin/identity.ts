@@ -193,7 +193,8 @@ function createCall(transport: Transport) {
     send: Call<Operation>["send"],
     options: WriteOptions = {},
   ): CallResult<Operation> => {
-    return (/^(get|list)/.test(operation) ? read : mutate)(transport, options, { operation, send });
+    const call = { operation, send, footprint: "unordered" } as const;
+    return (/^(get|list)/.test(operation) ? read : mutate)(transport, options, call);
   };
 }
 

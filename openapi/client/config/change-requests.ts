@@ -1,9 +1,11 @@
 import type * as wire from "../../generated/types.ts";
 import { type CallResult, mutate, queryOf, read } from "../connection/calls.ts";
+import type { Footprint } from "../connection/order.ts";
 import type { Transport } from "../connection/transport.ts";
 import type { ClientError, ProblemOf } from "../errors.ts";
 import { type CallOptions, defined, type WriteOptions } from "../options.ts";
 import { ok, type Result } from "../result.ts";
+import { stagedRoot } from "./staged.ts";
 import { type Expectation, encodeExpectation, encodeWrite } from "./transactions.ts";
 import { type ConfigEntry, decodeEntry, deletionType } from "./value.ts";
 
@@ -306,6 +308,7 @@ export function createChangeRequests(transport: Transport): ChangeRequestClient 
     const text = settings.wireJson.stringify(body);
     return mutate(transport, options, {
       operation: "proposeChanges",
+      footprint: footprintOf(request, changes),
       send: (target) =>
         rest.POST("/v1/change-requests", { ...target, body, bodySerializer: () => text }),
     });
@@ -320,14 +323,15 @@ export function createChangeRequests(transport: Transport): ChangeRequestClient 
   return {
     propose: (changes, options) => propose(undefined, changes, options),
     amend: propose,
-    refresh: ({ id, revision }, options = {}) =>
+    refresh: (request, options = {}) =>
       mutate(transport, options, {
         operation: "refreshChangeRequest",
+        footprint: footprintOf(request),
         send: (target) =>
           rest.POST("/v1/change-requests/{id}/refresh", {
             ...target,
-            params: { path: { id } },
-            body: { revision, ...defined({ seen: options.seen }) },
+            params: { path: { id: request.id } },
+            body: { revision: request.revision, ...defined({ seen: options.seen }) },
           }),
       }),
     get: async (id, options = {}) => {
@@ -370,6 +374,7 @@ export function createChangeRequests(transport: Transport): ChangeRequestClient 
     approve: (request, options = {}) =>
       mutate(transport, options, {
         operation: "approveChangeRequest",
+        footprint: footprintOf(request),
         send: (target) =>
           rest.POST("/v1/change-requests/{id}/approve", {
             ...target,
@@ -379,6 +384,7 @@ export function createChangeRequests(transport: Transport): ChangeRequestClient 
     reject: (request, options = {}) =>
       mutate(transport, options, {
         operation: "rejectChangeRequest",
+        footprint: footprintOf(request),
         send: (target) =>
           rest.POST("/v1/change-requests/{id}/reject", {
             ...target,
@@ -388,6 +394,7 @@ export function createChangeRequests(transport: Transport): ChangeRequestClient 
     withdraw: (request, options = {}) =>
       mutate(transport, options, {
         operation: "withdrawChangeRequest",
+        footprint: footprintOf(request),
         send: (target) =>
           rest.POST("/v1/change-requests/{id}/withdraw", {
             ...target,
@@ -395,4 +402,17 @@ export function createChangeRequests(transport: Transport): ChangeRequestClient 
           }),
       }),
   };
+}
+
+type Keyed = readonly { readonly key: string }[];
+
+/** The client knows the keys of a request that is passed as the cluster returned it. */
+function footprintOf(
+  request: (RequestVersion & { readonly changes?: Keyed }) | undefined,
+  changes: Keyed = [],
+): Footprint {
+  const known = Array.isArray(request?.changes) ? [...request.changes, ...changes] : changes;
+  const keys = known.flatMap(({ key }) => [String(key), stagedRoot + key]);
+  // No key starts with a tab.
+  return { keys: request === undefined ? keys : [...keys, `\t${request.id}`] };
 }

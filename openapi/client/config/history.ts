@@ -12,14 +12,15 @@ import type { Transport } from "../connection/transport.ts";
 import type { ClientError, ProblemOf } from "../errors.ts";
 import {
   type CallOptions,
+  callTimeoutMs,
   defined,
   type OverrideOptions,
   type PartsOptions,
   type ReadOptions,
   type WriteOptions,
 } from "../options.ts";
-import type { Result } from "../result.ts";
-import { ok } from "../result.ts";
+import { err, ok, type Result } from "../result.ts";
+import { stagedRoot } from "./staged.ts";
 import { type Expectation, encodeExpectation } from "./transactions.ts";
 import { type ConfigEntry, decodeEntry } from "./value.ts";
 
@@ -265,24 +266,39 @@ export function createRollbacks(transport: Transport): {
             body,
           }),
       });
-      // With both revisions fixed, every retry is the same transaction.
+      // With both revisions fixed, every retry is the same transaction. The whole call has a turn.
       const execute: Step = (body) =>
-        mutate(transport, options, { ...call(body), footprint: { prefix: String(prefix) } });
+        mutate(transport, options, { ...call(body), footprint: "unordered" });
       const plan: Step = (body) => read(transport, options, call({ ...body, dryRun: true }));
 
-      if (inParts === true) {
-        checkPartsOptions(options);
-        // The whole plan comes first, so that nothing is written if a late key lacks its history.
-        const planned = await allParts(plan, request);
-        if (!planned.ok || dryRun) return planned;
-        const done = await allParts(execute, pinned(request, planned.value), onProgress);
-        return done.ok ? ok({ ...planned.value, ...done.value }) : done;
+      if (inParts === true) checkPartsOptions(options);
+      if (dryRun) return inParts === true ? allParts(plan, request) : plan(request);
+      const footprint = { prefix: String(prefix) };
+      const timeoutMs = callTimeoutMs(transport.settings, options.timeoutMs);
+      const ordered: Step = (body) => mutate(transport, options, { ...call(body), footprint });
+      if (inParts !== true && (fromRevision !== undefined || options.requestId !== undefined))
+        return ordered(request);
+
+      // The plan must see the earlier writes, and no later one.
+      const turn = transport.order.enter(footprint);
+      try {
+        const start = (onReady: () => void) => turn.whenReady(onReady);
+        const unsent = await transport.awaitTurn({ start, timeoutMs, signal: options.signal });
+        if (unsent !== undefined) return err(unsent);
+        if (inParts !== true) {
+          const planned = await plan(request);
+          if (!planned.ok) return planned;
+          return await execute({ ...request, fromRevision: planned.value.fromRevision });
+        }
+      } finally {
+        turn.leave();
       }
-      if (!dryRun && (fromRevision !== undefined || options.requestId !== undefined))
-        return execute(request);
-      const planned = await plan(request);
-      if (!planned.ok || dryRun) return planned;
-      return execute({ ...request, fromRevision: planned.value.fromRevision });
+
+      // The whole plan comes first, so that nothing is written if a late key lacks its history.
+      const planned = await allParts(plan, request);
+      if (!planned.ok) return planned;
+      const done = await allParts(ordered, pinned(request, planned.value), onProgress);
+      return done.ok ? ok({ ...planned.value, ...done.value }) : done;
     },
   };
 }
@@ -337,6 +353,8 @@ export function createPurge(transport: Transport): Purge {
     const body = versions === "all" ? { all: true } : { revisions: versions };
     const reply = await transport.call({
       operation: "purgeConfig",
+      // It also erases the values that were proposed for the key.
+      footprint: { keys: [String(key), stagedRoot + key] },
       name: key,
       send: (target) =>
         transport.rest.POST("/v1/purge/{key}", { ...target, params: { path: { key } }, body }),

@@ -1,7 +1,7 @@
 /** Reads and writes keys: get, put, delete, list, resolve, prefix deletes and counters. */
 import type * as wire from "../../generated/types.ts";
 import { encodeOperation } from "../connection/batches.ts";
-import type { Call, SharedOperation, Target } from "../connection/call-types.ts";
+import type { Call, Ordered, SharedOperation, Target } from "../connection/call-types.ts";
 import {
   checkPartsOptions,
   mutate,
@@ -413,12 +413,12 @@ export function createDeletePrefix(transport: Transport, list: List): DeletePref
       ...guardQuery(guard),
     };
     const header = overrideHeader(defined({ override }));
-    const call: Pick<Call<"deletePrefix">, "operation" | "send" | "storeId" | "footprint"> = {
+    const call: Pick<Call<"deletePrefix">, "operation" | "send" | "storeId"> & Ordered = {
       operation: "deletePrefix",
       send: (target) =>
         transport.rest.DELETE("/v1/config", { ...target, params: { query, header } }),
       storeId: guard?.storeId,
-      footprint: dryRun ? undefined : { prefix: String(prefix), needs: claimsOf(guard) },
+      footprint: dryRun ? "unordered" : { prefix: String(prefix), needs: claimsOf(guard) },
     };
     if (inParts !== true) return (dryRun === true ? read : mutate)(transport, options, call);
     checkPartsOptions(options);

@@ -15,7 +15,7 @@ import {
 } from "./keys.ts";
 import { type ConfigItem, deletionType } from "./value.ts";
 
-const root = "_staged/";
+export const stagedRoot = "_staged/";
 
 /**
  * Options for staging a change. Its comment becomes the comment of the approved version.
@@ -104,15 +104,15 @@ export type StagedClient = {
 export function createStaged(transport: Transport, config: Keys): StagedClient {
   const plain = createKeys(withPlainJson(transport));
   return {
-    put: (key, value, options) => config.put(root + key, value, options),
+    put: (key, value, options) => config.put(stagedRoot + key, value, options),
     delete: (key, options) =>
-      plain.put(root + key, null, { ...options, contentType: deletionType }),
+      plain.put(stagedRoot + key, null, { ...options, contentType: deletionType }),
     list: async (options = {}) => {
-      const page = await config.list({ ...options, prefix: root + (options.prefix ?? "") });
+      const page = await config.list({ ...options, prefix: stagedRoot + (options.prefix ?? "") });
       if (!page.ok) return page;
       const items = page.value.items.map((item) => ({
         ...item,
-        key: item.key.slice(root.length),
+        key: item.key.slice(stagedRoot.length),
         deletes: item.contentType === deletionType,
       }));
       return ok({ ...page.value, items });
@@ -121,7 +121,7 @@ export function createStaged(transport: Transport, config: Keys): StagedClient {
       mutate(transport, options, {
         operation: "approveChange",
         name: key,
-        footprint: { keys: [String(key)] },
+        footprint: { keys: [String(key), stagedRoot + key] },
         send: (target) =>
           transport.rest.POST("/v1/approve/{key}", {
             ...target,
@@ -129,6 +129,6 @@ export function createStaged(transport: Transport, config: Keys): StagedClient {
             body: { revision },
           }),
       }),
-    reject: (key, options) => config.delete(root + key, options),
+    reject: (key, options) => config.delete(stagedRoot + key, options),
   };
 }

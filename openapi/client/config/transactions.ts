@@ -67,9 +67,12 @@ export type Transaction = {
   readonly reads?: readonly string[];
 };
 
+/** `bad_response`: the client's `json` option cannot parse the value. */
+type ReadError = ProblemOf<"getConfig"> | (Omit<wire.Problem, "code"> & BadResponse);
+
 /** The result of a transaction. If it had `reads`, there is one `config.get` result for each. */
 export type Transacted = Omit<wire.TransactionAnswer, "reads"> & {
-  readonly reads?: readonly Result<ConfigEntry, ProblemOf<"getConfig"> | BadResponse>[];
+  readonly reads?: readonly Result<ConfigEntry, ReadError>[];
 };
 
 /** The signature of `config.transact`. */
@@ -131,12 +134,12 @@ export function createTransact(transport: Transport): Transact {
   };
 }
 
-function readOf({
-  status,
-  body,
-}: wire.BatchAnswer): Result<ConfigEntry, ProblemOf<"getConfig"> | BadResponse> {
+function readOf({ status, body }: wire.BatchAnswer): Result<ConfigEntry, ReadError> {
   const detail = findUnreadable(body);
-  if (detail !== undefined) return err({ code: "bad_response", status, detail });
+  if (detail !== undefined) {
+    const [type, title] = ["urn:keyhold:problem:bad_response", "Value cannot be parsed"];
+    return err({ type, title, code: "bad_response", status, detail });
+  }
   return status === 200
     ? ok(decodeEntry(body as wire.ConfigEntry))
     : err(body as ProblemOf<"getConfig">);

@@ -1,9 +1,10 @@
 import type * as wire from "../../generated/types.ts";
 import { pause } from "../base/signals.ts";
+import type { Unsent } from "../connection/backlog.ts";
 import { mutate, overrideHeader } from "../connection/calls.ts";
-import { claimsOf, type Turn } from "../connection/order.ts";
+import { claimsOf } from "../connection/order.ts";
 import type { Transport } from "../connection/transport.ts";
-import { aborted, type ClientError, type ProblemOf, withCause } from "../errors.ts";
+import { type ProblemOf, withCause } from "../errors.ts";
 import { callTimeoutMs, defined } from "../options.ts";
 import { err, ok, type Result } from "../result.ts";
 import {
@@ -36,13 +37,13 @@ export function createUpdate(transport: Transport, get: PlainGet, put: Put) {
     return retryOnConflict<GetError | PutError | InvalidValue>(
       { transport, queues, key, callsUser: true },
       options,
-      async (callOptions) => {
+      async (callOptions, callUser) => {
         const read = await get(key, callOptions());
         if (!read.ok && read.error.code !== "key_not_found") return err(read.error);
         const current = read.ok ? read.value : null;
         const shown = schema === undefined || !read.ok ? read : await typed(read, schema);
         if (!shown.ok && shown.error.code === "invalid_value") return err(shown.error);
-        const value = await compute(shown.ok ? shown.value : null);
+        const value = await callUser(() => compute(shown.ok ? shown.value : null));
         const checked = schema === undefined ? undefined : await checkValue(schema, value);
         if (checked?.ok === false) return checked;
         return put(key, value, {
@@ -113,6 +114,8 @@ export function createPatch(transport: Transport, get: PlainGet): Patch {
         };
         return mutate(transport, callOptions(), {
           operation: "patchConfig",
+          // All rounds share one turn.
+          footprint: "unordered",
           name: key,
           storeId: options.guard?.storeId,
           send: (target) => {
@@ -155,25 +158,40 @@ async function retryOnConflict<Failure extends { readonly code: string; readonly
     guard,
     leaseId,
   }: Limits & Pick<UpdateOptions, "roundsMax" | "guard" | "leaseId">,
-  readAndWrite: (callOptions: () => Limits) => Promise<Result<wire.ConfigWritten, Failure>>,
-): Promise<Result<wire.ConfigWritten, Failure | ClientError>> {
+  readAndWrite: (
+    callOptions: () => Limits,
+    callUser: (compute: () => unknown) => unknown,
+  ) => Promise<Result<wire.ConfigWritten, Failure>>,
+): Promise<Result<wire.ConfigWritten, Failure | Unsent>> {
   const { clock } = transport.settings.environment;
   const roundsMax = given ?? (timeoutMs === undefined ? 16 : Number.POSITIVE_INFINITY);
   const deadlineMs = clock.monotonicMs() + callTimeoutMs(transport.settings, timeoutMs);
   // Computed for each call: the write has only the time that the read left.
-  const callOptions = () =>
-    defined({ signal, timeoutMs: Math.max(1, deadlineMs - clock.monotonicMs()) });
+  const leftMs = () => Math.max(1, deadlineMs - clock.monotonicMs());
+  const callOptions = () => defined({ signal, timeoutMs: leftMs() });
   // The end of its guard or its lease must not overtake any round.
-  const guarded = transport.order.enter({ needs: claimsOf(guard, leaseId) });
-  const turn = transport.order.enter({ keys: [String(key)] });
+  const { order } = transport;
+  const needs = claimsOf(guard, leaseId);
+  const guarded = order.enter({ needs });
+  const callUser = (compute: () => unknown): unknown => {
+    if (needs.length === 0) return compute();
+    // A released hold is renewed for this call, which must end even if the function hangs.
+    const cancel = (clock.setIdleTimer ?? clock.setTimer).call(clock, leftMs(), () =>
+      guarded.leave(),
+    );
+    return order.updates.run({ needs, turn: guarded }, compute).finally(cancel);
+  };
+  const footprint = { keys: [String(key)] };
+  const turn = callsUser ? undefined : order.enter(footprint);
+  const start = (onReady: () => void) =>
+    turn === undefined ? order.after(footprint, onReady) : turn.whenReady(onReady);
   let leave: (() => void) | undefined;
   let conflict: string | undefined;
   try {
-    const unsent = turn.isReady ? undefined : await waitFor(turn, transport, deadlineMs, signal);
+    const unsent = await transport.awaitTurn({ start, timeoutMs: leftMs(), signal });
     if (unsent !== undefined) return err(unsent);
-    if (callsUser) turn.leave();
     for (let round = 0; ; round++) {
-      const written = await readAndWrite(callOptions);
+      const written = await readAndWrite(callOptions, callUser);
       if (written.ok) return written;
       const { code, detail } = written.error;
       if (code === "aborted") return err({ ...written.error, detail: withCause(detail, conflict) });
@@ -190,28 +208,9 @@ async function retryOnConflict<Failure extends { readonly code: string; readonly
     }
   } finally {
     leave?.();
-    turn.leave();
+    turn?.leave();
     guarded.leave();
   }
-}
-
-/** Resolves with an error if the call ends before the earlier writes to its key. */
-async function waitFor(
-  turn: Turn,
-  transport: Transport,
-  deadlineMs: number,
-  signal: AbortSignal | undefined,
-): Promise<ClientError | undefined> {
-  const { clock } = transport.settings.environment;
-  const ready = new AbortController();
-  turn.onReady = () => ready.abort();
-  await pause(clock, deadlineMs - clock.monotonicMs(), signal, transport.stopped, ready.signal);
-  if (turn.isReady) return undefined;
-  const cause = transport.lastFailure();
-  if (signal?.aborted || transport.stopped.aborted) return aborted(undefined, cause);
-  const detail =
-    "The call was not sent, because it waited too long for this client's earlier writes";
-  return { code: "unreachable", detail: withCause(detail, cause), attempts: 0 };
 }
 
 function toExpectation(current: ConfigEntry | null): Expectation {

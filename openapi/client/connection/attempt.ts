@@ -8,11 +8,11 @@ import type { Settings } from "../options.ts";
 import type { AnyCall, Fetched, Sendable, SharedOperation } from "./call-types.ts";
 import { Cancellation, timedOut } from "./cancellation.ts";
 import type { Path } from "./health.ts";
-import { type IdempotencyKey, idempotencyHeaders } from "./idempotency.ts";
+import { type IdempotencyKey, idempotencyHeaders, type SeenPosition } from "./idempotency.ts";
 import type { Link } from "./link.ts";
-import type { Turn } from "./order.ts";
 import type { Queue } from "./queue.ts";
 import { type FailedAttempt, wireTimeoutMs } from "./retries.ts";
+import type { Turn } from "./turn.ts";
 
 export type AttemptOutcome =
   | { readonly kind: "succeeded"; readonly data: unknown }
@@ -20,6 +20,9 @@ export type AttemptOutcome =
   | { readonly kind: "badResponse"; readonly error: BadResponse }
   /** The call's time was up, or it was cancelled, while it waited in the client. */
   | { readonly kind: "unsent" };
+
+/** Its turn has come, but the client has no store position to send with its idempotency key. */
+export const unpositioned = { kind: "unsent" } as const;
 
 export type AttemptPlan = {
   /** The time in which the node must respond, not counting a long poll. */
@@ -31,7 +34,11 @@ export type AttemptPlan = {
   readonly cancellation: Cancellation;
   readonly storeId: string | undefined;
   readonly mayUseLink: boolean;
+  readonly seen: SeenPosition;
   readonly turn: Turn | undefined;
+  /** Whether it may be sent while earlier writes are in flight, and later ones while it is. */
+  readonly mayFollow: boolean;
+  readonly mayBeFollowed: boolean;
   readonly onSend: (path: Path<Link>, sentAt: Moment) => void;
 };
 
@@ -46,6 +53,7 @@ export class Attempt implements Sendable {
   readonly mayUseLink: boolean;
   readonly isBatchable: boolean;
   holdMs: number;
+  follows: string | undefined;
   isOver = false;
   onAbandoned: ((reason: unknown) => void) | undefined;
   /** Set once it has left the queue. From then on, the operation may take effect. */
@@ -56,6 +64,7 @@ export class Attempt implements Sendable {
   readonly #plan: AttemptPlan;
   #limitMs = 0;
   #wasAbandoned = false;
+  #isPlaced = false;
   #cancelTimer = () => {};
   #resolve: (next: Fetched | Slot) => void = () => {};
   #reject: (error: unknown) => void = () => {};
@@ -85,8 +94,7 @@ export class Attempt implements Sendable {
       const next = await new Promise<Fetched | Slot>((resolve, reject) => {
         this.#resolve = resolve;
         this.#reject = reject;
-        if (turn === undefined || turn.isReady) this.#join();
-        else turn.onReady = () => this.#join();
+        this.#join();
         // This follows the queue's flush, after which most attempts are on their way.
         void Promise.resolve().then(() => this.#limitWait());
       });
@@ -94,14 +102,35 @@ export class Attempt implements Sendable {
       const fetched = "onEnd" in next ? await this.#request(next).finally(next.onEnd) : next;
       if (fetched.notifier !== undefined) this.#call.onNotifier?.(fetched.notifier);
       if (fetched.data !== undefined) return { kind: "succeeded", data: fetched.data };
+      turn?.failed();
       return failureIn(fetched, this.#path?.endpoint);
     } catch (error) {
-      return this.#failureOf(error);
+      turn?.failed();
+      return error === unpositioned ? unpositioned : this.#failureOf(error);
     } finally {
       this.isOver = true;
       this.#cancelTimer();
       cancellation.onCancel = undefined;
     }
+  }
+
+  takeTurn(): boolean {
+    const { turn, mayFollow } = this.#plan;
+    if (turn === undefined || this.#isPlaced) return true;
+    const keys = mayFollow || turn.isReady ? turn.follows : undefined;
+    this.follows = keys?.join(" ") || undefined;
+    turn.onChange = keys === undefined ? () => this.#join() : undefined;
+    return keys !== undefined;
+  }
+
+  placed(): void {
+    const { turn, mayBeFollowed } = this.#plan;
+    if (this.#isPlaced) return;
+    this.#isPlaced = true;
+    if (!mayBeFollowed || this.idempotencyKey === undefined) return;
+    // A caller's own key may have been executed long ago, which proves nothing about the others.
+    const { id, since } = this.idempotencyKey;
+    turn?.sent(since === null && this.follows ? [id, ...this.follows.split(" ")] : [id]);
   }
 
   start(path: Path<Link>): number {
@@ -112,6 +141,7 @@ export class Attempt implements Sendable {
     this.#limitMs = Math.min(nodeMs + this.holdMs, this.#plan.deadlineMs - sentAt.monotonicMs);
     this.progress();
     this.#plan.onSend(path, sentAt);
+    this.placed();
     return nodeMs;
   }
 
@@ -131,8 +161,9 @@ export class Attempt implements Sendable {
   answer(fetched: Fetched): void {
     // Nothing has run. A request of its own has wider limits, such as on the depth of a value.
     const { limit } = (fetched.error ?? {}) as { readonly limit?: unknown };
-    if (limit === "batchAnswerBytes" || fetched.response.status === 400) this.resend();
-    else if (this.#end()) this.#resolve(fetched);
+    const isInvalid = fetched.response.status === 400 && this.follows === undefined;
+    if (limit === "batchAnswerBytes" || isInvalid) this.resend();
+    else if (this.#end(fetched.data !== undefined)) this.#resolve(fetched);
   }
 
   resend(): void {
@@ -147,8 +178,11 @@ export class Attempt implements Sendable {
 
   #join(): void {
     const { endpoint, isCleanup, isWaiter, lane } = this.#call;
-    if (this.isOver) return;
-    if (endpoint !== undefined) this.sendAlone(endpoint, () => {});
+    if (this.isOver || !this.takeTurn()) return;
+    const key = this.idempotencyKey;
+    if (key !== undefined && key.since === undefined) key.since = this.#plan.seen.text;
+    if (key !== undefined && key.since === undefined) this.fail(unpositioned);
+    else if (endpoint !== undefined) this.sendAlone(endpoint, () => {});
     else if (this.holdMs > 0) this.#queue.add(this, "poll");
     else if (this.shared === undefined) this.#queue.add(this, "alone");
     // These would leave a lock held and unused while they wait.
@@ -168,10 +202,12 @@ export class Attempt implements Sendable {
   }
 
   /** Returns false if it had ended before. */
-  #end(): boolean {
-    const wasOver = this.isOver;
+  #end(hasSucceeded = false): boolean {
+    if (this.isOver) return false;
     this.isOver = true;
-    return !wasOver;
+    // The queue is about to use the free capacity, and must not send writes that follow this one.
+    if (!hasSucceeded) this.#plan.turn?.failed();
+    return true;
   }
 
   readonly #timeOut = (): void => this.#abandon(timedOut);
@@ -197,7 +233,8 @@ export class Attempt implements Sendable {
     const onSend = () => {
       isEncoded = true;
     };
-    const target = { baseUrl: endpoint, headers, cancellation, onSend, onProgress: this.progress };
+    const { follows, progress: onProgress } = this;
+    const target = { baseUrl: endpoint, headers, follows, cancellation, onSend, onProgress };
     try {
       // A caller's own `fetch` may ignore its signal.
       return await new Promise((resolve, reject) => {

@@ -6,7 +6,7 @@ import { Cancellation } from "./cancellation.ts";
 import type { Rest } from "./rest.ts";
 import { wireTimeoutMs } from "./retries.ts";
 
-type AddedLater = "idempotencyKey" | "requestSince" | "value";
+type AddedLater = "idempotencyKey" | "requestSince" | "follows" | "value";
 type WithoutAdded<Operation> = Operation extends unknown ? Omit<Operation, AddedLater> : never;
 export type OperationFields = WithoutAdded<wire.SocketCalls["calls"][number]["operation"]>;
 
@@ -53,16 +53,17 @@ export function encodeOperation(
 ): SharedOperation | undefined {
   const text = JSON.stringify(operation).slice(0, -1) + (members ? `,${members}` : "");
   if (text.length > operationCharactersMax) return undefined;
-  const { revision, needsWritable, isBatchable } =
-    "guard" in operation ? newerWrite : traits[operation.operation];
-  return { text, revision, needsWritable, isBatchable };
+  const { revision, needsWritable, isBatchable } = traits[operation.operation];
+  // A node of 0.5.0 rejects a guard in a batch, and the write then gets a request of its own.
+  return { text, revision: "guard" in operation ? 2 : revision, needsWritable, isBatchable };
 }
 
-export function operationText({ shared, idempotencyKey }: Sendable): string {
+export function operationText({ shared, idempotencyKey, follows }: Sendable): string {
   if (idempotencyKey === undefined) return `${shared?.text}}`;
   const { id, since } = idempotencyKey;
   const position = typeof since === "string" ? `,"requestSince":${JSON.stringify(since)}` : "";
-  return `${shared?.text},"idempotencyKey":${JSON.stringify(id)}${position}}`;
+  const order = follows === undefined ? "" : `,"follows":${JSON.stringify(follows)}`;
+  return `${shared?.text},"idempotencyKey":${JSON.stringify(id)}${position}${order}}`;
 }
 
 export function fetchedOf({ status, body }: wire.BatchAnswer): Fetched {
@@ -96,6 +97,7 @@ export class Batch {
     this.#calls.push(call);
     this.#characters = characters;
     this.#storeId = storeId;
+    call.placed();
     return true;
   }
 

@@ -13,13 +13,13 @@ import {
   errorTable,
   isRetryable,
   outcomeUnknown,
-  overloaded,
   type ProblemOf,
   storeChanged,
 } from "../errors.ts";
 import { callTimeoutMs, type Settings } from "../options.ts";
 import { err, ok, type Result } from "../result.ts";
-import { Attempt, type AttemptOutcome } from "./attempt.ts";
+import { Attempt, type AttemptOutcome, unpositioned } from "./attempt.ts";
+import { backlogError } from "./backlog.ts";
 import type { AnyCall, Call, CallOutcome, Reply } from "./call-types.ts";
 import { Cancellation } from "./cancellation.ts";
 import type { Connection } from "./connection.ts";
@@ -27,7 +27,7 @@ import type { Evidence, Path } from "./health.ts";
 import type { SeenPosition } from "./idempotency.ts";
 import { findUnreadable } from "./json.ts";
 import type { Link } from "./link.ts";
-import type { Turn, WriteOrder } from "./order.ts";
+import type { WriteOrder } from "./order.ts";
 import type { Queue } from "./queue.ts";
 import type { Rest } from "./rest.ts";
 import {
@@ -35,11 +35,13 @@ import {
   detailOf,
   type FailedAttempt,
   finalError,
+  isIndeterminate,
   newRetryState,
   planRetry,
   type RetryBudget,
 } from "./retries.ts";
 import type { TokenGrace } from "./token-grace.ts";
+import type { Turn } from "./turn.ts";
 
 export type CallParts = {
   readonly settings: Settings;
@@ -64,6 +66,25 @@ const sendingShareMin = 1 / 4;
 
 /** Older nodes ignore `Keyhold-Store`, so the client also compares the store in their responses. */
 const wrongStore = { kind: "rejected", problem: storeChanged() } as const;
+
+type Following = {
+  [Name in keyof operations]: "follows" extends keyof QueryOf<Name> ? Name : never;
+}[keyof operations];
+type QueryOf<Name extends keyof operations> = operations[Name]["parameters"] extends {
+  query?: never;
+}
+  ? unknown
+  : NonNullable<operations[Name]["parameters"]["query"]>;
+
+/** The operations that take `follows`. Each is one command, which reads nothing beforehand. */
+const following: Readonly<Record<Following, true>> = {
+  putConfig: true,
+  deleteConfig: true,
+  addConfig: true,
+  runTransaction: true,
+  deletePrefix: true,
+  proclaim: true,
+};
 
 /** Implements `Transport.call`. */
 export async function runCall<Operation extends keyof operations>(
@@ -94,6 +115,10 @@ class CallRun {
   /** The attempts that have failed, other than at a node that may only be slow. */
   #failures = 0;
   #mayRefreshPosition: boolean;
+  #mayFollow: boolean;
+  /** After a backoff it goes alone, so that one retry does not bring all later writes with it. */
+  #hasBackedOff = false;
+  #latest: Attempt | undefined;
   #lastFailure: FailedAttempt | undefined;
   /** Describes an attempt that was in flight when `AbortSignal.timeout` ended the call. */
   #unanswered: string | undefined;
@@ -114,7 +139,9 @@ class CallRun {
     this.#storeId = call.storeId ?? (isPinned ? parts.seen.storeId : undefined);
     this.#mayRefreshPosition = call.idempotencyKey?.since === undefined;
     this.#servedBefore = parts.queue.served;
-    this.#turn = call.footprint && parts.order.enter(call.footprint);
+    const { footprint = "unordered" } = call;
+    this.#turn = footprint === "unordered" ? undefined : parts.order.enter(footprint);
+    this.#mayFollow = call.operation in following;
     this.#unlink = cancelOnAbort(parts, call, this.#cancellation);
     parts.connection.noteCall(call.batched !== undefined);
   }
@@ -128,17 +155,16 @@ class CallRun {
     const call = this.#call;
     const { seen } = this.#parts;
     while (!this.#cancellation.isCancelled) {
-      const { idempotencyKey } = call;
-      const isUnplaced = idempotencyKey !== undefined && idempotencyKey.since === undefined;
-      let outcome = isUnplaced && seen.text === undefined ? await this.#probe() : undefined;
-      if (outcome === undefined) {
-        // A node that has not joined a cluster sends no position, and executes nothing.
-        if (isUnplaced) idempotencyKey.since = seen.text ?? null;
-        outcome = seen.isOther(this.#storeId) ? wrongStore : await this.#attempt(call);
-        this.#cancelHedge?.();
+      let outcome = seen.isOther(this.#storeId) ? wrongStore : await this.#attempt(call);
+      this.#cancelHedge?.();
+      if (outcome === unpositioned) {
+        const failure = await this.#probe();
+        if (failure === undefined) continue;
+        outcome = failure;
       }
       if (outcome.kind === "succeeded" && seen.isOther(this.#storeId)) outcome = wrongStore;
       if (outcome.kind === "unsent") return err(this.#unsent());
+      if (outcome.kind === "rejected" && this.#wasTooEarly(outcome.problem)) continue;
       this.#record(outcome);
 
       if (outcome.kind === "succeeded") return this.#reply(outcome.data);
@@ -166,7 +192,7 @@ class CallRun {
   }
 
   #attempt(call: AnyCall): Promise<AttemptOutcome> | AttemptOutcome {
-    const { settings, queue } = this.#parts;
+    const { settings, queue, seen } = this.#parts;
     const nowMs = settings.environment.clock.monotonicMs();
     const leftMs = this.#deadlineMs - nowMs;
     // In a busy process, a backoff can outlast the deadline.
@@ -174,7 +200,7 @@ class CallRun {
       return { kind: "unsent" };
     const timeoutMs = this.#attemptTimeoutMs();
     const isProbe = call !== this.#call;
-    return new Attempt(settings, queue, call, {
+    this.#latest = new Attempt(settings, queue, call, {
       timeoutMs,
       deadlineMs: this.#deadlineMs,
       sendByMs: this.#deadlineMs - Math.min(timeoutMs, sendingShareMin * leftMs),
@@ -182,7 +208,10 @@ class CallRun {
       storeId: isProbe ? undefined : this.#storeId,
       // The links may be the cause: a proxy may break them, or tie them to a node that is cut off.
       mayUseLink: this.#failures < settings.endpoints.length,
-      turn: this.#turn,
+      seen,
+      turn: isProbe ? undefined : this.#turn,
+      mayFollow: this.#mayFollow,
+      mayBeFollowed: this.#mayFollow && !this.#hasBackedOff,
       onSend: (path, sentAt) => {
         this.#path = path;
         if (isProbe) return;
@@ -190,7 +219,19 @@ class CallRun {
         this.#firstSentAt ??= sentAt;
         this.#startHedge(path);
       },
-    }).run();
+    });
+    return this.#latest.run();
+  }
+
+  /**
+   * Whether a write was rejected only because it followed others. That says nothing about the node's
+   * health, and the write simply waits for its turn again.
+   */
+  #wasTooEarly(problem: Problem): boolean {
+    if (this.#latest?.follows === undefined) return false;
+    // Nodes up to 0.6.0 reject `follows`.
+    if (problem.code === "invalid_request") this.#mayFollow = false;
+    return !this.#mayFollow || ("limit" in problem && problem.limit === "followsMs");
   }
 
   /** Half of the time is left for a retry. A waiter's lease depends on its next poll. */
@@ -213,7 +254,12 @@ class CallRun {
     if (probe.kind === "unsent") return probe;
     const isDown =
       probe.kind === "noResponse" && [502, 503, 504, undefined].includes(probe.gateway?.status);
-    return isDown && seen.text === undefined ? { ...probe, wasSent: false } : undefined;
+    if (isDown && seen.text === undefined) return { ...probe, wasSent: false };
+    // A node that has not joined a cluster sends no position, and executes nothing.
+    const { idempotencyKey } = this.#call;
+    if (idempotencyKey !== undefined && idempotencyKey.since === undefined)
+      idempotencyKey.since = seen.text ?? null;
+    return undefined;
   }
 
   #startHedge(path: Path<Link>): void {
@@ -246,7 +292,10 @@ class CallRun {
       budget.earn();
       queue.served += 1;
       queue.lastFailure = undefined;
-    } else if (kind !== "busy" && kind !== "timedOut") this.#failures += 1;
+    }
+    // One endpoint may be a load balancer, where only another connection reaches another node.
+    const mayBeSlow = kind === "busy" || (kind === "timedOut" && settings.endpoints.length > 1);
+    if (kind !== "served" && !mayBeSlow) this.#failures += 1;
     if (path === undefined) return;
     const nowMs = settings.environment.clock.monotonicMs();
     const tookMs = longPollMs || !this.#sentAt ? undefined : nowMs - this.#sentAt.monotonicMs;
@@ -320,9 +369,12 @@ class CallRun {
     const { mutates, pauseMsMax, isUnsafeToRetry, lane, longPollMs = 0 } = this.#call;
     const cancellation = this.#cancellation;
     const deadlineMs = this.#deadlineMs;
+    // An earlier write has failed too. This one waits for it, and needs no pause or budget of its own.
+    const isBehind = this.#turn !== undefined && this.#turn.follows === undefined;
+    if (isBehind && !isIndeterminate(failure)) return undefined;
     const next = planRetry(this.#retries, failure, {
       options: settings.retry,
-      pauseMsMax,
+      pauseMsMax: isBehind ? 0 : pauseMsMax,
       mutates,
       callMs: this.#callMs,
       nowMs: clock.monotonicMs(),
@@ -333,6 +385,8 @@ class CallRun {
     if (next.kind === "giveUp") return next.error;
     if (this.#retries.mayHaveHappened && isUnsafeToRetry === true)
       return outcomeUnknown(`the request is not safe to retry; last error: ${detailOf(failure)}`);
+    if (isBehind) return undefined;
+    this.#hasBackedOff = true;
     await pause(clock, next.pauseMs, cancellation.signal);
 
     // The long poll of a waiter renews its lease.
@@ -349,15 +403,11 @@ class CallRun {
   /** The error of a call that has ended while it waited in the client. */
   #unsent(): Problem | ClientError {
     const { queue, connection } = this.#parts;
-    const { served, lastFailure = "no node has responded" } = queue;
     if (this.#cancellation.isCancelled) return this.#aborted();
     if (this.#lastFailure !== undefined) return finalError(this.#retries, this.#lastFailure);
-    const ahead = this.#turn?.isReady === false ? "earlier writes that it must follow" : "calls";
-    const detail = `The call was not sent, because it waited too long for this client's ${ahead}`;
-    const window = connection.route().link?.hello?.calls?.inFlightMax;
-    const max = (this.#turn?.isReady !== false && window) || 1;
-    if (served > this.#servedBefore) return overloaded(`${detail}.`, max);
-    return { code: "unreachable", detail: `${detail}; last error: ${lastFailure}`, attempts: 0 };
+    const window = connection.route().link?.hello?.calls?.inFlightMax ?? 1;
+    const isBehind = this.#turn?.isReady === false;
+    return backlogError(queue, this.#servedBefore, isBehind ? undefined : window);
   }
 
   #aborted(): Aborted {
@@ -365,7 +415,10 @@ class CallRun {
     // A call that has not failed itself may have waited behind others that did.
     const others = served > this.#servedBefore ? undefined : lastFailure;
     const cause = (this.#lastFailure && detailOf(this.#lastFailure)) ?? others ?? this.#unanswered;
-    return aborted(this.#retries.mayHaveHappened ? mayTakeEffect : undefined, cause);
+    if (!this.#retries.mayHaveHappened) return aborted(undefined, cause);
+    const error = aborted("the write may or may not take effect", cause);
+    abortedInFlight.add(error);
+    return error;
   }
 
   /** Returns `error`, unless it would hide that an earlier attempt may have taken effect. */
@@ -434,9 +487,9 @@ function hidesEarlierAttempts(code: string): boolean {
   return early.includes(code) || !Object.hasOwn(errorTable, code);
 }
 
-const mayTakeEffect = "the write may or may not take effect";
+const abortedInFlight = new WeakSet<object>();
 
-/** Whether the mutation that failed with `error` may take effect nevertheless. */
-export function isOutcomeOpen(error: { readonly code: string; readonly detail: string }): boolean {
-  return error.code === "outcome_unknown" || error.detail.startsWith(`aborted; ${mayTakeEffect}`);
+/** Whether the mutation whose call returned this very `error` may take effect nevertheless. */
+export function isOutcomeOpen(error: { readonly code: string }): boolean {
+  return error.code === "outcome_unknown" || abortedInFlight.has(error);
 }

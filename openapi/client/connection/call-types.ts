@@ -39,6 +39,8 @@ export type Lane = "renewal" | "poll" | "passing" | "stale" | "ordinary" | "alon
 export type Target = {
   readonly baseUrl: string;
   readonly headers: Readonly<Record<string, string>>;
+  /** The query parameter of that name. */
+  readonly follows?: string | undefined;
   readonly cancellation: Cancellation;
   /** Called once the request is encoded and on its way. From then on, it may take effect. */
   readonly onSend?: (() => void) | undefined;
@@ -69,7 +71,7 @@ export type Call<Operation extends keyof operations> = {
   readonly batched?: SharedOperation | undefined;
   readonly lane?: "renewal" | "stale" | undefined;
   /** Orders it among the client's other writes. */
-  readonly footprint?: Footprint | undefined;
+  readonly footprint?: Ordered["footprint"];
   /** A request of a waiter that has its queue position, and may already have the lock. */
   readonly isWaiter?: boolean | undefined;
   /** Whether an attempt without a response may have changed something. */
@@ -115,6 +117,12 @@ export type Call<Operation extends keyof operations> = {
   readonly hedge?: { readonly afterMs: number; readonly onSlow: () => void };
 };
 
+/** Every mutation says which of the client's other writes it must not pass. */
+export type Ordered = { readonly footprint: Footprint | "unordered" };
+
+export type NewCall<Operation extends keyof operations> = Call<Operation> &
+  ({ readonly mutates: false } | Ordered);
+
 export type AnyCall = Call<keyof operations>;
 
 /** An attempt, as the queue, a link and a batch see it. */
@@ -132,6 +140,12 @@ export type Sendable = {
   readonly isOver: boolean;
   /** Set by its carrier, and called if it times out or is aborted. */
   onAbandoned: ((reason: unknown) => void) | undefined;
+  /** The idempotency keys of the requests that must be executed first. `takeTurn` sets it. */
+  readonly follows: string | undefined;
+  /** If this returns false, it leaves the queue, and joins it again when its turn has come. */
+  takeTurn(): boolean;
+  /** It has its place in a message or a request, so later writes may join the queue. */
+  placed(): void;
   /** Call it as it is sent. Returns the time in which the node must respond, without `holdMs`. */
   start(path: { readonly endpoint: string }): number;
   /** Restarts its timeout, because its request or its response is moving. */

@@ -3,7 +3,7 @@ import { encodeComment } from "../config/value.ts";
 import type { ClientError, ProblemOf } from "../errors.ts";
 import { type CallOptions, defined, type OverrideOptions, type WriteOptions } from "../options.ts";
 import { ok, type Result } from "../result.ts";
-import type { Call, ResponseOf } from "./call-types.ts";
+import type { Call, Ordered, ResponseOf } from "./call-types.ts";
 import type { Transport } from "./transport.ts";
 
 /** The result of a call: the operation's response, or one of its errors. */
@@ -17,8 +17,9 @@ export async function mutate<Operation extends keyof operations>(
   options: WriteOptions,
   call: Pick<
     Call<Operation>,
-    "operation" | "name" | "send" | "batched" | "storeId" | "closed" | "footprint" | "hasFallback"
-  >,
+    "operation" | "name" | "send" | "batched" | "storeId" | "closed" | "hasFallback"
+  > &
+    Ordered,
 ): CallResult<Operation> {
   const { timeoutMs, signal } = options;
   const reply = await transport.call({

@@ -255,7 +255,7 @@ export class Health<Link extends LinkStatus> {
       return [{ kind: "rest" }];
     }
 
-    if (this.find(this.current, isOpen) === undefined) 
+    if (this.find(this.current, isOpen) === undefined)
       this.current = this.#readyAt("good")?.endpoint ?? this.current;
     const primary = this.find(this.current, isUsable);
     for (const link of this.links) {
@@ -415,7 +415,8 @@ export class Health<Link extends LinkStatus> {
   #socketFailed({ endpoint, failure }: Link, nowMs: number): void {
     const known = this.#endpoint(endpoint);
     const isRepeated = known.dials.forCalls.failures > 0 && known.blocksSockets === "confirmed";
-    const isOfSockets = failure.code === undefined && failure.cause !== "down" && failure.cause !== "busy";
+    const isOfSockets =
+      failure.code === undefined && failure.cause !== "down" && failure.cause !== "busy";
     if (failure.cause === "unloadable" || (isRepeated && isOfSockets && known.verdict === "good"))
       this.#effects.push({ kind: "warn", endpoint, reason: failure.detail });
     known.dials.forCalls.failed(nowMs);

@@ -1,8 +1,10 @@
 /**
  * Keeps a client's writes in the order of their calls, where that matters. It works above the
- * transport, so it holds across sockets, requests, nodes and retries: a write is not sent until the
- * earlier ones that it must not overtake have their results.
+ * transport, so it holds across sockets, requests, nodes and retries.
  */
+import { CallContext } from "../base/call-context.ts";
+import { NameTree } from "./name-tree.ts";
+import { Turn } from "./turn.ts";
 
 /** What a call does that others must not overtake, or must not be overtaken by. */
 export type Footprint = {
@@ -26,92 +28,85 @@ export function claimsOf(hold: Fenced | null | undefined, leaseId?: string | nul
   return leaseId ? [...claims, `lease ${leaseId}`] : claims;
 }
 
-/** A call's position in the order. */
-export class Turn {
-  /** Called once no earlier call is in its way. */
-  onReady: (() => void) | undefined;
-  readonly #onGone: () => void;
-  #ahead = 0;
-  #behind: Turn[] = [];
-  #hasLeft = false;
+/**
+ * The unfinished calls on one name. A later call replaces those that it follows, so each is looked
+ * at only once or twice however many there are.
+ */
+type Users = {
+  /** The last change of every key under the name. */
+  ofPrefix: Turn | undefined;
+  /** The last change of the key, and the additions since. Of a hold, the calls that need it. */
+  last: Turn | undefined;
+  readonly others: Set<Turn>;
+};
 
-  constructor(earlier: Iterable<Turn>, onGone: () => void) {
-    this.#onGone = onGone;
-    for (const other of earlier) {
-      other.#behind.push(this);
-      this.#ahead += 1;
-    }
-  }
-
-  get isReady(): boolean {
-    return this.#ahead === 0;
-  }
-
-  /** A call that gives up while it waits stays in the way, because later ones wait only for it. */
-  leave(): void {
-    this.#hasLeft = true;
-    const gone: Turn[] = this.isReady ? [this] : [];
-    for (const turn of gone) {
-      turn.#onGone();
-      for (const next of turn.#behind.splice(0)) {
-        if (--next.#ahead > 0) continue;
-        if (next.#hasLeft) gone.push(next);
-        else next.onReady?.();
-      }
-    }
-  }
-}
-
-/** The unfinished calls on one key or hold: its last change, and the additions or uses since. */
-type Users = { last: Turn | undefined; readonly others: Set<Turn> };
+type Name = NameTree<Users>;
 
 export class WriteOrder {
-  readonly #keys = new Map<string, Users>();
-  readonly #prefixes = new Map<string, Users>();
-  readonly #holds = new Map<string, Users>();
+  /** The running functions of `update`, each with the turn that keeps its hold from ending. */
+  readonly updates = new CallContext<{ readonly needs: readonly string[]; readonly turn: Turn }>();
+  readonly #keys: Name = new NameTree();
+  readonly #holds: Name = new NameTree();
 
   /** Call `leave` on the result when the call has ended. */
-  enter({ keys = [], counter, prefix, needs = [], ends = [] }: Footprint): Turn {
+  enter(footprint: Footprint, onGone?: () => void): Turn {
+    const { keys = [], counter, prefix, needs = [], ends = [] } = footprint;
+    if (ends.length > 0) this.#skipCallingUpdates(ends);
     const earlier = new Set<Turn>();
-    const follow = (users: Users | undefined, followsOthers = true): void => {
-      if (users?.last !== undefined) earlier.add(users.last);
-      if (followsOthers) for (const other of users?.others ?? []) earlier.add(other);
+    const follow = (turn: Turn | undefined) => turn && earlier.add(turn);
+    const followAll = ({ ofPrefix, last, others }: Users): void => {
+      for (const turn of [ofPrefix, last, ...others]) follow(turn);
     };
-    const names = counter === undefined ? keys : [counter];
-    for (const key of names) follow(this.#keys.get(key), counter === undefined);
-    for (const [other, users] of this.#prefixes)
-      if (names.some((key) => key.startsWith(other)) || overlap(prefix, other)) follow(users);
-    if (prefix !== undefined)
-      for (const [key, users] of this.#keys) if (key.startsWith(prefix)) follow(users);
-    for (const hold of ends) follow(this.#holds.get(hold));
+    const names: Name[] = [];
+    const usersOf = (tree: Name, text: string): Users => {
+      const name = tree.nodeOf(text);
+      names.push(name);
+      for (let above: Name | undefined = name; above; above = above.parent)
+        follow(above.value?.ofPrefix);
+      name.value ??= { ofPrefix: undefined, last: undefined, others: new Set() };
+      return name.value;
+    };
 
-    const removals: (() => void)[] = [];
-    const turn = new Turn(earlier, () => {
-      for (const remove of removals) remove();
+    const changed = keys.map((key) => usersOf(this.#keys, key));
+    const shared = needs.map((hold) => usersOf(this.#holds, hold));
+    if (counter !== undefined) shared.push(usersOf(this.#keys, counter));
+    const range = prefix === undefined ? undefined : usersOf(this.#keys, prefix);
+    if (range !== undefined) changed.push(range);
+    if (prefix !== undefined) this.#keys.nodeOf(prefix).takeBelow().forEach(followAll);
+    for (const users of changed) followAll(users);
+    for (const { last } of shared) follow(last);
+    for (const hold of ends) followAll(usersOf(this.#holds, hold));
+
+    const turn: Turn = new Turn(earlier, () => {
+      for (const name of names) unregister(name, turn);
+      onGone?.();
     });
-    for (const key of names) removals.push(register(this.#keys, key, turn, counter === undefined));
-    if (prefix !== undefined) removals.push(register(this.#prefixes, prefix, turn, true));
-    for (const hold of needs) removals.push(register(this.#holds, hold, turn, false));
+    for (const users of changed) {
+      users.last = turn;
+      users.others.clear();
+    }
+    for (const { others } of shared) others.add(turn);
+    if (range !== undefined) range.ofPrefix = turn;
     return turn;
+  }
+
+  /** Calls `then` when the calls that `footprint` must follow have ended, which may be at once. */
+  after(footprint: Footprint, then: () => void): void {
+    this.enter(footprint, then).leave();
+  }
+
+  /** A function that ends the hold of its own `update` would wait for itself. */
+  #skipCallingUpdates(ends: readonly string[]): void {
+    for (const { needs, turn } of this.updates.current)
+      if (needs.some((hold) => ends.includes(hold))) turn.leave();
   }
 }
 
-function overlap(one: string | undefined, other: string): boolean {
-  return one !== undefined && (one.startsWith(other) || other.startsWith(one));
-}
-
-/** Returns a function that removes the call again. */
-function register(all: Map<string, Users>, name: string, turn: Turn, isLast: boolean): () => void {
-  const users = all.get(name) ?? { last: undefined, others: new Set() };
-  all.set(name, users);
-  if (isLast) {
-    users.last = turn;
-    users.others.clear();
-  } else users.others.add(turn);
-  return () => {
-    if (users.last === turn) users.last = undefined;
-    users.others.delete(turn);
-    if (users.last === undefined && users.others.size === 0 && all.get(name) === users)
-      all.delete(name);
-  };
+function unregister(name: Name, turn: Turn): void {
+  const users = name.value;
+  if (users === undefined) return;
+  if (users.ofPrefix === turn) users.ofPrefix = undefined;
+  if (users.last === turn) users.last = undefined;
+  users.others.delete(turn);
+  if (!users.ofPrefix && !users.last && users.others.size === 0) name.clear();
 }

@@ -77,7 +77,7 @@ export class Queue {
     });
   };
 
-  /** Sends the calls of a lane in order, until one has to wait. */
+  /** Sends the calls of a lane in order, until one has to wait. Each may add those that follow it. */
   #flush(lane: Lane, path: Path<Link>, max: number = requestsMax[lane]): void {
     const waiting = this.#waiting[lane];
     const calls = lane === "alone" ? undefined : path.link?.calls;
@@ -88,8 +88,8 @@ export class Queue {
     const batches: Batch[] = [];
     let taken = 0;
     for (const call of waiting) {
-      if (call.isOver) {
-        // It has timed out here, or was aborted.
+      if (call.isOver || !call.takeTurn()) {
+        // It has timed out here or was aborted, or a write that it follows has failed.
       } else if (call.mayUseLink && calls?.takes(call)) {
         if (!calls.hasCapacity(lane)) break;
         calls.add(call, lane, call.start(path));

@@ -23,7 +23,8 @@ export function createRest(
   const send = async (method: Method, template: string, init: Init): Promise<Fetched> => {
     const { params, cancellation, onProgress, bodySerializer = JSON.stringify } = init;
     const baseUrl = init.baseUrl.endsWith("/") ? init.baseUrl.slice(0, -1) : init.baseUrl;
-    const query = params?.query === undefined ? "" : serializeQuery(params.query);
+    const fields = init.follows ? { ...params?.query, follows: init.follows } : params?.query;
+    const query = fields === undefined ? "" : serializeQuery(fields);
     const path = defaultPathSerializer(template, params?.path ?? {}) + (query && `?${query}`);
     const body = init.body === undefined ? undefined : bodySerializer(init.body);
 

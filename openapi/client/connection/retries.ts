@@ -122,7 +122,7 @@ function retryAfterMs(failure: FailedAttempt): number {
     : 0;
 }
 
-function isIndeterminate(failure: FailedAttempt): boolean {
+export function isIndeterminate(failure: FailedAttempt): boolean {
   return failure.kind === "noResponse"
     ? failure.wasSent
     : failure.problem.code === "outcome_unknown";

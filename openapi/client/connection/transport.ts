@@ -9,8 +9,9 @@ import { onAbort } from "../base/signals.ts";
 import type { KeyholdErrorCode } from "../errors.ts";
 import { type OperationName, reportRetry } from "../hooks.ts";
 import type { Settings, WriteOptions } from "../options.ts";
+import { awaitTurn, type TurnWait, type Unsent } from "./backlog.ts";
 import { type CallParts, runCall } from "./call-loop.ts";
-import type { Call, CallOutcome } from "./call-types.ts";
+import type { CallOutcome, NewCall } from "./call-types.ts";
 import { Connection } from "./connection.ts";
 import { type IdempotencyKey, SeenPosition } from "./idempotency.ts";
 import { WriteOrder } from "./order.ts";
@@ -43,7 +44,7 @@ export type Transport = Scope & {
    * if `timeoutMs` is out of range.
    */
   readonly call: <Operation extends keyof operations>(
-    call: Call<Operation>,
+    call: NewCall<Operation>,
   ) => Promise<CallOutcome<Operation>>;
   /** A caller's own `requestId` may be a retry from elsewhere, so it carries no position. */
   readonly newIdempotencyKey: (options?: WriteOptions) => IdempotencyKey;
@@ -51,6 +52,8 @@ export type Transport = Scope & {
   readonly backoffMs: (retry: number) => number;
   /** Why the client's latest attempt failed, for a caller that leaves a call behind. */
   readonly lastFailure: () => string | undefined;
+  /** For a call of several requests: waits for the writes that it must follow. */
+  readonly awaitTurn: (wait: TurnWait) => Promise<Unsent | undefined>;
   /** Whether to retry after `unauthenticated`, because a rotated token may still arrive. */
   readonly awaitsToken: () => boolean;
 };
@@ -119,6 +122,7 @@ export function createTransport(settings: Settings, stopped: AbortSignal): Trans
     newIdempotencyKey,
     backoffMs: pauseBefore,
     lastFailure: () => queue.lastFailure,
+    awaitTurn: (wait) => awaitTurn(parts, wait),
     awaitsToken,
   };
 }
@@ -145,7 +149,7 @@ function withHooks(call: Transport["call"], settings: Settings): Transport["call
   const { clock } = settings.environment;
   if (hooks.call === undefined && hooks.retry === undefined && hooks.setback === undefined)
     return call;
-  return async <Operation extends OperationName>(request: Call<Operation>) => {
+  return async <Operation extends OperationName>(request: NewCall<Operation>) => {
     const { operation, name } = request;
     const about = { operation, ...(name !== undefined && { name }) };
     const beganMs = clock.monotonicMs();

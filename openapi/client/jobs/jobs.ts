@@ -144,6 +144,7 @@ export function createJobClient(given: Omit<JobParts, "recorder">): JobClient {
     retry: async (name, { tick, ...options } = {}) =>
       mutate(transport, options, {
         operation: "retryJob",
+        footprint: "unordered",
         name,
         send: (target) =>
           rest.POST("/v1/jobs/{name}/retry", {
@@ -155,6 +156,7 @@ export function createJobClient(given: Omit<JobParts, "recorder">): JobClient {
     remove: async (name, options = {}) =>
       mutate(transport, options, {
         operation: "deleteJob",
+        footprint: "unordered",
         name,
         send: (target) => rest.DELETE("/v1/jobs/{name}", { ...target, params: { path: { name } } }),
       }),

@@ -15,7 +15,7 @@ import {
 import type { InvalidValue } from "../config/schema.ts";
 import type { Transport } from "../connection/transport.ts";
 import { momentOf } from "../environment.ts";
-import { aborted, type LockLost } from "../errors.ts";
+import { type AnyResult, aborted, type LockLost, withResult } from "../errors.ts";
 import type { AcquireError, AcquireOptions } from "../locks/acquire.ts";
 import { promptly } from "../locks/cleanup.ts";
 import { Hold } from "../locks/hold.ts";
@@ -87,7 +87,7 @@ export type Once = <Value>(
   Result<
     OnceResult<Value>,
     | Exclude<AcquireError, LockLost>
-    | (LockLost & { readonly result?: Value })
+    | (LockLost & { readonly result?: AnyResult })
     | GetError
     | PutError
     | InvalidValue
@@ -264,7 +264,7 @@ export function createOnce(
       try {
         const value = await job(hold, run);
         const lost = lossOf(hold);
-        if (lost !== undefined) return err({ ...lost.error, result: value });
+        if (lost !== undefined) return err(withResult(lost.error, value));
         return ok({ ran: true, value, last: await end("succeeded") });
       } catch (error) {
         const lost = lossOf(hold);

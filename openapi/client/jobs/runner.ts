@@ -154,6 +154,7 @@ export class JobRunner<Value> {
       { signal },
       {
         operation: "putJob",
+        footprint: "unordered",
         name: this.#name,
         send: (target) => this.#transport.rest.PUT("/v1/jobs/{name}", { ...target, ...request }),
       },
@@ -208,6 +209,7 @@ export class JobRunner<Value> {
     };
     const reply = await transport.call({
       operation: "startJob",
+      footprint: "unordered",
       name: this.#name,
       send: (target) =>
         transport.rest.POST("/v1/jobs/{name}/start", {

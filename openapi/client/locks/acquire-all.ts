@@ -76,6 +76,7 @@ async function addOthers(
   const timeoutMs = Math.max(1, Math.min(requestTimeoutMs, leftMs));
   const added = await mutate(transport, defined({ signal, timeoutMs }), {
     operation: "acquireLocks",
+    footprint: "unordered",
     send: (target) => transport.rest.POST("/v1/acquire", { ...target, body }),
     batched: encodeOperation({ operation: "acquireLocks", ...body }),
     closed: transport.closed,

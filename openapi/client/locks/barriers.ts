@@ -76,6 +76,7 @@ export function createBarrierClient(transport: Transport): BarrierClient {
         const holdMs = Math.min(longPollMsMax, leftMs());
         const reply = await transport.call({
           operation: "arriveAtBarrier",
+          footprint: "unordered",
           name: key,
           send: (target, pollMs) =>
             transport.rest.POST("/v1/barriers/{key}", {

@@ -2,7 +2,14 @@ import { pause } from "../base/signals.ts";
 import { type CallResult, mutate } from "../connection/calls.ts";
 import { claimsOf } from "../connection/order.ts";
 import type { Transport } from "../connection/transport.ts";
-import { aborted, type ClientError, lastErrorIn, type ProblemOf } from "../errors.ts";
+import {
+  type AnyResult,
+  aborted,
+  type ClientError,
+  lastErrorIn,
+  type ProblemOf,
+  withResult,
+} from "../errors.ts";
 import { defined, type ReadOptions, timeMsMax, type WriteOptions } from "../options.ts";
 import { err, ok, type Result } from "../result.ts";
 import { type ObserveOptions, openWatch, type WatchFailure } from "../watches/watch.ts";
@@ -77,7 +84,7 @@ export type ElectionClient = {
     name: string,
     options: LeadOptions,
     work: (hold: Hold) => Value | Promise<Value>,
-  ) => Promise<Result<Value, LeadError<Value>>>;
+  ) => Promise<Result<Value, LeadError<AnyResult>>>;
   /**
    * Waits up to one day to become the leader, and returns the hold. Call `hold.release()` to
    * resign. Unlike `lead`, it does not campaign again after losing leadership.
@@ -188,12 +195,13 @@ async function lead<Value>(
   // A job that is running by now must not extend the campaign into a shutdown.
   const isOver = () => closed.aborted || options.signal?.aborted === true;
   const warned = new Set<string>();
-  let finished: { readonly result?: Value } = {};
+  let finished: { readonly result: Value } | undefined;
+  const fail = (error: AcquireError) => err(finished ? withResult(error, finished.result) : error);
   for (let failures = 0; ; ) {
     const led = await locks.using(name, options, work);
     if (led.ok) return led;
     const { error } = led;
-    if (permanentErrors.has(error.code)) return err({ ...error, ...finished });
+    if (permanentErrors.has(error.code)) return fail(error);
     if ("result" in error) finished = { result: error.result as Value };
 
     // These outcomes do not mean that the cluster is out of reach, so they reset the backoff.
@@ -209,7 +217,7 @@ async function lead<Value>(
 
     await pause(clock, transport.backoffMs(failures), options.signal, closed);
     const cause = isRoutine ? undefined : (lastErrorIn(error) ?? error.detail);
-    if (isOver()) return err({ ...aborted(undefined, cause), ...finished });
+    if (isOver()) return fail(aborted(undefined, cause));
   }
 }
 

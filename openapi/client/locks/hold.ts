@@ -9,7 +9,13 @@ import { type ClientError, type LockLost, LockLostError, type ProblemOf } from "
 import { type CallOptions, defined } from "../options.ts";
 import { err, ok, type Result } from "../result.ts";
 import { setLossCheck } from "./fences.ts";
-import { keepReleasing, type ReleaseError, requestRelease, verifyFence } from "./lock-request.ts";
+import {
+  keepReleasing,
+  type ReleaseError,
+  releaseFootprint,
+  requestRelease,
+  verifyFence,
+} from "./lock-request.ts";
 import type { Renewer } from "./renewer.ts";
 
 /**
@@ -308,7 +314,8 @@ export class Hold {
   /**
    * Releases the lock to the next waiter. It is safe to call again: every call returns the first
    * definite outcome. Fails with `not_holder` if the lock was already lost. It waits for this
-   * client's writes that the hold guards. If the cluster is out of reach, the call fails, and the
+   * client's writes that the hold guards, and renews the lease until then.
+   * If the cluster is out of reach, the call fails, and the
    * client keeps trying in the background until it is closed.
    *
    * @example
@@ -319,7 +326,11 @@ export class Hold {
    */
   release(options: CallOptions = {}): Promise<Result<wire.LockReleased, ReleaseError>> {
     this.#warnOfUnknown("hold.release", options);
-    this.#end({ reason: "released", detail: "the hold was released" });
+    const ending = { reason: "released", detail: "the hold was released" } as const;
+    this.#stoppedBy ??= ending;
+    this.#announceEnd(ending);
+    // The writes that the release waits for still need the lease.
+    this.#transport.order.after(releaseFootprint(this), () => this.#renewer.stop());
     this.#released ??= tracked(this.#transport, this.#release(options));
     return this.#released;
   }

@@ -1,6 +1,6 @@
 import type * as wire from "../../generated/types.ts";
 import { encodeOperation } from "../connection/batches.ts";
-import type { Call } from "../connection/call-types.ts";
+import type { NewCall } from "../connection/call-types.ts";
 import { mutate, queryOf, read } from "../connection/calls.ts";
 import { claimsOf } from "../connection/order.ts";
 import type { Transport } from "../connection/transport.ts";
@@ -109,6 +109,7 @@ export function createLeaseClient(transport: Transport): LeaseClient {
         (options.requestId === undefined ? transport.settings.environment.owner?.() : undefined);
       return mutate(transport, options, {
         operation: "grantLease",
+        footprint: "unordered",
         send: (target) =>
           rest.POST("/v1/leases", { ...target, body: { ttlMs, ...defined({ owner }) } }),
         batched: encodeOperation({ operation: "grantLease", ttlMs, ...defined({ owner }) }),
@@ -149,9 +150,10 @@ export function createLeaseClient(transport: Transport): LeaseClient {
 }
 
 /** A renewal, without its timeouts. The TTL restarts no earlier than the reply's `sentAt`. */
-export function keepAliveCall({ rest }: Transport, leaseId: string): Call<"keepAliveLease"> {
+export function keepAliveCall({ rest }: Transport, leaseId: string): NewCall<"keepAliveLease"> {
   return {
     operation: "keepAliveLease",
+    footprint: "unordered",
     send: (target) =>
       rest.POST("/v1/leases/{id}/keepalive", { ...target, params: { path: { id: leaseId } } }),
     batched: encodeOperation({ operation: "keepAliveLease", leaseId }),

@@ -1,10 +1,10 @@
 /** The acquire, verify and release requests that several parts of the lock client send. */
 import type * as wire from "../../generated/types.ts";
 import { encodeOperation } from "../connection/batches.ts";
-import type { Call, Notifier, Reply } from "../connection/call-types.ts";
+import type { Call, Notifier, Ordered, Reply } from "../connection/call-types.ts";
 import { read } from "../connection/calls.ts";
 import type { IdempotencyKey } from "../connection/idempotency.ts";
-import { claimsOf } from "../connection/order.ts";
+import { claimsOf, type Footprint } from "../connection/order.ts";
 import type { Transport } from "../connection/transport.ts";
 import { type Aborted, aborted, type ClientError, type ProblemOf } from "../errors.ts";
 import { type CallOptions, defined } from "../options.ts";
@@ -43,6 +43,7 @@ export function requestAcquire(
   const call = {
     name,
     mutates: true,
+    footprint: "unordered" as const,
     idempotencyKey: request.idempotencyKey,
     timeoutMs: request.timeoutMs,
     longPollMs: request.holdMs,
@@ -74,7 +75,7 @@ async function requestSet(
     waitMs = 0,
     owner,
   }: wire.LockRequestWithTtl & { readonly names: readonly string[] },
-  call: Omit<Call<"acquireLocks">, "operation" | "send">,
+  call: Omit<Call<"acquireLocks">, "operation" | "send"> & Ordered,
 ): ReturnType<typeof requestAcquire> {
   // Nodes up to 0.5.0 reject `waitMs` and `holdMs`.
   const waits = waitMs > 0;
@@ -141,6 +142,12 @@ type Held = Pick<wire.LockGranted, "name" | "leaseId" | "fence" | "storeId"> & {
 /** The errors of `hold.release`. Unless one is about the hold, the client keeps trying. */
 export type ReleaseError = ProblemOf<"releaseLock"> | ClientError;
 
+export function releaseFootprint(held: Held): Footprint {
+  const ends = claimsOf(held, held.leaseId);
+  for (const [name, fence] of held.fences ?? []) ends.push(...claimsOf({ name, fence }));
+  return { ends };
+}
+
 /** Makes one call. It follows the writes that the hold guards. */
 export async function requestRelease(
   transport: Transport,
@@ -148,9 +155,7 @@ export async function requestRelease(
   idempotencyKey: IdempotencyKey,
   { timeoutMs, signal }: CallOptions,
 ): Promise<Result<wire.LockReleased, ReleaseError>> {
-  const { name, leaseId, fence, storeId, fences = [] } = held;
-  const ends = claimsOf(held, leaseId);
-  for (const [name, fence] of fences) ends.push(...claimsOf({ name, fence }));
+  const { name, leaseId, fence, storeId } = held;
   const reply = await transport.call({
     operation: "releaseLock",
     name,
@@ -161,7 +166,7 @@ export async function requestRelease(
         body: { leaseId, fence },
       }),
     batched: encodeOperation({ operation: "releaseLock", name, leaseId, fence }),
-    footprint: { ends },
+    footprint: releaseFootprint(held),
     mutates: true,
     idempotencyKey,
     // In another store the same fence may belong to another holder.

@@ -2,7 +2,13 @@ import type * as wire from "../../generated/types.ts";
 import { isAbortOf } from "../base/signals.ts";
 import { mutate, queryOf, read } from "../connection/calls.ts";
 import { scoped, type Transport, tracked } from "../connection/transport.ts";
-import type { ClientError, LockLost, ProblemOf } from "../errors.ts";
+import {
+  type AnyResult,
+  type ClientError,
+  type LockLost,
+  type ProblemOf,
+  withResult,
+} from "../errors.ts";
 import { createOnce, type Once } from "../jobs/once.ts";
 import { type CallOptions, defined, type ReadOptions, type WriteOptions } from "../options.ts";
 import { err, ok, type Result } from "../result.ts";
@@ -111,12 +117,12 @@ export type LockClient = {
       names: readonly string[],
       options: AcquireAllOptions,
       work: (hold: HoldOfAll) => Value | Promise<Value>,
-    ): Promise<Result<Value, UsingError<Value>>>;
+    ): Promise<Result<Value, UsingError<AnyResult>>>;
     <Value>(
       name: string,
       options: AcquireOptions,
       work: (hold: Hold) => Value | Promise<Value>,
-    ): Promise<Result<Value, UsingError<Value>>>;
+    ): Promise<Result<Value, UsingError<AnyResult>>>;
   };
   /**
    * Runs `job` once per tick, however many replicas call it. Call it from your scheduler in each
@@ -278,7 +284,7 @@ export function createLockClient(
       released = release();
       const loss = lost ?? brokenSinceRenewal(hold, await released);
       // The work may be committed, so its result must not get lost with the lock.
-      return loss === undefined ? ok(value) : err({ ...loss.error, result: value });
+      return loss === undefined ? ok(value) : err(withResult(loss.error, value));
     } catch (error) {
       const lost = isAbortOf(hold.signal, error) ? lockLostOf(hold) : undefined;
       if (lost === undefined) throw error;
@@ -342,6 +348,7 @@ function createLockAdmin(
     cancelWait: async (name, ticket, options = {}) =>
       mutate(transport, options, {
         operation: "cancelWait",
+        footprint: "unordered",
         name,
         send: (target) =>
           rest.DELETE("/v1/locks/{name}/queue/{ticket}", {
@@ -353,6 +360,7 @@ function createLockAdmin(
       const body = defined({ by, reason });
       return mutate(transport, options, {
         operation: "askForRelease",
+        footprint: "unordered",
         name,
         send: (target) =>
           rest.POST("/v1/locks/{name}/ask", { ...target, params: { path: { name } }, body }),
@@ -361,6 +369,7 @@ function createLockAdmin(
     break: async (name, { reason, fence, ...options } = {}) =>
       mutate(transport, options, {
         operation: "breakLock",
+        footprint: "unordered",
         name,
         hasFallback: fence !== undefined,
         send: (target) =>

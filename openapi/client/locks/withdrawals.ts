@@ -102,6 +102,7 @@ async function cancelOrRelease(
     const { name, ticket } = found;
     const cancelled = await transport.call({
       operation: "cancelWait",
+      footprint: "unordered",
       name,
       send: (target) =>
         rest.DELETE("/v1/locks/{name}/queue/{ticket}", {

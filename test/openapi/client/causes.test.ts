@@ -148,6 +148,18 @@ describe("on a real node", () => {
     expect(ran.error).toMatchObject({ code: "lock_lost", result: "paid" });
   });
 
+  test.each([
+    [{ id: 1 }, { id: 1 }],
+    [{ id: 1n }, undefined],
+  ])("a lock_lost with the result %o can be logged as JSON", async (value, logged) => {
+    const { error } = await connect().client.locks.using("logged", terms, async () => {
+      await cluster.breakLock("logged");
+      return value;
+    });
+    const { code, result } = JSON.parse(JSON.stringify(error));
+    expect([code, result, { ...error }.result]).toEqual(["lock_lost", logged, value]);
+  });
+
   test("an update that is aborted between its rounds names the conflict", async () => {
     const { client, stop, signal } = connect();
     let rounds = 0;

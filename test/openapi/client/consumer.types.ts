@@ -21,3 +21,20 @@ expectTypeOf<sdk.Answered<"getSelf">>().toEqualTypeOf<sdk.CallResult<"getSelf">>
 expectTypeOf<sdk.CallSetback>().toEqualTypeOf<sdk.RetryEvent>();
 expectTypeOf<sdk.Deed>().toEqualTypeOf<sdk.PermissionQuery>();
 expectTypeOf<sdk.RefusedValue>().toEqualTypeOf<sdk.RejectedValue>();
+
+// Every error of a transaction's reads is a problem.
+const transacted = await client.config.transact({ writes: [], reads: ["k"] });
+for (const read of transacted.ok ? (transacted.value.reads ?? []) : [])
+  if (!read.ok) expectTypeOf(read.error.title).toBeString();
+
+// The error of one `using` can be returned as another's, and its result can still be read.
+const name = () => client.locks.using("name", { ttlMs: 1_000 }, () => "text");
+export async function countAndName(): ReturnType<typeof name> {
+  const counted = await client.locks.using("count", { ttlMs: 1_000 }, () => ({ count: 1 }));
+  if (counted.ok) return name();
+  const typed: sdk.UsingError<{ count: number }> = counted.error;
+  if (typed.code === "lock_lost")
+    expectTypeOf(typed.result?.count).toEqualTypeOf<number | undefined>();
+  if (counted.error.code === "lock_lost") void counted.error.result?.count;
+  return counted;
+}

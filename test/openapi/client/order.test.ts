@@ -34,8 +34,8 @@ test("a call waits for exactly the unfinished calls that it must follow, and for
         if (typeof step !== "number") {
           const ahead = calls.filter((other) => !isGone(other) && mustFollow(step, other.step));
           const call = { step, ahead, turn: order.enter(step), hasLeft: false };
-          call.isTold = call.turn.isReady;
-          call.turn.onReady = () => Object.assign(call, { isTold: true });
+          call.isTold = false;
+          call.turn.whenReady(() => Object.assign(call, { isTold: true }));
           calls.push(call);
         } else if (calls[step]?.hasLeft === false) {
           calls[step].hasLeft = true;
@@ -47,6 +47,41 @@ test("a call waits for exactly the unfinished calls that it must follow, and for
     }),
     { numRuns: 300 },
   );
+});
+
+test("the requests that a call names cannot be executed before any call that it must follow", () => {
+  const event = fc.tuple(fc.constantFrom("send", "send", "fail", "leave"), fc.nat(8));
+  fc.assert(
+    fc.property(fc.array(fc.oneof(footprint, event, event), { minLength: 40 }), (steps) => {
+      const order = new WriteOrder();
+      const calls = [];
+      for (const step of steps) {
+        const [kind, index] = Array.isArray(step) ? step : [];
+        if (kind === undefined) calls.push({ step, turn: order.enter(step) });
+        const call = calls[index];
+        if (call === undefined || call.hasLeft) continue;
+        call.hasLeft = kind === "leave";
+        if (kind === "leave") call.turn.leave();
+        if (kind === "fail") call.turn.failed();
+        if (kind !== "send" || call.turn.follows === undefined) continue;
+
+        call.after = new Set(call.turn.follows.flatMap((id) => [calls[id], ...calls[id].after]));
+        const passed = calls.slice(0, index).filter((one) => !one.hasLeft && !call.after.has(one));
+        expect(passed.filter((one) => mustFollow(call.step, one.step))).toEqual([]);
+        call.turn.sent([String(index)]);
+      }
+    }),
+    { numRuns: 300 },
+  );
+});
+
+test("a prefix delete follows the one before it, and not again the writes that this one follows", () => {
+  const order = new WriteOrder();
+  for (const key of ["a/1", "a/2", "b/1"]) order.enter({ keys: [key] }).sent([key]);
+  const first = order.enter({ prefix: "a/" });
+  expect(first.follows).toEqual(["a/1", "a/2"]);
+  first.sent(["first"]);
+  expect(order.enter({ prefix: "a/" }).follows).toEqual(["first"]);
 });
 
 test("a long chain of calls that have given up ends without deep recursion", () => {
@@ -61,7 +96,8 @@ test("a write waits for the retries of an earlier one, and other keys and additi
   const { client, nodes, pass, finish, calls } = startSocketNodes({ a: { rejects: "no_leader" } });
   const results = Promise.all([client.config.put("k", 1), client.config.delete("k")]);
   await pass(500);
-  expect(new Set(calls.map(({ method }) => method))).toEqual(new Set(["PUT"]));
+  expect(calls[0]).toMatchObject({ operation: "/v1/batch", size: 2 });
+  expect(new Set(calls.slice(1).map(({ method }) => method))).toEqual(new Set(["PUT"]));
   Object.assign(nodes.a, { rejects: undefined, commitMs: 1_000 });
   await finish(results);
 
@@ -73,9 +109,10 @@ test("a write waits for the retries of an earlier one, and other keys and additi
 });
 
 test("a write that waits too long for an earlier one is not sent, and says why", async () => {
-  const { client, finish, calls, chance } = startSocketNodes({ a: { rejects: "no_leader" } });
+  const { client, pass, finish, calls, chance } = startSocketNodes({ a: { rejects: "no_leader" } });
   chance.value = 0.9;
   void client.config.put("k", 1, { timeoutMs: 60_000 });
+  await pass(500);
   expect((await finish(client.config.delete("k"))).error).toMatchObject({
     code: "unreachable",
     detail: expect.stringMatching(/was not sent.*earlier writes.*last error: no_leader/),

@@ -66,6 +66,29 @@ export const sdkMutants: readonly Mutant[] = [
     ],
   },
   {
+    name: "doubt-sends-calls-over-http",
+    why: "After a pause of all nodes, each call pays for a handshake, which causes more timeouts.",
+    caughtBy: "test/simulation/overload.test.ts",
+    edits: [
+      {
+        file: "openapi/client/connection/queue.ts",
+        find: "mayAwaitLink && this.#connection.awaitsLink(call)",
+        replace: "false",
+      },
+      {
+        file: "openapi/client/connection/health.ts",
+        find: 'this.#readyAt("slow")',
+        replace: "undefined",
+      },
+    ],
+  },
+  {
+    name: "apply-ignores-follows",
+    why: "A client's later writes pass one in the middle that must be retried.",
+    caughtBy: "test/simulation/write-order.test.ts",
+    edits: [{ file: "src/machine/apply.ts", find: "if (follows?.some(", replace: "if ([].some(" }],
+  },
+  {
     name: "end-of-a-run-overtakes-its-writes",
     why: "A job's guarded write that is not awaited loses to the record of the run's end.",
     caughtBy: "test/simulation/programs/endings.test.ts",

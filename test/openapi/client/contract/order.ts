@@ -66,6 +66,30 @@ export function orderContract(connect: Connect): void {
     expect((await must(config.get(key))).value).toEqual({ put: 1, patch: 1, update: 1 });
   });
 
+  test("a purge does not overtake the put that replaces a secret", async () => {
+    const { config } = await connect({ needsRest: true });
+    const key = "order/secret";
+    await must(config.put(key, { secret: 1 }));
+    await Promise.all([
+      must(config.patch(key, { secret: 2 })),
+      must(config.put(key, "rotated")),
+      must(config.purge(key, "all")),
+    ]);
+    expect(JSON.stringify((await must(config.history(key))).items)).not.toContain('"secret":');
+  });
+
+  test("the rollback of a prefix undoes the earlier writes, and no later one", async () => {
+    const { config } = await connect({ needsRest: true });
+    const key = "order/rollback/k";
+    const { modRevision: toRevision } = await must(config.put(key, 1));
+    const [, , added] = await Promise.all([
+      must(config.patch(key, 2)),
+      must(config.rollbackPrefix("order/rollback/", { toRevision })),
+      must(config.add(key, 10)),
+    ]);
+    expect(added).toMatchObject({ value: 11, version: 4 });
+  });
+
   test("of many puts to one key in one tick, the last one stays", async () => {
     const { config } = await connect();
     const puts = Array.from({ length: 10 }, (_, i) => must(config.put("order/many", i)));
