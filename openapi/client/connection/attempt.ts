@@ -11,7 +11,7 @@ import type { Path } from "./health.ts";
 import { type IdempotencyKey, idempotencyHeaders, type SeenPosition } from "./idempotency.ts";
 import type { Link } from "./link.ts";
 import type { Queue } from "./queue.ts";
-import { type FailedAttempt, wireTimeoutMs } from "./retries.ts";
+import { type FailedAttempt, type TlsFailure, wireTimeoutMs } from "./retries.ts";
 import type { Turn } from "./turn.ts";
 
 export type AttemptOutcome =
@@ -255,8 +255,8 @@ export class Attempt implements Sendable {
       const detail = `${endpoint} did not respond within ${Math.round(this.#limitMs)} ms`;
       return { kind: "noResponse", detail, wasSent: true, isTimeout: true };
     }
-    const { message, wasSent } = readNetworkError(error);
-    return { kind: "noResponse", detail: `${endpoint}: ${message}`, wasSent };
+    const { message, ...known } = readNetworkError(error);
+    return { kind: "noResponse", detail: `${endpoint}: ${message}`, ...known };
   }
 }
 
@@ -294,14 +294,26 @@ const unsentCauses = [
 ];
 /** The node's certificate was rejected, so nothing was sent. */
 const rejectedCertificate = /^(CERT_|DEPTH_ZERO_|SELF_SIGNED_|UNABLE_TO_|ERR_TLS_CERT_)/;
+/** How OpenSSL reports, among other things, a response in plain HTTP. */
+const failedHandshake = /^(EPROTO|ERR_SSL_(WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG))$/;
 
-function readNetworkError(error: unknown): { readonly message: string; readonly wasSent: boolean } {
+function readNetworkError(error: unknown): {
+  readonly message: string;
+  readonly wasSent: boolean;
+  readonly subcode?: TlsFailure;
+} {
   const causes = [error, error instanceof Error ? error.cause : undefined];
   for (const cause of causes) {
     if (typeof cause !== "object" || cause === null || !("code" in cause)) continue;
     const code = String(cause.code);
     if (rejectedCertificate.test(code))
-      return { message: `TLS certificate verification failed (${code})`, wasSent: false };
+      return {
+        message: `TLS certificate verification failed (${code})`,
+        wasSent: false,
+        subcode: "certificate_rejected",
+      };
+    if (failedHandshake.test(code))
+      return { message: code, wasSent: true, subcode: "handshake_failed" };
     return { message: code, wasSent: !unsentCauses.includes(code) };
   }
   // The cause is more informative than "fetch failed".

@@ -19,7 +19,10 @@ export type FailedAttempt =
       readonly wasSent: boolean;
       readonly gateway?: GatewayFailure;
       readonly isTimeout?: true;
+      readonly subcode?: TlsFailure;
     };
+
+export type TlsFailure = "certificate_rejected" | "handshake_failed";
 
 type GatewayFailure = { readonly status: number; readonly retryAfterMs: number };
 
@@ -142,7 +145,9 @@ export function finalError(
     return outcomeUnknown(`the outcome is unknown after ${attempts} attempts; last error: ${last}`);
   if (failure.kind === "rejected") return failure.problem;
   const earlier = rejection === undefined ? "" : `; an earlier attempt got ${rejection.code}`;
-  return { code: "unreachable", detail: last + earlier, attempts };
+  // The CLI chooses its advice by this field, which is not part of the public type.
+  const subcode = failure.subcode ?? rejection?.code;
+  return { code: "unreachable", detail: last + earlier, attempts, ...(subcode && { subcode }) };
 }
 
 /** The same backoff for something that no call waits for. It needs no timer. */

@@ -66,7 +66,8 @@ const hints: Readonly<Record<string, string>> = {
     "pass a token or @FILE with --token, KEYHOLD_TOKEN or `keyhold context set --token`, or run `keyhold login`; the initial token is in the file admin-token in one node's data directory",
   permission_denied: "`keyhold whoami` lists your permissions",
   compacted: "`keyhold status -o json` shows the oldest available revision as compactRevision",
-  not_found: "the node and the CLI may be different versions",
+  not_found:
+    "remove any extra path, such as /ui, from the endpoint; otherwise the node and the CLI may be different versions",
   method_not_allowed: "the node and the CLI may be different versions",
   bad_response: "check that the endpoint is a Keyhold node",
 };
@@ -79,6 +80,8 @@ const hintsBySubcode: Readonly<Record<string, string>> = {
   needs_parts: "on the command line, pass --in-parts, which is not atomic",
   purged: "`keyhold history KEY` shows who purged it",
   empty_at_time: "to delete a prefix on purpose, use `keyhold del --prefix`",
+  certificate_rejected: "pass the CA that signed the node's certificate with --ca",
+  handshake_failed: "if the node runs without TLS, use http:// instead of https://",
   not_current: "`keyhold status` shows whether the nodes are reachable and have a quorum",
 };
 
@@ -86,16 +89,21 @@ function hintFor(error: Failure): string | undefined {
   // The token is valid, so another one is not the answer. The detail says what to do.
   if (error.code === "unauthenticated" && "principal" in error) return undefined;
   if ("pending" in error) return "`keyhold request ls` lists the requests that wait";
-  // These words come from the SDK that is bundled with the CLI, and not from a node.
-  if (error.detail?.includes("certificate verification failed"))
-    return "pass the CA that signed the node's certificate with --ca";
-  const [, code = error.code] = /; an earlier attempt got (\w+)$/.exec(error.detail ?? "") ?? [];
-  return hintsBySubcode[error.subcode ?? ""] ?? hints[code];
+  const { code, subcode = "" } = error;
+  // The subcode of `unreachable` may be the code with which another node has responded.
+  return hintsBySubcode[subcode] ?? hints[code === "unreachable" && subcode ? subcode : code];
+}
+
+/** Such an error advises the operator of another node, and would mislead a client. */
+function isFromPeerPort(error: Failure): boolean {
+  return "protocolVersion" in error || ["certificate_refused", "tls_required"].includes(error.code);
 }
 
 /** Prints an SDK error about `subject`, with a hint, and returns the matching exit code. */
 export function failWith(subject: string, error: Failure, hint?: string): Exit {
-  const what = error.detail ?? error.title ?? "failed";
+  const what = isFromPeerPort(error)
+    ? "the endpoint is a node's peer port; use its API port, which is 7001 by default"
+    : (error.detail ?? error.title ?? "failed");
   const help = hint ?? error.hint ?? hintFor(error);
   return fail(exitOf(error.code), `${subject}: ${what} (${error.code})${help ? `; ${help}` : ""}`);
 }

@@ -155,6 +155,7 @@ test("a call that ends at a node that is down names what another node responded"
   expect(steps.at(-1).error).toEqual({
     code: "unreachable",
     detail: "ECONNREFUSED; an earlier attempt got no_leader",
+    subcode: "no_leader",
     attempts: 4,
   });
 });

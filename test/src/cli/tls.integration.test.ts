@@ -1,4 +1,5 @@
-import { mkdtempSync, rmSync } from "node:fs";
+import { X509Certificate } from "node:crypto";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -80,4 +81,36 @@ test("certs prints settings that a node accepts", async () => {
   });
   expect(loaded.ok && loaded.value.members[0]?.peerUrl).toBe("https://127.0.0.1:7101");
   expect((await keyhold(["certs", "node", "N7"])).status).toBe(2);
+});
+
+test("certs takes an IPv6 address in brackets, and warns of a host with a port", async () => {
+  const { stderr } = await keyhold(["certs", "node", "n8", "[fd12::9]", "n8:7001", "--dir", "six"]);
+  const { subjectAltName } = new X509Certificate(readFileSync(join(directory, "six/node-n8.crt")));
+  expect(subjectAltName).toContain("IP Address:FD12:0:0:0:0:0:0:9");
+  expect(stderr.match(/Warning: \S+/g)).toEqual(["Warning: n8:7001"]);
+});
+
+test("the CLI names the mistake in an endpoint's scheme, port or path", async () => {
+  const { endpoints: plain } = await startDev(1, ["--data-dir", join(directory, "plain")]);
+  const peerOf = (url) => url.replace(/\d+$/, (port) => Number(port) + 100);
+  const securePeer = peerOf(env["KEYHOLD_ENDPOINTS"]);
+  for (const [endpoint, advice, timeout = "10s"] of [
+    [plain.replace("http:", "https:"), "use http://", "3s"],
+    [`${plain}/ui#/keys`, "such as /ui"],
+    [peerOf(plain), "use its API port"],
+    [securePeer, "use its API port"],
+    [securePeer.replace("https:", "http:"), "use its API port"],
+  ]) {
+    const flags = ["--endpoints", endpoint, "--ca", ca, "--timeout", timeout];
+    const ended = await Promise.all(
+      [["status"], ["put", "a", "b"]].map((args) => keyhold([...args, ...flags])),
+    );
+    for (const { stderr } of ended) expect(stderr).toContain(advice);
+  }
+});
+
+test("the table of contexts shows no password", async () => {
+  const own = { XDG_CONFIG_HOME: join(directory, "contexts") };
+  await keyhold(["context", "set", "gateway", "https://ann:my secret@127.0.0.1:1"], own);
+  expect((await keyhold(["context", "ls"], own)).stdout).toContain("https://***@127.0.0.1:1");
 });

@@ -67,7 +67,11 @@ test("the hint for a lack of current values is about the quorum", () => {
 });
 
 test("the hint for a call that ended at a dead node is about what another node responded", () => {
-  const detail = "ECONNREFUSED; an earlier attempt got no_leader";
-  failWith("x", { code: "unreachable", detail });
+  failWith("x", { code: "unreachable", subcode: "no_leader", detail: "ECONNREFUSED" });
   expect(messages).toEqual([expect.stringMatching(/\(unreachable\); a quorum of voters must/)]);
+});
+
+test("the words in an error, which may be another client's, do not choose its hint", () => {
+  failWith("x", { code: "lock_held", detail: "held by certificate verification failed" });
+  expect(messages).toEqual([expect.stringContaining("(lock_held); wait for it")]);
 });
