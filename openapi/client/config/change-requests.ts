@@ -5,9 +5,8 @@ import type { Transport } from "../connection/transport.ts";
 import type { ClientError, ProblemOf } from "../errors.ts";
 import { type CallOptions, defined, type WriteOptions } from "../options.ts";
 import { ok, type Result } from "../result.ts";
-import { stagedRoot } from "./staged.ts";
 import { type Expectation, encodeExpectation, encodeWrite } from "./transactions.ts";
-import { type ConfigEntry, decodeEntry, deletionType } from "./value.ts";
+import { type ConfigEntry, decodeEntry, deletionType, stagedRoot } from "./value.ts";
 
 /**
  * One change in a change request: a value, as `config.put` takes it, or a delete.

@@ -20,9 +20,8 @@ import {
   type WriteOptions,
 } from "../options.ts";
 import { err, ok, type Result } from "../result.ts";
-import { stagedRoot } from "./staged.ts";
 import { type Expectation, encodeExpectation } from "./transactions.ts";
-import { type ConfigEntry, decodeEntry } from "./value.ts";
+import { type ConfigEntry, decodeEntry, stagedRoot } from "./value.ts";
 
 /** Options of `config.history`. */
 export type HistoryOptions = ReadOptions & {

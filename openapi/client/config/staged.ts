@@ -13,9 +13,7 @@ import {
   type PutOptions,
   withPlainJson,
 } from "./keys.ts";
-import { type ConfigItem, deletionType } from "./value.ts";
-
-export const stagedRoot = "_staged/";
+import { type ConfigItem, deletionType, stagedRoot } from "./value.ts";
 
 /**
  * Options for staging a change. Its comment becomes the comment of the approved version.

@@ -19,6 +19,8 @@ export const deletionType = "application/vnd.keyhold.deletion+json";
 /** The policy of a prefix is stored in the key that has this before it. */
 export const policyRoot = "_policies/";
 
+export const stagedRoot = "_staged/";
+
 /** An encoded value. */
 export type Body = { readonly bytes: string | Uint8Array; readonly contentType: string };
 
