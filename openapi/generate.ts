@@ -1,8 +1,9 @@
 /**
- * Generates generated/ from keyhold.yaml: the types and the table of error codes. With
+ * Generates generated/ from keyhold.yaml: the types, and tables of error codes and operations. With
  * `--check`, it only lists stale files and exits with 1. The output is deterministic.
  */
 import { mkdir, readFile, writeFile } from "node:fs/promises";
+import { basename } from "node:path";
 import { fileURLToPath } from "node:url";
 import openapiTS, { astToString, type OpenAPI3 } from "openapi-typescript";
 import { parse } from "yaml";
@@ -32,6 +33,7 @@ export async function generate(): Promise<ReadonlyMap<string, string>> {
   });
   return new Map([
     ["types.ts", banner + astToString(types)],
+    ["operations.ts", operationsModule(document as Node)],
     ["problems.ts", problemsModule(document as Node)],
   ]);
 }
@@ -83,6 +85,36 @@ function problemsModule(document: Node): string {
     `export const watchErrorCodes = ${JSON.stringify(watchCodes)} as const;`,
     "",
   ].join("\n");
+}
+
+function operationsModule(document: Node): string {
+  const paths = child(document, "paths") as Readonly<Record<string, Record<string, Node>>>;
+  const actions: Record<string, readonly string[]> = {};
+  for (const [template, item] of Object.entries(paths)) {
+    const [, root, action] = /^(.*)\{(?:key|name)\}(?:\/(.*))?$/.exec(template) ?? [];
+    if (root) actions[root] = (actions[root] ?? []).concat(action && "post" in item ? action : []);
+  }
+
+  const schemas = child(child(document, "components"), "schemas");
+  const membersOf = (name: string): readonly string[] =>
+    (child(schemas, name)["oneOf"] as readonly Node[] | undefined)?.flatMap(({ $ref }) =>
+      membersOf(basename(String($ref))),
+    ) ?? [name];
+  const routes = Object.values(paths).flatMap((item) => Object.values(item));
+  const rows = membersOf("SocketOperation").map((schema) => {
+    const id = child(child(child(schemas, schema), "properties"), "operation")["const"];
+    const route = routes.find(({ operationId }) => operationId === id);
+    const readsOnly = /^(read:\w+ ?)+$/.test(String(route?.["x-permission"]));
+    const isBatchable = membersOf("BatchOperation").includes(schema);
+    const call = child(child(schemas, schema), "x-call");
+    return `  ${id}: ${JSON.stringify({ schema, readsOnly, isBatchable, ...call })},`;
+  });
+  return `${banner}
+/** The paths that continue with a key or a name, and the actions that a POST can append. */
+export const actionsByRoot: Readonly<Record<string, readonly string[]>> = ${JSON.stringify(actions)};
+
+/** The operations that a socket carries, each with its \`x-call\`. */
+export const socketOperations = {\n${rows.join("\n")}\n} as const;\n`;
 }
 
 function child(node: Node, name: string): Node {

@@ -6377,6 +6377,7 @@ components:
         - $ref: "#/components/schemas/KeepAliveLeaseOperation"
         - $ref: "#/components/schemas/RevokeLeaseOperation"
     GetConfigOperation:
+      x-call: { revision: 1, needsWritable: false }
       type: object
       description: Reads a key.
       additionalProperties: false
@@ -6388,6 +6389,7 @@ components:
         consistency: { $ref: "#/components/schemas/Consistency" }
         minRevision: { $ref: "#/components/schemas/Revision" }
     PutConfigOperation:
+      x-call: { revision: 1, needsWritable: true }
       type: object
       description: Writes a key. Send the value in the form that `getConfig` returns.
       additionalProperties: false
@@ -6412,6 +6414,7 @@ components:
         requestSince: { $ref: "#/components/schemas/Position" }
         follows: { $ref: "#/components/schemas/Follows" }
     DeleteConfigOperation:
+      x-call: { revision: 1, needsWritable: true }
       type: object
       description: Deletes a key.
       additionalProperties: false
@@ -6428,6 +6431,7 @@ components:
         requestSince: { $ref: "#/components/schemas/Position" }
         follows: { $ref: "#/components/schemas/Follows" }
     AddConfigOperation:
+      x-call: { revision: 1, needsWritable: true }
       type: object
       description: Adds to a counter.
       additionalProperties: false
@@ -6449,6 +6453,7 @@ components:
         lock: { $ref: "#/components/schemas/Key" }
         fence: { $ref: "#/components/schemas/Fence" }
     AcquireLockOperation:
+      x-call: { revision: 1, needsWritable: false }
       type: object
       description: |
         Acquires a lock, with either `ttlMs` or `leaseId`. A batch never long polls: with `waitMs`, a taken lock returns 202
@@ -6468,6 +6473,7 @@ components:
         idempotencyKey: { $ref: "#/components/schemas/IdempotencyKey" }
         requestSince: { $ref: "#/components/schemas/Position" }
     ReleaseLockOperation:
+      x-call: { revision: 1, needsWritable: false }
       type: object
       description: Releases a lock.
       additionalProperties: false
@@ -6479,6 +6485,7 @@ components:
         idempotencyKey: { $ref: "#/components/schemas/IdempotencyKey" }
         requestSince: { $ref: "#/components/schemas/Position" }
     VerifyLockOperation:
+      x-call: { revision: 1, needsWritable: false }
       type: object
       description: Checks that a fencing token holds a lock.
       additionalProperties: false
@@ -6488,6 +6495,7 @@ components:
         name: { $ref: "#/components/schemas/Key" }
         fence: { $ref: "#/components/schemas/Fence" }
     GrantLeaseOperation:
+      x-call: { revision: 1, needsWritable: true }
       type: object
       description: Grants a lease.
       additionalProperties: false
@@ -6498,6 +6506,7 @@ components:
         idempotencyKey: { $ref: "#/components/schemas/IdempotencyKey" }
         requestSince: { $ref: "#/components/schemas/Position" }
     KeepAliveLeaseOperation:
+      x-call: { revision: 1, needsWritable: false }
       type: object
       description: Renews a lease.
       additionalProperties: false
@@ -6506,6 +6515,7 @@ components:
         operation: { const: keepAliveLease }
         leaseId: { $ref: "#/components/schemas/LeaseId" }
     RevokeLeaseOperation:
+      x-call: { revision: 1, needsWritable: true }
       type: object
       description: Revokes a lease.
       additionalProperties: false
@@ -8322,7 +8332,7 @@ components:
         operation: { $ref: "#/components/schemas/SocketOperation" }
     SocketOperation:
       description: |
-        `putConfig`, `deleteConfig`, `addConfig`, `runTransaction`, `grantLease`, `revokeLease` and `cancelWait` get `invalid_request`
+        An operation that can change keys or their leases has `needsWritable` in its `x-call`. It gets `invalid_request`
         until the node has sent `calls:writable`. See `connectionId` in `runBatch`.
       oneOf:
         - $ref: "#/components/schemas/BatchOperation"
@@ -8331,6 +8341,7 @@ components:
         - $ref: "#/components/schemas/RunTransactionOperation"
         - $ref: "#/components/schemas/AcquireLocksOperation"
     RunTransactionOperation:
+      x-call: { revision: 2, needsWritable: true }
       type: object
       additionalProperties: false
       required: [operation]
@@ -8343,6 +8354,7 @@ components:
         requestSince: { $ref: "#/components/schemas/Position" }
         follows: { $ref: "#/components/schemas/Follows" }
     AcquireLocksOperation:
+      x-call: { revision: 2, needsWritable: false }
       type: object
       additionalProperties: false
       required: [operation, names]
@@ -8355,6 +8367,8 @@ components:
         idempotencyKey: { $ref: "#/components/schemas/IdempotencyKey" }
         requestSince: { $ref: "#/components/schemas/Position" }
     CancelWaitOperation:
+      # It ends the wait's own lease, which may have keys.
+      x-call: { revision: 1, needsWritable: true }
       type: object
       additionalProperties: false
       required: [operation, name, ticket]
@@ -8365,6 +8379,7 @@ components:
         idempotencyKey: { $ref: "#/components/schemas/IdempotencyKey" }
         requestSince: { $ref: "#/components/schemas/Position" }
     GetJobOperation:
+      x-call: { revision: 1, needsWritable: false }
       type: object
       additionalProperties: false
       required: [operation, name]

@@ -12,11 +12,7 @@ import {
 } from "../contract/json-text.ts";
 import { noteSpelling } from "../contract/number-spelling.ts";
 import { invalidRequest, type Problem, validationProblem } from "../contract/problem.ts";
-import {
-  compileOperationCheck,
-  notUnicode,
-  socketSchemas,
-} from "../rest/batches/batch-operations.ts";
+import { compileOperationCheck, notUnicode } from "../rest/batches/batch-operations.ts";
 
 export type Call = Schemas["SocketCall"];
 
@@ -38,7 +34,7 @@ const nestingMax = nesting.outsideOperation + nesting.inTransaction;
 export function compileCallParser(contract: Contract): (text: unknown) => CallMessage | undefined {
   const checkMessage = contract.envelope("SocketCalls", "calls");
   const checkCall = contract.envelope("SocketCall", "operation");
-  const checkOperation = compileOperationCheck(contract, socketSchemas);
+  const checkOperation = compileOperationCheck(contract, "socket");
   const callOf = (unchecked: unknown, hasDeepValue: boolean): Result<Call, Problem> => {
     const call = checkCall(unchecked);
     if (!call.ok) return err(validationProblem(call.error));

@@ -1,5 +1,7 @@
 // Serves the `calls` of Socket.IO clients. A message is admitted like a batch, and each call is
 // executed, counted and logged like a request to its REST route.
+
+import { socketOperations } from "../../openapi/generated/operations.ts";
 import { err, ok, type Result } from "../../src/base/result.ts";
 import { type Release, Semaphore } from "../../src/flow/limits.ts";
 import type { Caller, LeaseId } from "../../src/service/service.ts";
@@ -59,27 +61,9 @@ export function createCallServer(context: Context): CallServer {
 }
 
 /**
- * A gateway may pass WebSockets for watches, and block the routes that write. So these operations
- * need proof that the client can reach the batch route, which can change the same keys.
+ * A gateway may pass WebSockets for watches, and block the routes that write. So an operation with
+ * `needsWritable` needs proof that the client can reach the batch route, which changes keys too.
  */
-const needsBatchRoute: Readonly<Record<Call["operation"]["operation"], boolean>> = {
-  putConfig: true,
-  deleteConfig: true,
-  addConfig: true,
-  runTransaction: true,
-  grantLease: true,
-  revokeLease: true,
-  // It ends the wait's own lease, which may have keys.
-  cancelWait: true,
-  getConfig: false,
-  getJob: false,
-  acquireLock: false,
-  acquireLocks: false,
-  releaseLock: false,
-  verifyLock: false,
-  keepAliveLease: false,
-};
-
 const notWritable = invalidRequest(
   "This connection may not write config yet. Send its connectionId to POST /v1/batch, and wait for calls:writable.",
   "body/operation",
@@ -212,7 +196,8 @@ class SocketCalls implements CallSession {
       const { storeId } = service.position();
       if (call.storeId !== storeId) return err(storeChanged(call.storeId, storeId));
     }
-    if (needsBatchRoute[operation.operation] && !this.#isWritable) return err(notWritable);
+    if (socketOperations[operation.operation].needsWritable && !this.#isWritable)
+      return err(notWritable);
     if (this.#longPolls.has(id)) return err(duplicateId);
     const kind = kindOf(call);
     const max = kind === "ordinary" ? limits.calls.inFlightMax : limits.calls.exemptMax;

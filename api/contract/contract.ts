@@ -47,6 +47,12 @@ export type Input = {
   readonly list?: string;
 };
 
+/** The JSON bodies of the operation's successful responses. */
+export type ReplyOf<Id extends OperationId> = Id extends unknown
+  ? JsonIn<operations[Id]["responses"][keyof operations[Id]["responses"] & (200 | 201 | 202)]>
+  : never;
+type JsonIn<Sent> = Sent extends { content: { "application/json": infer Found } } ? Found : never;
+
 export type Operation<Id extends OperationId = OperationId> = {
   readonly id: Id;
   readonly method: string;

@@ -1,32 +1,13 @@
 // Keys contain slashes, and a URL may have them raw (`/v1/config/a/b`) or encoded
 // (`/v1/config/a%2Fb`). They are normalized to the encoded form before routing. Keys with `.` or
 // `..` segments are rejected, because a proxy or client would resolve them to other keys.
+
+import { actionsByRoot } from "../../openapi/generated/operations.ts";
 import { unreachable } from "../../src/base/assert.ts";
 import { err, ok, type Result } from "../../src/base/result.ts";
 import { nameBytesMax, nameTextError, type TextError } from "../../src/service/service.ts";
 
-/** Paths that end with a key. */
-const keyRoots = [
-  "config",
-  "raw",
-  "add",
-  "history",
-  "check",
-  "resolve",
-  "diff",
-  "rollback",
-  "purge",
-  "approve",
-  "barriers",
-].map((name) => `/v1/${name}/`);
-/** Paths with a name that may be followed by one of these actions. */
-const actionsByRoot: ReadonlyMap<string, readonly string[]> = new Map([
-  ["/v1/locks/", ["acquire", "release", "verify", "ask"]],
-  ["/v1/jobs/", ["start", "finish", "retry"]],
-  ["/v1/elections/", ["campaign", "proclaim", "resign"]],
-  ["/v1/groups/", ["join", "leave"]],
-  ["/v1/rollouts/", ["start", "promote", "abort"]],
-]);
+const roots = Object.entries(actionsByRoot);
 
 /**
  * The fast path: segments of unreserved characters that do not start with a dot. Only the slashes
@@ -45,9 +26,7 @@ export function normalizeKeyPath(method: string, url: string): Result<string, st
     );
   const queryAt = url.indexOf("?");
   const pathEnd = queryAt === -1 ? url.length : queryAt;
-  for (const root of keyRoots)
-    if (url.startsWith(root)) return rewrite(url, root, { keyEnd: pathEnd, pathEnd });
-  for (const [root, actions] of actionsByRoot)
+  for (const [root, actions] of roots)
     if (url.startsWith(root))
       return rewrite(url, root, {
         keyEnd: nameEnd({ method, url, pathEnd }, { root, actions }),

@@ -15,6 +15,7 @@ import {
   toRevision,
   type WriteOptions,
 } from "../../src/service/service.ts";
+import type { OperationId, ReplyOf } from "../contract/contract.ts";
 import { encodeCursor } from "../contract/cursor.ts";
 import { type OverrideHeader, overrideOf } from "../contract/override.ts";
 import { type CallError, type Problem, serviceProblem } from "../contract/problem.ts";
@@ -26,7 +27,14 @@ import { jsonHeaders } from "../http/responder.ts";
 import { isPatient } from "../limits/request-timeout.ts";
 import { createHeavyRequestLimiter, type Deadline, startDeadline } from "../limits/work-queues.ts";
 
-export type RouteResult = Result<Reply, Problem>;
+/**
+ * A reply with the JSON of a `Body`. `shape` exists only for the compiler. It is a method, so that a
+ * handler of several operations can be bound to each of them.
+ */
+type JsonReply<Body> = Reply & { shape?(body: Body): void };
+
+/** What the operation `Id` may return. Without `Id`, a function can only pass replies on. */
+export type RouteResult<Id extends OperationId = never> = Result<JsonReply<ReplyOf<Id>>, Problem>;
 
 type ReadQuery = { readonly consistency?: "linearizable" | "stale"; readonly minRevision?: number };
 
@@ -151,7 +159,7 @@ export function fail(error: CallError, context: RouteContext): Result<never, Pro
 
 type JsonOptions = { readonly status?: number; readonly headers?: readonly string[] };
 
-/** A response whose body is already serialized. */
+/** A response whose body is already serialized. The compiler cannot check its fields. */
 export function jsonText(
   body: string,
   { status = 200, headers }: JsonOptions = {},
@@ -163,19 +171,39 @@ export function jsonText(
   });
 }
 
-export function json(body: object, options?: JsonOptions): Result<Reply, never> {
+/** An optional field may be undefined, because JSON omits it then. */
+type Fields<Body> = {
+  [Name in keyof Body]: Body[Name] | (undefined extends Body[Name] ? undefined : never);
+};
+
+/** The caller's return type, a `RouteResult<Id>`, determines the fields of `body`. */
+export function json<Body = never>(
+  body: NoInfer<Fields<Body>>,
+  options?: JsonOptions,
+): Result<JsonReply<Body>, never> {
   return jsonText(JSON.stringify(body), options);
+}
+
+/** As `json`. A function returns its field as JSON text, so that stored values keep their bytes. */
+export function splicedJson<Body = never>(
+  body: NoInfer<{ readonly [Name in keyof Body]: Body[Name] | (() => string) }>,
+  options?: JsonOptions,
+): Result<JsonReply<Body>, never> {
+  const fields = Object.entries(body).map(
+    ([name, field]) => `"${name}":${typeof field === "function" ? field() : JSON.stringify(field)}`,
+  );
+  return jsonText(`{${fields.join()}}`, options);
 }
 
 /**
  * The response body for one page of the list called `list`, whose pages are not pinned to one
  * revision.
  */
-export function pageShape(
+export function pageShape<Item>(
   list: string,
   { next, revision }: Page<unknown>,
-  items: readonly unknown[],
-): object {
+  items: readonly Item[],
+): { items: readonly Item[]; cursor: string | null; revision: number } {
   return {
     items,
     cursor: next === null ? null : encodeCursor(list, { after: next, revision: null }),
@@ -187,10 +215,11 @@ export function pageShape(
 export function limitConcurrency<
   Timed extends { readonly timeoutMs: number; readonly response: AppResponse },
   Context extends RouteContext,
+  Sent extends Reply,
 >(
-  handle: (exchange: Timed, context: Context) => Promise<RouteResult>,
+  handle: (exchange: Timed, context: Context) => Promise<Result<Sent, Problem>>,
   context: Context,
-): (exchange: Timed) => Promise<RouteResult> {
+): (exchange: Timed) => Promise<Result<Sent, Problem>> {
   const limited = createHeavyRequestLimiter(context.ports);
   return (exchange) =>
     limited(deadlineOf(exchange, context), (timeoutMs) =>

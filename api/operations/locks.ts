@@ -132,7 +132,7 @@ function acquiredJson(
   result: LockAcquired,
   requestId: string,
   context: RouteContext,
-): RouteResult {
+): RouteResult<"acquireLock" | "acquireLocks"> {
   if (result.kind === "queued") {
     const { ticket, position, leaseId, ttlMs } = result;
     const remainingMs = context.service.remainingMs(leaseId);
@@ -183,7 +183,7 @@ function setJson(
     ticket,
   }: CommandResults["lockAcquireAll"] & { readonly ticket?: number | null },
   { service }: RouteContext,
-): RouteResult {
+): RouteResult<"acquireLocks"> {
   const locks = names.map((name, index) => ({ name, fence: at(fences, index) }));
   const remainingMs = service.remainingMs(leaseId, locks);
   const { storeId } = service.position();
@@ -195,7 +195,7 @@ export async function release(
   hold: { readonly name: string; readonly leaseId: string; readonly fence: number },
   options: WriteOptions,
   context: RouteContext & Pick<FlowControl, "rateLimiter">,
-): Promise<RouteResult> {
+): Promise<RouteResult<"releaseLock">> {
   const { name } = hold;
   const leaseId = leaseIdOf(hold.leaseId);
   if (!leaseId.ok) return leaseId;
@@ -220,7 +220,7 @@ export async function cancelWait(
   { name, ticket }: { readonly name: string; readonly ticket: number },
   options: WriteOptions,
   context: RouteContext & Pick<FlowControl, "rateLimiter">,
-): Promise<RouteResult> {
+): Promise<RouteResult<"cancelWait">> {
   const cancelled = await executeForHolder<"lockCancel">(
     { kind: "lockCancel", name, ticket: toTicket(ticket) },
     options,
@@ -235,7 +235,7 @@ export async function verify(
   { name, fence: claimed }: { readonly name: string; readonly fence: number },
   options: ReadOptions,
   context: RouteContext,
-): Promise<RouteResult> {
+): Promise<RouteResult<"verifyLock">> {
   const found = await context.service.read(
     { kind: "fence", name, fence: toFence(claimed) },
     options,
@@ -258,7 +258,7 @@ export async function proclaim(
   request: BodyOf<"proclaim"> & { readonly name: string },
   options: WriteOptions,
   context: RouteContext,
-): Promise<RouteResult> {
+): Promise<RouteResult<"proclaim">> {
   const { name, fence } = request;
   const leaseId = leaseIdOf(request.leaseId);
   if (!leaseId.ok) return leaseId;

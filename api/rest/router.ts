@@ -47,7 +47,7 @@ export type Exchange<Id extends OperationId> = Parameters<Id> & {
  */
 export type Handler<Id extends OperationId> = (
   exchange: Exchange<Id>,
-) => Promise<RouteResult> | RouteResult;
+) => Promise<RouteResult<Id>> | RouteResult<Id>;
 
 export type RouteOptions = {
   /**
@@ -70,7 +70,7 @@ export type Router = {
    * Binds a handler to the method and path that the spec gives the operation. Paths are tried in
    * the order of binding.
    */
-  bind<Id extends OperationId>(id: Id, handler: Handler<Id>, options?: RouteOptions): void;
+  bind<Id extends OperationId>(id: Id, handler: Handler<NoInfer<Id>>, options?: RouteOptions): void;
   readonly bound: ReadonlySet<OperationId>;
 };
 

@@ -5600,7 +5600,7 @@ export interface components {
             readonly operation: components["schemas"]["SocketOperation"];
         };
         /**
-         * @description `putConfig`, `deleteConfig`, `addConfig`, `runTransaction`, `grantLease`, `revokeLease` and `cancelWait` get `invalid_request`
+         * @description An operation that can change keys or their leases has `needsWritable` in its `x-call`. It gets `invalid_request`
          *     until the node has sent `calls:writable`. See `connectionId` in `runBatch`.
          */
         readonly SocketOperation: components["schemas"]["BatchOperation"] | components["schemas"]["CancelWaitOperation"] | components["schemas"]["GetJobOperation"] | components["schemas"]["RunTransactionOperation"] | components["schemas"]["AcquireLocksOperation"];

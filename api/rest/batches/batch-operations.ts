@@ -1,5 +1,7 @@
 // Runs one operation of a batch, or one call on a socket, through the same function as its REST
 // route, so that all give the same result.
+
+import { socketOperations } from "../../../openapi/generated/operations.ts";
 import { unreachable } from "../../../src/base/assert.ts";
 import { extended } from "../../../src/base/objects.ts";
 import { err, type Result } from "../../../src/base/result.ts";
@@ -63,38 +65,19 @@ export const notUnicode = invalidRequest(
   "body",
 );
 
-export const batchSchemas = {
-  getConfig: "GetConfigOperation",
-  putConfig: "PutConfigOperation",
-  deleteConfig: "DeleteConfigOperation",
-  addConfig: "AddConfigOperation",
-  acquireLock: "AcquireLockOperation",
-  releaseLock: "ReleaseLockOperation",
-  verifyLock: "VerifyLockOperation",
-  grantLease: "GrantLeaseOperation",
-  keepAliveLease: "KeepAliveLeaseOperation",
-  revokeLease: "RevokeLeaseOperation",
-} as const satisfies Record<BatchOperation["operation"], keyof Schemas>;
-
-export const socketSchemas = {
-  ...batchSchemas,
-  cancelWait: "CancelWaitOperation",
-  getJob: "GetJobOperation",
-  runTransaction: "RunTransactionOperation",
-  acquireLocks: "AcquireLocksOperation",
-} as const satisfies Record<AnyOperation["operation"], keyof Schemas>;
-
-type SchemaName = (typeof socketSchemas)[keyof typeof socketSchemas];
+type Carried = { readonly batch: BatchOperation; readonly socket: AnyOperation };
 
 /** The `operation` field selects the schema. */
-export function compileOperationCheck<Name extends SchemaName>(
+export function compileOperationCheck<Carrier extends keyof Carried>(
   contract: Contract,
-  schemaNames: Readonly<Record<string, Name>>,
-): OperationCheck<Schemas[Name]> {
+  carrier: Carrier,
+): OperationCheck<Carried[Carrier]> {
   const checks = new Map(
-    Object.entries(schemaNames).map(([name, schema]) => [name, contract.part(schema)]),
+    Object.entries(socketOperations)
+      .filter(([, { isBatchable }]) => isBatchable || carrier === "socket")
+      .map(([name, { schema }]) => [name, contract.part(schema)]),
   );
-  const names = Object.keys(schemaNames).join(", ");
+  const names = [...checks.keys()].join(", ");
   return (operation) => {
     const name =
       typeof operation === "object" && operation !== null && "operation" in operation
@@ -106,7 +89,9 @@ export function compileOperationCheck<Name extends SchemaName>(
     const checked = check(operation);
     if (!checked.ok) return err(validationProblem(checked.error));
     const error = nameError(checked.value);
-    return error === null ? checked : err(invalidRequest(error, "body"));
+    return error === null
+      ? (checked as Result<Carried[Carrier], never>)
+      : err(invalidRequest(error, "body"));
   };
 }
 
@@ -119,7 +104,7 @@ function nameError(operation: AnyOperation): string | null {
 }
 
 export function readsOnly({ operation }: AnyOperation): boolean {
-  return operation === "getConfig" || operation === "verifyLock" || operation === "getJob";
+  return socketOperations[operation].readsOnly;
 }
 
 type OperationCall = Required<Pick<ReadOptions, "caller" | "timeoutMs" | "isWanted">> & {
@@ -175,8 +160,8 @@ function dispatch(
     case "runTransaction": {
       const write = extended(namedWriteOptionsOf(operation, call), { origin: call.origin() });
       const deadline = { leftMs: timeLeft(timeoutMs, context) };
-      return transact(operation, { write, deadline }, context).then((done) =>
-        done.ok ? json(done.value) : done,
+      return transact(operation, { write, deadline }, context).then(
+        (done): RouteResult<"runTransaction"> => (done.ok ? json(done.value) : done),
       );
     }
     case "acquireLocks": {

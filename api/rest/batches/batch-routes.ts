@@ -3,6 +3,7 @@
 
 import { err, ok, type Result } from "../../../src/base/result.ts";
 import { smallRequestBytesMax } from "../../../src/flow/net/read-throttle.ts";
+import { conditionCheckOf } from "../../contract/conditions.ts";
 import { type Contract, hasLoneSurrogate, type Schemas } from "../../contract/contract.ts";
 import { parseParts } from "../../contract/json-text.ts";
 import { noteSpelling } from "../../contract/number-spelling.ts";
@@ -19,13 +20,11 @@ import { isUrgent, rejectionOf } from "../../limits/admission.ts";
 import type { FlowControl } from "../../limits/flow-control.ts";
 import { isPatient } from "../../limits/request-timeout.ts";
 import { batchBytesMax } from "../../limits/work-queues.ts";
-import { jsonText, type RouteResult } from "../../operations/handler.ts";
+import { type RouteResult, splicedJson } from "../../operations/handler.ts";
 import type { WatchContext } from "../../watch/context.ts";
 import { checkJsonType, type Exchange, type Router } from "../router.ts";
-import { conditionCheckOf } from "../../contract/conditions.ts";
 import {
   type BatchOperation,
-  batchSchemas,
   compileOperationCheck,
   executeOperation,
   notUnicode,
@@ -46,7 +45,7 @@ export function bindBatchRoute(
   router: Router,
   context: BatchContext & Pick<WatchContext, "calls">,
 ): void {
-  const check = compileOperationCheck(context.contract, batchSchemas);
+  const check = compileOperationCheck(context.contract, "batch");
   const checkBatch = context.contract.envelope("BatchRequest", "operations");
   let operationCount = 0;
   context.metrics.add({ name: "keyhold_batch_operations", value: () => operationCount });
@@ -118,7 +117,7 @@ type Run = {
 async function runBatch(
   { operations, inOrder, isUnicode }: Batch,
   { exchange, context, check }: Run,
-): Promise<RouteResult> {
+): Promise<RouteResult<"runBatch">> {
   const { clock } = context.ports;
   const endsAtMs = clock.monotonicMs() + exchange.timeoutMs;
   const results = new BatchResults(exchange, context);
@@ -150,7 +149,8 @@ async function runBatch(
         : results.execute(operation, exchange.timeoutMs);
     return inOrder ? order.add(operation, begin) : begin(false);
   });
-  return jsonText(`{"answers":[${(await Promise.all(started)).join(",")}]}`);
+  const answers = await Promise.all(started);
+  return splicedJson({ answers: () => `[${answers.join()}]` });
 }
 
 function isSafeToRetry(one: BatchOperation): boolean {

@@ -7,6 +7,7 @@ import {
   toNodeId,
 } from "../../../src/service/service.ts";
 import { forwardedCredentials } from "../../auth/authenticate.ts";
+import type { ReplyOf } from "../../contract/contract.ts";
 import {
   type ChangedMember,
   changeProblem,
@@ -56,13 +57,19 @@ export function bindClusterRoutes(router: Router, context: Context, facts: NodeF
   router.bind("transferLeadership", (exchange) => transferLeadership(exchange, context));
 }
 
-function addMember(exchange: Exchange<"addMember">, context: Context): Promise<RouteResult> {
+function addMember(
+  exchange: Exchange<"addMember">,
+  context: Context,
+): Promise<RouteResult<"addMember">> {
   const { id, peerUrl, apiUrl } = exchange.body;
   const change = { kind: "addLearner" as const, id: toNodeId(id), address: { peerUrl, apiUrl } };
   return changeMembership(exchange, context, { change, member: { id }, status: 201 });
 }
 
-function updateMember(exchange: Exchange<"updateMember">, context: Context): Promise<RouteResult> {
+function updateMember(
+  exchange: Exchange<"updateMember">,
+  context: Context,
+): Promise<RouteResult<"updateMember">> {
   const id = toNodeId(exchange.path.id);
   return changeMembership(exchange, context, {
     change: { kind: "update", id, address: exchange.body, force: exchange.query.force === true },
@@ -73,7 +80,7 @@ function updateMember(exchange: Exchange<"updateMember">, context: Context): Pro
 function promoteMember(
   exchange: Exchange<"promoteMember">,
   context: Context,
-): Promise<RouteResult> {
+): Promise<RouteResult<"promoteMember">> {
   const id = toNodeId(exchange.path.id);
   return changeMembership(exchange, context, {
     change: { kind: "promote", id, force: exchange.query.force === true },
@@ -81,7 +88,10 @@ function promoteMember(
   });
 }
 
-function removeMember(exchange: Exchange<"removeMember">, context: Context): Promise<RouteResult> {
+function removeMember(
+  exchange: Exchange<"removeMember">,
+  context: Context,
+): Promise<RouteResult<"removeMember">> {
   const id = toNodeId(exchange.path.id);
   return changeMembership(exchange, context, {
     change: { kind: "remove", id, force: exchange.query.force === true },
@@ -92,7 +102,7 @@ function removeMember(exchange: Exchange<"removeMember">, context: Context): Pro
 function replaceMember(
   exchange: Exchange<"replaceMember">,
   context: Context,
-): Promise<RouteResult> {
+): Promise<RouteResult<"replaceMember">> {
   const id = toNodeId(exchange.path.id);
   const by = toNodeId(exchange.body.by);
   return changeMembership(exchange, context, {
@@ -104,7 +114,7 @@ function replaceMember(
 function transferLeadership(
   exchange: Exchange<"transferLeadership">,
   context: Context,
-): Promise<RouteResult> {
+): Promise<RouteResult<"transferLeadership">> {
   const to = exchange.body.to === undefined ? null : toNodeId(exchange.body.to);
   return runOnLeader(exchange, context, async (timeoutMs) => {
     const result = await context.service.transferLeadership(to, {
@@ -130,7 +140,7 @@ function changeMembership(
     readonly member: ChangedMember;
     readonly status?: number;
   },
-): Promise<RouteResult> {
+): Promise<RouteResult<"addMember">> {
   const { change, member, status = 200 } = request;
   return runOnLeader(exchange, context, async (timeoutMs) => {
     const options = {
@@ -151,6 +161,6 @@ function changeMembership(
   });
 }
 
-function changedShape(changed: boolean, { members }: NodeStatus): object {
+function changedShape(changed: boolean, { members }: NodeStatus): ReplyOf<"addMember"> {
   return { changed, members: members.map(memberShape) };
 }

@@ -6,7 +6,6 @@ import {
   labelBytesMax,
   labelTextError,
   nameBytesMax,
-  type Page,
   type Query,
   type ReadOptions,
   type TokenView,
@@ -89,7 +88,7 @@ function readsOf(exchange: ReadExchange): ReadOptions {
   return readOptionsOf({ ...exchange, query: {} });
 }
 
-async function getSelf(exchange: ReadExchange, context: Context): Promise<RouteResult> {
+async function getSelf(exchange: ReadExchange, context: Context): Promise<RouteResult<"getSelf">> {
   const options = readsOf(exchange);
   const found = await context.service.read({ kind: "self" }, options);
   if (!found.ok) return fail(found.error, context);
@@ -103,7 +102,7 @@ async function getSelf(exchange: ReadExchange, context: Context): Promise<RouteR
 async function getPermission(
   exchange: Exchange<"getPermission">,
   context: Context,
-): Promise<RouteResult> {
+): Promise<RouteResult<"getPermission">> {
   const { verb, kind, name, prefix } = exchange.query;
   const scope = scopeOf({
     kind,
@@ -125,7 +124,7 @@ async function list(
   kind: ListKind,
   exchange: Exchange<"listRoles" | "listPrincipals" | "listTokens">,
   context: Context,
-): Promise<RouteResult> {
+): Promise<RouteResult<"listRoles" | "listPrincipals" | "listTokens">> {
   const cursor = decodeCursor(kind, exchange.query.cursor);
   if (!cursor.ok) return cursor;
   const options = readsOf(exchange);
@@ -136,9 +135,10 @@ async function list(
   };
   const page = await context.service.read<ListKind>(query, options);
   if (!page.ok) return fail(page.error, context);
-  const { items }: Page<object> = page.value;
-  const shown = items.map((item) => ("id" in item ? tokenShape(item as TokenView) : item));
-  return json(pageShape(kind, page.value, shown), { headers: readHeaders(options, context) });
+  const shown = page.value.items.map((item) => ("id" in item ? tokenShape(item) : item));
+  // The compiler checks each item, but cannot tell that all of them are of one kind.
+  const items = shown satisfies Schemas["Role" | "Principal" | "Token"][] as never[];
+  return json(pageShape(kind, page.value, items), { headers: readHeaders(options, context) });
 }
 
 type Change = Extract<
@@ -158,7 +158,7 @@ async function change(
   body: Change,
   exchange: WriteExchange,
   context: Context,
-): Promise<RouteResult> {
+): Promise<RouteResult<"putRole" | "deleteRole">> {
   const changed = await context.service.execute<Change["kind"]>(body, optionsOf(exchange, context));
   if (!changed.ok) return fail(changed.error, context);
   context.logger.info(
@@ -173,7 +173,7 @@ async function change(
 async function createToken(
   exchange: Exchange<"createToken">,
   context: Context,
-): Promise<RouteResult> {
+): Promise<RouteResult<"createToken">> {
   const { principal, expiresInMs, label = null } = exchange.body;
   if (label !== null && labelTextError(label) !== null)
     return err(

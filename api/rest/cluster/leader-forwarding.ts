@@ -3,6 +3,7 @@ import type { IncomingMessage } from "node:http";
 import { err, ok, type Result } from "../../../src/base/result.ts";
 import type { NodeId } from "../../../src/service/service.ts";
 import { forwardedCredentials } from "../../auth/authenticate.ts";
+import type { OperationId } from "../../contract/contract.ts";
 import { forwardLoop, noLeaderProblem, outcomeUnknownProblem } from "../../contract/problem.ts";
 import type { RouteContext } from "../../http/context.ts";
 import { addressOf, forwardedBy, forwardedFor, traceIdOf } from "../../http/request-headers.ts";
@@ -22,11 +23,11 @@ export type NotLeader = { readonly leaderId: NodeId | null };
  * and relays the response. A request is forwarded at most once, so two nodes that disagree about
  * the leader cannot form a loop.
  */
-export async function runOnLeader(
+export async function runOnLeader<Id extends OperationId>(
   exchange: Forwardable,
   context: RouteContext,
-  runLocally: (timeoutMs: number) => Promise<Result<RouteResult, NotLeader>>,
-): Promise<RouteResult> {
+  runLocally: (timeoutMs: number) => Promise<Result<RouteResult<Id>, NotLeader>>,
+): Promise<RouteResult<Id>> {
   const limitMs = requestTimeoutOf(exchange.request, context.limits);
   const sender = exchange.request.headers[forwardedBy];
   const result = await runLocally(limitMs);

@@ -38,7 +38,7 @@ export function bindBarrierRoute(router: Router, context: WaitContext): void {
 async function arrive(
   exchange: Exchange<"arriveAtBarrier">,
   context: WaitContext,
-): Promise<RouteResult> {
+): Promise<RouteResult<"arriveAtBarrier">> {
   const [{ key }, { parties, ticket }] = [exchange.path, exchange.body];
   const poll = longPollOf(exchange.query, context.limits);
   if (!poll.ok) return poll;

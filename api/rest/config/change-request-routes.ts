@@ -39,11 +39,11 @@ import {
   compoundCallOf,
   fail,
   json,
-  jsonText,
   limitConcurrency,
   pageLimitOf,
   type RouteResult,
   readHeaders,
+  splicedJson,
 } from "../../operations/handler.ts";
 import { preconditionOf } from "../preconditions.ts";
 import { checkJsonType, type Exchange, type Router, type RouterContext } from "../router.ts";
@@ -90,7 +90,7 @@ export function bindChangeRequestRoutes(router: Router, context: Context): void 
 async function list(
   exchange: Exchange<"listChangeRequests">,
   context: RouteContext,
-): Promise<RouteResult> {
+): Promise<RouteResult<"listChangeRequests">> {
   const { prefix = "", id } = exchange.query;
   const cursor = decodeCursor("changeRequests", exchange.query.cursor);
   if (!cursor.ok) return cursor;
@@ -117,9 +117,12 @@ async function list(
   }
   const last = { after: String(items.at(-1)?.id), revision: null };
   const rest = { total, cursor: hasMore ? encodeCursor("changeRequests", last) : null, revision };
-  return jsonText(`{"items":[${texts.join()}],${JSON.stringify(rest).slice(1)}`, {
-    headers: readHeaders(call.reads(), context),
-  });
+  return splicedJson(
+    { items: () => `[${texts.join()}]`, ...rest },
+    {
+      headers: readHeaders(call.reads(), context),
+    },
+  );
 }
 
 function requestJson(
@@ -140,7 +143,7 @@ function requestJson(
 async function propose(
   exchange: Exchange<"proposeChanges">,
   context: Context,
-): Promise<RouteResult> {
+): Promise<RouteResult<"proposeChanges">> {
   const wrongType = checkJsonType(exchange.request.headers["content-type"]);
   if (wrongType !== null) return err(wrongType);
   const parsed = parseJson(exchange.bytes, nestingAroundValues);
@@ -191,7 +194,7 @@ function canRollOut([change, ...others]: readonly ProposedChange[]): boolean {
 async function refresh(
   exchange: Exchange<"refreshChangeRequest">,
   context: RouteContext,
-): Promise<RouteResult> {
+): Promise<RouteResult<"refreshChangeRequest">> {
   const seen = seenOf(exchange.body);
   if (!seen.ok) return seen;
   const name = nameOf({ id: exchange.path.id, revision: exchange.body.revision });
@@ -298,7 +301,7 @@ async function decide(
   exchange: Exchange<"approveChangeRequest" | "rejectChangeRequest" | "withdrawChangeRequest">,
   state: "approved" | "rejected" | "withdrawn",
   context: RouteContext,
-): Promise<RouteResult> {
+): Promise<RouteResult<"approveChangeRequest" | "rejectChangeRequest" | "withdrawChangeRequest">> {
   const { revision, size } = exchange.body;
   const reason = commentOf(exchange.body.reason, "body/reason");
   if (!reason.ok) return reason;
@@ -315,7 +318,7 @@ async function decide(
 async function approveOne(
   exchange: Exchange<"approveChange">,
   context: RouteContext,
-): Promise<RouteResult> {
+): Promise<RouteResult<"approveChange">> {
   const { key } = exchange.path;
   const stagedKey = keyOf(stagedRoot + key, "path/key");
   if (!stagedKey.ok) return stagedKey;

@@ -30,6 +30,7 @@ import {
   type RouteResult,
   readHeaders,
   readOptionsOf,
+  splicedJson,
   timeLeft,
 } from "../../operations/handler.ts";
 import { conditionsOf, writeConditionally } from "../preconditions.ts";
@@ -65,7 +66,7 @@ export function bindConfigRoutes(router: Router, context: WaitContext): void {
 async function getConfig(
   exchange: Exchange<"getConfig">,
   context: RouteContext,
-): Promise<RouteResult> {
+): Promise<RouteResult<"getConfig">> {
   const { path, query, headers } = exchange;
   const conditions = conditionsOf(headers);
   if (!conditions.ok) return conditions;
@@ -103,7 +104,7 @@ function headerOf(contentType: string): string {
 async function pollConfig(
   exchange: Exchange<"getConfig">,
   context: WaitContext,
-): Promise<RouteResult> {
+): Promise<RouteResult<"getConfig">> {
   const { path, query, headers } = exchange;
   if (query.revision !== undefined)
     return err(
@@ -169,7 +170,7 @@ const noLease = ok(null);
 function putConfig(
   exchange: Exchange<"putConfig">,
   context: RouteContext,
-): Promise<RouteResult> | RouteResult {
+): Promise<RouteResult<"putConfig">> | RouteResult<"putConfig"> {
   const { path, query, headers, bytes, request } = exchange;
   const contentType = checkValue(request.headers["content-type"], bytes);
   if (!contentType.ok) return contentType;
@@ -200,7 +201,7 @@ function putConfig(
 async function checkConfig(
   exchange: Exchange<"checkConfig">,
   context: RouteContext,
-): Promise<RouteResult> {
+): Promise<RouteResult<"checkConfig">> {
   const { path, bytes, request, caller, timeoutMs } = exchange;
   const contentType = checkValue(request.headers["content-type"], bytes);
   if (!contentType.ok) return contentType;
@@ -238,7 +239,7 @@ async function checkConfig(
 async function getPolicies(
   exchange: Exchange<"getPolicies">,
   context: RouteContext,
-): Promise<RouteResult> {
+): Promise<RouteResult<"getPolicies">> {
   const options = readOptionsOf(exchange);
   const found = await context.service.read({ kind: "policies" }, options);
   if (!found.ok) return fail(found.error, context);
@@ -302,7 +303,7 @@ export function writtenJson(
 function deleteConfig(
   exchange: Exchange<"deleteConfig">,
   context: RouteContext,
-): Promise<RouteResult> | RouteResult {
+): Promise<RouteResult<"deleteConfig">> | RouteResult<"deleteConfig"> {
   const guard = guardOf(exchange.query);
   if (!guard.ok) return guard;
   return writeConditionally(exchange, (precondition) =>
@@ -319,19 +320,19 @@ export async function deleteEntry(
   entry: { readonly key: string; readonly precondition: Precondition; readonly guard?: Guard },
   options: WriteOptions,
   context: RouteContext,
-): Promise<RouteResult> {
+): Promise<RouteResult<"deleteConfig">> {
   const deleted = await context.service.execute<"configDelete">(
     { kind: "configDelete", ...entry },
     options,
   );
   if (!deleted.ok) return fail(deleted.error, context);
-  return jsonText(`{"key":${JSON.stringify(entry.key)},"revision":${deleted.value.revision}}`);
+  return json({ key: entry.key, revision: deleted.value.revision });
 }
 
 async function listConfig(
   exchange: Exchange<"listConfig">,
   context: RouteContext,
-): Promise<RouteResult> {
+): Promise<RouteResult<"listConfig">> {
   const { query } = exchange;
   const cursor = decodeCursor("config", query.cursor);
   if (!cursor.ok) return cursor;
@@ -387,23 +388,21 @@ async function listConfig(
   const folders = [
     ...new Set(covered.flatMap(({ key }) => folderOf(key, prefix, delimiter) ?? [])),
   ];
-  const prefixes = delimiter === undefined ? "" : `"prefixes":${JSON.stringify(folders)},`;
+  const prefixes = delimiter === undefined ? {} : { prefixes: folders };
   const after =
     next === null
       ? null
       : encodeCursor("config", { after: skipFolder(next, folders.at(-1)), revision });
-  return jsonText(
-    `{"items":[${itemsJson}],${prefixes}"cursor":${JSON.stringify(after)},"revision":${revision}}`,
-    {
-      headers: readHeaders(options, context),
-    },
+  return splicedJson(
+    { items: () => `[${itemsJson}]`, ...prefixes, cursor: after, revision },
+    { headers: readHeaders(options, context) },
   );
 }
 
 async function getConfigHistory(
   exchange: Exchange<"getConfigHistory">,
   context: RouteContext,
-): Promise<RouteResult> {
+): Promise<RouteResult<"getConfigHistory">> {
   const { path, query } = exchange;
   const cursor = decodeCursor("history", query.cursor);
   if (!cursor.ok) return cursor;
@@ -435,11 +434,9 @@ async function getConfigHistory(
     next === null
       ? null
       : encodeCursor("history", { after: path.key, revision: toRevision(Number(next)) });
-  return jsonText(
-    `{"items":[${itemsJson}],"cursor":${JSON.stringify(after)},"revision":${page.value.revision}}`,
-    {
-      headers: readHeaders(options, context),
-    },
+  return splicedJson(
+    { items: () => `[${itemsJson}]`, cursor: after, revision: page.value.revision },
+    { headers: readHeaders(options, context) },
   );
 }
 

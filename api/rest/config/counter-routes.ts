@@ -31,7 +31,7 @@ export async function add(
   },
   options: WriteOptions,
   context: RouteContext,
-): Promise<RouteResult> {
+): Promise<RouteResult<"addConfig">> {
   const {
     key,
     precondition,

@@ -14,7 +14,10 @@ export function bindDumpRoute(router: Router, context: RouteContext): void {
   });
 }
 
-async function dump(exchange: Exchange<"dumpConfig">, context: RouteContext): Promise<RouteResult> {
+async function dump(
+  exchange: Exchange<"dumpConfig">,
+  context: RouteContext,
+): Promise<RouteResult<"dumpConfig">> {
   const { service, limits } = context;
   const options = readOptionsOf(exchange);
   // Any read waits until this node satisfies the requested consistency.

@@ -22,12 +22,12 @@ import {
   deadlineOf,
   fail,
   json,
-  jsonText,
   limitConcurrency,
   pageLimitOf,
   type RouteResult,
   readHeaders,
   readOptionsOf,
+  splicedJson,
   timeLeft,
 } from "../../operations/handler.ts";
 import { writeConditionally } from "../preconditions.ts";
@@ -75,7 +75,7 @@ const escapedBytesPerByte = 6;
 async function listChanges(
   exchange: Exchange<"listConfigChanges">,
   context: Context,
-): Promise<RouteResult> {
+): Promise<RouteResult<"listConfigChanges">> {
   const { query } = exchange;
   const { rules, counters, bookkeeping, sample, author } = query;
   const cursor = decodeCursor("changes", query.cursor);
@@ -95,14 +95,11 @@ async function listChanges(
   );
   if (!page.ok) return fail(page.error, context);
   const { items, next, revision, isComplete: complete } = page.value;
-  const rest = JSON.stringify({
-    cursor: next && encodeCursor("changes", { after: next.key, revision: next.revision }),
-    revision,
-    complete,
-  });
-  return jsonText(`{"items":[${items.map(changeJson).join()}],${rest.slice(1)}`, {
-    headers: readHeaders(options, context),
-  });
+  const following = next && encodeCursor("changes", { after: next.key, revision: next.revision });
+  return splicedJson(
+    { items: () => `[${items.map(changeJson).join()}]`, cursor: following, revision, complete },
+    { headers: readHeaders(options, context) },
+  );
 }
 
 function changeJson({ previous, ...event }: KeyEvent): string {
@@ -147,7 +144,10 @@ export function rollbackComment({
   return commentOf(comment ?? `rollback to revision ${revision}`);
 }
 
-async function diff(exchange: Exchange<"diffConfig">, context: Context): Promise<RouteResult> {
+async function diff(
+  exchange: Exchange<"diffConfig">,
+  context: Context,
+): Promise<RouteResult<"diffConfig">> {
   const [{ key }, { query }] = [exchange.path, exchange];
   const options = readOptionsOf(exchange);
   const from = await readVersion({ key, revision: query.from }, options, context);
@@ -164,15 +164,18 @@ async function diff(exchange: Exchange<"diffConfig">, context: Context): Promise
   const changes = patchJson(from.value && shownJson(from.value), to.value && shownJson(to.value));
   if (query.to === undefined) exchange.response.readRevision = toRevision(revision);
   const versions = { from: from.value?.modRevision ?? null, to: to.value?.modRevision ?? null };
-  return jsonText(`${JSON.stringify({ key, ...versions }).slice(0, -1)},"changes":${changes}}`, {
-    headers: readHeaders(options, context),
-  });
+  return splicedJson(
+    { key, ...versions, changes: () => changes },
+    {
+      headers: readHeaders(options, context),
+    },
+  );
 }
 
 async function rollback(
   exchange: Exchange<"rollbackConfig">,
   context: Context,
-): Promise<RouteResult> {
+): Promise<RouteResult<"rollbackConfig">> {
   const [{ key }, { body }] = [exchange.path, exchange];
   const comment = rollbackComment(body);
   if (!comment.ok) return comment;
@@ -186,7 +189,10 @@ async function rollback(
   );
 }
 
-async function purge(exchange: Exchange<"purgeConfig">, context: Context): Promise<RouteResult> {
+async function purge(
+  exchange: Exchange<"purgeConfig">,
+  context: Context,
+): Promise<RouteResult<"purgeConfig">> {
   const [{ key }, { body }] = [exchange.path, exchange];
   const reject = (detail: string) => err(invalidRequest(detail, "body/revisions"));
   if ((body.all === true) === (body.revisions !== undefined))

@@ -53,7 +53,7 @@ async function patchConfig(
   exchange: Exchange<"patchConfig"> & { readonly precondition: Precondition },
   limiters: PatchLimiters,
   context: Context,
-): Promise<RouteResult> {
+): Promise<RouteResult<"patchConfig">> {
   const { precondition, path, headers, bytes, request } = exchange;
   if (!patchTypes.has(mediaTypeOf(request.headers["content-type"] ?? "")))
     return err(

@@ -68,7 +68,7 @@ export function bindPrefixRoutes(router: Router, context: RouteContext): void {
 async function rollback(
   exchange: Exchange<"rollbackPrefix">,
   context: RouteContext,
-): Promise<RouteResult> {
+): Promise<RouteResult<"rollbackPrefix">> {
   const { body, headers } = exchange;
   const { prefix, toTimeMs, dryRun = false } = body;
   if ((body.toRevision === undefined) === (toTimeMs === undefined)) return err(noSingleTarget);
@@ -114,7 +114,7 @@ async function rollback(
 async function deletePrefix(
   exchange: Exchange<"deletePrefix">,
   context: RouteContext,
-): Promise<RouteResult> {
+): Promise<RouteResult<"deletePrefix">> {
   const { query } = exchange;
   const { prefix, unchangedSince } = query;
   const named = keyOf(prefix, "query/prefix");

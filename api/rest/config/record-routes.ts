@@ -35,7 +35,7 @@ export function bindRecordRoutes(router: Router, context: RouteContext): void {
 async function list(
   exchange: Exchange<"listChangeRecords">,
   context: RouteContext,
-): Promise<RouteResult> {
+): Promise<RouteResult<"listChangeRecords">> {
   const { prefix = "", state, proposer } = exchange.query;
   const cursor = decodeCursor("changeRecords", exchange.query.cursor);
   if (!cursor.ok) return cursor;
@@ -62,7 +62,7 @@ async function list(
 async function get(
   exchange: Exchange<"getChangeRequest">,
   context: RouteContext,
-): Promise<RouteResult> {
+): Promise<RouteResult<"getChangeRequest">> {
   const { id } = exchange.path;
   const call = compoundCallOf({ ...exchange, headers: {} }, context);
   const found = await readChangeRecord(call, toRevision(id));

@@ -17,10 +17,10 @@ import type { RouteContext } from "../../http/context.ts";
 import type { FlowControl } from "../../limits/flow-control.ts";
 import { createHeavyRequestLimiter, type HeavyRequestLimiter } from "../../limits/work-queues.ts";
 import {
-  jsonText,
   type RouteResult,
   readHeaders,
   readOptionsOf,
+  splicedJson,
   timeLeft,
 } from "../../operations/handler.ts";
 import type { Exchange, Router } from "../router.ts";
@@ -43,7 +43,7 @@ async function resolveConfig(
   exchange: Exchange<"resolveConfig">,
   limited: HeavyRequestLimiter,
   context: Context,
-): Promise<RouteResult> {
+): Promise<RouteResult<"resolveConfig">> {
   const { path, query, response } = exchange;
   const leftMs = timeLeft(exchange.timeoutMs, context);
   const options = readOptionsOf(exchange);
@@ -63,8 +63,11 @@ async function resolveConfig(
     if (!scheduled.ok) return scheduled;
     const references = Object.fromEntries(resolution.references);
     if (query.revision === undefined) response.readRevision = toRevision(revision);
-    const json = exactJson.stringify({ key: path.key, value: value.value, revision, references });
-    return jsonText(json, { headers: readHeaders(options, context) });
+    const resolved = () => exactJson.stringify(value.value);
+    return splicedJson(
+      { key: path.key, value: resolved, revision, references },
+      { headers: readHeaders(options, context) },
+    );
   });
 }
 

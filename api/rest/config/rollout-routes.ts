@@ -37,7 +37,7 @@ export function bindRolloutRoutes(router: Router, context: RouteContext): void {
 async function start(
   exchange: Exchange<"startRollout">,
   context: RouteContext,
-): Promise<RouteResult> {
+): Promise<RouteResult<"startRollout">> {
   const [{ key }, { body }] = [exchange.path, exchange];
   if (isReserved(key))
     return err(
@@ -67,7 +67,7 @@ function end(
   exchange: Exchange<"promoteRollout">,
   outcome: "promoted" | "aborted",
   context: RouteContext,
-): Promise<RouteResult> {
+): Promise<RouteResult<"promoteRollout">> {
   const { key } = exchange.path;
   return writeConditionally(
     { headers: exchange.headers, expect: exchange.body.expect },

@@ -3,7 +3,7 @@ import { keyOf, parseItems } from "../../contract/fields.ts";
 import { parseJson } from "../../contract/json-text.ts";
 import { noteSpelling } from "../../contract/number-spelling.ts";
 import { validationProblem } from "../../contract/problem.ts";
-import { deadlineOf, json, jsonText, keyWriteOptionsOf } from "../../operations/handler.ts";
+import { deadlineOf, json, keyWriteOptionsOf, splicedJson } from "../../operations/handler.ts";
 import { type BatchContext, BatchResults } from "../batches/batch-routes.ts";
 import { checkJsonType, type Exchange, type Router } from "../router.ts";
 import { transact, transactionSize } from "./transaction.ts";
@@ -35,7 +35,7 @@ export function bindTransactionRoute(router: Router, context: BatchContext): voi
       if (keys.value.length === 0) return json(done.value);
       const { revision } = done.value;
       const reads = await readAll({ keys: keys.value, revision }, exchange, context);
-      return jsonText(`${JSON.stringify(done.value).slice(0, -1)},"reads":[${reads}]}`);
+      return splicedJson({ ...done.value, reads: () => `[${reads}]` });
     },
     { isBulk: true, rawBody: transactionSize },
   );

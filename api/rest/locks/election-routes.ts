@@ -55,7 +55,7 @@ export function bindElectionRoutes(router: Router, context: LockRouteContext): v
 async function getElection(
   exchange: Exchange<"getElection">,
   context: LockRouteContext,
-): Promise<RouteResult> {
+): Promise<RouteResult<"getElection">> {
   const { name } = exchange.path;
   const options = readOptionsOf(exchange);
   const lock = await context.service.read({ kind: "lock", name, queueLimit: 0 }, options);
@@ -69,7 +69,7 @@ async function getElection(
 async function listGroup(
   exchange: Exchange<"listGroup">,
   context: LockRouteContext,
-): Promise<RouteResult> {
+): Promise<RouteResult<"listGroup">> {
   const { path, query } = exchange;
   const cursor = decodeCursor("locks", query.cursor);
   if (!cursor.ok) return cursor;
@@ -80,8 +80,10 @@ async function listGroup(
     options,
   );
   if (!page.ok) return fail(page.error, context);
-  const held = page.value.items.filter(({ holders }) => holders.length > 0);
-  const items = held.map((lock) => ({ member: lock.name.slice(prefix.length), ...holderOf(lock) }));
+  const items = page.value.items.flatMap((lock) => {
+    const holder = holderOf(lock);
+    return holder === null ? [] : { member: lock.name.slice(prefix.length), ...holder };
+  });
   return json(pageShape("locks", page.value, items), { headers: readHeaders(options, context) });
 }
 

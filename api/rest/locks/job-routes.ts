@@ -39,7 +39,10 @@ export function bindJobRoutes(router: Router, context: Context): void {
   router.bind("deleteJob", (exchange) => deleteJob(exchange, context));
 }
 
-async function startJob(exchange: Exchange<"startJob">, context: Context): Promise<RouteResult> {
+async function startJob(
+  exchange: Exchange<"startJob">,
+  context: Context,
+): Promise<RouteResult<"startJob">> {
   const { name } = exchange.path;
   const { body } = exchange;
   const owner = ownerOf(body.owner);
@@ -78,7 +81,10 @@ function scheduleAfter(
   return err(invalidRequest(detail, "body/schedule/nextTick"));
 }
 
-async function finishJob(exchange: Exchange<"finishJob">, context: Context): Promise<RouteResult> {
+async function finishJob(
+  exchange: Exchange<"finishJob">,
+  context: Context,
+): Promise<RouteResult<"finishJob">> {
   const { name } = exchange.path;
   const { fence, outcome, error } = exchange.body;
   const finished = await executeForHolder<"jobFinish">(
@@ -108,14 +114,17 @@ export async function getJob(
   name: string,
   options: ReadOptions,
   context: RouteContext,
-): Promise<RouteResult> {
+): Promise<RouteResult<"getJob">> {
   const found = await context.service.read({ kind: "job", name }, options);
   if (!found.ok) return fail(found.error, context);
   if (found.value === null) return fail({ kind: "jobNotFound" }, context);
   return json(jobShape(found.value), { headers: readHeaders(options, context) });
 }
 
-async function listJobs(exchange: Exchange<"listJobs">, context: Context): Promise<RouteResult> {
+async function listJobs(
+  exchange: Exchange<"listJobs">,
+  context: Context,
+): Promise<RouteResult<"listJobs">> {
   const { query } = exchange;
   const cursor = decodeCursor("jobs", query.cursor);
   if (!cursor.ok) return cursor;
@@ -134,7 +143,10 @@ async function listJobs(exchange: Exchange<"listJobs">, context: Context): Promi
   return json(pageShape("jobs", page.value, items), { headers: readHeaders(options, context) });
 }
 
-async function putJob(exchange: Exchange<"putJob">, context: Context): Promise<RouteResult> {
+async function putJob(
+  exchange: Exchange<"putJob">,
+  context: Context,
+): Promise<RouteResult<"putJob">> {
   const { name } = exchange.path;
   const put = await context.service.execute<"jobPut">(
     { kind: "jobPut", name, schedule: exchange.body.schedule },
@@ -143,7 +155,10 @@ async function putJob(exchange: Exchange<"putJob">, context: Context): Promise<R
   return put.ok ? json({ name, ...put.value }) : fail(put.error, context);
 }
 
-async function retryJob(exchange: Exchange<"retryJob">, context: Context): Promise<RouteResult> {
+async function retryJob(
+  exchange: Exchange<"retryJob">,
+  context: Context,
+): Promise<RouteResult<"retryJob">> {
   const { name } = exchange.path;
   const requested = await context.service.execute<"jobRetry">(
     { kind: "jobRetry", name, tick: exchange.body.tick ?? null },
@@ -152,7 +167,10 @@ async function retryJob(exchange: Exchange<"retryJob">, context: Context): Promi
   return requested.ok ? json({ name, ...requested.value }) : fail(requested.error, context);
 }
 
-async function deleteJob(exchange: Exchange<"deleteJob">, context: Context): Promise<RouteResult> {
+async function deleteJob(
+  exchange: Exchange<"deleteJob">,
+  context: Context,
+): Promise<RouteResult<"deleteJob">> {
   const { name } = exchange.path;
   const deleted = await context.service.execute<"jobDelete">(
     { kind: "jobDelete", name },

@@ -53,7 +53,7 @@ export function bindLeaseRoutes(router: Router, context: Context): void {
 async function keepAliveLeases(
   { body, caller, timeoutMs }: Exchange<"keepAliveLeases">,
   context: Context,
-): Promise<RouteResult> {
+): Promise<RouteResult<"keepAliveLeases">> {
   const leaseIds = allLeaseIds(body.leaseIds);
   if (!leaseIds.ok) return leaseIds;
   const options = { caller, requestId: null, timeoutMs };
@@ -72,7 +72,7 @@ export async function renew(
   id: string,
   options: WriteOptions,
   context: Context,
-): Promise<RouteResult> {
+): Promise<RouteResult<"keepAliveLease">> {
   const parsed = leaseIdOf(id);
   if (!parsed.ok) return parsed;
   const leaseId = parsed.value;
@@ -83,7 +83,7 @@ export async function renew(
   );
   if (!renewed.ok) return fail(renewed.error, context);
   const renewal = at(renewed.value.renewals, 0);
-  if (renewal.ttlMs !== null) return json(renewal);
+  if (renewal.ttlMs !== null) return json({ ...renewal, ttlMs: renewal.ttlMs });
   return failForHolder({ kind: "leaseNotFound", leaseId }, { leaseId }, options.caller, context);
 }
 
@@ -92,7 +92,7 @@ export async function grant(
   lease: BodyOf<"grantLease">,
   options: WriteOptions,
   context: RouteContext,
-): Promise<RouteResult> {
+): Promise<RouteResult<"grantLease">> {
   const owner = ownerOf(lease.owner);
   if (!owner.ok) return owner;
   const granted = await context.service.execute<"leaseGrant">(
@@ -107,7 +107,10 @@ export async function grant(
   );
 }
 
-async function getLease(exchange: Exchange<"getLease">, context: Context): Promise<RouteResult> {
+async function getLease(
+  exchange: Exchange<"getLease">,
+  context: Context,
+): Promise<RouteResult<"getLease">> {
   const { path } = exchange;
   const options = readOptionsOf(exchange);
   const parsed = leaseIdOf(path.id);
@@ -124,7 +127,7 @@ export async function revoke(
   id: string,
   options: WriteOptions,
   context: Context,
-): Promise<RouteResult> {
+): Promise<RouteResult<"revokeLease">> {
   const parsed = leaseIdOf(id);
   if (!parsed.ok) return parsed;
   const leaseId = parsed.value;
@@ -140,7 +143,7 @@ export async function revoke(
 async function listLeases(
   exchange: Exchange<"listLeases">,
   context: Context,
-): Promise<RouteResult> {
+): Promise<RouteResult<"listLeases">> {
   const { query } = exchange;
   const cursor = decodeCursor("leases", query.cursor);
   if (!cursor.ok) return cursor;

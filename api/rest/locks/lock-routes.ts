@@ -54,7 +54,7 @@ export function bindLockRoutes(router: Router, context: LockRouteContext): void 
 export function acquireLock(
   exchange: Exchange<"acquireLock">,
   context: LockRouteContext,
-): Promise<RouteResult> {
+): Promise<RouteResult<"acquireLock">> {
   const { path, query, body, response } = exchange;
   const options = { query, write: writeOptionsOf(exchange), signal: () => signalOf(response) };
   return acquireOrPoll({ name: path.name, body }, options, context);
@@ -63,7 +63,7 @@ export function acquireLock(
 async function getLock(
   exchange: Exchange<"getLock">,
   context: LockRouteContext,
-): Promise<RouteResult> {
+): Promise<RouteResult<"getLock">> {
   const { path } = exchange;
   const options = readOptionsOf(exchange);
   const found = await context.service.read(
@@ -77,7 +77,7 @@ async function getLock(
 async function listLocks(
   exchange: Exchange<"listLocks">,
   context: LockRouteContext,
-): Promise<RouteResult> {
+): Promise<RouteResult<"listLocks">> {
   const { query } = exchange;
   const cursor = decodeCursor("locks", query.cursor);
   if (!cursor.ok) return cursor;
@@ -100,7 +100,7 @@ async function listLocks(
 async function breakLock(
   exchange: Exchange<"breakLock">,
   context: LockRouteContext,
-): Promise<RouteResult> {
+): Promise<RouteResult<"breakLock">> {
   const { path } = exchange;
   const options = { ...writeOptionsOf(exchange), origin: originOf(exchange.request, context) };
   const reason = commentOf(exchange.query.reason, "query/reason");
@@ -119,7 +119,7 @@ async function breakLock(
 async function askForRelease(
   exchange: Exchange<"askForRelease">,
   context: LockRouteContext,
-): Promise<RouteResult> {
+): Promise<RouteResult<"askForRelease">> {
   const { name } = exchange.path;
   const by = ownerOf(exchange.body.by);
   if (!by.ok) return by;

@@ -1,4 +1,6 @@
 /** The operations that can share a socket's message or a `POST /v1/batch`, and that request. */
+
+import { socketOperations } from "../../generated/operations.ts";
 import type * as wire from "../../generated/types.ts";
 import { isGatewayFailure } from "../errors.ts";
 import type { Fetched, Lane, Sendable, SharedOperation } from "./call-types.ts";
@@ -9,30 +11,6 @@ import { wireTimeoutMs } from "./retries.ts";
 type AddedLater = "idempotencyKey" | "requestSince" | "follows" | "value";
 type WithoutAdded<Operation> = Operation extends unknown ? Omit<Operation, AddedLater> : never;
 export type OperationFields = WithoutAdded<wire.SocketCalls["calls"][number]["operation"]>;
-
-type Traits = Omit<SharedOperation, "text">;
-
-const plain: Traits = { revision: 1, needsWritable: false, isBatchable: true };
-const write: Traits = { ...plain, needsWritable: true };
-/** Nodes of 0.5.0 take these neither on a socket nor in a batch. */
-const newerWrite: Traits = { revision: 2, needsWritable: true, isBatchable: false };
-
-const traits: Readonly<Record<OperationFields["operation"], Traits>> = {
-  getConfig: plain,
-  acquireLock: plain,
-  releaseLock: plain,
-  verifyLock: plain,
-  keepAliveLease: plain,
-  putConfig: write,
-  deleteConfig: write,
-  addConfig: write,
-  grantLease: write,
-  revokeLease: write,
-  cancelWait: { ...write, isBatchable: false },
-  getJob: { ...plain, isBatchable: false },
-  runTransaction: newerWrite,
-  acquireLocks: { ...newerWrite, needsWritable: false },
-};
 
 /** The server's limit on the operations in one batch. */
 const operationsMax = 512;
@@ -53,7 +31,7 @@ export function encodeOperation(
 ): SharedOperation | undefined {
   const text = JSON.stringify(operation).slice(0, -1) + (members ? `,${members}` : "");
   if (text.length > operationCharactersMax) return undefined;
-  const { revision, needsWritable, isBatchable } = traits[operation.operation];
+  const { revision, needsWritable, isBatchable } = socketOperations[operation.operation];
   // A node of 0.5.0 rejects a guard in a batch, and the write then gets a request of its own.
   return { text, revision: "guard" in operation ? 2 : revision, needsWritable, isBatchable };
 }

@@ -2,9 +2,10 @@
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import type { OperationId } from "../../../api/contract/contract.ts";
 import { parseLeaseId, toRevision, toTicket } from "../../../src/service/service.ts";
+import { responsesDocumented } from "../../kit/api/contract-recorder.ts";
 import type { Fault } from "../../kit/api/faulty-service.ts";
 import { type RequestOptions, send, type TestApi } from "../../kit/api/harness.ts";
-import { samples } from "../../kit/api/samples.ts";
+import { operationsWith, samples } from "../../kit/api/samples.ts";
 
 const of = (...ids: readonly OperationId[]) => ids.map((id) => ({ id, ...samples[id] }));
 
@@ -44,20 +45,8 @@ const plainReads = of(
   "listChangeRecords",
   "getChangeRequest",
 );
-/** Writes that use storage. */
 const acquires = of("acquireLock", "acquireLocks", "campaign", "joinGroup");
-const creations = [
-  ...acquires,
-  ...of("putConfig", "addConfig", "runTransaction", "grantLease", "startRollout"),
-  ...of("putJob", "startJob"),
-];
 const rollbacks = of("rollbackConfig", "rollbackPrefix");
-/** Writes of values through a put, an addition or a transaction. */
-const derived = [
-  ...rollbacks,
-  ...of("approveChange", "arriveAtBarrier", "proposeChanges", "approveChangeRequest"),
-  ...of("refreshChangeRequest"),
-];
 const rolloutEnds = of("promoteRollout", "abortRollout");
 const decisions = of(
   "approveChangeRequest",
@@ -65,35 +54,14 @@ const decisions = of(
   "withdrawChangeRequest",
   "refreshChangeRequest",
 );
-const named = [
-  ...creations,
-  ...derived,
-  ...rolloutEnds,
-  ...of("proclaim", "resign", "leaveGroup", "rejectChangeRequest", "withdrawChangeRequest"),
-  ...of(
-    "deleteConfig",
-    "deletePrefix",
-    "revokeLease",
-    "releaseLock",
-    "cancelWait",
-    "breakLock",
-    "askForRelease",
-    "finishJob",
-    "retryJob",
-    "deleteJob",
-  ),
-];
-const identityCreations = of("putRole", "putPrincipal", "createToken");
-const identityWrites = [
-  ...identityCreations,
-  ...of("deleteRole", "limitPrincipal", "deletePrincipal", "revokeToken"),
-];
-const patches = of("patchConfig");
-const allNamed = [...named, ...patches, ...identityWrites];
+const allNamed = of(...operationsWith("IdempotencyKey"));
 const writes = [
   ...allNamed,
   ...of("keepAliveLease", "keepAliveLeases", "compactHistory", "purgeConfig"),
 ];
+const documented = responsesDocumented();
+/** The writes for which the spec lists this status and code. */
+const writesWith = (error: string) => writes.filter(({ id }) => documented.has(`${id} ${error}`));
 const statuses = of("getCluster", "listNodes", "getBackups");
 const leaseId = parseLeaseId("l1") ?? ("l1" as never);
 
@@ -101,7 +69,8 @@ const faults: readonly {
   readonly fault: Fault;
   readonly code: string;
   readonly status: number;
-  readonly samples: ReturnType<typeof of>;
+  /** By default, every write for which the spec lists the error. */
+  readonly samples?: ReturnType<typeof of>;
 }[] = [
   {
     fault: { kind: "noLeader" },
@@ -168,19 +137,16 @@ const faults: readonly {
     fault: { kind: "limitReached", limit: "leases", max: 100_000 },
     code: "limit_reached",
     status: 429,
-    samples: [...creations, ...identityCreations, ...of("approveChangeRequest")],
   },
   {
     fault: { kind: "quotaExceeded", used: 99, limit: 100 },
     code: "quota_exceeded",
     status: 507,
-    samples: [...creations, ...patches, ...derived, ...of("askForRelease", "proclaim", "retryJob")],
   },
   {
     fault: { kind: "leaseNotFound", leaseId },
     code: "lease_not_found",
     status: 404,
-    samples: [...acquires, ...of("putConfig", "addConfig", "runTransaction")],
   },
   { fault: { kind: "alreadyHeld", leaseId }, code: "already_held", status: 409, samples: acquires },
   {
@@ -235,7 +201,6 @@ const faults: readonly {
     fault: { kind: "approvalRequired", prefix: "" },
     code: "approval_required",
     status: 409,
-    samples: of("deletePrefix", "approveChangeRequest"),
   },
   {
     fault: { kind: "notHolder", fence: null },
@@ -247,25 +212,23 @@ const faults: readonly {
     fault: { kind: "preconditionRequired", prefix: "" },
     code: "precondition_required",
     status: 428,
-    samples: of("deletePrefix"),
   },
   {
     fault: { kind: "schemaViolation", violations: [] },
     code: "schema_violation",
     status: 422,
-    samples: derived,
   },
   {
     fault: { kind: "prefixFull", prefix: "", unit: "keys", used: 1, limit: 1 },
     code: "prefix_full",
     status: 507,
-    samples: derived,
   },
 ];
 
 export function describeFailures(api: () => TestApi): void {
-  for (const { fault, code, status, samples } of faults) {
+  for (const { fault, code, status, samples = writesWith(`${status} ${code}`) } of faults) {
     test(`${code} is ${status} for every operation that can return it`, async () => {
+      expect(samples).not.toEqual([]);
       for (const { method, path, body } of samples) {
         api().service.failNext(fault);
         const answer = await send(api(), method, path, body === undefined ? {} : { body });

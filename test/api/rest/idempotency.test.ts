@@ -2,10 +2,9 @@
 // return the first response.
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { OperationId } from "../../../api/contract/contract.ts";
-import { document } from "../../../openapi/generated/document.ts";
 import { jobsSinceVersion } from "../../../src/machine/versions.ts";
 import { type Answer, send, startApi, type TestApi } from "../../kit/api/harness.ts";
-import { type Sample, samples } from "../../kit/api/samples.ts";
+import { operationsWith, type Sample, samples } from "../../kit/api/samples.ts";
 import { transcript } from "../../kit/transcript.ts";
 import { until } from "../../kit/until.ts";
 
@@ -128,7 +127,6 @@ const stories: Partial<Record<OperationId, () => Promise<unknown>>> = {
   joinGroup: () => twice(samples.joinGroup),
   leaveGroup: async () =>
     twice({ ...samples.leaveGroup, body: { ...(await holdOf("g/m")), member: "m" } }),
-  arriveAtBarrier: () => twice(samples.arriveAtBarrier),
   rollbackConfig: () => twice(samples.rollbackConfig),
   rollbackPrefix: async () => {
     const { modRevision } = (await ask({ method: "PUT", path: "/v1/config/samples/new", body: {} }))
@@ -183,18 +181,13 @@ describe("in the life of one store", transcript, () => {
     test(`${id} runs once`, async () => void (await story()));
 });
 
-test("every operation that takes the header is covered", () => {
-  const takes = (parameters: readonly { readonly $ref?: string }[] = []) =>
-    parameters.some(({ $ref }) => $ref?.endsWith("/IdempotencyKey"));
-  const paths = document["paths"] as Record<
-    string,
-    Record<string, { operationId?: string; parameters?: readonly { $ref?: string }[] }>
-  >;
-  const operations = Object.values(paths).flatMap((item) => Object.values(item));
-  const named = operations.flatMap(({ operationId, parameters }) =>
-    operationId !== undefined && takes(parameters) ? operationId : [],
-  );
-  expect(Object.keys(stories).sort()).toEqual(named.sort());
+describe("without a story, on a key that exists", () => {
+  useNewNode();
+  const others = operationsWith("IdempotencyKey").filter((id) => !(id in stories));
+  test.each(others)("%s runs once", async (id) => {
+    await ask(samples.putConfig);
+    await twice(samples[id]);
+  });
 });
 
 describe("patches", () => {

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { type Method, send, startApi, type TestApi } from "../../kit/api/harness.ts";
-import { samples } from "../../kit/api/samples.ts";
+import { operationsWith, samples } from "../../kit/api/samples.ts";
 
 let api: TestApi;
 beforeAll(async () => {
@@ -23,16 +23,7 @@ async function prepare(): Promise<number> {
   );
 }
 
-const honouring = [
-  "putConfig",
-  "patchConfig",
-  "deleteConfig",
-  "addConfig",
-  "rollbackConfig",
-  "startRollout",
-  "promoteRollout",
-  "abortRollout",
-];
+const honouring = operationsWith("IfMatch");
 const mutations = Object.entries(samples).filter(([, { method }]) => method !== "GET");
 
 describe.each(mutations)("%s", (id, { method, path, body }) => {

@@ -1,5 +1,6 @@
 // One valid request for each operation in the OpenAPI spec.
 import type { OperationId } from "../../../api/contract/contract.ts";
+import { document } from "../../../openapi/generated/document.ts";
 import type { Method } from "./harness.ts";
 
 /** A valid request. The resource that it names need not exist. */
@@ -151,4 +152,12 @@ export const samples: Readonly<Record<OperationId, Sample>> = {
 
 function decision(verb: string): Sample {
   return { method: "POST", path: `/v1/change-requests/1/${verb}`, body: { revision: 1 } };
+}
+
+/** The operations to which the spec gives this shared parameter, such as `IfMatch`. */
+export function operationsWith(parameter: string): readonly OperationId[] {
+  return Object.values(document["paths"])
+    .flatMap((item) => Object.values(item))
+    .filter(({ parameters }) => parameters?.some(({ $ref }) => $ref?.endsWith(`/${parameter}`)))
+    .map(({ operationId }) => operationId);
 }
