@@ -33,6 +33,9 @@ const stopAll = { text: "Stop all nodes, also those that do not respond from her
 const removeSettings = {
   text: "When all nodes are ready, remove the settings that you added, and restart one node at a time.",
 };
+const moveFences = {
+  text: `If applications fence writes to PostgreSQL (keyhold_fences) or Redis, those fail with store_changed until you move the fences to the new store: ${entryPage}#move-the-fences`,
+};
 const locks = "all leases and locks";
 const locationNote = "The nodes wait while they cannot list KEYHOLD_BACKUP_TO.";
 const ttlNote =
@@ -225,6 +228,7 @@ export function instructionsOf(procedure: Procedure): Instructions {
           {
             text: `Check your data before you delete the survivors' subdirectory store-${storeId}.`,
           },
+          moveFences,
           removeSettings,
         ],
         notes: [ttlNote, locationNote, byHand("recover-from-quorum-loss")],
@@ -273,6 +277,7 @@ export function instructionsOf(procedure: Procedure): Instructions {
           {
             text: "Values that were purged after the backup return, and so do revoked tokens. Purge and revoke them again.",
           },
+          moveFences,
           removeSettings,
         ],
         notes: [
@@ -301,6 +306,7 @@ export function instructionsOf(procedure: Procedure): Instructions {
               KEYHOLD_TAKE_OVER_FROM: procedure.takeOverFrom,
             }),
           },
+          moveFences,
           removeSettings,
         ],
         notes: [ttlNote, locationNote],

@@ -94,3 +94,33 @@ export async function startProxy(port: number) {
   onTestFinished(() => void proxy.close());
   return { port: proxy.address().port, faults };
 }
+
+export const holdOf = (fence: number, more = {}) => ({
+  name: "a",
+  fence,
+  storeId: "s1",
+  ttlMs: 60_000,
+  ...more,
+});
+export const pay = (id: string) => (tx) =>
+  tx.query("INSERT INTO payments VALUES ($1)", [id]).then(() => id);
+export const failure = (code: string, more = {}) => ({ ok: false, error: { code, ...more } });
+
+/** Starts a transaction that runs `work`, and stays open until `finish` is called. */
+export async function keepOpen(db, hold, work, options = {}) {
+  let resume: (() => void) | undefined;
+  const waiting = async (tx) => {
+    await work(tx);
+    await new Promise<void>((resolve) => {
+      resume = resolve;
+    });
+  };
+  const result = db.transaction(hold, waiting, options);
+  await until(() => resume !== undefined);
+  return {
+    finish() {
+      resume();
+      return result;
+    },
+  };
+}

@@ -6,42 +6,22 @@ import { describe, expect, test, vi } from "vitest";
 import { unwrap } from "../../../openapi/client/index.ts";
 import { claimFence, fencedPostgres } from "../../../openapi/postgres/fenced-postgres.ts";
 import { freePorts } from "../../kit/ports.ts";
-import { until } from "../../kit/until.ts";
 import { lacks } from "../../programs.ts";
-import { blockOf, openPool, startKeyhold, startProxy, useDatabases } from "./database.ts";
+import {
+  blockOf,
+  failure,
+  holdOf,
+  keepOpen,
+  openPool,
+  pay,
+  startKeyhold,
+  startProxy,
+  useDatabases,
+} from "./database.ts";
 
-const holdOf = (fence: number, more = {}) => ({
-  name: "a",
-  fence,
-  storeId: "s1",
-  ttlMs: 60_000,
-  ...more,
-});
-const pay = (id: string) => (tx) =>
-  tx.query("INSERT INTO payments VALUES ($1)", [id]).then(() => id);
-const failure = (code: string, more = {}) => ({ ok: false, error: { code, ...more } });
 const levels = ["read committed", "repeatable read", "serializable"] as const;
 const timeouts =
   "SELECT current_setting('statement_timeout') statement, current_setting('idle_in_transaction_session_timeout') idle";
-
-/** Starts a transaction that runs `work`, and stays open until `finish` is called. */
-async function keepOpen(db, hold, work, options = {}) {
-  let resume: (() => void) | undefined;
-  const waiting = async (tx) => {
-    await work(tx);
-    await new Promise<void>((resolve) => {
-      resume = resolve;
-    });
-  };
-  const result = db.transaction(hold, waiting, options);
-  await until(() => resume !== undefined);
-  return {
-    finish() {
-      resume();
-      return result;
-    },
-  };
-}
 
 describe.skipIf(lacks("postgres", "pgbouncer"))("with PostgreSQL", () => {
   const createDatabase = useDatabases();
@@ -219,6 +199,18 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("with PostgreSQL", () => {
     await admin.query(/UPDATE.*/.exec(rejected.error.detail)[0]);
     expect(await db.transaction(old, pay("old"))).toMatchObject(failure("store_changed"));
     expect(await db.transaction(recreated, pay("new"))).toMatchObject({ ok: true });
+  });
+
+  test("the recovery page's statement moves only the fences of other stores", async () => {
+    const { admin, rows } = await createDatabase();
+    await admin.query(
+      "INSERT INTO keyhold_fences VALUES ('a', 's1', 9, now()), ('b', 'NEW_ID', 5, now())",
+    );
+    await admin.query(blockOf("docs/operations/backup-and-recovery.md", "Move the fences", "sql"));
+    expect(await rows("SELECT store_id, fence::int FROM keyhold_fences ORDER BY name")).toEqual([
+      ["NEW_ID", 0],
+      ["NEW_ID", 5],
+    ]);
   });
 
   test("a set is stale if one of its locks is, and then claims none of them", async () => {

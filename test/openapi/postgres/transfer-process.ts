@@ -1,14 +1,19 @@
 /**
- * Moves money between three accounts without a pause, and reports each outcome to its parent. The
- * message `{ stopAt }` makes it stop itself with SIGSTOP at that step of its next transfer.
+ * Moves money between three accounts in PostgreSQL or Redis, makes random mistakes, and reports each
+ * outcome to its parent. The message `{ stopAt }` makes it stop itself with SIGSTOP at that step of
+ * its next transfer.
  */
+import fc from "fast-check";
+import { Redis } from "ioredis";
 import { Pool } from "pg";
 import { createClient } from "../../../openapi/client/index.ts";
 import { fencedPostgres } from "../../../openapi/postgres/fenced-postgres.ts";
+import { fencedRedis } from "../../../openapi/redis/fenced-redis.ts";
 
-const { endpoints, address, isolation, isFenced } = JSON.parse(process.argv[2]);
+const { endpoints, kind, address, isolation, isFenced, mistakes, seed } = JSON.parse(
+  process.argv[2],
+);
 const client = createClient({ endpoints });
-const pool = new Pool(address).on("error", () => undefined);
 const send = (message: object) => new Promise((resolve) => process.send(message, resolve));
 
 let orders: { stopAt?: string; finish?: true } = {};
@@ -20,55 +25,111 @@ process.on("disconnect", () => process.exit());
 /** A set that waits gets its locks one by one. Its highest fence says when it was complete. */
 const fenceOf = (hold) => Math.max(...hold.fences.values());
 
+/** Returns whether it has stopped, which costs it the hold. */
 async function reach(step: string, hold) {
-  if (orders.stopAt !== step) return;
+  if (orders.stopAt !== step) return false;
   orders = {};
   await send({ stopped: { name: hold.name, fence: fenceOf(hold) } });
   process.kill(process.pid, "SIGSTOP");
+  return true;
 }
 
-async function unfenced(_hold, work) {
-  const tx = await pool.connect();
-  await tx.query("BEGIN");
-  await work(tx);
-  await tx.query("COMMIT");
-  tx.release();
-  return { ok: true };
-}
+function inPostgres() {
+  const pool = new Pool(address).on("error", () => undefined);
+  async function unfenced(_hold, work) {
+    const tx = await pool.connect();
+    await tx.query("BEGIN");
+    await work(tx);
+    await tx.query("COMMIT");
+    tx.release();
+    return { ok: true };
+  }
+  const { transaction } = isFenced ? fencedPostgres(pool) : { transaction: unfenced };
+  const attempt = (hold, work) =>
+    transaction(hold, work, { isolation }).catch((error) => {
+      // A statement of a slow but running process throws if it exceeds the TTL.
+      if (!/no funds|do not release|statement timeout/.test(error.message)) throw error;
+      return { ok: false, error: { code: "thrown" } };
+    });
 
-const transaction = isFenced ? fencedPostgres(pool).transaction : unfenced;
-
-async function transfer(hold, from: number, to: number) {
-  const amount = 1 + (fenceOf(hold) % 7);
-  await reach("locked", hold);
-  const work = async (tx) => {
-    const read = "SELECT * FROM accounts WHERE id IN ($1, $2) ORDER BY id";
-    const { rows } = await tx.query(read, [from, to]);
-    await reach("read", hold);
-    for (const { id, balance, moves } of rows) {
-      const values = [id, balance + (id === to ? amount : -amount), moves + 1];
-      await tx.query("UPDATE accounts SET balance = $2, moves = $3 WHERE id = $1", values);
-    }
-    const entry = [fenceOf(hold), from, to, amount];
-    await tx.query(
-      "INSERT INTO ledger (fence, source, target, amount) VALUES ($1, $2, $3, $4)",
-      entry,
-    );
-    await reach("written", hold);
+  return async (hold, { from, to, amount, mistake }) => {
+    const creditLater = async (tx) => {
+      await tx.query("SELECT");
+      await tx.query("UPDATE accounts SET balance = balance + 500 WHERE id = $1", [to]);
+    };
+    const work = async (tx) => {
+      const read = "SELECT * FROM accounts WHERE id IN ($1, $2) ORDER BY id";
+      const { rows } = await tx.query(read, [from, to]);
+      await reach("read", hold);
+      for (const { id, balance, moves } of rows) {
+        const values = [id, balance + (id === to ? amount : -amount), moves + 1];
+        await tx.query("UPDATE accounts SET balance = $2, moves = $3 WHERE id = $1", values);
+      }
+      const entry = [fenceOf(hold), from, to, amount];
+      await tx.query(
+        "INSERT INTO ledger (fence, source, target, amount) VALUES ($1, $2, $3, $4)",
+        entry,
+      );
+      // It ignores the loss of its hold.
+      if (await reach("written", hold)) for (;;) await tx.query("SELECT pg_sleep(0.02)");
+      if (mistake === "failed branch")
+        await Promise.all([creditLater(tx), Promise.reject(new Error("no funds"))]);
+      if (mistake === "missing await") creditLater(tx).catch(String);
+      if (mistake === "release") tx.release();
+    };
+    const others = mistake === "burst" ? Array(4).fill((tx) => tx.query("SELECT")) : [];
+    return (await Promise.all([work, ...others].map((each) => attempt(hold, each))))[0];
   };
-  // A statement of a slow but running process throws if it exceeds the TTL.
-  const result = await transaction(hold, work, { isolation }).catch((error) => {
-    if (error.code !== "57014") throw error;
-    return { ok: false, error: { code: "postgres_failed" } };
-  });
-  await send({ fence: fenceOf(hold), outcome: result.ok ? "committed" : result.error.code });
 }
+
+function inRedis() {
+  const redis = new Redis({ ...address, retryStrategy: () => 1 }).on("error", () => undefined);
+  const unfenced = {
+    claim: () => ({ ok: true }),
+    eval: (_hold, script, keys, values) =>
+      redis.eval(script, keys.length, ...keys, ...values).then(() => ({ ok: true })),
+  };
+  const store = isFenced ? fencedRedis(redis) : unfenced;
+  const script =
+    'redis.call("MSET", KEYS[1], ARGV[1], KEYS[2], ARGV[2]) return redis.call("RPUSH", KEYS[3], ARGV[3])';
+
+  return async (hold, { from, to, amount, mistake }) => {
+    const claimed = await store.claim(hold);
+    if (!claimed.ok) return claimed;
+    const keys = [`account:${from}`, `account:${to}`];
+    const accounts = (await redis.mget(keys)).map((text, index) => {
+      const [balance, moves] = JSON.parse(text);
+      return [balance + (index === 0 ? -amount : amount), moves + 1];
+    });
+    await reach("read", hold);
+    const values = [...accounts, [fenceOf(hold), from, to, amount]].map((value) =>
+      JSON.stringify(value),
+    );
+    // A copy does not know of a loss, so only Redis can reject it.
+    const written = store.eval(
+      mistake === "none" ? hold : { ...hold },
+      script,
+      [...keys, "ledger"],
+      values,
+    );
+    if (mistake === "lost reply") redis.stream.destroy();
+    await reach("written", hold);
+    return written;
+  };
+}
+
+const transfer = kind === "redis" ? inRedis() : inPostgres();
+const drawn = fc.sample(fc.constantFrom("none", ...mistakes), { seed, numRuns: 100 });
 
 for (let round = 0; !orders.finish; round++) {
   const [from, to] = [round % 3, (round + 1) % 3];
   const names = [from, to].map((id) => `accounts/${id}`);
-  await client.locks.using(names, { ttlMs: 1_000, waitMs: 5_000 }, (hold) =>
-    transfer(hold, from, to),
-  );
+  const mistake = drawn[round % drawn.length];
+  await client.locks.using(names, { ttlMs: 1_000, waitMs: 5_000 }, async (hold) => {
+    const fence = fenceOf(hold);
+    await reach("locked", hold);
+    const result = await transfer(hold, { from, to, amount: 1 + (fence % 7), mistake });
+    await send({ fence, mistake, outcome: result.ok ? "committed" : result.error.code });
+  });
 }
 process.exit();

@@ -2,7 +2,10 @@
 import { fork } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
+import { Redis } from "ioredis";
 import { describe, expect, onTestFinished, test } from "vitest";
+import { startRedisServer } from "../../kit/redis-server.ts";
+import { seed } from "../../kit/replay.ts";
 import { until } from "../../kit/until.ts";
 import { lacks } from "../../programs.ts";
 import { startKeyhold, useDatabases } from "./database.ts";
@@ -24,19 +27,53 @@ const faults: readonly Fault[] = [
   ["written", "kill"],
 ];
 
-async function runTransfers(database, options, plan: readonly Fault[]) {
-  const { admin, address, rows } = database;
-  const { cluster, client } = await startKeyhold();
+async function inPostgres({ admin, address, rows }) {
   await admin.query(`
     CREATE TABLE accounts AS SELECT generate_series(0, 2) id, 0 balance, 0 moves;
     CREATE TABLE ledger (position serial, fence int, source int, target int, amount int)`);
+  return {
+    kind: "postgres",
+    address,
+    mistakes: ["failed branch", "missing await", "release", "burst"],
+    errors: ["stale_fence", "postgres_failed"],
+    accounts: () => rows("SELECT balance, moves FROM accounts ORDER BY id"),
+    ledger: () => rows("SELECT fence, source, target, amount FROM ledger ORDER BY position"),
+  };
+}
+
+async function inRedis() {
+  const server = await startRedisServer();
+  const address = { path: server.path };
+  const redis = new Redis(address);
+  onTestFinished(() => {
+    redis.disconnect();
+    return server[Symbol.asyncDispose]();
+  });
+  const keys = ["account:0", "account:1", "account:2"];
+  for (const key of keys) await redis.set(key, "[0,0]");
+  const parse = (texts) => texts.map((text) => JSON.parse(text));
+  return {
+    kind: "redis",
+    address,
+    mistakes: ["lost reply", "copied hold"],
+    errors: ["stale_fence"],
+    accounts: () => redis.mget(keys).then(parse),
+    ledger: () => redis.lrange("ledger", 0, -1).then(parse),
+  };
+}
+
+async function runTransfers(store, options, plan: readonly Fault[]) {
+  const { cluster, client } = await startKeyhold();
   const outcomes = new Map<number, string>();
-  const argument = JSON.stringify({ ...options, address, endpoints: cluster.endpoints });
-  const workers = Array.from({ length: 4 }, () => {
+  const given = { ...store, ...options, endpoints: cluster.endpoints };
+  const unmade = new Set(given.mistakes);
+  const workers = Array.from({ length: 4 }, (_, index) => {
+    const argument = JSON.stringify({ ...given, seed: 4 * seed + index });
     const file = join(import.meta.dirname, "transfer-process.ts");
     const child = fork(file, [argument], { execArgv: ["--import", "tsx"] });
     const worker = { child, exited: once(child, "exit"), stopped: undefined, isRunning: false };
-    child.on("message", ({ stopped, fence, outcome }) => {
+    child.on("message", ({ stopped, fence, outcome, mistake }) => {
+      unmade.delete(mistake);
       worker.isRunning = true;
       if (stopped === undefined) outcomes.set(fence, outcome);
       else worker.stopped = stopped;
@@ -69,52 +106,67 @@ async function runTransfers(database, options, plan: readonly Fault[]) {
     if (then !== "kill") await until(() => victim.child.kill("SIGCONT") && outcomes.has(fence));
     await laterCommit();
   }
+  await until("every mistake was made", () => unmade.size === 0);
   for (const { child } of workers) child.send({ finish: true });
   for (const { exited } of workers) expect(await exited).toEqual([0, null]);
 
+  const entries = await store.ledger();
   return {
     outcomes,
-    accounts: await rows("SELECT balance, moves FROM accounts ORDER BY id"),
-    accountsByLedger: await rows(`
-      SELECT sum(CASE id WHEN target THEN amount ELSE -amount END)::int, count(*)::int
-      FROM accounts JOIN ledger ON id IN (source, target) GROUP BY id ORDER BY id`),
-    ledger: (await rows("SELECT fence FROM ledger ORDER BY position")).flat(),
+    accounts: await store.accounts(),
+    accountsByLedger: [0, 1, 2].map((id) => {
+      const own = entries.filter(([, from, to]) => id === from || id === to);
+      return [
+        own.reduce((sum, [, , to, amount]) => sum + (id === to ? amount : -amount), 0),
+        own.length,
+      ];
+    }),
+    ledger: entries.map(([fence]) => fence),
   };
 }
 
-describe.skipIf(lacks("postgres", "pgbouncer"))("transfers from four processes", () => {
-  const createDatabase = useDatabases();
+describe.skipIf(lacks("postgres", "pgbouncer", "redis-server"))(
+  "transfers from four processes",
+  () => {
+    const createDatabase = useDatabases();
+    const open = (route) =>
+      route === "Redis" ? inRedis() : createDatabase(route).then(inPostgres);
 
-  test.each([
-    ["read committed", "direct"],
-    ["repeatable read", "pgbouncer"],
-    ["serializable", "pgbouncer"],
-  ] as const)(
-    "lose no update to paused, killed and broken holders: %s, %s",
-    async (isolation, route) => {
-      const database = await createDatabase(route);
-      const { accounts, accountsByLedger, ledger, outcomes } = await runTransfers(
-        database,
-        { isolation, isFenced: true },
-        faults,
-      );
-      expect(accounts).toEqual(accountsByLedger);
-      expect(ledger).toEqual(ledger.toSorted((a, b) => a - b));
-      for (const [fence, outcome] of outcomes)
-        if (outcome !== "outcome_unknown")
-          expect(ledger.includes(fence), `${fence} ${outcome}`).toBe(outcome === "committed");
-      expect([...outcomes.values()]).toEqual(
-        expect.arrayContaining(["committed", "stale_fence", "postgres_failed"]),
-      );
-    },
-  );
-
-  test("lose an update to a paused holder without the fence", async () => {
-    const { accounts, accountsByLedger } = await runTransfers(
-      await createDatabase(),
-      { isFenced: false },
-      [["read", "pause"]],
+    test.each([
+      ["read committed", "direct"],
+      ["repeatable read", "pgbouncer"],
+      ["serializable", "pgbouncer"],
+      ["scripts", "Redis"],
+    ] as const)(
+      "lose no update to paused, killed, broken and careless holders: %s, %s",
+      async (isolation, route) => {
+        const store = await open(route);
+        const { accounts, accountsByLedger, ledger, outcomes } = await runTransfers(
+          store,
+          { isolation, isFenced: true },
+          faults,
+        );
+        expect(accounts).toEqual(accountsByLedger);
+        expect(ledger).toEqual(ledger.toSorted((a, b) => a - b));
+        for (const [fence, outcome] of outcomes)
+          if (outcome !== "outcome_unknown")
+            expect(ledger.includes(fence), `${fence} ${outcome}`).toBe(outcome === "committed");
+        expect([...outcomes.values()]).toEqual(
+          expect.arrayContaining(["committed", ...store.errors]),
+        );
+      },
     );
-    expect(accounts).not.toEqual(accountsByLedger);
-  });
-});
+
+    test.each(["direct", "Redis"])(
+      "lose an update to a paused holder without the fence: %s",
+      async (route) => {
+        const { accounts, accountsByLedger } = await runTransfers(
+          await open(route),
+          { isFenced: false, mistakes: [] },
+          [["read", "pause"]],
+        );
+        expect(accounts).not.toEqual(accountsByLedger);
+      },
+    );
+  },
+);

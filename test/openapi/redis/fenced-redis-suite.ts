@@ -1,5 +1,5 @@
 import type { Redis } from "ioredis";
-import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
+import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { fencedRedis } from "../../../openapi/redis/fenced-redis.ts";
 
 export const first = { name: "stock/17", fence: 3, storeId: "store-a" };
@@ -110,6 +110,59 @@ export function fencedRedisSuite(
     expect(await fencedRedis(gone).set(first, "text", "x")).toMatchObject({
       error: { code: "redis_failed", detail: expect.stringContaining("may have taken effect") },
     });
+  });
+
+  const setOf = (fence, other) => ({ ...first, fence, fences: new Map([["other", other]]) });
+
+  test("a set claims all of its locks, or none if one is stale", async () => {
+    const guarded = fencedRedis(redis);
+    await guarded.claim(setOf(3, 9));
+    const stale = {
+      error: { code: "stale_fence", seen: 9, detail: expect.stringContaining("other") },
+    };
+    expect(await guarded.set({ ...first, name: "other" }, "key", 1)).toMatchObject(stale);
+    expect(await guarded.set(setOf(5, 6), "key", 1)).toMatchObject(stale);
+    expect(await guarded.del(first, "key")).toEqual({ ok: true, value: 0 });
+    await expect(guarded.claim({ ...first, fences: {} })).rejects.toThrow("must be a Map");
+  });
+
+  test("a set whose locks share one fenceKey does not reject itself", async () => {
+    const guarded = fencedRedis(redis, { fenceKey: () => "one" });
+    await guarded.claim(setOf(3, 9));
+    expect(await guarded.claim(setOf(3, 9))).toMatchObject({ ok: true });
+  });
+
+  const increment = 'return redis.call("INCRBY", KEYS[1], 3)';
+  const resending = (between = async () => {}) =>
+    fencedRedis({
+      eval: (...args) =>
+        redis
+          .eval(...args)
+          .then(between, between)
+          .then(() => redis.eval(...args)),
+    });
+
+  test("a resent call runs once, and has its result or an unknown outcome", async () => {
+    const twice = resending(() => fencedRedis(redis).claim(later));
+    expect(await twice.eval(first, increment, ["n"])).toEqual({ ok: true, value: 3 });
+    expect(await twice.set(later, "key", 1)).toEqual({ ok: true, value: undefined });
+    for (const end of ['return "text"', 'error("midway")'])
+      expect(await twice.eval(later, `redis.call("INCR", KEYS[1]) ${end}`, ["n"])).toMatchObject({
+        error: { code: "redis_failed" },
+      });
+    expect(await redis.get("n")).toBe("5");
+  });
+
+  test("a later holder deletes old receipts, and a call that is resent after that is unknown", async () => {
+    onTestFinished(() => void vi.useRealTimers());
+    const twice = resending(() => {
+      vi.setSystemTime(Date.now() + 11 * 60_000);
+      return fencedRedis(redis).claim(later);
+    });
+    expect(await twice.eval(first, increment, ["n"])).toMatchObject({
+      error: { code: "redis_failed" },
+    });
+    expect(await redis.get("n")).toBe("3");
   });
 
   test("the fencing token is stored under the caller's fenceKey", async () => {

@@ -1,7 +1,11 @@
+import { execFileSync } from "node:child_process";
 import { Redis } from "ioredis";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { unwrap } from "../../../openapi/client/index.ts";
 import { fencedRedis } from "../../../openapi/redis/fenced-redis.ts";
+import { freePorts } from "../../kit/ports.ts";
 import { hasRedisServer, type RedisServer, startRedisServer } from "../../kit/redis-server.ts";
+import { blockOf, failure, startKeyhold } from "../postgres/database.ts";
 import { fencedRedisSuite, first } from "./fenced-redis-suite.ts";
 
 describe.skipIf(!hasRedisServer)("on redis-server", () =>
@@ -45,3 +49,94 @@ test.skipIf(!hasRedisServer)(
     });
   },
 );
+
+describe.skipIf(!hasRedisServer)("with a server of its own,", () => {
+  async function setUp(options = {}) {
+    const server = await startRedisServer(options);
+    const redis = new Redis({ path: server.path });
+    onTestFinished(() => {
+      redis.disconnect();
+      return server[Symbol.asyncDispose]();
+    });
+    await redis.ping();
+    return { redis, guarded: fencedRedis(redis), path: server.path };
+  }
+  const increment = 'return redis.call("INCR", KEYS[1])';
+  const failed = (text) => failure("redis_failed", { detail: expect.stringContaining(text) });
+
+  test("a burst that ioredis resends runs once, and later calls add no receipts", async () => {
+    const { redis, guarded } = await setUp();
+    const calls = [1, 2, 3].map(() => unwrap(guarded.eval(first, increment, ["n"])));
+    redis.stream.removeAllListeners("data").once("data", () => redis.stream.destroy());
+    expect(await Promise.all(calls)).toEqual([1, 2, 3]);
+    for (let call = 0; call < 10; call++) await fencedRedis(redis).eval(first, increment, ["n"]);
+    expect(await redis.get("n")).toBe("13");
+    expect(await redis.hlen("keyhold:fence:stock/17")).toBe(5);
+  });
+
+  test("a broken hold writes nothing, while a shared one and a misspelled option only warn", async () => {
+    const { redis, guarded } = await setUp();
+    const { cluster, client } = await startKeyhold();
+    const warn = vi.spyOn(console, "warn").mockImplementation(() => {});
+    onTestFinished(() => warn.mockRestore());
+    const hold = await unwrap(client.locks.acquire("a", { ttlMs: 60_000, limit: 2 }));
+    await unwrap(fencedRedis(redis, { fenceKeys: String }).set(hold, "key", "held"));
+    await cluster.breakLock("a");
+    expect(await guarded.set(hold, "key", "lost")).toMatchObject(
+      failure("stale_fence", { seen: hold.fence }),
+    );
+    expect(await redis.get("key")).toBe("held");
+    expect(warn.mock.calls.flat()).toEqual([
+      expect.stringContaining('Use "fenceKey"'),
+      expect.stringContaining("shared lock"),
+    ]);
+  });
+
+  test("a script keeps the flags of its #!lua line, and Redis its error codes", async () => {
+    const { guarded } = await setUp();
+    expect(await guarded.eval(first, `#!lua\n${increment}`, ["n"])).toEqual({ ok: true, value: 1 });
+    const reading = (body) =>
+      guarded.eval({ ...first, fence: 4 }, `#!lua flags=no-writes\n${body}`, ["n"]);
+    expect(await reading('return redis.call("GET", KEYS[1])')).toEqual({ ok: true, value: "1" });
+    expect(await reading(increment)).toMatchObject(failed("read-only"));
+    const wrong = await guarded.hset({ ...first, fence: 4 }, "n", { a: 1 });
+    expect(wrong.error.cause.message).toMatch(/^WRONGTYPE/);
+  });
+
+  test("above maxmemory, a holder can read and delete, but cannot add data", async () => {
+    const { redis, guarded } = await setUp();
+    const next = { ...first, fence: 4 };
+    await guarded.set(first, "key", 1);
+    await redis.config("SET", "maxmemory", 1);
+    for (const hold of [first, next])
+      expect(await guarded.set(hold, "more", 1)).toMatchObject(failed("OOM"));
+    expect(await guarded.eval(first, "return 7", [])).toEqual({ ok: true, value: 7 });
+    expect(await guarded.del(next, "key")).toEqual({ ok: true, value: 1 });
+    expect(await guarded.del(first, "key")).toMatchObject(failure("stale_fence"));
+    expect(await guarded.eval(next, `#!lua flags=allow-oom\n${increment}`, ["n"])).toEqual({
+      ok: true,
+      value: 1,
+    });
+  });
+
+  test("Redis Cluster needs one hash tag, and the recovery page's command moves its fences", async () => {
+    const [port, bus] = await freePorts(2);
+    const settings = ["--cluster-enabled", "yes", "--cluster-port", `${bus}`];
+    const { redis, guarded, path } = await setUp({ port, settings });
+    await redis.call("CLUSTER", "ADDSLOTSRANGE", 0, 16_383);
+    await expect.poll(() => redis.cluster("INFO")).toContain("cluster_state:ok");
+    const set = { ...first, fences: new Map([["it's a b", 4]]) };
+    expect(await guarded.set(set, "{a}", 1)).toMatchObject(failed("the option fenceKey"));
+    const tagged = fencedRedis(redis, { fenceKey: (name) => `keyhold:fence:{a}${name}` });
+    await unwrap(tagged.set(set, "{a}", 1));
+
+    const restored = { ...set, fence: 1, storeId: "NEW_ID" };
+    await unwrap(guarded.claim({ ...first, storeId: "NEW_ID" }));
+    expect(await tagged.claim(restored)).toMatchObject(failure("store_changed"));
+    const command = blockOf("docs/operations/backup-and-recovery.md", "Move the fences", "sh");
+    execFileSync("sh", ["-c", command.replaceAll("redis-cli", `redis-cli -s ${path}`)]);
+    expect(await tagged.claim(set)).toMatchObject(failure("store_changed"));
+    expect(await tagged.claim(restored)).toMatchObject({ ok: true });
+    expect(await redis.hget("keyhold:fence:stock/17", "fence")).toBe("3");
+  });
+});

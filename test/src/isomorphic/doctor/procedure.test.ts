@@ -445,6 +445,13 @@ test("a shell reads a backup's path in the commands as it is", () => {
   );
 });
 
+test.each(["quorum-loss", "restore", "start-empty"])("%s has a step for the fences", (name) => {
+  const given = { location: "/b", backup: oldBackup, survivors: [], unusable: [] };
+  expect(instructionsOf(kind(name, given)).steps).toContainEqual({
+    text: expect.stringContaining("#move-the-fences"),
+  });
+});
+
 describe("the backup location", () => {
   const flags = { timeout: 10_000, s3Region: "us-east-1", s3Addressing: "path" };
 
