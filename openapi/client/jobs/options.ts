@@ -46,7 +46,10 @@ export type JobOptions = {
    * freed, even if the job is still running. Default: 5,000.
    */
   readonly graceMs?: number;
-  /** How long a crashed runner keeps the lock, from 500 to 86,400,000. Default: 15,000. */
+  /**
+   * How long a crashed runner keeps the lock, from 500 to 86,400,000. It also limits each statement
+   * of a fenced PostgreSQL transaction. Default: 15,000.
+   */
   readonly ttlMs?: number;
   /** Names the runner in the job's record. Default: the host name and process ID. */
   readonly owner?: string;
