@@ -74,6 +74,7 @@ export function claimantOf(hold: FencedHold): Claimant {
  * - The claims of one hold queue for an advisory lock, which no other hold needs. Otherwise each
  *   waiting claim of a paused holder would get the rows in turn, and keep them for a TTL. A claim
  *   that has queued for a tenth of the TTL takes no rows, and only a running process sends it again.
+ *   The outer CASE reads the clock after that wait, and is cheaper to plan than a WITH clause.
  * - `keyhold.fenced` marks the transaction, so that its commit can distinguish it from a later one.
  * - All parameters and results are text, whatever conversions the caller's driver has.
  */
@@ -81,25 +82,24 @@ export async function claim(hold: Claimant, sql: AnyTag): Promise<Result<void, C
   const fences = JSON.stringify(Object.fromEntries(hold.fences));
   const ttl = `${hold.ttlMs}ms`;
   const send = (queuedMax: string) => sql`
-    WITH queued AS (
-      SELECT clock_timestamp() - statement_timestamp() AS duration,
-        set_config('keyhold.fenced', 'on', true),
-        CASE WHEN current_setting('idle_in_transaction_session_timeout')::interval NOT BETWEEN '1ms' AND ${ttl}::text::interval
-          THEN set_config('idle_in_transaction_session_timeout', ${ttl}::text, true) END,
-        CASE WHEN (current_setting('tcp_user_timeout') || 'ms')::interval NOT BETWEEN '1ms' AND ${ttl}::text::interval
-          THEN set_config('tcp_user_timeout', ${ttl}::text, true) END
-      FROM pg_advisory_xact_lock(hashtextextended(${fences}::text, 'keyhold_fences'::regclass::bigint))
-    )
     INSERT INTO keyhold_fences AS seen (name, store_id, fence, claimed_at)
     SELECT key, ${hold.storeId}::text, value::bigint, now()
     FROM json_each_text(${fences}::text::json)
-    WHERE (SELECT duration FROM queued) < ${queuedMax}::text::interval
+    WHERE (
+      SELECT CASE WHEN ARRAY[
+        set_config('keyhold.fenced', 'on', true),
+        set_config('tcp_user_timeout', least(nullif(current_setting('tcp_user_timeout'), '0')::int, ${String(hold.ttlMs)}::text::int)::text, true),
+        CASE WHEN nullif(current_setting('idle_in_transaction_session_timeout'), '0')::interval <= ${ttl}::text::interval THEN NULL
+          ELSE set_config('idle_in_transaction_session_timeout', ${ttl}::text, true) END,
+        pg_advisory_xact_lock(hashtextextended(${fences}::text, 'keyhold_fences'::regclass::bigint))::text
+      ] IS NOT NULL THEN clock_timestamp() - statement_timestamp() < ${queuedMax}::text::interval END
+    )
     ORDER BY key COLLATE "C"
     ON CONFLICT (name) DO UPDATE SET claimed_at = now(), fence = CASE
       WHEN seen.store_id = excluded.store_id THEN greatest(seen.fence, excluded.fence) ELSE seen.fence END
     RETURNING name, store_id AS store, fence::text,
-      CASE WHEN current_setting('statement_timeout')::interval NOT BETWEEN '1ms' AND ${ttl}::text::interval
-        THEN set_config('statement_timeout', ${ttl}::text, true) END AS timeout`;
+      CASE WHEN nullif(current_setting('statement_timeout'), '0')::interval <= ${ttl}::text::interval THEN NULL
+        ELSE set_config('statement_timeout', ${ttl}::text, true) END AS timeout`;
   let rows = rowsOf(await send(`${hold.ttlMs / 10}ms`));
   // The transaction has the advisory lock now, so it cannot queue again.
   if (rows.length === 0) rows = rowsOf(await send("1 year"));
