@@ -219,6 +219,12 @@ export class Health<Link extends LinkStatus> {
     return this.#endpoint(endpoint);
   }
 
+  /** Whether a restart or an overload explains why a socket has failed, so that no proxy is blamed. */
+  mayPass({ cause }: LinkFailure): boolean {
+    const hasConnected = this.takesCalls !== undefined;
+    return cause === "down" || cause === "busy" || (cause === "timeout" && hasConnected);
+  }
+
   mayDial(endpoint: string, purpose: keyof Endpoint["dials"], nowMs: number): boolean {
     return this.#endpoint(endpoint).dials[purpose].isDue(nowMs);
   }
@@ -415,8 +421,7 @@ export class Health<Link extends LinkStatus> {
   #socketFailed({ endpoint, failure }: Link, nowMs: number): void {
     const known = this.#endpoint(endpoint);
     const isRepeated = known.dials.forCalls.failures > 0 && known.blocksSockets === "confirmed";
-    const isOfSockets =
-      failure.code === undefined && failure.cause !== "down" && failure.cause !== "busy";
+    const isOfSockets = failure.code === undefined && !this.mayPass(failure);
     if (failure.cause === "unloadable" || (isRepeated && isOfSockets && known.verdict === "good"))
       this.#effects.push({ kind: "warn", endpoint, reason: failure.detail });
     known.dials.forCalls.failed(nowMs);

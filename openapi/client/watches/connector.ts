@@ -36,8 +36,9 @@ export async function connect(
       chosen = health.find(endpoint, fits) ?? health.find(only ?? health.current, fits);
       chosen ??= stream?.takesWatch ? stream : undefined;
       // A node that was busy or restarting will take the watch's next socket.
-      const { cause, detail } = health.dialsOf(endpoint).dialFailure;
-      if (chosen?.isStream && cause !== "busy") connection.warnWithoutSocket(endpoint, detail);
+      const { dialFailure } = health.dialsOf(endpoint);
+      if (chosen?.isStream && !health.mayPass(dialFailure))
+        connection.warnWithoutSocket(endpoint, dialFailure.detail);
       if (chosen !== undefined) return ok(new WatchSession(chosen, options));
 
       // Other watches may have filled the socket that this one waited for.

@@ -248,8 +248,10 @@ test.each([
   ["busy", "busy"],
   ["down", undefined],
   [undefined, "busy"],
-])("a restart whose sockets fail as %s and %s gives no warning", (...causes) => {
-  const { dial, observe, note } = start(["a"]);
+  ["timeout", "timeout"],
+])("sockets that have worked, and then fail as %s and %s, give no warning", (...causes) => {
+  const { dial, open, observe, note } = start(["a"]);
+  open("a");
   const effects = causes.flatMap((cause) => {
     note("served", "a");
     return observe({ kind: "closed", link: dial("a"), failure: { detail: "", cause } });
