@@ -77,9 +77,12 @@ test("the SDK's README has no relative link, because it is shipped without the o
   expect(linksOf("openapi/README.md").filter((link) => !/^(https?:|#)/.test(link))).toEqual([]);
 });
 
-test("the files that the README tells the reader to run are the programs that it shows", () => {
-  const files = readPage("README.md").match(/(?<=^npx tsx ).*/gm) ?? [];
-  const programs = blocksOf("README.md").filter(({ language }) => language === "ts");
-  expect(files).not.toEqual([]);
-  expect(files.map(readPage)).toEqual(programs.map(({ text }) => text));
-});
+test.each(["README.md", "docs/guides/jobs.md"])(
+  "the files that %s tells the reader to run are the programs that it shows",
+  (page) => {
+    const files = readPage(page).match(/docs\/examples\/[\w.]+/g) ?? [];
+    const programs = blocksOf(page).filter(({ kind, name }) => kind === "run" && name !== "");
+    expect(files).not.toEqual([]);
+    expect(files.map(readPage)).toEqual(programs.map(({ text }) => text));
+  },
+);

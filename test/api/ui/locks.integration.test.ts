@@ -1,4 +1,4 @@
-import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { sendAs } from "../../kit/api/guarded-api.ts";
 import { hasBrowser } from "./browser.ts";
 import { checkLooks, hostile, startConsole, type TestConsole } from "./console.ts";
@@ -90,10 +90,10 @@ describe.skipIf(!hasBrowser)("the console", () => {
   test("asks again before it breaks a lock without a fence, during an upgrade", async () => {
     const { fence } = await acquire("orders", "mixed", {});
     const page = await open("admin", "locks/mixed");
-    const problem = { status: 503, code: "upgrade_in_progress", title: "", detail: "", type: "" };
-    await page.route(/holder.*fence=/, (route) =>
-      route.fulfill({ status: 503, contentType: "application/problem+json", json: problem }),
-    );
+    const error = { kind: "upgradeInProgress", needs: 11, clusterVersion: 10 };
+    const execute = vi.spyOn(site.api.on.service, "execute");
+    execute.mockResolvedValueOnce({ ok: false, error });
+    onTestFinished(() => execute.mockRestore());
     await button(page, "Break").click();
     for (const action of ["Break lock", "Break oldest hold"]) {
       await button(page, action).waitFor();
