@@ -10,7 +10,8 @@ import { readMeta } from "../../../src/machine/state/meta.ts";
 import { leaseIdAt, toFence, toRevision, toTicket } from "../../../src/machine/types.ts";
 import {
   clusterVersionSupported,
-  fencedBreakSinceVersion, taggedGuardSinceVersion,
+  fencedBreakSinceVersion,
+  taggedGuardSinceVersion,
   waitingSetsSinceVersion,
 } from "../../../src/machine/versions.ts";
 import { toClusterTimeMs, toLogIndex, toNodeId, toTerm } from "../../../src/raft/types.ts";
