@@ -34,9 +34,10 @@ export function generatorCommand(system: ClusterName): readonly string[] {
 
 /** Sends no request until it is given a rate. Disposing it kills the process. */
 export class LoadGenerator {
+  /** What Keyhold's SDK has printed. */
+  readonly warnings: string[] = [];
   readonly #child: ChildProcessWithoutNullStreams;
   #applications: number;
-  #warnings = 0;
   #counters: Counters | undefined;
   /** Only the end, because etcd's client logs every retry. */
   #errorOutput = "";
@@ -50,14 +51,11 @@ export class LoadGenerator {
     this.#child.stderr.on("data", (chunk) => {
       this.#errorOutput = `${this.#errorOutput}${chunk}`.slice(-2_000);
     });
-    createInterface({ input: this.#child.stderr }).on("line", () => this.#warnings++);
+    createInterface({ input: this.#child.stderr }).on("line", (line) => {
+      if (line.startsWith("keyhold: ")) this.warnings.push(line);
+    });
     // The next sample reports a process that has exited.
     this.#child.stdin.on("error", () => undefined);
-  }
-
-  /** The lines that the applications have printed to standard error. */
-  get warnings(): number {
-    return this.#warnings;
   }
 
   /** Starts further applications of Keyhold, while requests arrive at `perSecond`. */

@@ -5,7 +5,7 @@ import { generatorCommand, LoadGenerator } from "../recovery/generator.ts";
 import { type Stage, signalAll, ttlSeconds, twoCores, untilNormal } from "../recovery/recovery.ts";
 import { windowSeconds } from "../recovery/timeline.ts";
 import { type Build, startSite } from "./site.ts";
-import type { Figures, Margins } from "./verdict.ts";
+import { type Figures, failedShareMax } from "./verdict.ts";
 
 export type Overload = {
   readonly name: string;
@@ -42,18 +42,10 @@ export const overloads: readonly Overload[] = [
   },
 ];
 
-/** At the limit of a machine, the runs of one build differ widely. */
-export const overloadMargins: Partial<Margins> = {
-  "failed calls": { factor: 3, plus: 0.05 },
-  "lost locks": { factor: 3, plus: 0 },
-  warnings: { factor: 3, plus: 100 },
-  duration: { factor: 2, plus: 5 },
-};
-
 const waitSeconds = 12;
 
-export function hasFailed({ failed, lost, seconds }: Figures): boolean {
-  return failed > 0 || lost > 0 || seconds > waitSeconds;
+export function hasFailed({ calls, failed, lost, seconds }: Figures): boolean {
+  return failed > failedShareMax * calls || lost > 0 || seconds > waitSeconds;
 }
 
 /**
@@ -80,7 +72,7 @@ export async function raiseLoad(
     generator.setRate(rate);
     await delay(load === first ? 5_000 : 1_000);
 
-    const before = { ...generator.sample(), warnings: generator.warnings };
+    const before = generator.sample();
     await trouble(stage, load);
     const after = await untilNormal(stage, { forSeconds: windowSeconds, waitSeconds });
     // A lease whose renewals have stopped takes a whole TTL to show as lost.
@@ -90,13 +82,13 @@ export async function raiseLoad(
     const { sent, failed, lost, connections } = generator.sample();
     const figures = {
       calls: sent - before.sent,
-      failed,
+      failed: failed - before.failed,
       unfinished: 0,
       lost,
       connections: connections - before.connections,
-      warnings: generator.warnings - before.warnings,
+      warnings: generator.warnings.length,
       seconds: after.normalAfterSeconds ?? waitSeconds + windowSeconds,
-      messages: [],
+      messages: generator.warnings.splice(0),
     };
     if (isLast(load, figures)) return { load, figures };
   }

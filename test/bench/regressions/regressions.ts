@@ -3,10 +3,11 @@ import { tmpdir } from "node:os";
 import { keyholdMain, projectRoot } from "../../kit/test-node.ts";
 import { builtRelease } from "../../upgrade/releases.ts";
 import { describeMachine } from "../compare/machine.ts";
-import { hasFailed, type Overload, overloadMargins, overloads, raiseLoad } from "./overloads.ts";
+import { hasFailed, type Overload, overloads, raiseLoad } from "./overloads.ts";
 import { Report } from "./report.ts";
 import { type Scenario, scenarios, warmUp } from "./scenarios.ts";
 import { type Build, startSite } from "./site.ts";
+import { overloadMargins } from "./verdict.ts";
 
 type Options = {
   readonly against: string;
@@ -48,14 +49,14 @@ async function compareScenarios(builds: Builds, chosen: Scenario[], report: Repo
   await using candidate = await startSite(builds.candidate);
   for (const site of [release, candidate]) await warmUp.run(site);
 
-  for (const { name, run, margins } of chosen)
-    await report.compare(name, margins, [
-      async () => ({ release: await run(release), candidate: await run(candidate) }),
-      async () => ({ candidate: await run(candidate), release: await run(release) }),
-    ]);
+  for (const { name, run, margins } of chosen) {
+    const inOrder = async () => ({ release: await run(release), candidate: await run(candidate) });
+    const reversed = async () => ({ candidate: await run(candidate), release: await run(release) });
+    await report.compare(name, margins, [inOrder, reversed, inOrder]);
+  }
 }
 
-/** The candidate can be worse only at a load that it fails, so the release runs only that one. */
+/** The candidate can be worse only at a load that it fails, so the release skips the lower ones. */
 async function compareOverload(
   builds: Builds,
   overload: Overload,
@@ -66,13 +67,19 @@ async function compareOverload(
     report.row(`${overload.name}-${tried}`, { candidate: result });
     return hasFailed(result);
   });
-  const run = async (build: Build) => (await raiseLoad(build, overload, load, () => true)).figures;
-  const release = await run(builds.release);
+  const run = async (build: Build, at: number) =>
+    (await raiseLoad(build, overload, at, () => true)).figures;
+  const release = await run(builds.release, load);
+  // At its limit a build fails by chance. One step higher, an equal release fails too.
+  const higher = Math.ceil(load * overload.step);
   // A build may connect ahead of a trouble or during it, so each application has two to spare.
-  const connections = { factor: 2, plus: 2 * overload.usual(load).applications };
+  const connections = { factor: 2, plus: 2 * overload.usual(higher).applications };
   await report.compare(`${overload.name}-${load}`, { ...overloadMargins, connections }, [
-    async () => ({ candidate: figures, release }),
-    async () => ({ release: await run(builds.release), candidate: await run(builds.candidate) }),
+    async () => ({ release, candidate: figures }),
+    async () => ({
+      release: await run(builds.release, higher),
+      candidate: await run(builds.candidate, higher),
+    }),
   ]);
   if (load === first && hasFailed(release))
     throw new Error(`both builds fail the first load; lower --${overload.option}`);

@@ -25,7 +25,10 @@ export class Report {
     this.#line("Program", Object.keys(columns));
   }
 
-  /** Runs the next round only while the candidate has been worse in all so far. */
+  /**
+   * Runs the next round only while the candidate has been worse in all so far. Two rounds suffice
+   * if it had twice its margin in both.
+   */
   async compare(
     name: string,
     margins: Partial<Margins> | undefined,
@@ -38,6 +41,7 @@ export class Report {
       pairs.push(pair);
       this.row(pairs.length === 1 ? name : "  again", pair);
       if (worseIn(pairs, margins).length === 0) return;
+      if (pairs.length > 1 && worseIn(pairs, margins, 2).length > 0) break;
     }
     this.#find(`${name} is WORSE: ${worseIn(pairs, margins).join(", ")}`);
   }

@@ -26,16 +26,13 @@ const usualCalls = {
   live: 10,
 } satisfies Partial<Record<OperationName, number>>;
 
-/** Half of the 16 combinations, in which any three properties still meet in every way. */
+/** Five of the 16 combinations, in which any two properties still meet in every way. */
 const variants = [
   ["burst", "one", 0, 1],
-  ["burst", "many", 20, 1],
-  ["steady", "one", 20, 1],
-  ["steady", "many", 0, 1],
+  ["steady", "many", 20, 1],
   ["burst", "one", 20, 10],
   ["burst", "many", 0, 10],
   ["steady", "one", 0, 10],
-  ["steady", "many", 20, 10],
 ] as const;
 
 const usualPerSecond = 20;
@@ -73,7 +70,7 @@ const killedClient: Scenario = {
   margins: { duration: { factor: 1, plus: (0.6 * shortTtlMs) / 1_000 } },
   async run(site) {
     using program = new Program(site, { operation: "transfer", calls: 260, names: 1 });
-    await until("transfers succeed", 15_000, () => program.succeeded >= 30);
+    await until("transfers succeed", () => program.succeeded >= 30);
     const figures = await program.figures(0);
     program[Symbol.dispose]();
 

@@ -28,7 +28,7 @@ const measures = {
   exit: ({ exitSeconds }) => exitSeconds ?? Number.NaN,
 } satisfies Record<string, (figures: Figures) => number>;
 
-export type Measure = keyof typeof measures;
+type Measure = keyof typeof measures;
 
 /** A candidate may reach `factor` times the release's figure, and `plus` more. */
 export type Margins = Record<Measure, { readonly factor: number; readonly plus: number }>;
@@ -36,17 +36,39 @@ export type Margins = Record<Measure, { readonly factor: number; readonly plus: 
 const usualMargins: Margins = {
   "failed calls": { factor: 2, plus: 0 },
   "lost locks": { factor: 2, plus: 0 },
-  connections: { factor: 2, plus: 10 },
+  // A busy client may fill its pool of connections at one node, or at all three.
+  connections: { factor: 3, plus: 10 },
   warnings: { factor: 2, plus: 0 },
   duration: { factor: 2, plus: 0.25 },
   exit: { factor: 2, plus: 0.5 },
 };
 
-/** The measures in which the candidate exceeds its margin in every pair of runs. */
-export function worseIn(pairs: readonly Pair[], margins: Partial<Margins> = {}): Measure[] {
-  return (Object.keys(measures) as Measure[]).filter((measure) => {
-    const { factor, plus } = margins[measure] ?? usualMargins[measure];
-    const of = measures[measure];
-    return pairs.every(({ release, candidate }) => of(candidate) > factor * of(release) + plus);
-  });
+/** A build that fails a larger share of its calls has not withstood an overload. */
+export const failedShareMax = 0.01;
+
+/** At the limit of a machine, the runs of one build differ widely. */
+export const overloadMargins: Partial<Margins> = {
+  "failed calls": { factor: 3, plus: failedShareMax },
+  "lost locks": { factor: 3, plus: 0 },
+  warnings: { factor: 3, plus: 100 },
+  duration: { factor: 2, plus: 5 },
+};
+
+/**
+ * The measures in which the candidate exceeds `times` its margin, or none unless it does so in every
+ * pair of runs. They may differ between the pairs: one fault fails calls in one run, and loses locks
+ * in the next.
+ */
+export function worseIn(
+  pairs: readonly Pair[],
+  margins: Partial<Margins> = {},
+  times = 1,
+): Measure[] {
+  const exceeded = pairs.map(({ release, candidate }) =>
+    (Object.keys(measures) as Measure[]).filter((measure) => {
+      const { factor, plus } = margins[measure] ?? usualMargins[measure];
+      return measures[measure](candidate) > times * (factor * measures[measure](release) + plus);
+    }),
+  );
+  return exceeded.every(({ length }) => length > 0) ? [...new Set(exceeded.flat())] : [];
 }

@@ -1,0 +1,61 @@
+import { expect, test } from "vitest";
+import { Report } from "./report.ts";
+import { type Figures, overloadMargins } from "./verdict.ts";
+
+const usual: Figures = {
+  calls: 3_000,
+  failed: 0,
+  unfinished: 0,
+  lost: 0,
+  connections: 3,
+  warnings: 0,
+  seconds: 3,
+  exitSeconds: 0.05,
+  messages: [],
+};
+const passed = [0, "No program is clearly worse."];
+
+/** The exit code and the summary, after a round for each of the candidate's results. */
+async function verdictOf(results, margins = {}) {
+  const lines: string[] = [];
+  const report = new Report((line) => lines.push(line));
+  const rounds = results.map((result) => async () => {
+    if (result instanceof Error) throw result;
+    return { release: usual, candidate: { ...usual, ...result } };
+  });
+  await report.compare("put", margins, rounds);
+  return [report.end(), lines.at(-1)?.trim()];
+}
+
+test.each([
+  ["failed calls", { failed: 1 }],
+  ["lost locks", { lost: 1 }],
+  ["connections", { connections: 20 }],
+  ["warnings", { warnings: 1 }],
+  ["duration", { seconds: 7 }],
+  ["duration", { unfinished: 2_000, exitSeconds: undefined }],
+  ["exit", { exitSeconds: 2 }],
+])("a candidate is worse in %s if every round has %o", async (measure, result) => {
+  expect(await verdictOf([result, result, result])).toEqual([1, `put is WORSE: ${measure}`]);
+});
+
+test("one round within the margins clears a candidate, unless two were far beyond them", async () => {
+  expect(await verdictOf([{ seconds: 30 }, { seconds: 6 }, { seconds: 30 }])).toEqual(passed);
+  expect(await verdictOf([{ seconds: 7 }, { seconds: 7 }, {}])).toEqual(passed);
+  expect(await verdictOf([{ seconds: 30 }, { seconds: 30 }, {}])).toEqual([
+    1,
+    "put is WORSE: duration",
+  ]);
+});
+
+test("an overload that fails calls in one round and loses locks in the next is worse", async () => {
+  const verdict = await verdictOf([{ failed: 42 }, { failed: 19, lost: 73 }], overloadMargins);
+  expect(verdict).toEqual([1, "put is WORSE: failed calls, lost locks"]);
+});
+
+test("a program that could not be measured fails the comparison", async () => {
+  expect(await verdictOf([new Error("crashed")])).toEqual([
+    1,
+    "put was NOT MEASURED: Error: crashed",
+  ]);
+});
