@@ -38,7 +38,7 @@ export type AttemptPlan = {
   readonly turn: Turn | undefined;
   /** Whether it may be sent while earlier writes are in flight, and later ones while it is. */
   readonly mayFollow: boolean;
-  readonly mayBeFollowed: boolean;
+  readonly mayBeFollowed: () => boolean;
   readonly onSend: (path: Path<Link>, sentAt: Moment) => void;
 };
 
@@ -127,7 +127,7 @@ export class Attempt implements Sendable {
     const { turn, mayBeFollowed } = this.#plan;
     if (this.#isPlaced) return;
     this.#isPlaced = true;
-    if (!mayBeFollowed || this.idempotencyKey === undefined) return;
+    if (!mayBeFollowed() || this.idempotencyKey === undefined) return;
     // A caller's own key may have been executed long ago, which proves nothing about the others.
     const { id, since } = this.idempotencyKey;
     turn?.sent(since === null && this.follows ? [id, ...this.follows.split(" ")] : [id]);

@@ -31,6 +31,7 @@ import type { WriteOrder } from "./order.ts";
 import type { Queue } from "./queue.ts";
 import type { Rest } from "./rest.ts";
 import {
+  type Backoff,
   budgetStepMs,
   detailOf,
   type FailedAttempt,
@@ -50,6 +51,8 @@ export type CallParts = {
   readonly connection: Connection;
   readonly queue: Queue;
   readonly order: WriteOrder;
+  /** Spaces the attempts to use `follows` with nodes that reject it. */
+  readonly followsRetries: Backoff;
   readonly budget: RetryBudget;
   readonly tokens: TokenGrace;
   /** See `Transport.stopped`. */
@@ -167,7 +170,10 @@ class CallRun {
       if (outcome.kind === "rejected" && this.#wasTooEarly(outcome.problem)) continue;
       this.#record(outcome);
 
-      if (outcome.kind === "succeeded") return this.#reply(outcome.data);
+      if (outcome.kind === "succeeded") {
+        this.#noteOlderNode();
+        return this.#reply(outcome.data);
+      }
       if (outcome.kind === "badResponse") return err(this.#unlessUnknown(outcome.error));
       if (outcome.kind === "rejected" && isFinal(outcome.problem)) {
         if (this.#refreshPosition(outcome.problem)) continue;
@@ -192,7 +198,7 @@ class CallRun {
   }
 
   #attempt(call: AnyCall): Promise<AttemptOutcome> | AttemptOutcome {
-    const { settings, queue, seen } = this.#parts;
+    const { settings, queue, seen, followsRetries } = this.#parts;
     const nowMs = settings.environment.clock.monotonicMs();
     const leftMs = this.#deadlineMs - nowMs;
     // In a busy process, a backoff can outlast the deadline.
@@ -211,7 +217,10 @@ class CallRun {
       seen,
       turn: isProbe ? undefined : this.#turn,
       mayFollow: this.#mayFollow,
-      mayBeFollowed: this.#mayFollow && !this.#hasBackedOff,
+      mayBeFollowed: () =>
+        this.#mayFollow &&
+        !this.#hasBackedOff &&
+        followsRetries.isDue(settings.environment.clock.monotonicMs()),
       onSend: (path, sentAt) => {
         this.#path = path;
         if (isProbe) return;
@@ -231,7 +240,15 @@ class CallRun {
     if (this.#latest?.follows === undefined) return false;
     // Nodes up to 0.6.0 reject `follows`.
     if (problem.code === "invalid_request") this.#mayFollow = false;
-    return !this.#mayFollow || ("limit" in problem && problem.limit === "followsMs");
+    return !this.#mayFollow || limitOf(problem) === "followsMs";
+  }
+
+  /** A write that was invalid only with `follows` has met a node that does not know it. */
+  #noteOlderNode(): void {
+    if (this.#mayFollow || !(this.#call.operation in following)) return;
+    const { followsRetries, settings } = this.#parts;
+    const nowMs = settings.environment.clock.monotonicMs();
+    if (followsRetries.isDue(nowMs)) followsRetries.failed(nowMs);
   }
 
   /** Half of the time is left for a retry. A waiter's lease depends on its next poll. */
@@ -371,6 +388,9 @@ class CallRun {
     const deadlineMs = this.#deadlineMs;
     // An earlier write has failed too. This one waits for it, and needs no pause or budget of its own.
     const isBehind = this.#turn !== undefined && this.#turn.follows === undefined;
+    // Rejected bytes count toward a rate limit, so the rest of the chain must not be sent again at once.
+    this.#hasBackedOff ||=
+      failure.kind === "rejected" && limitOf(failure.problem) === "bytesPerSecond";
     if (isBehind && !isIndeterminate(failure)) return undefined;
     const next = planRetry(this.#retries, failure, {
       options: settings.retry,
@@ -466,6 +486,10 @@ function cancelOnAbort(
 /** A forgotten request stays forgotten on every node. */
 function isFinal(problem: Problem): boolean {
   return !isRetryable(problem.code) || isForgotten(problem);
+}
+
+function limitOf(problem: Problem): unknown {
+  return "limit" in problem ? problem.limit : undefined;
 }
 
 function isForgotten(problem: Problem): boolean {

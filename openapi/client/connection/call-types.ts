@@ -31,9 +31,10 @@ export type SharedOperation = {
 /**
  * A call waits only for others in its lane. A renewal must not wait behind slow writes, a stale read
  * needs no leader, and `passing` calls free a lock or take one over. `poll` is for long polls, and
- * `alone` for other calls that need an HTTP request of their own.
+ * `alone` for other calls that need an HTTP request of their own. Those that follow a write in
+ * flight are `following`.
  */
-export type Lane = "renewal" | "poll" | "passing" | "stale" | "ordinary" | "alone";
+export type Lane = "renewal" | "poll" | "passing" | "stale" | "ordinary" | "alone" | "following";
 
 /** The request options of one attempt, to be spread into the `rest` call. */
 export type Target = {

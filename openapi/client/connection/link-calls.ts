@@ -56,7 +56,15 @@ export class LinkCalls {
   readonly #parts: Parts;
   #lastId = 0;
   #sent = new Map<number, Sent>();
-  readonly #inFlight = { renewal: 0, poll: 0, passing: 0, stale: 0, ordinary: 0, alone: 0 };
+  readonly #inFlight = {
+    renewal: 0,
+    poll: 0,
+    passing: 0,
+    stale: 0,
+    ordinary: 0,
+    alone: 0,
+    following: 0,
+  };
   /** Those in flight, oldest first, and the one of the next message. */
   #rounds: Round[] = [];
   #nextRound: Round | undefined;
@@ -120,7 +128,8 @@ export class LinkCalls {
     const nowMs = this.#nowMs();
     const dueAtMs = nowMs + timeoutMs + holdMs;
     let round: Round | undefined;
-    if (lane === "ordinary" || lane === "passing") {
+    // A write that follows another may wait for that one, however fast the node is.
+    if ((lane === "ordinary" || lane === "passing") && call.follows === undefined) {
       this.#nextRound ??= { sentAtMs: nowMs, unanswered: 0 };
       round = this.#nextRound;
       round.unanswered += 1;

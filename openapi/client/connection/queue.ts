@@ -23,11 +23,18 @@ const requestsMax = {
   stale: 2,
   ordinary: 2,
   alone: 64,
+  following: 64,
 } as const satisfies Record<Lane, number>;
 const lanes = Object.keys(requestsMax) as readonly Lane[];
 
 /** Renewals wait no longer than this for those in flight, which may never get a response. */
 const renewalDelayMsMax = 20;
+
+/**
+ * A chain of writes starts with this many requests, and gets one more for each that ends (slow start).
+ * Each must wait for the handshakes and uploads of all before it, and is wasted if one of those fails.
+ */
+const followingMin = 4;
 
 type Http = { readonly inFlight: Record<Lane, number>; takesBatches: boolean };
 
@@ -42,6 +49,7 @@ export class Queue {
   readonly #waiting = byLane<Sendable[]>(() => []);
   readonly #http = new Map<string, Http>();
   #size = 0;
+  #followingMax = followingMin;
   #isFlushScheduled = false;
   #cancelRenewalDelay: (() => void) | undefined;
 
@@ -55,10 +63,17 @@ export class Queue {
     return [...this.#http.values()].some(({ inFlight }) => inFlight.poll > 0);
   }
 
-  add(call: Sendable, lane: Lane): void {
+  add(call: Sendable, given: Lane): void {
+    const lane = given === "alone" && call.follows !== undefined ? "following" : given;
+    if (lane === "following" && this.#isIdle(lane)) this.#followingMax = followingMin;
     this.#waiting[lane].push(call);
     this.#size += 1;
     this.wake();
+  }
+
+  #isIdle(lane: Lane): boolean {
+    const { inFlight } = this.#httpOf(this.#connection.health.current);
+    return inFlight[lane] + this.#waiting[lane].length === 0;
   }
 
   /** Flushes in a microtask, so that the calls of one tick share a message or a batch. */
@@ -80,11 +95,17 @@ export class Queue {
   /** Sends the calls of a lane in order, until one has to wait. Each may add those that follow it. */
   #flush(lane: Lane, path: Path<Link>, max: number = requestsMax[lane]): void {
     const waiting = this.#waiting[lane];
-    const calls = lane === "alone" ? undefined : path.link?.calls;
+    const isAlone = lane === "alone" || lane === "following";
+    const calls = isAlone ? undefined : path.link?.calls;
     const endpoint = this.#connection.health.current;
     const http = this.#httpOf(endpoint);
-    // A renewal must reach another node at once, because this one may be silent.
-    const mayAwaitLink = path.link === undefined && lane !== "renewal" && lane !== "alone";
+    // A renewal must reach another node at once, because this one may be silent. Nor may a call that
+    // has given up on links wait behind others.
+    const mayAwaitLink =
+      path.link === undefined &&
+      lane !== "renewal" &&
+      !isAlone &&
+      waiting.every((call) => call.mayUseLink);
     const batches: Batch[] = [];
     let taken = 0;
     for (const call of waiting) {
@@ -99,12 +120,15 @@ export class Queue {
         // The waiter keeps its position, and asks again after a backoff.
         call.holdMs = 0;
         this.add(call, "passing");
-      } else if (lane === "poll" || lane === "alone") {
+      } else if (lane === "poll" || isAlone) {
         if (http.inFlight[lane] >= max) break;
+        if (lane === "following" && http.inFlight[lane] >= this.#followingMax) break;
         call.sendAlone(endpoint, this.#occupy(http, lane));
       } else if (!call.isBatchable || !http.takesBatches) {
         if (lane === "renewal") call.sendAlone(endpoint, () => {});
-        else this.add(call, "alone");
+        else if (!this.#expectsLink(call, endpoint)) this.add(call, "alone");
+        else if (http.inFlight[lane] + batches.length >= max) break;
+        else call.sendAlone(endpoint, this.#occupy(http, lane));
       } else if (batches.at(-1)?.add(call) !== true) {
         if (http.inFlight[lane] + batches.length >= max) break;
         batches.push(new Batch(call, lane));
@@ -125,6 +149,19 @@ export class Queue {
     const hasLink = connection.health.find(endpoint, ({ state }) => state === "open") !== undefined;
     const isConnecting = !hasLink && connection.dialForCalls(endpoint) !== undefined;
     return !isConnecting && polls < requestsMax.poll;
+  }
+
+  /**
+   * Whether a link that is connecting will take the call. Such calls get no more connections than
+   * batches do, because a node would end the link's handshake only after all of theirs.
+   */
+  #expectsLink({ shared, mayUseLink }: Sendable, endpoint: string): boolean {
+    if (!mayUseLink || shared?.isBatchable !== false || shared.needsWritable) return false;
+    const connecting = this.#connection.health.find(
+      endpoint,
+      ({ state }) => state === "connecting",
+    );
+    return connecting !== undefined && this.#settings.callsOver === "socket";
   }
 
   #limitRenewalDelay(): void {
@@ -156,6 +193,7 @@ export class Queue {
     inFlight[lane] += 1;
     return () => {
       inFlight[lane] -= 1;
+      if (lane === "following") this.#followingMax += 1;
       this.wake();
     };
   }

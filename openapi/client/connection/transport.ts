@@ -18,7 +18,7 @@ import { WriteOrder } from "./order.ts";
 import { Queue } from "./queue.ts";
 import { RenewedLeases } from "./renewed-leases.ts";
 import { createRest, type Rest } from "./rest.ts";
-import { backoffMs, RetryBudget } from "./retries.ts";
+import { Backoff, backoffMs, RetryBudget, rareRetries } from "./retries.ts";
 import { TokenGrace } from "./token-grace.ts";
 
 export type Transport = Scope & {
@@ -92,6 +92,7 @@ export function createTransport(settings: Settings, stopped: AbortSignal): Trans
     connection,
     queue,
     order: new WriteOrder(),
+    followsRetries: new Backoff(rareRetries, random),
     budget: new RetryBudget(clock),
     tokens,
     stopped,

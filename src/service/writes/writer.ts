@@ -112,6 +112,12 @@ export class Writer {
         return this.#finish({ kind }, startedAtMs);
       }
 
+      // The validation of these holds a mutex, which the writes that they follow may need first.
+      if (options.follows !== undefined && (definitionOf(body).computed || changesRules(body))) {
+        const turn = await this.awaitFollowed(options);
+        if (!turn.ok) return this.#finish(turn.error, startedAtMs);
+      }
+
       for (;;) {
         // Validate, if a schema exists or the command sets a rule.
         if (mustValidate) {

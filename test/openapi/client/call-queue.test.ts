@@ -101,3 +101,12 @@ test("a shutdown waits for a release but not for a full queue, whose calls it en
   expect(codes([await released])).toEqual(["ok"]);
   expect(codes(await results)).toEqual(["ok", "aborted"]);
 });
+
+test("while a link connects, sets of locks open no further connections", async () => {
+  const { client, pass, rest, opened } = startSocketNodes({ a: { lagMs: 2_000, commitMs: 100 } });
+  void client.locks.acquire("held", { ttlMs: 15_000 });
+  await pass(1_200);
+  for (let i = 0; i < 30; i++) void client.locks.acquireAll([`a${i}`, `b${i}`], { ttlMs: 15_000 });
+  await pass(100);
+  expect([opened(), rest.inFlightMax]).toEqual([["a"], 2]);
+});

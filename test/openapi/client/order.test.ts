@@ -1,6 +1,7 @@
 import fc from "fast-check";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { WriteOrder } from "../../../openapi/client/connection/order.ts";
+import { createClient } from "../../../openapi/client/index.ts";
 import { startSocketNodes } from "./socket-nodes.ts";
 
 const key = fc.constantFrom("a/1", "a/2", "b/1");
@@ -129,4 +130,35 @@ test("an update that waits too long for an earlier write does not run, and says 
     detail: expect.stringMatching(/was not sent.*earlier writes.*no_leader/),
   });
   expect(calls.map(({ method }) => method)).not.toContain("GET");
+});
+
+/** Puts 40 values that need a request each. `reject` may return the problem for a request. */
+async function putMany(reject) {
+  const seen = { requests: 0, written: [] };
+  const fetch = async (request: Request) => {
+    const headers = { "keyhold-position": "s.1" };
+    if (request.method === "GET") return Response.json({}, { headers });
+    const problem = reject(request.url.includes("follows="));
+    seen.requests += 1;
+    const [value] = new Uint8Array(await request.arrayBuffer());
+    if (!problem) return Response.json({ version: seen.written.push(value) }, { headers });
+    const body = { type: `urn:keyhold:problem:${problem.code}`, ...problem };
+    return Response.json(body, { status: problem.status, headers });
+  };
+  const client = createClient({ endpoints: ["http://a"], environment: { fetch } });
+  onTestFinished(() => client.close());
+  const values = Array.from({ length: 40 }, (_, i) => i);
+  await Promise.all(values.map((value) => client.config.put("k", Uint8Array.of(value))));
+  expect(seen.written).toEqual(values);
+  return seen.requests;
+}
+
+test("a node that rejects `follows` gets the writes one by one, and few of them twice", async () => {
+  const invalid = { code: "invalid_request", status: 400 };
+  expect(await putMany((follows) => follows && invalid)).toBeLessThan(60);
+});
+
+test("under a limit on bytes, a write is rejected at most once for following another", async () => {
+  const limited = { code: "rate_limited", status: 429, limit: "bytesPerSecond", retryAfterMs: 1 };
+  expect(await putMany((follows) => follows && limited)).toBeLessThanOrEqual(80);
 });
