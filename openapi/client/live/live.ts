@@ -24,7 +24,7 @@ import {
 import { FailureLog } from "./failure-log.ts";
 import { locate, type MergeRule, mergeRules, missingSlashWarning } from "./layers.ts";
 import { RejectionLog } from "./rejection-log.ts";
-import { type ResolvedView, watchResolved } from "./resolved-watch.ts";
+import { type Breakage, type ResolvedView, watchResolved } from "./resolved-watch.ts";
 import { StoreGuard, type Update } from "./store-guard.ts";
 import {
   frozen,
@@ -342,7 +342,7 @@ class LiveConfigRunner<Schema extends StandardSchema> {
   #cachedAt: Position | undefined;
   #retries = 0;
   /** Why a key's value cannot be parsed, or its references cannot be resolved. */
-  #broken: ReadonlyMap<string, string> = new Map();
+  #broken: ReadonlyMap<string, Breakage> = new Map();
 
   constructor(transport: Transport, prefix: Prefix, options: LiveOptions<Schema>) {
     const prefixes = [prefix].flat();
@@ -562,7 +562,7 @@ class LiveConfigRunner<Schema extends StandardSchema> {
       const { key } = entry;
       const why = this.#transport.settings.json === JSON ? undefined : findUnreadable(entry);
       if (why === undefined) broken.delete(key);
-      else broken.set(key, why);
+      else broken.set(key, { kind: "unreadable", detail: why });
       // Like a value that fails the schema, it leaves the key's last valid one in use.
       const { stored } = this.#values.table;
       changes.push([key, why === undefined ? this.#select(entry) : stored.get(key)?.value]);
@@ -656,10 +656,10 @@ class LiveConfigRunner<Schema extends StandardSchema> {
     const rejectionOf = (key: string, detail: string, cause = detail): Rejection => {
       return { key, name: locate(this.#prefixes, key).name, detail, cause };
     };
-    // The reason quotes a part of the value.
-    const cause = (why: string) =>
-      why.startsWith("The value of") ? "it cannot be parsed" : "it has a broken reference";
-    const broken = [...this.#broken].map(([key, why]) => rejectionOf(key, why, cause(why)));
+    const causes = { unreadable: "it cannot be parsed", reference: "it has a broken reference" };
+    const broken = [...this.#broken].map(([key, why]) =>
+      rejectionOf(key, why.detail, causes[why.kind]),
+    );
     const unused = [...broken, ...invalid];
     const misplaced = [...this.#values.misplaced].map(([key, why]) => rejectionOf(key, why));
 

@@ -13,6 +13,9 @@ import type { Watch, WatchItem } from "../watches/watch.ts";
 /** The limit on the targets of one watch. */
 const targetsMax = 100;
 
+/** `detail` may quote a part of the value. */
+export type Breakage = { readonly kind: "unreadable" | "reference"; readonly detail: string };
+
 /**
  * The followed keys at one revision. A key is in `broken`, with the reason, if one of its
  * references cannot be resolved.
@@ -27,7 +30,7 @@ export type ResolvedView = {
   readonly changed: ReadonlyMap<string, ConfigEntry | undefined>;
   /** Whether `changed` has every key. */
   readonly isWhole: boolean;
-  readonly broken: ReadonlyMap<string, string>;
+  readonly broken: ReadonlyMap<string, Breakage>;
 };
 
 type ResolvedWatchOptions = {
@@ -100,7 +103,7 @@ export async function* watchResolved(
 type Resolved = {
   readonly entry: ConfigEntry;
   readonly referred: ReadonlySet<string>;
-  readonly whyBroken: string | undefined;
+  readonly whyBroken: Breakage | undefined;
 };
 
 type ResolveRules = Pick<ResolvedWatchOptions, "subject"> & {
@@ -116,7 +119,7 @@ class ResolvedKeys {
   readonly #resolved = new Map<string, Resolved>();
   /** For each key, the followed keys whose values were resolved with it. */
   readonly #referrers = new Map<string, Set<string>>();
-  #broken: ReadonlyMap<string, string> = new Map();
+  #broken: ReadonlyMap<string, Breakage> = new Map();
   /** The keys that have changed since the last view. */
   readonly #touched = new Set<string>();
   #isWhole = true;
@@ -234,8 +237,9 @@ function resolveEntry(
   find: (key: string) => ConfigEntry | string,
 ): Resolved {
   const referred = new Set<string>();
-  let whyBroken = findUnreadable(entry);
-  if (whyBroken !== undefined) return { entry, referred, whyBroken };
+  const detail = findUnreadable(entry);
+  if (detail !== undefined) return { entry, referred, whyBroken: { kind: "unreadable", detail } };
+  let whyBroken: Breakage | undefined;
   const resolution = resolveReferences(entry.key, valueFor(entry, subject));
   let step = resolution.next();
   while (step.done !== true) {
@@ -246,7 +250,8 @@ function resolveEntry(
       found = "is neither JSON nor text";
     if (typeof found !== "string" && findUnreadable(found) !== undefined)
       found = "cannot be parsed";
-    if (typeof found === "string") whyBroken ??= `${from} refers to ${key}, which ${found}`;
+    if (typeof found === "string")
+      whyBroken ??= { kind: "reference", detail: `${from} refers to ${key}, which ${found}` };
     step = resolution.next(typeof found === "string" ? undefined : valueFor(found, subject));
   }
   return { entry: { ...entry, value: step.value }, referred, whyBroken };

@@ -111,7 +111,7 @@ async function* resolvedKeys(
       if (item.kind === "failed") return yield { ok: false, error: item.error };
       if (item.kind !== "resolved") continue;
       limit.cancel();
-      const [detail] = item.broken.values();
+      const detail = item.broken.values().next().value?.detail;
       if (detail === undefined) yield { ok: true, value: guarded(item.storeId, item.entries) };
       else if (isFirst) return yield { ok: false, error: { code: "reference_broken", detail } };
       else say(`Ignoring changes until a reference is fixed: ${detail}.`);

@@ -164,7 +164,8 @@ describe.each([
   test.each([false, true])(
     "it ends a watch without a gap, and a live config (resolve: %s) rejects only its key",
     async (resolve) => {
-      const own = connect({ environment: { warn() {} } });
+      const warnings = [];
+      const own = connect({ environment: { warn: (line) => warnings.push(line) } });
       const prefix = `${name}/watched-${resolve}/`;
       await store(`${prefix}team`, '"before"');
       const live = own.config.live(prefix, { resolve });
@@ -179,6 +180,7 @@ describe.each([
       expect(kinds).toEqual(["snapshot", "synced", expect.stringContaining(`"${prefix}team"`)]);
       await expect.poll(() => live.value).toEqual({ team: "before", open: true });
       expect(live.status).toMatchObject({ state: "live", rejected: [{ name: "team" }] });
+      expect(warnings).toContainEqual(expect.stringContaining('team": it cannot be parsed. '));
 
       await store(`${prefix}team`, '"after"');
       await expect.poll(() => [live.value.team, live.status.rejected]).toEqual(["after", []]);
