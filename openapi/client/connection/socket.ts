@@ -182,13 +182,19 @@ function reportSendError(connection: Connection, failed: (detail: string) => voi
   Object.assign(connection, { send: guardedSend });
 }
 
+/** The library's own message is "websocket error". On Node.js, `description` has the cause. */
+type ConnectError = Error & {
+  readonly data?: Partial<wire.Problem>;
+  readonly description?: Partial<Error> & { readonly error?: { readonly code?: string } };
+};
+
 function reportFailure(socket: Socket, failed: CloseHandler<"unauthenticated">): void {
-  socket.on("connect_error", (error: Error & { readonly data?: Partial<wire.Problem> }) => {
+  socket.on("connect_error", (error: ConnectError) => {
     const { code, detail = "" } = error.data ?? {};
     if (code === "unauthenticated") return failed(detail, code);
     const cause = causeOf(error);
     // A node that sends a problem has accepted the WebSocket.
-    const failure = code === undefined ? failureIn(cause) : "busy";
+    const failure = code === undefined ? failureIn(error) : "busy";
     failed(`cannot connect: ${error.message}${cause}`, undefined, failure);
   });
   // A node dismisses its clients when it restarts, which is no sign of a proxy.
@@ -197,8 +203,7 @@ function reportFailure(socket: Socket, failed: CloseHandler<"unauthenticated">):
   );
 }
 
-/** The library's own message is "websocket error". On Node.js, `description` has the cause. */
-function causeOf({ description }: Error & { readonly description?: Partial<Error> }): string {
+function causeOf({ description }: ConnectError): string {
   const cause = description?.message;
   if (!cause) return "";
   const status = /^Unexpected server response: (\d+)$/.exec(cause)?.[1];
@@ -206,7 +211,9 @@ function causeOf({ description }: Error & { readonly description?: Partial<Error
   return ` (HTTP ${status}${status === "400" ? "; a proxy must pass the Upgrade and Connection headers" : ""})`;
 }
 
-function failureIn(cause: string): ConnectFailure | undefined {
+function failureIn(error: ConnectError): ConnectFailure | undefined {
+  // The text counts only without a code: `ws` has none for an HTTP status.
+  const cause = error.description?.error?.code ?? causeOf(error);
   if (/ECONNREFUSED|ENOTFOUND|EAI_AGAIN|E(HOST|NET)UNREACH/.test(cause)) return "down";
   return /HTTP (429|50[234])|ECONNRESET|EPIPE|hang up|disconnected/.test(cause)
     ? "busy"
