@@ -296,6 +296,8 @@ const unsentCauses = [
 const rejectedCertificate = /^(CERT_|DEPTH_ZERO_|SELF_SIGNED_|UNABLE_TO_|ERR_TLS_CERT_)/;
 /** How OpenSSL reports, among other things, a response in plain HTTP. */
 const failedHandshake = /^(EPROTO|ERR_SSL_(WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG))$/;
+/** Such as the alert of a peer that requires a client certificate. */
+const otherTlsFailure = /CERT|TLS|SSL/;
 
 function readNetworkError(error: unknown): {
   readonly message: string;
@@ -314,6 +316,7 @@ function readNetworkError(error: unknown): {
       };
     if (failedHandshake.test(code))
       return { message: code, wasSent: true, subcode: "handshake_failed" };
+    if (otherTlsFailure.test(code)) return { message: code, wasSent: true, subcode: "tls_failed" };
     return { message: code, wasSent: !unsentCauses.includes(code) };
   }
   // The cause is more informative than "fetch failed".

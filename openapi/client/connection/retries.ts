@@ -22,7 +22,7 @@ export type FailedAttempt =
       readonly subcode?: TlsFailure;
     };
 
-export type TlsFailure = "certificate_rejected" | "handshake_failed";
+export type TlsFailure = "certificate_rejected" | "handshake_failed" | "tls_failed";
 
 type GatewayFailure = { readonly status: number; readonly retryAfterMs: number };
 

@@ -91,7 +91,8 @@ function hintFor(error: Failure): string | undefined {
   if ("pending" in error) return "`keyhold request ls` lists the requests that wait";
   const { code, subcode = "" } = error;
   // The subcode of `unreachable` may be the code with which another node has responded.
-  return hintsBySubcode[subcode] ?? hints[code === "unreachable" && subcode ? subcode : code];
+  const isResponse = code === "unreachable" && subcode !== "" && subcode !== "tls_failed";
+  return hintsBySubcode[subcode] ?? hints[isResponse ? subcode : code];
 }
 
 /** Such an error advises the operator of another node, and would mislead a client. */

@@ -446,9 +446,11 @@ function hiddenNodes({ stores, failed }: Situation): readonly string[] {
   ];
 }
 
+const tlsFailures = ["certificate_rejected", "handshake_failed", "tls_failed"];
+
 /** The SDK also calls a node unreachable if the TLS handshake with it fails. */
-export function isSilent({ url, code, detail }: FailedNode): boolean {
-  return code === "unreachable" && !/CERT|TLS|SSL|EPROTO/i.test(detail.replaceAll(url, ""));
+export function isSilent({ code, subcode = "" }: FailedNode): boolean {
+  return code === "unreachable" && !tlsFailures.includes(subcode);
 }
 
 /** Whether a majority of the voters responded and can vote. Voters that are leaving do not count. */

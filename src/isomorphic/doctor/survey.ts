@@ -15,7 +15,12 @@ export type WaitingNode = Pick<Wait, "backup"> & {
   readonly reason: string;
   readonly cause: string;
 };
-export type FailedNode = { readonly url: string; readonly code: string; readonly detail: string };
+export type FailedNode = {
+  readonly url: string;
+  readonly code: string;
+  readonly subcode?: string;
+  readonly detail: string;
+};
 
 /** The nodes of one store that responded. */
 export type Store = {
@@ -72,7 +77,7 @@ export async function surveyOf(
       queried.add(url);
       if (result.ok) running.push({ url, status: result.value });
       else if (isWaiting(result.error)) waiting.push(waitingNode(url, result.error));
-      else failed.push({ url, code: result.error.code, detail: result.error.detail });
+      else failed.push({ ...result.error, url });
     }
     urls = storesOf(running).flatMap(({ best }) => memberUrls(best));
   }

@@ -5,12 +5,13 @@ import { createServer } from "node:http";
 import { join, relative } from "node:path";
 import { Command } from "commander";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { createClient } from "../../../../openapi/client/index.ts";
 import { defineDoctor } from "../../../../src/cli/commands/doctor.ts";
 import { defineOkToStop } from "../../../../src/cli/commands/ok-to-stop.ts";
 import { instructionsOf, inventoryOf } from "../../../../src/cli/doctor/instructions.ts";
 import { listLocation } from "../../../../src/cli/doctor/listing.ts";
 import { findingsOf } from "../../../../src/isomorphic/doctor/findings.ts";
-import { chooseProcedure, notLost } from "../../../../src/isomorphic/doctor/procedure.ts";
+import { chooseProcedure, isSilent, notLost } from "../../../../src/isomorphic/doctor/procedure.ts";
 import { surveyOf } from "../../../../src/isomorphic/doctor/survey.ts";
 import { viewOf } from "../../../../src/isomorphic/doctor/view.ts";
 import { anchorsOf, root } from "../../../docs/pages.ts";
@@ -58,9 +59,14 @@ const follows = { leaderId: "n1" };
 const replaced = { replacedBy: "new" };
 
 const down = { code: "unreachable", detail: "ECONNREFUSED" };
-const untrusted = { code: "unreachable", detail: "TLS certificate verification failed (X)" };
+const untrusted = {
+  code: "unreachable",
+  subcode: "certificate_rejected",
+  detail: "TLS certificate verification failed (X)",
+};
 const needsCertificate = {
   code: "unreachable",
+  subcode: "tls_failed",
   detail: "ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED",
 };
 const forbids = { code: "permission_denied", detail: "read:cluster is required" };
@@ -398,6 +404,22 @@ describe("the commands", () => {
     expect(await run(defineOkToStop, ["--config", file])).toContain("certificate for peers");
     expect(process.exitCode).toBe(1);
   });
+});
+
+test.each([
+  ["ECONNREFUSED", true],
+  ["ECONNRESET", true],
+  ["CERT_HAS_EXPIRED", false],
+  ["EPROTO", false],
+  ["ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED", false],
+])("a node to which the SDK's connection fails with %s is silent: %s", async (code, expected) => {
+  const endpoints = ["https://127.0.0.1:1/tls"];
+  const fetch = () => Promise.reject(new TypeError("fetch failed", { cause: { code } }));
+  const client = createClient({ endpoints, callsOver: "rest", environment: { fetch } });
+  onTestFinished(client.close);
+  const { error } = await client.cluster.status({ endpoint: endpoints[0], timeoutMs: 200 });
+  const { failed } = await situationOf([error, old(), old()]);
+  expect([error.detail, failed.map(isSilent)]).toEqual([expect.stringContaining(code), [expected]]);
 });
 
 test("every procedure names pages and headings that exist", async () => {
