@@ -13,7 +13,6 @@ import { buffers } from "../flow/buffer-pool.ts";
 import { type ResponseGuard, UnexpectedResponse } from "../flow/net/response-guard.ts";
 import type { Message, NodeId } from "../raft/types.ts";
 import type { PeerAccess } from "./authentication.ts";
-import { Coalescer, noticeDelayMs } from "./coalescer.ts";
 import { encodeMessage, frameBytesMax, pingFrame } from "./frame.ts";
 import {
   checkResponder,
@@ -123,12 +122,8 @@ export class OutgoingStream {
   /** The current attempt, once the peer has accepted it. */
   #open: Attempt | null = null;
   readonly #route: Route;
-  readonly #coalescer = new Coalescer();
-  /** A commit notice that waits for the next message, or for `#delayTimer`. */
-  #notice: Message | undefined;
   #outbox: Buffer[] = [];
   #outboxBytes = 0;
-  #delayTimer: NodeJS.Timeout | undefined;
   #retries = 0;
   #sentFrames = 0;
   #sentFramesAtTick = 0;
@@ -163,15 +158,6 @@ export class OutgoingStream {
   /** Queues a message for the next `flush`. Returns false if it was dropped. */
   send(message: Message): boolean {
     if (this.#open === null) return this.#drop();
-    // A later AppendEntries has the same or a higher commit index.
-    if (this.#notice !== undefined)
-      this.#endDelay({ isReplaced: message.kind === "appendEntries" });
-    if (message.kind === "appendEntries" && this.#coalescer.mayWait(message, performance.now())) {
-      this.#notice = message;
-      this.#delayTimer = setTimeout(() => this.#flushAll(), noticeDelayMs);
-      return true;
-    }
-
     const frame = encodeMessage(message, this.#route);
     if (frame.byteLength <= frameBytesMax) return this.sendFrame(frame) || this.#drop();
     this.#options.onTooLarge(message, frame.byteLength);
@@ -190,11 +176,6 @@ export class OutgoingStream {
     this.#outbox.push(frame);
     this.#outboxBytes += frame.byteLength;
     return true;
-  }
-
-  /** Call when the peer has forwarded a proposal. */
-  peerProposed(): void {
-    this.#coalescer.forwarded(performance.now());
   }
 
   /** Sends the queued frames in one write. */
@@ -276,7 +257,7 @@ export class OutgoingStream {
     const attempt = this.#open;
     const request = attempt?.request;
     if (!attempt || !request) return this.destroy();
-    this.#flushAll();
+    this.flush();
     this.#state = { kind: "closed" };
     this.#open = null;
     await new Promise<void>((resolve) => {
@@ -301,20 +282,6 @@ export class OutgoingStream {
   #drop(): false {
     this.#droppedFrames += 1;
     return false;
-  }
-
-  /** Queues the commit notice that waits, unless the next message replaces it. */
-  #endDelay({ isReplaced }: { readonly isReplaced: boolean }): void {
-    const notice = this.#notice;
-    this.#notice = undefined;
-    clearTimeout(this.#delayTimer);
-    // If it does not fit, the next heartbeat carries the commit index.
-    if (notice !== undefined && !isReplaced) this.sendFrame(encodeMessage(notice, this.#route));
-  }
-
-  #flushAll(): void {
-    this.#endDelay({ isReplaced: false });
-    this.flush();
   }
 
   /**
@@ -460,8 +427,6 @@ export class OutgoingStream {
 
   #disconnected(): void {
     this.#open = null;
-    this.#notice = undefined;
-    clearTimeout(this.#delayTimer);
     this.#outbox = [];
     this.#outboxBytes = 0;
   }

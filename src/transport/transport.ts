@@ -247,11 +247,7 @@ export class HttpTransport implements AsyncDisposable {
       peerTimeoutMs,
       ownUrl: options.ownUrl ?? (() => null),
       memberUrl: (peer) => transport.#members.get(peer)?.peerUrl,
-      onMessage: (message) => {
-        if (message.kind === "proposeRequest")
-          transport.#outgoing.get(message.from)?.peerProposed();
-        return options.onMessage(message);
-      },
+      onMessage: (message) => options.onMessage(message),
       onReport: (sender, incarnations) => transport.#exchange.receive(sender, incarnations),
       pendingWrite: () => options.incarnations?.pendingWrite(),
       onStalled: (peer) => {

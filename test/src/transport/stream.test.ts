@@ -3,17 +3,10 @@ import { once } from "node:events";
 import { connect as connectTcp } from "node:net";
 import { createInterface } from "node:readline";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { afterEach, describe, expect, test, vi } from "vitest";
-import {
-  type Message,
-  toClusterTimeMs,
-  toLogIndex,
-  toNodeId,
-  toTerm,
-} from "../../../src/raft/types.ts";
+import { afterEach, describe, expect, test } from "vitest";
+import { type Message, toNodeId, toTerm } from "../../../src/raft/types.ts";
 import { encodeMessage } from "../../../src/transport/frame.ts";
 import { streamPath } from "../../../src/transport/handshake.ts";
-import { noop } from "../../contracts/entries.ts";
 import { oneScript } from "../../kit/one-script.ts";
 import { until } from "../../kit/until.ts";
 import { connect, numbered, openRecorded, type Recorded } from "./http-harness.ts";
@@ -84,29 +77,6 @@ describe("under load", () => {
     expect(a.transport.stats().get(n2)?.sentFrames).toBe(2);
     await until(() => b.received.length === 2);
     expect(rounds(b.received)).toEqual([0, 1]);
-  });
-
-  test("a commit notice is replaced by the next entries, and is sent if none follow", async () => {
-    const [a, b] = [await open("n1"), await open("n2")];
-    await connect(a, "n2", b.address.peerUrl);
-    const term = toTerm(1);
-    const append = (leaderCommit: number, entries: number): Message => ({
-      kind: "appendEntries",
-      from: n1,
-      to: n2,
-      term,
-      prevLogIndex: toLogIndex(0),
-      prevLogTerm: toTerm(0),
-      entries: [noop(1, 1)].slice(0, entries),
-      leaderCommit: toLogIndex(leaderCommit),
-    });
-    {
-      using _clock = vi.spyOn(performance, "now").mockReturnValue(5_000);
-      for (const [commit, entries] of [1, 1, 0, 1, 0].entries())
-        a.transport.send(append(commit, entries));
-    }
-    await until(() => b.received.length >= 4);
-    expect(b.received).toMatchObject([0, 1, 3, 4].map((leaderCommit) => ({ leaderCommit })));
   });
 
   test("small messages stay in order around large ones", async () => {
@@ -311,38 +281,6 @@ describe("when the other side misbehaves", () => {
         (a.transport.stats().get(n2)?.receivedBytes ?? 0) >= bytesAtStart + 32,
     );
     expect([a.unreachable, b.unreachable]).toEqual([[], []]);
-  });
-
-  test("a commit notice that waits for further entries arrives without them, long before the next keepalive", async () => {
-    const [a, b] = [
-      await open("n1", { peerTimeoutMs: 600_000 }),
-      await open("n2", { peerTimeoutMs: 600_000 }),
-    ];
-    await connect(a, "n2", b.address.peerUrl);
-    const place = {
-      from: n1,
-      to: n2,
-      term: toTerm(1),
-      prevLogIndex: toLogIndex(0),
-      prevLogTerm: toTerm(0),
-    };
-    const entry = {
-      index: toLogIndex(1),
-      term: toTerm(1),
-      clusterTimeMs: toClusterTimeMs(0),
-      wallTimeMs: 0,
-    };
-    const news: Message = {
-      kind: "appendEntries",
-      ...place,
-      entries: [],
-      leaderCommit: toLogIndex(0),
-    };
-    const append: Message = { ...news, entries: [{ ...entry, payload: { kind: "noop" } }] };
-    for (const message of [append, append]) a.transport.send(message);
-    await new Promise(process.nextTick);
-    a.transport.send(news);
-    await expect.poll(() => b.received).toEqual([append, append, news]);
   });
 
   test("a frozen link is given up by both ends, and used again after it heals", async () => {
