@@ -20,9 +20,16 @@ const exposedHeaders = [
   "Keyhold-Term",
 ].join(", ");
 
-/** The header lines that let a page of an allowed origin read the response. */
-export function corsLines(origin: string): string {
-  return `Access-Control-Allow-Origin: ${origin}\r\nAccess-Control-Expose-Headers: ${exposedHeaders}\r\nVary: Origin\r\n`;
+/** The headers that let a page of an allowed origin read the response. */
+export function corsHeaders(origin: string): readonly string[] {
+  return [
+    "Access-Control-Allow-Origin",
+    origin,
+    "Access-Control-Expose-Headers",
+    exposedHeaders,
+    "Vary",
+    "Origin",
+  ];
 }
 
 /**

@@ -31,26 +31,12 @@ export type AppResponse = ServerResponse & {
   caller: Caller | undefined;
   /** The revision of the last read for this request. */
   readRevision: Revision | undefined;
-  /**
-   * Preformatted header lines, each with its CRLF, that precede the headers of `writeHead`. They
-   * bypass node:http, which validates every character of every header, although most are the same
-   * in all responses.
-   */
-  rawHeaderLines: string;
 };
 
 /** Options for `createServer` of node:http. */
 export type NativeClasses = {
   readonly IncomingMessage: typeof IncomingMessage;
   readonly ServerResponse: typeof ServerResponse;
-};
-
-/**
- * A private method of node:http that serializes the head. The tests in test/api check the headers
- * of every response.
- */
-type HeadWriter = {
-  _storeHeader: (this: AppResponse, statusLine: string, headers: unknown) => void;
 };
 
 /** Creates the classes, and installs their prototypes as `app.request` and `app.response`. */
@@ -86,17 +72,7 @@ export function createNativeClasses(app: Express, clock: ApiPorts["clock"]): Nat
     route = "none";
     caller: Caller | undefined = undefined;
     readRevision: Revision | undefined = undefined;
-    rawHeaderLines = "";
   }
-  const { _storeHeader: storeHead } = ServerResponse.prototype as unknown as HeadWriter;
-  assert(typeof storeHead === "function", "node:http writes the head of a response in another way");
-  (KeyholdResponse.prototype as unknown as HeadWriter)._storeHeader = function (
-    this: AppResponse,
-    statusLine,
-    headers,
-  ) {
-    storeHead.call(this, statusLine + this.rawHeaderLines, headers);
-  };
   adopt(KeyholdRequest.prototype, app.request, IncomingMessage.prototype);
   adopt(KeyholdResponse.prototype, app.response, ServerResponse.prototype);
   app.request = KeyholdRequest.prototype as unknown as typeof app.request;

@@ -7,7 +7,7 @@ import type { Reply } from "../contract/reply.ts";
 import type { BodyWriter } from "../limits/body-writer.ts";
 import type { Metrics } from "../metrics/registry.ts";
 import type { ApiPorts } from "../ports.ts";
-import { corsLines } from "./cors.ts";
+import { corsHeaders } from "./cors.ts";
 import type { AppRequest, AppResponse } from "./native-classes.ts";
 import { addressOf, traceIdOf } from "./request-headers.ts";
 import {
@@ -90,22 +90,22 @@ export function createResponder({
   ports,
 }: ResponderOptions): Responder {
   const constantHeaders = ["Cache-Control", "no-store", ...securityHeaders(apiPolicy)];
-  const pageLines = {
-    ui: linesOf(["Cache-Control", "no-cache", ...securityHeaders(uiPolicy)]),
-    viewer: linesOf(["Cache-Control", "no-cache", ...securityHeaders(viewerPolicy)]),
-    sdk: linesOf(["Cache-Control", "no-cache", ...securityHeaders(sdkPolicy)]),
+  const pageHeaders = {
+    ui: ["Cache-Control", "no-cache", ...securityHeaders(uiPolicy)],
+    viewer: ["Cache-Control", "no-cache", ...securityHeaders(viewerPolicy)],
+    sdk: ["Cache-Control", "no-cache", ...securityHeaders(sdkPolicy)],
   };
   const requestIdOf = createRequestIds(ports.newId);
-  const positionLines = createPositionLines(linesOf(constantHeaders));
-  /** The header lines of every response. `request` is undefined if it could not be parsed. */
-  const commonLines = (
+  /** The headers of every response. `request` is undefined if it could not be parsed. */
+  const commonHeaders = (
     request: AppRequest | undefined,
     position: Position,
     page?: Reply["pagePolicy"],
-  ): string => {
-    const fixed = page === undefined ? positionLines(position) : pageLines[page];
-    const cors = request?.allowedOrigin === undefined ? "" : corsLines(request.allowedOrigin);
-    return `${fixed}Keyhold-Request-Id: ${requestIdOf(request)}\r\n${cors}`;
+  ): readonly string[] => {
+    const fixed =
+      page === undefined ? positionHeaders(position).concat(constantHeaders) : pageHeaders[page];
+    const cors = request?.allowedOrigin === undefined ? [] : corsHeaders(request.allowedOrigin);
+    return fixed.concat("Keyhold-Request-Id", requestIdOf(request), cors);
   };
   const logQuotaExceeded = createQuotaWarning({ service, logger, nowMs: ports.clock.monotonicMs });
   const hasAccessLog = logger.isLevelEnabled?.("debug") ?? true;
@@ -171,8 +171,7 @@ export function createResponder({
       ];
       const head =
         statusLine +
-        commonLines(request, service.position()) +
-        linesOf([...reply.headers, ...framing]);
+        linesOf([...commonHeaders(request, service.position()), ...reply.headers, ...framing]);
       socket.on("error", () => undefined);
       socket.end(`${head}\r\n${String(reply.body)}`);
       // Disconnect a client that does not close its side.
@@ -218,9 +217,11 @@ export function createResponder({
       const isAuthenticated = response.caller !== undefined && response.caller.kind !== "anonymous";
       if (leaderUrl !== null && isAuthenticated && status < 400)
         headers.push("Keyhold-Leader", leaderUrl);
-      response.rawHeaderLines = commonLines(request, position, reply.pagePolicy);
       if (closing()) response.shouldKeepAlive = false;
-      response.writeHead(status, headers);
+      response.writeHead(
+        status,
+        commonHeaders(request, position, reply.pagePolicy).concat(headers),
+      );
 
       if (body !== undefined && reply.rest !== undefined)
         bodyWriter.writeParts(response, body, reply.rest);
@@ -242,24 +243,19 @@ function linesOf(headers: readonly string[]): string {
   return lines;
 }
 
-/**
- * Returns a function that formats the position headers, followed by `constantLines`. It caches the
- * last result.
- */
-function createPositionLines(constantLines: string): (position: Position) => string {
-  let cached: Position | undefined;
-  let lines = "";
-  return (position) => {
-    const { revision, term, nodeId, storeId, appliedIndex } = position;
-    const isSame =
-      appliedIndex === cached?.appliedIndex && term === cached.term && storeId === cached.storeId;
-    if (isSame && revision === cached?.revision) return lines;
-    cached = position;
-    lines =
-      `Keyhold-Revision: ${revision}\r\nKeyhold-Term: ${term}\r\nKeyhold-Served-By: ${nodeId}\r\n` +
-      `Keyhold-Store: ${storeId}\r\nKeyhold-Position: ${storeId}.${appliedIndex}\r\n${constantLines}`;
-    return lines;
-  };
+function positionHeaders({ revision, term, nodeId, storeId, appliedIndex }: Position): string[] {
+  return [
+    "Keyhold-Revision",
+    String(revision),
+    "Keyhold-Term",
+    String(term),
+    "Keyhold-Served-By",
+    nodeId,
+    "Keyhold-Store",
+    storeId,
+    "Keyhold-Position",
+    `${storeId}.${appliedIndex}`,
+  ];
 }
 
 /**
