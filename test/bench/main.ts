@@ -4,19 +4,12 @@
 
 import { Command, InvalidArgumentError, Option } from "commander";
 import { releases } from "../upgrade/releases.ts";
-import { runCleanUp } from "./clean-up.ts";
 import { runClients } from "./clients/clients.ts";
 import { works } from "./clients/report.ts";
 import { runCompare } from "./compare/compare.ts";
 import { systemNames } from "./compare/systems.ts";
-import { runConsole } from "./console.ts";
-import { runEndurance } from "./endurance.ts";
 import { phaseNames, runFleet } from "./fleet/fleet.ts";
-import { runFootprint } from "./footprint.ts";
-import { runHistory } from "./history.ts";
 import { runLearners } from "./learners.ts";
-import { runLiveChanges } from "./live-changes.ts";
-import { runLiveness } from "./liveness.ts";
 import { runLoad } from "./load.ts";
 import { findNode, switchToNode } from "./node-version.ts";
 import { runPostgres } from "./postgres.ts";
@@ -25,7 +18,6 @@ import { runRecovery, troubleNames } from "./recovery/recovery.ts";
 import { runRegressions } from "./regressions/regressions.ts";
 import { runSizes } from "./sizes.ts";
 import { runSizing } from "./sizing.ts";
-import { runStoreSize } from "./store-size.ts";
 import { workNames } from "./work.ts";
 
 const count = (text: string): number => {
@@ -98,12 +90,7 @@ bench
     200_000,
   )
   .option("--quick", "every row once, and shortly: some four minutes")
-  .option(
-    "--growth",
-    "instead of the usual rows: more callers, keys, nodes, watchers and larger values; takes long",
-  )
   .option("--costs", "instead: an idle node, idle leases and large values; about 15 minutes")
-  .option("--keys <count>", "size of the largest store of --growth", count, 1_000_000)
   .option("--processes <count>", "that share each load; each has its own clients", count, 1)
   .option("--data-dir <dir>", "the disk for all data (default: that of the temporary directory)")
   .option("--json <file>", "write all measurements there")
@@ -204,35 +191,6 @@ bench
   .action(runMemory);
 
 bench
-  .command("store-size")
-  .description(
-    "puts to a store of many keys and to one of 1,000, on alternating clusters; a million keys take ten minutes",
-  )
-  .option("--keys <count>", "of the large store", count, 1_000_000)
-  .option("--rounds <count>", "measurements of each", count, 7)
-  .option("--seconds <count>", "how long each is measured", count, 4)
-  .action(runStoreSize);
-
-bench
-  .command("history")
-  .description(
-    "CPU time of the same changes, rollback and folder listing with 10,000 keys and with many; needs Chromium",
-  )
-  .option("--keys <count>", "of the large store", count, 1_000_000)
-  .option("--console-keys <count>", "its size when the console's views are opened", count, 100_000)
-  .option("--requests <count>", "in each of three rounds", count, 100)
-  .action(runHistory);
-
-bench
-  .command("clean-up")
-  .description(
-    "the longest wait of a write while deleted keys are compacted, or a full store is emptied",
-  )
-  .option("--keys <count>", "keys that are deleted and compacted", count, 100_000)
-  .option("--nodes <count>", "size of the cluster", count, 3)
-  .action(runCleanUp);
-
-bench
   .command("sizing")
   .description("memory, disk, restart time and backup size of a node, as a store grows")
   .option(
@@ -250,52 +208,6 @@ bench
   )
   .option("--seconds <count>", "how long each is measured", count, 5)
   .action(runLearners);
-
-bench
-  .command("endurance")
-  .description("puts and locks without a pause: the heap and buffers of the nodes in each minute")
-  .option("--minutes <count>", "how long", count, 20)
-  .action(runEndurance);
-
-bench
-  .command("liveness")
-  .description(
-    "a leader that is blocked, has a hung disk or is killed; and what the liveness worker costs in puts and memory",
-  )
-  .option("--times <count>", "runs of each block and of the hung disk", count, 5)
-  .option("--kills <count>", "leaders that are killed", count, 15)
-  .option("--rounds <count>", "measurements of puts with and without the worker", count, 9)
-  .option("--seconds <count>", "length of each", count, 4)
-  .action(runLiveness);
-
-bench
-  .command("footprint")
-  .description("package sizes, the startup time of `keyhold get`, and the load time of the web UI")
-  .option("--times <count>", "runs of each short measurement; medians are printed", count, 20)
-  .option("--json", "print one JSON object")
-  .action(runFootprint);
-
-bench
-  .command("console")
-  .description(
-    "the bytes of each first view of the web console, and its speed with a large folder; needs Chromium",
-  )
-  .option("--keys <count>", "keys in the folder", count, 100_000)
-  .option("--times <count>", "runs of each measurement; medians are printed", count, 5)
-  .action(runConsole);
-
-bench
-  .command("live-changes")
-  .description("the CPU time that a burst of changes to a live config takes in its application")
-  .option(
-    "--keys <counts>",
-    "separated by commas",
-    (text) => text.split(",").map(count),
-    [200, 10_000],
-  )
-  .option("--changes <count>", "revisions in the burst", count, 200)
-  .option("--rounds <count>", "bursts; medians are printed", count, 5)
-  .action(runLiveChanges);
 
 bench
   .command("postgres")

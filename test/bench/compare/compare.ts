@@ -3,7 +3,6 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { at } from "../../../src/base/assert.ts";
-import { growthRows } from "./growth-rows.ts";
 import { LoadPool } from "./load-pool.ts";
 import { describeMachine } from "./machine.ts";
 import { withHealth } from "./node-health.ts";
@@ -22,9 +21,7 @@ export type CompareOptions = {
   readonly warmup: number;
   readonly writes: number;
   readonly quick?: boolean;
-  readonly growth?: boolean;
   readonly costs?: boolean;
-  readonly keys: number;
   readonly processes: number;
   readonly dataDir?: string;
   readonly json?: string;
@@ -38,8 +35,7 @@ const costs = { rounds: 1, seconds: 12, warmup: 0, writes: 0 };
 
 function planOf(options: CompareOptions) {
   if (options.costs === true) return { ...costs, offered: costRows };
-  const offered = options.growth === true ? growthRows(options.keys) : rows;
-  return { ...(options.quick === true ? quick : options), offered };
+  return { ...(options.quick === true ? quick : options), offered: rows };
 }
 
 /** Prints each measurement and a final table, and optionally writes the numbers to a file. */

@@ -13,8 +13,6 @@ import type { SystemName } from "./systems.ts";
 export type PlainClient = {
   /** Rejects unless the write was acknowledged. */
   readonly put: (key: string, value: string) => Promise<void>;
-  /** Grants a lease, and returns a function that renews it. */
-  readonly lease: (ttlSeconds: number) => Promise<() => Promise<void>>;
   /** Whether the node has the key locally. */
   readonly has: (key: string) => Promise<boolean>;
   /**
@@ -49,18 +47,6 @@ function ofKeyhold(url: string): PlainClient {
       if (status !== 200 && status !== 201)
         throw new Error(`put answered ${status} ${body.slice(0, 200)}`);
     },
-    lease: async (ttlSeconds) => {
-      const granted = await http.send({
-        method: "POST",
-        path: "/v1/leases",
-        body: `{"ttlMs":${ttlSeconds * 1_000}}`,
-      });
-      const path = `/v1/leases/${JSON.parse(granted.body).leaseId}/keepalive`;
-      return async () => {
-        const { status } = await http.send({ method: "POST", path });
-        if (status !== 200) throw new Error(`the renewal failed with ${status}`);
-      };
-    },
     has: async (key) =>
       (await http.send({ method: "GET", path: `/v1/config/${key}?consistency=stale` })).status ===
       200,
@@ -87,10 +73,6 @@ function ofEtcd(url: string): PlainClient {
   const watching: EtcdClient[] = [];
   return {
     put: async (key, value) => void (await client.put(key, value)),
-    lease: async (ttlSeconds) => {
-      const leaseId = await client.grant(ttlSeconds);
-      return () => client.keepAlive(leaseId);
-    },
     has: (key) => client.get(key, { serializable: true }),
     watch: async (counts, prefix, onText) => {
       const opened = counts.flatMap((length) => {

@@ -65,7 +65,7 @@ const locks: readonly Pair[] = [
   ["keyhold-sdk", "redlock"],
 ];
 /** For rows that do not depend on an adapter. */
-export const systems: readonly Pair[] = [["keyhold", "etcd"]];
+const systems: readonly Pair[] = [["keyhold", "etcd"]];
 const rate: Verdict = { metric: "perSecond", better: "more" };
 const latency: Verdict = { metric: "p50Ms", better: "less" };
 
@@ -73,7 +73,7 @@ const latency: Verdict = { metric: "p50Ms", better: "less" };
 const warmupSeconds = 0.5;
 
 /** One workload with a number of concurrent callers. */
-export type Load = {
+type Load = {
   /** Default: the workload's name and the client count. */
   readonly id?: string;
   readonly work: WorkName;
@@ -81,10 +81,6 @@ export type Load = {
   readonly title: string;
   readonly verdict?: Verdict;
   readonly nodes?: number;
-  /** Overrides the default scale. */
-  readonly scale?: Partial<Scale>;
-  /** Done before the measurement begins. */
-  readonly prepare?: (stage: Stage) => Promise<void>;
 };
 
 const workTitles: Readonly<Record<WorkName, string>> = {
@@ -183,7 +179,7 @@ export const rows: readonly Row[] = [
 ];
 
 /** A row for one workload, through every adapter that supports it. */
-export function loadRow(load: Load): Row {
+function loadRow(load: Load): Row {
   const { work, clients, title, verdict = rate, nodes = 3 } = load;
   const pairs = work === "lock" || work === "contended-lock" ? locks : config;
   return {
@@ -192,10 +188,7 @@ export function loadRow(load: Load): Row {
     title,
     verdict,
     pairs,
-    measure: async (stage, side) => {
-      await load.prepare?.(stage);
-      const { system, pool } = stage;
-      const scale = { ...stage.scale, ...load.scale };
+    measure: async ({ system, pool, scale }, side) => {
       const { adapter } = sides[side];
       const processIds = system.nodes.map((node) => node.processId());
       const job = {
@@ -217,12 +210,12 @@ export function loadRow(load: Load): Row {
   };
 }
 
-type WatchPlan = Omit<DeliveryOptions, "seconds"> & { readonly id?: string };
+type WatchPlan = Omit<DeliveryOptions, "seconds">;
 
 /** A row for watch delivery to many watchers. */
-export function watchRow({ id, watchers, each, rate: changes }: WatchPlan): Row {
+function watchRow({ watchers, each, rate: changes }: WatchPlan): Row {
   return {
-    id: id ?? `watch-${watchers}-by-${each}`,
+    id: `watch-${watchers}-by-${each}`,
     title: `${watchers.toLocaleString("en-US")} watches, ${each > 1 ? "up to " : ""}${each} to a connection, ${changes} changes a second: put to arrival`,
     verdict: latency,
     pairs: systems,

@@ -1,7 +1,6 @@
 /**
  * Scripts call simple subcommands in loops, so they must start fast. Timing depends on the machine,
- * so these tests check what is loaded, which is where the time goes. `make bench BENCH=footprint`
- * measures it.
+ * so these tests check what is loaded, which is where the time goes.
  */
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
