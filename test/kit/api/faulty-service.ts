@@ -68,8 +68,8 @@ export class FaultyService implements KeyholdService {
   }
 
   /**
-   * Until the result is disposed, writes and reads without `minRevision` get this timeout instead
-   * of the request's. Default: the usual one.
+   * Until the result is disposed, writes, reads without `minRevision` and the quorum check that
+   * opens a watch get this timeout instead of the request's. Default: the usual one.
    */
   giveTime(timeoutMs = testLimits.requestTimeoutMs): Disposable {
     this.#given = { timeoutMs };
@@ -127,7 +127,7 @@ export class FaultyService implements KeyholdService {
   };
 
   confirmCurrent: KeyholdService["confirmCurrent"] = (options) =>
-    this.#service.confirmCurrent(options);
+    this.#service.confirmCurrent({ ...options, ...this.#given });
 
   currentForMs: KeyholdService["currentForMs"] = () => this.#service.currentForMs();
 
