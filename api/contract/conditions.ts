@@ -66,19 +66,19 @@ class ConditionCheck {
     for (const name in sent.headers) {
       const condition = this.#byHeader.get(name);
       if (condition !== undefined && this.#isLost(condition, sent.headers[name], sent))
-        return this.misplaced({ in: "header", name });
+        return this.#misplaced({ in: "header", name });
     }
     if (sent.strayBody === undefined) return null;
     for (const [name, value] of fieldsOf(sent.strayBody)) {
       const condition = this.#byField.get(plain(name));
       if (condition !== undefined && this.#isLost(condition, value, sent))
-        return this.misplaced({ in: "body", name });
+        return this.#misplaced({ in: "body", name });
     }
     return null;
   }
 
   /** The error for a condition that was sent as `input`. */
-  misplaced(input: Input): Problem {
+  #misplaced(input: Input): Problem {
     const advice = this.#adviceFor(input.name) ?? "It does not support that option.";
     return invalidRequest(
       `Nothing was done, because this operation does not read ${describe(input)}. ${advice}`,

@@ -600,8 +600,9 @@ export interface paths {
          * Run a batch of operations
          * @description Runs up to 512 operations, in a body of at most 1 MiB, and returns their results in the same order. Each operation behaves
          *     like a separate request, at a much lower cost. **A batch is not atomic**: a failed operation does not affect the others. A
-         *     malformed operation gets `invalid_request` as its result. The whole request fails only if the body is not a batch,
-         *     exceeds the limits for JSON bodies, or has a write without `idempotencyKey` under an `Idempotency-Key` header.
+         *     malformed operation gets `invalid_request` as its result. The whole request fails only if the body is not a batch or
+         *     exceeds the limits for JSON bodies. An `Idempotency-Key` header is ignored: a write is safe to retry only with its own
+         *     `idempotencyKey`.
          *
          *     Operations on the same key, lock or lease run in batch order. An operation that attaches a key or lock to a lease is also
          *     ordered with the renewals and revocations of that lease, and a guarded write with the operations on its lock. With

@@ -126,11 +126,6 @@ async function runBatch(
     !isUnicode && hasLoneSurrogate(one) ? err(notUnicode) : check(one),
   );
   const conditions = conditionCheckOf(context.contract.operation("runBatch"));
-  if (
-    exchange.request.headers["idempotency-key"] !== undefined &&
-    all.some((one) => one.ok && !isSafeToRetry(one.value))
-  )
-    return err(conditions.misplaced({ in: "header", name: "Idempotency-Key" }));
 
   const mayDelay =
     exchange.bytes.length <= smallRequestBytesMax &&
@@ -151,10 +146,6 @@ async function runBatch(
   });
   const answers = await Promise.all(started);
   return splicedJson({ answers: () => `[${answers.join()}]` });
-}
-
-function isSafeToRetry(one: BatchOperation): boolean {
-  return "idempotencyKey" in one || one.operation === "keepAliveLease" || readsOnly(one);
 }
 
 type BatchExchange = Pick<Exchange<"runBatch">, "caller" | "response" | "timeoutMs">;

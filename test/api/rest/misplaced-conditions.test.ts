@@ -54,7 +54,6 @@ test.each([
   ["POST locks/l/acquire?waitMs=5", "body field waitMs", { ttlMs }],
   ["POST txn", "body field conditions", { writes: [{ ...write, expect: 1 }] }],
   ["POST batch", "operations[].expect", { operations: [put] }, { "If-Match": '"1"' }],
-  ["POST batch", "operations[].idempotencyKey", { operations: [put] }, { "Idempotency-Key": "k" }],
   ["POST locks/l/acquire", "ttlMs and leaseId, which exclude", { ttlMs, leaseId: "l1" }],
   ["POST acquire", "ttlMs and leaseId, which exclude", { names: ["l"], ttlMs, leaseId: "l1" }],
 ])("%s does nothing, and its error says: %s (%#)", async (line, advice, body, headers = {}) => {
@@ -91,6 +90,14 @@ test.each([
   ["POST batch", { operations: [{ ...put, idempotencyKey: "own" }] }, { "Idempotency-Key": "k" }],
 ])("%s accepts what loses no condition: %j", async (line, body, headers = {}) => {
   expect((await call(line, body, headers)).status).toBe(200);
+});
+
+test("a batch ignores Idempotency-Key, which some HTTP clients add to every POST", async () => {
+  const operations = [{ ...put, key: "twice" }];
+  for (const version of [1, 2]) {
+    const { body } = await call("POST batch", { operations }, { "Idempotency-Key": "k" });
+    expect(body).toMatchObject({ answers: [{ body: { version } }] });
+  }
 });
 
 test("a renewal and a revocation accept the whole hold as their body", async () => {
