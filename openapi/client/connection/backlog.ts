@@ -12,11 +12,16 @@ export type Unsent = wire.OverloadedProblem | Unreachable | Aborted;
  * or undefined if the call has waited for its turn among the writes.
  */
 export function backlogError(queue: Queue, servedBefore: number, window?: number): Unsent {
-  const { served, lastFailure = "no node has responded" } = queue;
+  const { served, lastSubcode, lastFailure = "no node has responded" } = queue;
   const ahead = window === undefined ? "earlier writes that it must follow" : "calls";
   const detail = `The call was not sent, because it waited too long for this client's ${ahead}`;
   if (served > servedBefore) return overloaded(`${detail}.`, window ?? 1);
-  return { code: "unreachable", detail: withCause(detail, lastFailure), attempts: 0 };
+  return {
+    code: "unreachable",
+    detail: withCause(detail, lastFailure),
+    attempts: 0,
+    ...lastSubcode,
+  };
 }
 
 export type TurnWait = {

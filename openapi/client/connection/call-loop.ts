@@ -39,6 +39,7 @@ import {
   isIndeterminate,
   newRetryState,
   planRetry,
+  quotedSubcode,
   type RetryBudget,
 } from "./retries.ts";
 import type { TokenGrace } from "./token-grace.ts";
@@ -309,6 +310,7 @@ class CallRun {
       budget.earn();
       queue.served += 1;
       queue.lastFailure = undefined;
+      queue.lastSubcode = undefined;
     }
     // One endpoint may be a load balancer, where only another connection reaches another node.
     const mayBeSlow = kind === "busy" || (kind === "timedOut" && settings.endpoints.length > 1);
@@ -326,6 +328,7 @@ class CallRun {
     if (outcome.kind === "noResponse" || (outcome.kind === "rejected" && kind !== "served")) {
       this.#lastFailure = outcome;
       queue.lastFailure = detailOf(outcome);
+      queue.lastSubcode = quotedSubcode(outcome);
       if (!this.#isHedged) this.#call.failed?.(path.endpoint, queue.lastFailure);
     }
     // A node that is cut off serves stale reads too.

@@ -10,6 +10,7 @@ import type { Connection } from "./connection.ts";
 import type { Path } from "./health.ts";
 import type { Link } from "./link.ts";
 import type { Rest } from "./rest.ts";
+import type { QuotedSubcode } from "./retries.ts";
 
 /**
  * The lanes in the order of their priority, each with its limit on HTTP requests to one endpoint.
@@ -43,6 +44,7 @@ export class Queue {
   served = 0;
   /** Why an attempt last failed, for the calls that wait behind it. */
   lastFailure: string | undefined;
+  lastSubcode: QuotedSubcode;
   readonly #settings: Settings;
   readonly #connection: Connection;
   readonly #rest: Rest;

@@ -135,14 +135,25 @@ export function detailOf(failure: FailedAttempt): string {
   return failure.kind === "rejected" ? failure.problem.detail : failure.detail;
 }
 
+export type QuotedSubcode = { readonly subcode: "certificate_rejected" } | undefined;
+
+/** What an error that quotes `failure` inherits from it, so that the CLI can advise `--ca`. */
+export function quotedSubcode(failure: FailedAttempt): QuotedSubcode {
+  return failure.kind === "noResponse" && failure.subcode === "certificate_rejected"
+    ? { subcode: failure.subcode }
+    : undefined;
+}
+
 /** The error of a call that gives up after `failure`. */
 export function finalError(
   { attempts, mayHaveHappened, rejection }: RetryState,
   failure: FailedAttempt,
 ): Problem | Unreachable {
   const last = detailOf(failure);
-  if (mayHaveHappened)
-    return outcomeUnknown(`the outcome is unknown after ${attempts} attempts; last error: ${last}`);
+  if (mayHaveHappened) {
+    const detail = `the outcome is unknown after ${attempts} attempts; last error: ${last}`;
+    return { ...outcomeUnknown(detail), ...quotedSubcode(failure) };
+  }
   if (failure.kind === "rejected") return failure.problem;
   const earlier = rejection === undefined ? "" : `; an earlier attempt got ${rejection.code}`;
   // The CLI chooses its advice by this field, which is not part of the public type.
