@@ -247,8 +247,7 @@ async function runStep<Value>(
       storeId,
       lost === undefined ? (step.mode ?? "write") : "lost",
       slot,
-      sequence,
-      Math.floor(sentAtMs / 60_000),
+      `${sequence} ${Math.floor(sentAtMs / 60_000)}`,
       locks.length,
       ...locks.map(({ fence }) => fence),
       ...step.arguments.map(sendable),
@@ -291,7 +290,9 @@ type Sent = {
 };
 
 function read<Value>(reply: unknown, sent: Sent): Result<Value, FencedError> {
-  const [kind, value, position = 1] = Array.isArray(reply) ? (reply as readonly unknown[]) : [];
+  const [kind, value, position = 1] = Array.isArray(reply)
+    ? (reply as readonly unknown[])
+    : [reply];
   if (kind === "written") return ok((value ?? undefined) as Value);
   if (kind === "resent")
     return typeof value === "string"

@@ -46,8 +46,8 @@ export type Mode = "write" | "adopt" | "lost" | "free";
 
 /**
  * Wraps `script` in the fencing check, so that both run atomically. KEYS starts with the locks'
- * hashes. ARGV starts with the store id, the mode, the slot, the sequence, the time in minutes, the
- * number of locks and their fencing tokens. These are exact up to 2^53 in both Lua and JavaScript.
+ * hashes. ARGV starts with the store id, the mode, the slot, "SEQUENCE MINUTES", the number of
+ * locks and their fencing tokens. These are exact up to 2^53 in both Lua and JavaScript.
  *
  * The receipt is written last, so that it does not decide whether the script may run above
  * `maxmemory`. If Redis rejects it, the script has written nothing either. It keeps a result only if
@@ -62,40 +62,43 @@ ${script.slice(shebang.length)}
 end${check}`;
 }
 
+// Every call sends this text and Redis hashes it, so it is sent without optional spaces.
 const check = `
-local mode, now, locks = ARGV[2], tonumber(ARGV[5]), tonumber(ARGV[6])
-local receipt = redis.call("HGET", KEYS[1], ARGV[3])
-if receipt and tonumber(receipt:match("%d+")) >= tonumber(ARGV[4]) then
-  return {"resent", receipt:match("^" .. ARGV[4] .. " %d+ (.+)")}
+local K, A, call, try = KEYS, ARGV, redis.call, redis.pcall
+local mode, n, raised, keys, args = A[2], tonumber(A[5]), {}, {}, {}
+local receipt = call("HGET", K[1], A[3])
+if receipt and receipt:match("%d+") - A[4]:match("%d+") >= 0 then
+  return {"resent", receipt:match("^" .. A[4] .. " (.+)")}
 end
-local raised = {}
-for i = 1, locks do
-  local store, fence = redis.call("HGET", KEYS[i], "storeId"), redis.call("HGET", KEYS[i], "fence")
-  local isNew = store ~= ARGV[1]
-  if store and isNew and mode ~= "adopt" then return {"store_changed", store, i} end
-  if not isNew and tonumber(fence) > tonumber(ARGV[6 + i]) then return {"stale_fence", fence, i} end
-  if isNew or fence ~= ARGV[6 + i] then raised[i] = store end
+for i = 1, n do
+  local store, fence = call("HGET", K[i], "storeId"), call("HGET", K[i], "fence")
+  if store ~= A[1] then
+    if store and mode ~= "adopt" then return {"store_changed", store, i} end
+    raised[i] = store
+  elseif fence ~= A[5 + i] then
+    if tonumber(fence) > tonumber(A[5 + i]) then return {"stale_fence", fence, i} end
+    raised[i] = store
+  end
 end
-if mode == "lost" then return {"lost"} end
-for i, wasUsed in pairs(raised) do
-  local key = KEYS[i]
-  if mode == "free" then redis.pcall("HDEL", key, "") end
-  redis.call("HSET", key, "storeId", ARGV[1], "fence", ARGV[6 + i])
-  if wasUsed and math.abs(now - (redis.call("HGET", key, "swept") or 0)) > ${receiptMinutes} then
-    redis.call("HSET", key, "swept", ARGV[5])
-    local all = redis.pcall("HGETALL", key)
+if mode == "lost" then return {mode} end
+for i, used in pairs(raised) do
+  local key, now = K[i], A[4]:match(" (.+)")
+  if mode == "free" then try("HDEL", key, "") end
+  call("HSET", key, "storeId", A[1], "fence", A[5 + i])
+  if used and math.abs(now - (call("HGET", key, "swept") or 0)) > ${receiptMinutes} then
+    call("HSET", key, "swept", now)
+    local all = try("HGETALL", key)
     for j = 1, #all, 2 do
       local at = all[j]:match("^@") and all[j + 1]:match(" (%d+)")
-      if at and now - at > ${receiptMinutes} then redis.pcall("HDEL", key, all[j]) end
+      if at and now - at > ${receiptMinutes} then try("HDEL", key, all[j]) end
     end
   end
 end
-local keys, args = {}, {}
-for i = locks + 1, #KEYS do keys[i - locks] = KEYS[i] end
-for i = locks + 7, #ARGV do args[i - locks - 6] = ARGV[i] end
-local ok, result = xpcall(function() return write(keys, args) end, function(e) return e end)
-local kept = ok and (not result and "nil" or type(result) == "number" and ("%.17g"):format(result)) or ""
-redis.pcall("HSET", KEYS[1], ARGV[3], ARGV[4] .. " " .. ARGV[5] .. " " .. kept)
-if not ok then error(result, 0) end
-if type(result) == "table" and type(result.err) == "string" then return {"script_failed", result.err} end
-return {"written", result}`;
+for i = n + 1, #K do keys[i - n] = K[i] end
+for i = n + 6, #A do args[i - n - 5] = A[i] end
+local ok, out = xpcall(function() return write(keys, args) end, function(e) return e end)
+try("HSET", K[1], A[3], A[4] .. " " .. (ok and (not out and "nil" or type(out) == "number" and ("%.17g"):format(out)) or ""))
+if not ok then error(out, 0) end
+if type(out) == "table" and type(out.err) == "string" then return {"script_failed", out.err} end
+if not out then return "written" end
+return {"written", out}`.replace(/ ?(\n|,|[~>=]?=|[-+>]|\.\.) +/g, "$1");
