@@ -38,6 +38,31 @@ export function tagOf(transaction: OpenTransaction): AnyTag {
   );
 }
 
+type PgClient = {
+  query(text: string, values?: string[]): PromiseLike<Rows>;
+  escapeLiteral?(text: string): string;
+};
+
+/**
+ * A tag that sends `begin` in the round trip of its first statement. A message with two statements
+ * cannot have parameters, so `pg` quotes the values. A client that cannot quote sends two messages.
+ */
+export function beginningTagOf(client: PgClient, begin: string): AnyTag {
+  const quote = client.escapeLiteral?.bind(client);
+  let hasBegun = false;
+  return async (strings, ...values) => {
+    if (!hasBegun) {
+      hasBegun = true;
+      if (quote !== undefined) {
+        const statement = String.raw({ raw: strings }, ...values.map((value) => quote(value)));
+        return [await client.query(`${begin};${statement}`)].flat().at(-1);
+      }
+      await client.query(begin);
+    }
+    return tagOf(client)(strings, ...values);
+  };
+}
+
 export function rowsOf(result: unknown): readonly unknown[] {
   const rows = (result as Fields | undefined)?.["rows"] ?? result;
   if (!Array.isArray(rows))

@@ -15,7 +15,7 @@ import {
   type FencedHold,
   missingTableIn,
 } from "./claim.ts";
-import { type OpenTransaction, type SqlTag, sqlStateOf, tagOf } from "./drivers.ts";
+import { beginningTagOf, type OpenTransaction, type SqlTag, sqlStateOf, tagOf } from "./drivers.ts";
 import { scopedClient } from "./scoped-client.ts";
 
 export type { ClaimError, FencedHold, SqlTag };
@@ -64,7 +64,8 @@ export type FencedPostgres<Client> = {
    * Runs `work` in a transaction that commits only if no later holder has claimed any of the hold's
    * locks. It succeeds, with the value of `work`, only if the transaction has committed. `work`
    * runs at most once, and must send its statements through the client that it is given. That
-   * client rejects statements once `work` has settled, and cannot be released.
+   * client cannot be released, and rejects statements once `work` has settled. Such a statement
+   * fails the transaction, unless the commit has already been sent.
    *
    * Only a throw rolls back, and the call then rejects with that error. A returned failure commits.
    * If the connection or the hold is lost, the call fails with `postgres_failed`. After a lost hold,
@@ -203,6 +204,8 @@ class Session<Client extends PostgresPoolClient> {
   #hasSettled = false;
   /** Set if the function has sent a statement after its own COMMIT or ROLLBACK. */
   #misuse: Error | undefined;
+  /** Set if the function has sent a statement after it settled. */
+  #late: Error | undefined;
   #onLoss: (failed: Failed) => void = () => {};
   /** Why the connection cannot be used again. */
   #broken: unknown;
@@ -221,8 +224,8 @@ class Session<Client extends PostgresPoolClient> {
   async begin(isolation?: string): Promise<Result<void, FencedTransactionError>> {
     for (;;) {
       try {
-        await this.#client.query(isolation ? `BEGIN ISOLATION LEVEL ${isolation}` : "BEGIN");
-        const claimed = await claim(this.#hold, tagOf(this.#client));
+        const begin = isolation ? `BEGIN ISOLATION LEVEL ${isolation}` : "BEGIN";
+        const claimed = await claim(this.#hold, beginningTagOf(this.#client, begin));
         if (!claimed.ok) await this.#rollBack();
         return claimed;
       } catch (cause) {
@@ -248,13 +251,15 @@ class Session<Client extends PostgresPoolClient> {
     }).finally(() => clearInterval(timer));
     if (!worked.ok) return worked;
 
+    // After a rejected statement, a commit would keep half of the work, as of `forEach(async …)`.
+    const late = this.#late;
     try {
       // COMMIT alone reports no error if `work` has caught a failed statement or has ended the
       // transaction. The cast fails in both cases, and costs no further round trip.
       await this.#client.query(
-        "SELECT concat(current_setting('keyhold.fenced', true))::boolean; COMMIT",
+        `SELECT concat(current_setting('keyhold.fenced', true))::boolean; ${late ? "ROLLBACK" : "COMMIT"}`,
       );
-      return worked;
+      return late ? notCommitted(late) : worked;
     } catch (cause) {
       return commitFailure(this.#explained(cause), await this.#rollBack());
     }
@@ -289,10 +294,12 @@ class Session<Client extends PostgresPoolClient> {
 
   /** Returns why the function may send no further statement. */
   #checkStatement(): Error | undefined {
-    if (this.#hasSettled)
-      return new Error(
+    if (this.#hasSettled) {
+      this.#late = new Error(
         "The fenced transaction has ended. Await every statement inside its function.",
       );
+      return this.#late;
+    }
     if (this.#client.getTransactionStatus?.() === "I") this.#misuse ??= new Error(endedByWork);
     return this.#misuse ?? this.#checkHold();
   }

@@ -44,6 +44,37 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("a fenced transaction", () => {
     expect(await payments()).toEqual([]);
   });
 
+  test("rolls back if it has rejected the second half of work that was not awaited", async () => {
+    const { db, payments } = await setUp();
+    const done = await db.transaction(holdOf(1), (tx) => {
+      pay("debit")(tx)
+        .then(() => pay("credit")(tx))
+        .catch(String);
+    });
+    expect(done).toMatchObject(
+      failure("postgres_failed", { detail: expect.stringContaining("Await every") }),
+    );
+    expect(await payments()).toEqual([]);
+  });
+
+  test.each([
+    ["pg", "on", {}],
+    ["pg", "off", {}],
+    ["a client that cannot quote", "on", { escapeLiteral: undefined }],
+  ])(
+    "keeps names as text with %s, and standard_conforming_strings %s",
+    async (_, setting, fields) => {
+      const { address, rows } = await setUp();
+      const pool = openPool({ ...address, options: `-c standard_conforming_strings=${setting}` });
+      pool.on("connect", (client) => Object.assign(client, fields));
+      const text = `it's \\'; -- "$1" $& é🔒\\`;
+      await unwrap(
+        fencedPostgres(pool).transaction(holdOf(1, { name: text, storeId: text }), pay("a")),
+      );
+      expect(await rows("SELECT name, store_id FROM keyhold_fences")).toEqual([[text, text]]);
+    },
+  );
+
   test("rejects every form of query after its commit", async () => {
     const { db, payments } = await setUp();
     const tx = await unwrap(db.transaction(holdOf(1), (tx) => tx.on("notice", () => {})));
