@@ -48,6 +48,11 @@ const ticksPerWrite = 3;
  * its longest backoff.
  */
 export const perBadNodeMs = 4000;
+/**
+ * The time that a watch may spend on a connection that has died without a sign, as
+ * docs/reference/watches.md states it. Its node may have restarted, and be current.
+ */
+const deadLinkMs = 6000;
 const promptReadMs = 600;
 
 export class Witness {
@@ -191,12 +196,16 @@ class ConfigWitness {
   #liveAtMs = 0;
   /** The longest delay of a slow client link so far. */
   #linkMs = 0;
+  readonly #process: SdkProcess;
+  /** When the client last had a broken socket that it had not been told of. */
+  #deadLinkAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(world: World, process: SdkProcess) {
     const { cluster, options, trace } = world;
     const live = process.client.config.live(prefix);
     this.#world = world;
     this.#live = live;
+    this.#process = process;
     // 5 s with the default election timeout. The slowest clock runs at half speed.
     const electionMs = cluster.electionMs * (options.readLeases ? slowestElections : 1);
     this.#staleMsMax =
@@ -255,9 +264,12 @@ class ConfigWitness {
     if (status.state !== "live") {
       const awayMs = nowMs - this.#liveAtMs;
       const sinceMs = cluster.nodes.map((node) => this.#currentSinceMs(node));
+      if ([...this.#process.sockets].some(({ broken }) => broken)) this.#deadLinkAtMs = nowMs;
       // With fewer current nodes, the client has more others to try.
       for (let current = 1; current <= running.length; current++) {
-        const withinMs = (running.length - current + 1) * perBadNodeMs + 6 * this.#linkMs;
+        const othersMs = (running.length - current) * perBadNodeMs + 6 * this.#linkMs;
+        const hadDeadLink = nowMs - this.#deadLinkAtMs < othersMs + deadLinkMs;
+        const withinMs = othersMs + (hadDeadLink ? deadLinkMs : perBadNodeMs);
         if (awayMs > withinMs && sinceMs.filter((ms) => ms <= nowMs - withinMs).length >= current)
           report(
             "live again",
