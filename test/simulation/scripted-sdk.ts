@@ -65,10 +65,11 @@ export async function scriptedWithSdk(voters: number, settings: Partial<RunOptio
       return promise;
     },
     /** Starts a program on a machine of its own. Its client knows only `nodes`. */
-    startProgram: (nodes: readonly SimNode[] = cluster.nodes): SdkProcess => {
+    startProgram: (nodes: readonly SimNode[] = cluster.nodes, options = {}): SdkProcess => {
       const machine = new SdkMachine(programs++, { scheduler, random, rate: 1 });
       const endpoints = nodes.map(({ id }) => addressOf(id).apiUrl);
-      return new SdkProcess(machine, { network, random, name: `p${machine.number}`, endpoints });
+      const name = `p${machine.number}`;
+      return new SdkProcess(machine, { network, random, name, endpoints, options });
     },
   };
 }

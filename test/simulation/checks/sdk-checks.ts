@@ -38,7 +38,7 @@ export function checkSdk(
 ): readonly Finding[] {
   const executions = executionsIn(facts);
   return [
-    ...checkSdkDeadlines(facts, [...records.holds, ...records.jobHolds], options),
+    ...checkSdkDeadlines(facts, [...records.holds, ...records.otherHolds], options),
     ...checkSdkHolds(facts, records.holds, options),
     ...checkSdkMutations(executions, records.mutations),
     ...checkSdkOrder(executions, records.mutations),

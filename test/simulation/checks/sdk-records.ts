@@ -149,8 +149,8 @@ export type SdkCopy = {
 /** The records of all SDK programs in a run. */
 export type SdkRecords = {
   readonly holds: SdkHold[];
-  /** Of these, only the deadlines are checked. */
-  readonly jobHolds: SdkHold[];
+  /** Those of jobs and samples. Only their deadlines are checked. */
+  readonly otherHolds: SdkHold[];
   /** In the order in which their methods were called. */
   readonly mutations: SdkMutation[];
   readonly waits: SdkWait[];
@@ -179,7 +179,7 @@ export type SdkRecords = {
 export function newSdkRecords(): SdkRecords {
   return {
     holds: [],
-    jobHolds: [],
+    otherHolds: [],
     mutations: [],
     waits: [],
     calls: [],

@@ -43,7 +43,7 @@ function newBurst(harness: SdkHarness, hold: Hold | undefined): Burst {
 
 function startWrite(burst: Burst): Promise<unknown> {
   const { random } = burst.harness;
-  const write = random.pick([put, put, add, add, remove, patch, transact, deletePrefix]);
+  const write = random.pick([put, put, add, add, remove, patch, transact, otherwise, deletePrefix]);
   return write(burst, random.pick(["a", "b"]));
 }
 
@@ -106,6 +106,21 @@ function transact({ harness, prefix, hold }: Burst, name: string) {
     { mark: `transact ${keys[0]} ${comment}`, order: { keys, guard: hold?.fence } },
     (limits) => harness.client.config.transact({ conditions, writes }, { ...limits, guard }),
     ({ revision }) => revision,
+  );
+}
+
+/** A transaction whose condition fails. Only its `otherwise` has a key that other writes have. */
+function otherwise({ harness, prefix, hold: guard }: Burst, name: string) {
+  const [key, comment] = [prefix + name, harness.nextMark()];
+  const absent = prefix + comment;
+  const transaction = {
+    conditions: [{ key: absent, expect: "exists" }],
+    writes: [{ key: absent, value: 1, comment }],
+    otherwise: [{ key, value: 1, comment }],
+  } as const;
+  return harness.write(
+    { mark: `transact ${absent} ${comment}`, order: { keys: [key], guard: guard?.fence } },
+    (limits) => harness.client.config.transact(transaction, { ...limits, guard }),
   );
 }
 

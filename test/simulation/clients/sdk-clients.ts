@@ -17,6 +17,7 @@ import { disturbHolder, keepLease, useLock, useManyLocks } from "./sdk-locks.ts"
 import { SdkMachine } from "./sdk-machine.ts";
 import { balancerUrl, gatewayUrl, SdkNetwork } from "./sdk-network.ts";
 import { SdkProcess } from "./sdk-process.ts";
+import { runSample } from "./sdk-samples.ts";
 import { drawKeptWatch, type KeptWatch, watchOn } from "./sdk-watches.ts";
 import type { Workload } from "./workload.ts";
 
@@ -225,8 +226,8 @@ export class SdkClients {
    * know of the previous one.
    */
   resume(): void {
-    const { holds, jobHolds, mutations, waits, calls } = this.records;
-    for (const list of [holds, jobHolds, mutations, waits, calls]) list.length = 0;
+    const { holds, otherHolds, mutations, waits, calls } = this.records;
+    for (const list of [holds, otherHolds, mutations, waits, calls]) list.length = 0;
     this.#resting = false;
     for (const { harness } of this.#machines) if (harness !== null) this.#work(harness);
   }
@@ -365,6 +366,7 @@ export class SdkClients {
         else if (draw < 0.58) await runScheduledJob(harness);
         else if (draw < 0.66) await administer(harness);
         else if (draw < 0.8) await writeWithoutAwaiting(harness);
+        else if (draw < 0.87) await runSample(harness);
         else await useConfig(harness, seen);
       } catch (error) {
         this.#world.report(

@@ -98,7 +98,7 @@ function noteStart(
 ) {
   const { attempt, rerun } = run;
   // The hold is the runner's, which aborts its signal only after it has recorded the result.
-  world.sdk.jobHolds.push(followHold(process, program, run.hold));
+  world.sdk.otherHolds.push(followHold(process, program, run.hold));
   const name = `tick ${run.tick} of ${run.name} in ${run.hold.storeId}`;
   const runs = world.sdk.ticks.get(name) ?? { attempts: [], succeeded: false };
   // The news of a first attempt may arrive after that of its make-up.

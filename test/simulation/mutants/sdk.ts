@@ -100,4 +100,40 @@ export const sdkMutants: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "job-counts-from-retry",
+    why: "A job's hold counts from the retry of its start, and so outlives its lease.",
+    caughtBy: "test/simulation/programs/mutations.test.ts",
+    edits: [
+      {
+        file: "openapi/client/jobs/runner.ts",
+        find: "notGrantedAt: firstSentAt",
+        replace: "notGrantedAt: reply.value.sentAt",
+      },
+    ],
+  },
+  {
+    name: "otherwise-is-not-ordered",
+    why: "A transaction overtakes an earlier write to a key of its `otherwise`.",
+    caughtBy: "test/simulation/programs/mutations.test.ts",
+    edits: [
+      {
+        file: "openapi/client/config/transactions.ts",
+        find: "keys: changes.map(",
+        replace: "keys: writes.map(",
+      },
+    ],
+  },
+  {
+    name: "watch-from-now-forgets-its-start",
+    why: "A watch whose link breaks before its first item misses the changes until it is open again.",
+    caughtBy: "test/simulation/programs/watch-starts.test.ts",
+    edits: [
+      {
+        file: "openapi/client/watches/cursor.ts",
+        find: "this.#revision ??= startRevision - 1;",
+        replace: "return;",
+      },
+    ],
+  },
 ];
