@@ -9,9 +9,9 @@ export const sdkMutants: readonly Mutant[] = [
     edits: [
       {
         file: "openapi/client/connection/attempt.ts",
-        find: "const { message, wasSent } = readNetworkError(error);",
+        find: "const { message, ...known } = readNetworkError(error);",
         replace:
-          "const { message, ...read } = readNetworkError(error); const wasSent = read.wasSent && !this.#path.link;",
+          "const { message, ...known } = readNetworkError(error); known.wasSent &&= !this.#path.link;",
       },
     ],
   },
