@@ -39,7 +39,7 @@ const withoutHolds: Plugin = {
     onLoad(
       {
         filter:
-          /openapi\/client\/\w+\/(acquire|acquire-all|cleanups?|contention|deadline|hold|lifecycle|resume|retry-queues|token-grace|withdrawals|link-calls)\.ts$/,
+          /openapi\/client\/\w+\/(acquire|acquire-all|call-context|cleanups?|contention|deadline|hold|lifecycle|resume|retry-queues|token-grace|withdrawals|link-calls)\.ts$/,
       },
       () => ({
         contents: `export const acquireHold = () => { throw new Error("omitted by api/ui/build.ts"); };
@@ -47,6 +47,7 @@ const withoutHolds: Plugin = {
         export { acquireHold as promptly, acquireHold as withDeadline, acquireHold as lockLostOf };
         export class Hold {}
         export { Hold as ContendedLocks, Hold as Cleanups };
+        export class CallContext { current = []; }
         export const cleanupMsMax = 0;
         export class TokenGrace { accepted() {} }
         export class Lifecycle { constructor(closed) { this.inJob = { closed }; } }
@@ -56,16 +57,44 @@ const withoutHolds: Plugin = {
     ),
 };
 
-/** Of the lock client, the console needs only the calls that inspect and break locks. */
-const onlyLockAdmin: Plugin = {
-  name: "only-lock-admin",
-  setup: ({ onLoad }) =>
-    onLoad({ filter: /openapi\/client\/locks\/locks\.ts$/ }, ({ path }) => ({
-      loader: "ts",
-      contents: `${readFileSync(path, "utf8").replace("export function createLockClient", "function omitted")}
-        export { createLockAdmin as createLockClient };`,
-    })),
-};
+/** Replaces functions of an SDK module with expressions, so that what only they use is dropped. */
+function replacing(file: string, functions: Readonly<Record<string, string>>): Plugin {
+  return {
+    name: `replacing-in-${file}`,
+    setup: ({ onLoad }) =>
+      onLoad({ filter: new RegExp(`openapi/client/${file}$`) }, ({ path }) => {
+        let contents = readFileSync(path, "utf8");
+        for (const [name, value] of Object.entries(functions))
+          contents = contents.replace(
+            new RegExp(`function ${name}\\b`),
+            `const ${name} = ${value}; function omitted_${name}`,
+          );
+        return { loader: "ts", contents };
+      }),
+  };
+}
+
+const nothing = "() => undefined";
+
+/** The console only inspects and breaks locks, sends no patches and has no hooks. */
+const withoutUnusedCalls = [
+  replacing("locks/locks.ts", { createLockClient: "createLockAdmin" }),
+  replacing("config/update.ts", { createPatch: nothing }),
+  replacing("connection/transport.ts", { withHooks: "(call) => call" }),
+];
+
+/** A browser has `fetch`, and no agents, TLS options or environment variables. */
+const withoutNodeParts = [
+  replacing("connection/host-fetch.ts", {
+    httpWith: "() => (request) => sendByFetch(undefined, request)",
+    hostLookups: "() => ({})",
+    moduleFor: nothing,
+    socketAgentFor: nothing,
+    avoidBundledAddon: nothing,
+  }),
+  replacing("connection/tls.ts", { tlsReaderOf: nothing }),
+  replacing("client.ts", { withVariables: "(options) => options" }),
+];
 
 /** The compiler has checked the console's calls, so it omits the SDK's checks of their arguments. */
 const withoutArgumentChecks: Plugin = {
@@ -117,7 +146,8 @@ await build({
   plugins: [
     withoutUnusedSdk,
     withoutHolds,
-    onlyLockAdmin,
+    ...withoutUnusedCalls,
+    ...withoutNodeParts,
     withoutArgumentChecks,
     withoutErrorMeanings,
     withoutOtherTransports,
