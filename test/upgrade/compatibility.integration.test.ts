@@ -25,6 +25,8 @@ const harmless = [
   /^Watch\w+\.seq may be missing$/,
   // `?raw=true` still returns the bytes, as an alias of the operation that now declares them.
   /^GET \/v1\/config\/\{key\} 200\(\*\/\*\) is gone$/,
+  // Only further branches of a union require these. The released branches remain.
+  /^postgres:claimFence\(1\)\.(raw|\$queryRaw) is now required$/,
 ];
 const harmful = (found: string[]) => found.filter((one) => !harmless.some((is) => is.test(one)));
 
