@@ -50,7 +50,8 @@ async function callAll(): Promise<void> {
   const beganMs = performance.now();
   while (calls.length < count) {
     const dueMs = perSecond === undefined ? 0 : beganMs + (1_000 * calls.length) / perSecond;
-    if (dueMs > performance.now()) await delay(dueMs - performance.now());
+    const waitMs = dueMs - performance.now();
+    if (waitMs > 0) await delay(waitMs);
     calls.push(call(calls.length));
   }
   await Promise.all(calls);
