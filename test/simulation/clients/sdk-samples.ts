@@ -151,7 +151,7 @@ const configSamples: Record<string, Sample> = {
 
 const lease = ({ leases }: Stage) => unwrap(leases.grant({ ttlMs }));
 
-/** Returns the token of a hold that nobody renews. */
+/** Returns the token of a hold that no client renews. */
 async function held({ locks, name }: Stage) {
   return unwrap((await unwrap(locks.acquire(name, { ttlMs }))).handOver());
 }
