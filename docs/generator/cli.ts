@@ -39,13 +39,13 @@ const commonRows = [...new Map(allRows.map((row) => [`${row}`, row])).values()].
 );
 const isCommon = (option: Option) => commonRows.some((row) => `${row}` === `${rowOf(option)}`);
 
+const nameOf = (option: Option) => code(option.long ?? option.flags);
 const connectionFlags = root.options.map(({ flags }) => flags);
 
 /** Names a command's common flags. If it has all connection flags, they get one name. */
 function commonNames(options: readonly Option[]): readonly string[] {
   const common = options.filter(isCommon);
   const others = common.filter(({ flags }) => !connectionFlags.includes(flags));
-  const nameOf = (option: Option) => code(option.long ?? option.flags);
   return common.length - others.length === connectionFlags.length
     ? ["connection", ...others.map(nameOf)]
     : common.map(nameOf);
@@ -64,27 +64,54 @@ function notesOf(command: Command): string {
   return text.trim();
 }
 
+/** The first earlier command that has three or more of these flags in exactly the same form. */
+function sharedWithEarlier(
+  command: Command,
+  flags: readonly Option[],
+): { readonly path: string; readonly flags: readonly Option[] } | undefined {
+  return commands
+    .slice(0, commands.indexOf(command))
+    .map((earlier) => {
+      const rows = earlier.options.map((option) => `${rowOf(option)}`);
+      return {
+        path: pathOf(earlier),
+        flags: flags.filter((one) => rows.includes(`${rowOf(one)}`)),
+      };
+    })
+    .find((shared) => shared.flags.length >= 3);
+}
+
 function section(command: Command): string {
   const flags = command.options.filter(
     (option) => !option.hidden && !(takesSettings(command) && nodeFlags.includes(option.flags)),
   );
   const common = commonNames(flags);
+  const own = flags.filter((option) => !isCommon(option));
+  const shared = sharedWithEarlier(command, own);
+  // The usage `lock show <name>` already says "lock name".
+  const explained = command.registeredArguments.filter(
+    (argument) =>
+      argument.description.toLowerCase() !== `${command.parent?.name()} ${argument.name()}`,
+  );
   const rows = [
-    ...command.registeredArguments.map((argument) => [
+    ...explained.map((argument) => [
       code(argument.name()),
       plain(help.argumentDescription(argument)),
     ]),
-    ...flags.filter((option) => !isCommon(option)).map(rowOf),
+    ...own.filter((option) => !shared?.flags.includes(option)).map(rowOf),
   ];
   const notes = notesOf(command);
+  const repeatsUsage = notes === `Example:\n  ${pathOf(command)}`;
   return [
     `${command.parent === root ? "##" : "###"} ${pathOf(command)}`,
     `${code(`${pathOf(command)} ${command.usage()}`)}: ${plain(command.description())}`,
     rows.length > 0 && table(["Argument or flag", "Meaning"], rows),
+    shared !== undefined &&
+      `As for [${shared.path}](#${shared.path.replaceAll(" ", "-")}): ${shared.flags.map(nameOf).join(", ")}.`,
     common.length > 0 && `[Common flags](#common-flags): ${common.join(", ")}.`,
     takesSettings(command) &&
       "It takes `--config <file>`, and the [settings](settings.md) as flags.",
-    notes !== "" && `\`\`\`text\n${notes}\n\`\`\``,
+    notes !== "" && !repeatsUsage && `\`\`\`text\n${notes}\n\`\`\``,
   ]
     .filter(Boolean)
     .join("\n\n");
