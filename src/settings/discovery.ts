@@ -9,6 +9,7 @@ import { addressLengthMax, membersMax } from "../raft/limits.ts";
 import { nameLengthMax, type WantedRole } from "../raft/registered-ids.ts";
 import { type MemberAddress, type NodeId, toNodeId } from "../raft/types.ts";
 import type { OptionName } from "./options.ts";
+import { quotedPart } from "./quoted.ts";
 
 export type Discovery = {
   /** A host name may resolve to many nodes. */
@@ -114,7 +115,7 @@ function parsePeers({
     if (url === undefined)
       return err([
         "peers",
-        `${JSON.stringify(part)} is not host, host:port or http(s)://host:port`,
+        `${quotedPart(part, peers)} is not host, host:port or http(s)://host:port`,
       ]);
     urls.push(url);
   }

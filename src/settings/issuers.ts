@@ -6,6 +6,7 @@ import { isFields } from "../isomorphic/formats/reading.ts";
 import { groupPrefix } from "../machine/caller.ts";
 import { type Issuer, prefixesOf } from "../security/jwt/issuer.ts";
 import { type OptionName, options } from "./options.ts";
+import { maskedUrl, quoted } from "./quoted.ts";
 
 type Values = {
   readonly [Name in Extract<OptionName, `jwt${string}` | `oidc${string}`>]: string;
@@ -116,7 +117,7 @@ function parseEntry(given: unknown): Result<Entry, string> {
       raw.every((each) => typeof each === "string");
     const value = isList ? raw.join(" ") : raw;
     if (typeof value !== "string" || !fields[name].pattern.test(value.trim()))
-      return err(`has ${name} ${JSON.stringify(raw)}, which is not ${fields[name].bound}`);
+      return err(`has ${name} ${quoted(raw)}, which is not ${fields[name].bound}`);
     entry[name] = value.trim();
   }
   return ok(entry);
@@ -150,9 +151,12 @@ function conflictAmong(issuers: readonly Issuer[]): string | undefined {
   const urls = issuers.map(({ issuer }) => issuer);
   const twice = urls.find((url, i) => urls.indexOf(url) !== i);
   if (twice !== undefined)
-    return `the issuer ${twice} is configured twice, so one subject could be two principals. Remove one`;
+    return `the issuer ${maskedUrl(twice)} is configured twice, so one subject could be two principals. Remove one`;
   const prefixes = issuers.flatMap((each) =>
-    prefixesOf(each).map((prefix) => ({ prefix, shown: `"${prefix}" of ${each.issuer}` })),
+    prefixesOf(each).map((prefix) => ({
+      prefix,
+      shown: `"${prefix}" of ${maskedUrl(each.issuer)}`,
+    })),
   );
   for (const outer of prefixes) {
     const inner = prefixes.find(

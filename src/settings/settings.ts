@@ -30,6 +30,7 @@ import {
   settingsFileEnv,
 } from "./options.ts";
 import { protectionsOf, settingFor, turnedOff } from "./protections.ts";
+import { quoted, quotedPart } from "./quoted.ts";
 
 /**
  * Why a node does not start. The exit code is 2 for an invalid value, and 78 for a valid but unsafe
@@ -601,7 +602,7 @@ function parseValue(
   origin: string,
 ): Result<string | number | boolean, SettingsError> {
   const wrong = (bound: string): Result<never, SettingsError> => {
-    const shown = spec.kind === "secret" ? "the value" : JSON.stringify(raw);
+    const shown = spec.kind === "secret" ? "the value" : quoted(raw);
     return reject(name, `${shown} (from ${origin}) is not ${bound}`);
   };
   const value = typeof raw === "string" ? raw.trim() : raw;
@@ -648,13 +649,13 @@ export function parseMembers(text: string): Result<readonly Member[], string> {
     const match = /^([^=|]+)=([^|]+)\|([^|]+)$/.exec(part.trim());
     const [, id = "", peerUrl = "", apiUrl = ""] = match ?? [];
     if (match === null || !isNodeId(id))
-      return err(`${JSON.stringify(part.trim())} is not id=peerUrl|apiUrl`);
+      return err(`${quotedPart(part.trim(), text)} is not id=peerUrl|apiUrl`);
     const peer = originOf(peerUrl);
     const api = originOf(apiUrl);
     if (peer === undefined)
-      return err(`${JSON.stringify(peerUrl)} is not a URL of the form http(s)://host:port`);
+      return err(`${quotedPart(peerUrl, text)} is not a URL of the form http(s)://host:port`);
     if (api === undefined)
-      return err(`${JSON.stringify(apiUrl)} is not a URL of the form http(s)://host:port`);
+      return err(`${quotedPart(apiUrl, text)} is not a URL of the form http(s)://host:port`);
     if (members.some((member) => member.id === id)) return err(`the id ${id} appears twice`);
     if (members.some((member) => member.peerUrl === peer))
       return err(`the peer URL ${peer} appears twice`);
@@ -671,7 +672,7 @@ function parseUrls(text: string): Result<readonly string[], string> {
   for (const part of text.split(",")) {
     const url = originOf(part.trim());
     if (url === undefined)
-      return err(`${JSON.stringify(part.trim())} is not a URL of the form http(s)://host:port`);
+      return err(`${quotedPart(part.trim(), text)} is not a URL of the form http(s)://host:port`);
     if (!urls.includes(url)) urls.push(url);
   }
   return urls.length > membersMax

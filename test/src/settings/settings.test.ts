@@ -557,3 +557,18 @@ test.each([
   });
   expect(loaded).toMatchObject(option ? { ok: false, error: { option } } : { ok: true });
 });
+
+test.each([
+  ["KEYHOLD_PEERS", "a,http://ann:hunter,hunter@b:1"],
+  ["KEYHOLD_JOIN", "http://ann:hunter,hunter@b:1"],
+  ["KEYHOLD_INITIAL_CLUSTER", "http://ann:hunter@b:1"],
+  ["KEYHOLD_INITIAL_CLUSTER", "n1=http://ann:hunter@b:1|http://b:2"],
+  ["KEYHOLD_INITIAL_CLUSTER", "n1=http://b:1|http://ann:hunter@b:2"],
+  ["KEYHOLD_BACKUP_TO", "s3://ann:hunter@bucket"],
+  ["KEYHOLD_JWT_EXTRA_ISSUERS", '[{"issuer":["https://ann:hunter@b"]}]'],
+])("the error for %s=%s hides the password", (name, value) => {
+  const result = load({ env: { KEYHOLD_NODE_ID: "n1", [name]: value } });
+  const message = result.ok ? "" : result.error.message;
+  expect(message).toContain("***@b");
+  expect(message).not.toContain("hunter");
+});
