@@ -85,6 +85,8 @@ export type App = {
    * `checkHead`.
    */
   handle(request: IncomingMessage, response: AppResponse, rejection: Problem | null): void;
+  /** Whether all checks of `/readyz` pass. */
+  readonly isReady: () => boolean;
   /** Ends long polls and streams, and makes every later response the last on its connection. */
   beginClosing(): void;
   /** Stops the timers. Call it after the last response. */
@@ -173,6 +175,7 @@ export function createApp(options: AppOptions): App {
       request.url = url.value;
       routes(request, response);
     },
+    isReady: () => readiness().every((check) => check.ok),
     beginClosing() {
       isClosing = true;
       for (const end of onClosing) end();

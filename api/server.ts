@@ -3,6 +3,7 @@ import { ReadThrottle } from "../src/flow/net/read-throttle.ts";
 import { type App, type AppOptions, createApp, watchShareOfDeadline } from "./app.ts";
 import type { Problem } from "./contract/problem.ts";
 import { handleConnectionErrors, unknownExpectation } from "./http/connection-errors.ts";
+import { ExcessConnections } from "./http/excess-connections.ts";
 import {
   type ApiTls,
   closeServer,
@@ -54,17 +55,20 @@ export async function createApiServer(options: ApiServerOptions): Promise<ApiSer
     metrics,
     unread: (): number => readThrottle.heldConnections,
   });
-  const { context, checkHead } = api;
-  const { newcomers } = context;
+  const { context, isReady } = api;
+  const { newcomers, responder } = context;
   const readThrottle = new ReadThrottle<AppResponse>(limits.readThrottle, scheduler, newcomers);
   const limiter = new ConnectionLimiter(limits, {
     nowMs: clock.monotonicMs,
     isIdle: (socket) => readThrottle.isIdle(socket),
   });
-  const server = createHttpServer(api, readThrottle, limiter);
+  const excess = new ExcessConnections({ responder, readThrottle, isReady });
+  const server = createHttpServer(api, readThrottle, limiter, excess);
   addGauges(readThrottle, context);
   metrics.add(jobHealthMetric(context));
   const gateway = createWatchGateway(context);
+  const checkHead = (request: IncomingMessage) =>
+    excess.problemOf(request.socket) ?? api.checkHead(request);
   acceptUpgrades(server, { context, gateway, checkHead, readThrottle });
   const handshakes = enableTls(server, options.tls, context);
   paceAccepts(server, { scheduler, limiter, handshakes, newcomers });
@@ -102,6 +106,7 @@ function createHttpServer(
   api: App,
   readThrottle: ReadThrottle<AppResponse>,
   limiter: ConnectionLimiter,
+  excess: ExcessConnections,
 ): Server {
   const { context, classes } = api;
   const { limits } = context;
@@ -112,6 +117,7 @@ function createHttpServer(
   ): void => {
     // The server creates responses from `classes`.
     const response = serverResponse as AppResponse;
+    if (!excess.accept(request, response)) return;
     readThrottle.track(request, response);
     const { socket } = request;
     response.on("close", () => limiter.used(socket));
@@ -142,7 +148,7 @@ function createHttpServer(
   server.on("checkExpectation", (request, response) =>
     handle(request, response, unknownExpectation()),
   );
-  handleConnectionErrors(server, { context, readThrottle, limiter });
+  handleConnectionErrors(server, { context, readThrottle, limiter, excess });
   return server;
 }
 

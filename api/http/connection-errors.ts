@@ -14,15 +14,10 @@ import {
 } from "../contract/problem.ts";
 import type { ConnectionLimiter } from "../limits/connection-limiter.ts";
 import type { Diagnostics, RouteContext } from "./context.ts";
+import { type ExcessConnections, spareSockets } from "./excess-connections.ts";
 import type { AppResponse } from "./native-classes.ts";
 
 type Context = RouteContext & Pick<Diagnostics, "metrics">;
-
-/**
- * How many connections over the limit are sent an error at a time. Further ones are closed without
- * a response.
- */
-const rejectedConnectionsMax = 64;
 
 /** Enforces the connection limits, and responds to parser errors and CONNECT. */
 export function handleConnectionErrors(
@@ -31,42 +26,34 @@ export function handleConnectionErrors(
     readonly context: Context;
     readonly readThrottle: ReadThrottle<AppResponse>;
     readonly limiter: ConnectionLimiter;
+    readonly excess: ExcessConnections;
   },
 ): void {
-  const { context, readThrottle, limiter } = options;
+  const { context, readThrottle, limiter, excess } = options;
   const { responder, limits, metrics } = context;
   let connections = 0;
   const countClosed = (): void => {
     connections -= 1;
   };
-  let rejecting = 0;
+  let overLimit = 0;
   let dropped = 0;
-  server.maxConnections = limits.connectionsMax + rejectedConnectionsMax;
+  server.maxConnections = limits.connectionsMax + spareSockets;
   server.on("drop", () => {
     dropped += 1;
   });
   metrics.add({ name: "keyhold_connections", value: () => connections });
+  metrics.add({ name: "keyhold_connections_max", value: () => limits.connectionsMax });
+  metrics.add({ name: "keyhold_connections_over_limit_total", value: () => overLimit });
   metrics.add({ name: "keyhold_connections_dropped", value: () => dropped });
   server.on("connection", (socket) => {
     connections += 1;
     socket.on("close", countClosed);
-    // Rejected connections do not count toward the limit, or clients that retry at once would lock
+    // Excess connections do not count toward the limit, or clients that retry at once would lock
     // each other out.
     const exceeded = limiter.admit(socket);
     if (exceeded === null) return;
-    readThrottle.discard(socket);
-    // Rejected connections linger while their response is sent. They must not use up the capacity
-    // left for other addresses.
-    if (rejecting >= rejectedConnectionsMax) {
-      dropped += 1;
-      socket.destroy();
-      return;
-    }
-    rejecting += 1;
-    socket.once("close", () => {
-      rejecting -= 1;
-    });
-    responder.sendRaw(socket, problemReply(serviceProblem(exceeded)), undefined);
+    overLimit += 1;
+    excess.add(socket, serviceProblem(exceeded));
   });
   server.on("upgrade", (_request, socket) => limiter.upgraded(socket));
   const failed = new WeakSet<Duplex>();
@@ -78,7 +65,7 @@ export function handleConnectionErrors(
     if (failed.has(socket)) return;
     failed.add(socket);
     readThrottle.discard(socket);
-    const reply = problemReply(parserProblem(error, context));
+    const reply = problemReply(excess.problemOf(socket) ?? parserProblem(error, context));
     const last = readThrottle.lastResponse(socket);
     if (last === undefined) responder.sendRaw(socket, reply, undefined);
     // The body of the current request is malformed or timed out, so this is the response to that

@@ -66,6 +66,10 @@ export const metricGroups = {
       "Calls received on Socket.IO connections. Each also counts as a request to its REST route",
     ),
     keyhold_connections: gauge("Open client connections"),
+    keyhold_connections_max: gauge("The connection limit"),
+    keyhold_connections_over_limit_total: counter(
+      "Connections over the node's or an address's limit",
+    ),
     keyhold_connections_dropped: counter("Client connections closed without a response"),
     keyhold_tls_waiting: gauge("Client connections that have not completed the TLS handshake"),
     keyhold_tls_refused: counter(

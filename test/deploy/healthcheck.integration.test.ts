@@ -1,7 +1,10 @@
+import { once } from "node:events";
 import { writeFileSync } from "node:fs";
+import { connect } from "node:net";
 import { join } from "node:path";
-import { afterEach, expect, test } from "vitest";
+import { afterEach, expect, onTestFinished, test } from "vitest";
 import { certifyNode } from "../../src/cli/certificate-settings.ts";
+import { startApi } from "../kit/api/harness.ts";
 import { freePorts } from "../kit/ports.ts";
 import { temporaryDirectory } from "../kit/temporary-directory.ts";
 import { standIn } from "../src/backup/s3-stand-in.ts";
@@ -53,4 +56,20 @@ test("every failure has exit code 1 and names its cause", async () => {
   expect(await keyhold(["healthcheck"], { env: { KEYHOLD_API_PORT: "many" } })).toMatchObject(
     failure("KEYHOLD_API_PORT"),
   );
+});
+
+test.each([
+  { connectionsMax: 1, addressConnectionsPercent: 100 },
+  { connectionsMax: 2, addressConnectionsPercent: 50 },
+])("a ready node passes at the connection limit of %o", async (limits) => {
+  // The clock stands still, so the first connection never counts as idle.
+  const node = await startApi({ limits, monotonicMs: () => 0 });
+  onTestFinished(() => node.stop());
+  const { port } = node.api;
+  const client = connect(port, "127.0.0.1");
+  client.write(`GET /livez HTTP/1.1\r\nHost: 127.0.0.1:${port}\r\n\r\n`);
+  await once(client, "data");
+  const env = { KEYHOLD_API_PORT: String(port) };
+  expect(await keyhold(["healthcheck"], { env })).toMatchObject({ status: 0 });
+  expect((await fetch(`${node.url}/readyz`)).status).toBe(503);
 });

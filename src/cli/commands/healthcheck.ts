@@ -57,17 +57,19 @@ async function checkReady(configFile: string | undefined): Promise<void> {
     const tls = { ...certificate, rejectUnauthorized: false };
     const { status, text } = await requestText({ url, tls, isDirect: true, timeoutMs, bytesMax });
     if (status === 200) return;
-    reason = `HTTP ${status} ${detailOf(text)}`.trim();
+    // A ready node at a connection limit serves its clients, and must not be restarted.
+    if (["connections", "connectionsPerAddress"].includes(fieldOf(text, "limit"))) return;
+    reason = `HTTP ${status} ${fieldOf(text, "detail")}`.trim();
   } catch (error) {
     reason = messageOf(error);
   }
   throw new Error(`the node at ${url} is not ready: ${reason}`);
 }
 
-function detailOf(body: string): string {
+function fieldOf(body: string, name: string): string {
   try {
-    const { detail }: { readonly detail?: unknown } = JSON.parse(body);
-    return typeof detail === "string" ? detail : "";
+    const field: unknown = JSON.parse(body)[name];
+    return typeof field === "string" ? field : "";
   } catch {
     return "";
   }

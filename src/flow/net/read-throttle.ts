@@ -153,6 +153,12 @@ export class ReadThrottle<Response extends ServerResponse> {
     this.#scheduled.delete(connection);
   }
 
+  /** Keeps the messages of `socket` out of the queue of newcomers. */
+  neverDefer(socket: object): void {
+    const connection = this.#connections.get(socket);
+    if (connection !== undefined) connection.newcomerMessages = 0;
+  }
+
   /** Stops throttling `socket`, because its peer has authenticated. */
   unthrottle(socket: object): void {
     const connection = this.#connections.get(socket);

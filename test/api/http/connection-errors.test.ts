@@ -211,14 +211,14 @@ describe("every error before routing", transcript, () => {
     const ended: string[] = [];
     staying.resume().once("close", () => ended.push("staying"));
     try {
-      const answer = only(await exchange("", small));
+      const answer = only(await exchange("GET /readyz HTTP/1.1\r\n\r\n", small));
       expect([answer.status, answer.body]).toMatchObject([
         503,
         { code: "overloaded", limit: "connections", max: 2 },
       ]);
       recordRefusal({ method: "GET", path: "/", ...answer });
       leaving.destroy();
-      const get = `GET /livez HTTP/1.1\r\nHost: 127.0.0.1:${small.api.port}\r\nConnection: close\r\n\r\n`;
+      const get = `GET /readyz HTTP/1.1\r\nHost: 127.0.0.1:${small.api.port}\r\nConnection: close\r\n\r\n`;
       let status = 0;
       while (status !== 200) status = only(await exchange(get, small)).status;
       // This did not wait for the server to time out the other, idle connection.
@@ -402,14 +402,14 @@ test.runIf(process.platform === "linux")(
     const small = await startApi({ limits: { connectionsMax: 4, addressConnectionsPercent: 50 } });
     const own = [await open(small), await open(small)];
     try {
-      expect(only(await exchange("", small)).body).toMatchObject({
+      expect(only(await exchange("GET /readyz HTTP/1.1\r\n\r\n", small)).body).toMatchObject({
         code: "overloaded",
         limit: "connectionsPerAddress",
         max: 2,
       });
       const other = connect({ port: small.api.port, host: "127.0.0.1", localAddress: "127.0.0.2" });
       own.push(other);
-      other.write(`GET /livez HTTP/1.1\r\nHost: 127.0.0.1:${small.api.port}\r\n\r\n`);
+      other.write(`GET /readyz HTTP/1.1\r\nHost: 127.0.0.1:${small.api.port}\r\n\r\n`);
       expect(String(await new Promise((resolve) => other.once("data", resolve)))).toMatch(
         /^HTTP\/1.1 200/,
       );

@@ -35,7 +35,7 @@ async function start(options: StartOptions = {}) {
     return socket;
   };
   const head = (line: string) => `${line} HTTP/1.1\r\nHost: 127.0.0.1:${api.api.port}\r\n\r\n`;
-  const statusOf = async (socket: Socket, bytes = head("GET /livez")) => {
+  const statusOf = async (socket: Socket, bytes = head("GET /readyz")) => {
     socket.write(bytes);
     return Number(String(await once(socket, "data")).slice(9, 12));
   };
@@ -174,6 +174,54 @@ describe.each([
 ])("at $name", ({ name: _, ...options }) => {
   const watch = { unauthenticatedMsMax: 60_000 };
 
+  async function full(more: StartOptions = {}) {
+    const node = await start({ ...options, ...more });
+    for (let i = 0; i < 3; i++) await node.statusOf(await node.open());
+    /** All that the node sends on a new connection, until it closes it. */
+    const exchange = async (bytes: string) => {
+      const socket = await node.open();
+      socket.write(bytes);
+      return (await socket.toArray()).join("");
+    };
+    return { ...node, exchange };
+  }
+
+  test("a new connection gets one probe or scrape, and nothing else", async () => {
+    const { api, exchange, head, upgrade } = await full();
+    const { revision } = api.service.position();
+    const put = `${head("PUT /v1/config/a").slice(0, -2)}Content-Length: 1\r\n\r\n1`;
+    const probe = await exchange(head("GET /livez?verbose") + put);
+    expect(probe.match(/HTTP\/1.1 \d+/g)).toEqual(["HTTP/1.1 200"]);
+    expect(probe).toContain("Keyhold-Position: ");
+    for (const bytes of [put, upgrade, head("GET /readyz"), head("POST /livez"), "?\r\n"])
+      expect(await exchange(bytes)).toMatch(/^HTTP\/1.1 503.*"limit":"connections/s);
+    const metrics = await exchange(head("GET /metrics"));
+    expect(metrics).toContain(`\nkeyhold_connections_max ${options.limits.connectionsMax}\n`);
+    expect(metrics).toContain("\nkeyhold_connections_over_limit_total 7\n");
+    expect(api.service.position().revision).toBe(revision);
+  });
+
+  test("a scrape still needs a token", async () => {
+    const { exchange, head } = await full({ auth: "required" });
+    expect(await exchange(head("GET /metrics"))).toMatch(/^HTTP\/1.1 401/);
+  });
+
+  test("/readyz reports another failure first", async () => {
+    const { api, exchange, head } = await full();
+    const status = api.service.status();
+    using _ = vi.spyOn(api.service, "status").mockReturnValue({ ...status, leaderId: null });
+    expect(await exchange(head("GET /readyz"))).toMatch(/^HTTP\/1.1 503.*"code":"not_ready"/s);
+  });
+
+  test("silent connections are limited, and do not keep a probe out", async () => {
+    const { open, exchange, head, gauge } = await full();
+    const oldest = (await open()).toArray();
+    for (let i = 0; i < 64; i++) await open();
+    expect(await exchange(head("GET /livez"))).toMatch(/^HTTP\/1.1 200/);
+    expect(await gauge("keyhold_connections")).toBeLessThanOrEqual(51);
+    expect((await oldest).join("")).toMatch(/^HTTP\/1.1 503/);
+  });
+
   test("the connection that was idle longest makes space for a new one", async () => {
     const { open, statusOf, clock } = await start(options);
     const sockets = [await open(), await open(), await open()];
@@ -193,7 +241,7 @@ describe.each([
     );
     clock.nowMs = 1_000;
     expect(await statusOf(slow, "1")).toBe(201);
-    expect(await statusOf(await open(), head("GET /livez"))).toBe(503);
+    expect(await statusOf(await open())).toBe(503);
     expect(await statusOf(slow)).toBe(200);
   });
 
@@ -206,7 +254,7 @@ describe.each([
     clock.nowMs = 1;
     await statusOf(used);
     clock.nowMs = 1_000;
-    expect(await statusOf(await open(), "")).toBe(503);
+    expect(await statusOf(await open())).toBe(503);
     expect(api.service.status().watches).toBe(1);
   });
 });

@@ -183,6 +183,17 @@ groups:
           summary: 'Node {{ $labels.node_id }} of cluster {{ $labels.cluster_id }} sheds {{ $value | humanize }} requests a second.'
           runbook: docs/operations/troubleshooting.md#a-node-is-overloaded
 
+      - alert: KeyholdConnectionLimit
+        expr: |
+          (rate(keyhold_connections_over_limit_total[5m]) > 0)
+          * on (namespace, job, instance) group_left (cluster_id, node_id) keyhold_node_info
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Node {{ $labels.node_id }} of cluster {{ $labels.cluster_id }} rejects new clients at a connection limit.'
+          runbook: docs/operations/troubleshooting.md#a-node-is-overloaded
+
       - alert: KeyholdQuotaNearlyFull
         expr: |
           max by (namespace, cluster_id) (
