@@ -8,6 +8,7 @@ import { runClients } from "./clients/clients.ts";
 import { works } from "./clients/report.ts";
 import { runCompare } from "./compare/compare.ts";
 import { systemNames } from "./compare/systems.ts";
+import { runFanOut } from "./fleet/fan-out.ts";
 import { phaseNames, runFleet } from "./fleet/fleet.ts";
 import { runLearners } from "./learners.ts";
 import { runLoad } from "./load.ts";
@@ -137,6 +138,23 @@ bench
   .option("--data-dir <dir>", "where the nodes' data and logs go, and stay (default: removed)")
   .option("--json <file>", "write all measurements there")
   .action(runFleet);
+
+bench
+  .command("fan-out")
+  .description(
+    "the first change and two changes a second to the applications of `fleet`, on Keyhold and etcd in turn; two minutes for each pair",
+  )
+  .option("--applications <count>", "size of the fleet", count, 1_000)
+  .option("--pairs <count>", "runs of each system, on new clusters", count, 3)
+  .option("--warmup-changes <count>", "before the steady ones, at four a second", count, 40)
+  .option(
+    "--seconds <count>",
+    "of steady changes, and of quiet; a multiple of 5 has whole rounds of renewals",
+    count,
+    15,
+  )
+  .option("--json <file>", "write the figures of each run there")
+  .action(runFanOut);
 
 bench
   .command("recovery")

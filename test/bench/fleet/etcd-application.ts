@@ -86,6 +86,7 @@ export class EtcdApplication implements Application {
       for (const event of new Decoded(message).all(11)) {
         const entry = new Decoded(event).message(2);
         [revision, this.#mark] = [entry.number(3), Number(entry.text(5))];
+        this.#tally.noteChange(this);
       }
     };
     await this.#retry("watch", async ({ grpc }) => {

@@ -109,6 +109,22 @@ test("an application is stale if it is live without a mark that is 5 s old", () 
   expect(tally.counts.stale).toBe(2);
 });
 
+test("a mark has arrived when the last application has it or a later one", () => {
+  vi.useFakeTimers();
+  const tally = new Tally();
+  const [quick, slow, beganMs] = [{}, {}, nowMs()];
+  const receive = (application, mark) => {
+    vi.advanceTimersByTime(10);
+    tally.noteChange(Object.assign(application, { mark: () => mark }));
+  };
+  receive(quick, 1);
+  receive(slow, 1);
+  receive(quick, 2);
+  receive(slow, 3);
+  receive(quick, 3);
+  expect(tally.arrivedAtMs.slice(1).map((ms) => Math.round(ms - beganMs))).toEqual([20, 40, 50]);
+});
+
 test("a run fails with a lost, expired or regranted lock, too much memory, or no comparison", () => {
   const passed = (lost: number, held: [string, number][]) =>
     checkLocks(lost, new Map([["a", 7]]), new Map(held)).every((check) => check.passed);

@@ -25,9 +25,8 @@ import { configKeys, configPrefix, lockPrefix, markName, nowMs, valueBytes } fro
 export const phaseNames = ["start", "quiet", "change", "kill", "rolling", "settle"] as const;
 type PhaseName = (typeof phaseNames)[number];
 
-type FleetOptions = ClusterOptions & {
+type PhaseOptions = {
   readonly applications: number;
-  readonly only: readonly PhaseName[];
   readonly surge?: number;
   readonly ttlSeconds: number;
   readonly quietSeconds: number;
@@ -36,17 +35,22 @@ type FleetOptions = ClusterOptions & {
   readonly socketRenewals: boolean;
   readonly sdk?: boolean;
   readonly etcd?: boolean;
-  readonly processes?: number;
-  readonly memoryMib: number;
-  readonly json?: string;
 };
 
+type FleetOptions = ClusterOptions &
+  PhaseOptions & {
+    readonly only: readonly PhaseName[];
+    readonly processes?: number;
+    readonly memoryMib: number;
+    readonly json?: string;
+  };
+
 /** An application has up to four connections, and a process often may have 20,000 open files. */
-const applicationsPerProcess = 2_500;
+export const applicationsPerProcess = 2_500;
 /** Each mark goes to every application, so more of them would make the fleet a busy one. */
 const markIntervalMs = 5_000;
 /** Keeps the aftermath of the start out of the quiet phase. */
-const calmMs = 5_000;
+export const calmMs = 5_000;
 
 const print = (text: string) => process.stdout.write(`${text}\n`);
 
@@ -115,14 +119,16 @@ type Parts = {
 };
 
 /** Has a method for each phase. */
-class Fleet implements Record<PhaseName, () => Promise<void>> {
-  readonly #options: FleetOptions;
+export class Fleet implements Record<PhaseName, () => Promise<void>> {
+  readonly #options: PhaseOptions;
   readonly #parts: Parts;
   /** The last mark that was acknowledged, and when. */
   #mark = 0;
   #markedAtMs = 0;
+  /** By mark, when its write began. */
+  readonly #sentAtMs: number[] = [];
 
-  constructor(options: FleetOptions, parts: Parts) {
+  constructor(options: PhaseOptions, parts: Parts) {
     this.#options = options;
     this.#parts = parts;
   }
@@ -156,6 +162,18 @@ class Fleet implements Record<PhaseName, () => Promise<void>> {
   async change(): Promise<void> {
     await this.#writeMark();
     await this.#untilAllHave(this.#mark);
+  }
+
+  async changes(count: number, intervalMs: number): Promise<void> {
+    for (let done = 0; done < count; done++)
+      await Promise.all([this.#writeMark(), delay(intervalMs)]);
+    await this.#untilAllHave(this.#mark);
+  }
+
+  /** For the last `count` changes, the time from sending the write until all applications had it. */
+  async deliveryTimesMs(count: number): Promise<number[]> {
+    const arrivedAtMs = await this.#parts.generators.arrivedAtMs();
+    return this.#sentAtMs.map((sentAtMs, mark) => arrivedAtMs[mark] - sentAtMs).slice(-count);
   }
 
   /** The leader stays down until the other nodes serve the whole fleet. */
@@ -206,6 +224,7 @@ class Fleet implements Record<PhaseName, () => Promise<void>> {
   }
 
   async #writeMark(): Promise<void> {
+    this.#sentAtMs[this.#mark + 1] = nowMs();
     await this.#parts.cluster.put(`${configPrefix}${markName}`, this.#mark + 1);
     this.#mark += 1;
     this.#markedAtMs = nowMs();

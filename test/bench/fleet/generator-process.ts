@@ -63,6 +63,8 @@ function respondTo(command: Command): unknown {
       return tally.require(command.mark, command.acknowledgedAtMs);
     case "progress":
       return progress(command.mark);
+    case "arrivals":
+      return tally.arrivedAtMs;
     case "stall": {
       const longestMs = stalls.max / 1e6;
       stalls.reset();

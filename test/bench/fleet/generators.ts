@@ -16,6 +16,7 @@ export type Command =
   | { readonly kind: "start"; readonly share: Share }
   | { readonly kind: "require"; readonly mark: number; readonly acknowledgedAtMs: number }
   | { readonly kind: "progress"; readonly mark: number }
+  | { readonly kind: "arrivals" }
   | { readonly kind: "stall" }
   | { readonly kind: "fences" };
 
@@ -56,6 +57,12 @@ export class Generators {
       counts: added(all.map(({ counts }) => counts)),
       retries: added(all.map(({ retries }) => retries)),
     };
+  }
+
+  /** By mark, the last time that an application received it. */
+  async arrivedAtMs(): Promise<number[]> {
+    const all = await this.#ask<number[]>(() => ({ kind: "arrivals" }));
+    return all[0].map((_, mark) => Math.max(...all.map((times) => times[mark])));
   }
 
   /** By lock name, the fencing token that its application was granted, or null. */

@@ -44,6 +44,7 @@ export function startSdkApplication(plan: ApplicationPlan, tally: Tally): Applic
       lockClient.close();
     },
   };
+  live.onChange(() => tally.noteChange(application));
   live.onStatus(({ state }) => {
     if (state === "away") tally.count("away");
     tally.compare(application);

@@ -20,11 +20,22 @@ export class Tally {
   /** Failed attempts, by cause. */
   readonly retries: Record<string, number> = {};
   readonly applications: Application[] = [];
+  /** By mark, the last time that an application received it. */
+  readonly arrivedAtMs: number[] = [];
+  readonly #marks = new Map<Application, number>();
   /** The newest mark that was acknowledged at least `currentMs` ago. */
   #required = 0;
 
   count(counter: Counter): void {
     this.counts[counter] = (this.counts[counter] ?? 0) + 1;
+  }
+
+  /** A mark that the application has skipped arrives with the one that replaced it. */
+  noteChange(application: Application): void {
+    const newest = application.mark();
+    for (let mark = (this.#marks.get(application) ?? 0) + 1; mark <= newest; mark++)
+      this.arrivedAtMs[mark] = nowMs();
+    this.#marks.set(application, newest);
   }
 
   countRetry(operation: string, detail: string): void {
