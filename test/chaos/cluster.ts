@@ -19,6 +19,7 @@ import { keyholdMain } from "../kit/test-node.ts";
 import { until } from "../kit/until.ts";
 import { SlowSystem } from "../src/system/slow-system.ts";
 import type { Recorder } from "./history.ts";
+import { buildMemorySampler, type MemorySampler } from "./memory-sampler.ts";
 import {
   addressesOf,
   apiPort,
@@ -65,6 +66,7 @@ export class Cluster {
   /** The resolver and the disks of all nodes. */
   readonly system = new SlowSystem();
   readonly #options: ClusterOptions;
+  readonly #sampler: MemorySampler;
   readonly #logs: ReadonlyMap<string, NodeLog>;
   /** Nodes with a slow link or disk. The others must serve without them. */
   readonly #slowed = new Set<string>();
@@ -81,6 +83,7 @@ export class Cluster {
 
   constructor(options: ClusterOptions) {
     this.#options = options;
+    this.#sampler = buildMemorySampler(options.directory);
     this.#logs = new Map(nodeNames.map((name) => [name, new NodeLog(this.#path(`${name}.log`))]));
     this.setLookups(nodeNames, 0);
   }
@@ -181,9 +184,7 @@ export class Cluster {
     const { recorder, releaseMain } = this.#options;
     const isUpgraded = this.#upgraded.has(name);
     const isMeasured = isUpgraded && name === survivor;
-    const preload = isMeasured
-      ? ["--expose-gc", "--import", join(import.meta.dirname, "memory-process.js")]
-      : [];
+    const preload = isMeasured ? this.#sampler.nodeArguments : [];
     const command = [
       process.execPath,
       ...preload,
@@ -194,6 +195,7 @@ export class Cluster {
     const env = {
       PATH: process.env["PATH"],
       ...this.system.environment,
+      ...this.#sampler.environment,
       ...this.#settingsOf(name),
     };
     const child = spawn("nsenter", [`--net=/run/netns/${name}`, ...command], {

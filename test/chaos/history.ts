@@ -24,12 +24,15 @@ export type Topology = {
   readonly cut: readonly (readonly [string, string])[];
 };
 
-/**
- * `liveMib` is the heap and the buffers that remain after a full garbage collection. `residentMib`
- * excludes mapped files.
- */
+/** What a process has after a full garbage collection. */
 export type MemorySample = {
-  readonly liveMib: number;
+  readonly heapMib: number;
+  /** Buffers, and whatever else JavaScript objects hold outside the heap. */
+  readonly buffersMib: number;
+  readonly mallocUsedMib: number;
+  /** Freed by the process, but not returned to the kernel. */
+  readonly mallocFreeMib: number;
+  /** Without mapped files. */
   readonly residentMib: number;
   readonly files: number;
 };

@@ -4,23 +4,26 @@
  * on file descriptor 3.
  */
 import { readdirSync, readFileSync, writeSync } from "node:fs";
+import { createRequire } from "node:module";
 import { isMainThread } from "node:worker_threads";
 import type { MemorySample } from "./history.ts";
 
-/** Shorter than any burst of large writes, so that each of them counts toward the peaks. */
-const intervalMs = 3_000;
 const mib = 1024 * 1024;
 
-function report(): void {
+function report(mallocStatistics: () => { usedBytes: number; freeBytes: number }): void {
   globalThis.gc?.();
   // `external` counts dead buffers until a background thread has freed them. This waits for it.
   globalThis.gc?.();
   const { heapUsed, external } = process.memoryUsage();
+  const { usedBytes, freeBytes } = mallocStatistics();
   const residentKib = Number(
     /^RssAnon:\s+(\d+) kB$/m.exec(readFileSync("/proc/self/status", "utf8"))?.[1],
   );
   const sample: MemorySample = {
-    liveMib: (heapUsed + external) / mib,
+    heapMib: heapUsed / mib,
+    buffersMib: external / mib,
+    mallocUsedMib: usedBytes / mib,
+    mallocFreeMib: freeBytes / mib,
     residentMib: residentKib / 1024,
     files: readdirSync("/proc/self/fd").length,
   };
@@ -28,4 +31,7 @@ function report(): void {
 }
 
 // The node's worker threads and child processes inherit the preload.
-if (isMainThread && process.argv.includes("server")) setInterval(report, intervalMs).unref();
+if (isMainThread && process.argv.includes("server")) {
+  const { addon, intervalMs } = JSON.parse(process.env["MEMORY_SAMPLER"] ?? "");
+  setInterval(report, intervalMs, createRequire(import.meta.url)(addon)).unref();
+}

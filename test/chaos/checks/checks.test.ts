@@ -218,31 +218,78 @@ describe("ten seconds without a write", () => {
 });
 
 describe("memory", () => {
-  const findings = (minutes, sampleAt) => {
-    const flat = { kind: "memory", liveMib: 40, residentMib: 120, files: 60 };
-    const samples = Array.from({ length: minutes }, (_, minute) => ({
-      at: minute * 60_000,
-      ...flat,
-      ...sampleAt(minute),
-    }));
-    return outcome("memory", extended(...samples)).findings;
-  };
+  /** An hour in which each part of the memory is above its base by what `extraAt` returns. */
+  const hour = (extraAt) =>
+    Array.from({ length: 60 }, (_, minute) => {
+      const {
+        heap = 0,
+        buffers = 0,
+        native = 0,
+        free = 0,
+        mapped = 0,
+        files = 0,
+      } = extraAt(minute);
+      return {
+        at: minute * 60_000,
+        kind: "memory",
+        heapMib: 40 + heap,
+        buffersMib: 10 + buffers,
+        mallocUsedMib: 30 + buffers + native,
+        mallocFreeMib: 5 + free,
+        residentMib: 120 + heap + buffers + native + free + mapped,
+        files: 60 + files,
+      };
+    });
+  const judged = (samples) => outcome("memory", extended(...samples));
 
-  test("a cache that fills and is dropped passes", () => {
-    expect(findings(60, (minute) => ({ liveMib: 40 + (minute % 25) * 1.5 }))).toEqual([]);
+  test.each([
+    ["a cache that fills and is dropped", (minute) => ({ heap: (minute % 25) * 1.5 })],
+    ["one sample during large writes", (minute) => ({ buffers: minute === 55 ? 130 : 0 })],
+    ["free memory that levels off", (minute) => ({ free: Math.min(6 * minute, 200) })],
+    ["one late step of free memory", (minute) => ({ free: minute > 45 ? 100 : 0 })],
+  ])("%s passes", (_, extraAt) => {
+    expect(judged(hour(extraAt)).findings).toEqual([]);
   });
 
   test.each([
-    ["liveMib", 1, "the peak grew by 20 MiB live; the limit is 16"],
-    ["residentMib", 4, "the peak grew by 80 MiB resident; the limit is 64"],
-    ["files", 2, "the peak grew by 40 open files; the limit is 32"],
-  ])("a leak of %s fails", (field, perMinute, finding) => {
-    expect(findings(60, (minute) => ({ [field]: minute * perMinute }))).toEqual([finding]);
+    ["heap", 0.7, "grew by 21 MiB live; the limit is 20"],
+    ["buffers", 0.7, "grew by 21 MiB live; the limit is 20"],
+    ["native", 0.7, "grew by 21 MiB native; the limit is 20"],
+    ["free", 3, "resident memory does not level off: 141, 186, 231, 276 MiB"],
+    ["files", 2, "grew by 60 open files; the limit is 32"],
+  ])("steady growth of %s fails", (part, perMinute, finding) => {
+    expect(judged(hour((minute) => ({ [part]: minute * perMinute }))).findings).toEqual([finding]);
   });
 
-  test("a long run without samples fails", () => {
+  test.each([
+    [
+      "a leak that an early burst exceeds",
+      (minute) => ({ heap: minute, buffers: minute === 5 ? 130 : 0 }),
+      "grew by 30 MiB live; the limit is 20",
+    ],
+    [
+      "a leak that only uses up free memory",
+      (minute) => ({ native: minute, free: 100 - minute }),
+      "grew by 30 MiB native; the limit is 20",
+    ],
+    [
+      "a late step that is not free memory",
+      (minute) => ({ mapped: minute > 45 ? 100 : 0 }),
+      "grew by 100 MiB resident and not free; the limit is 64",
+    ],
+    ["a high plateau", () => ({ free: 400 }), "resident memory stays at 520 MiB; the limit is 512"],
+  ])("%s fails", (_, extraAt, finding) => {
+    expect(judged(hour(extraAt)).findings).toEqual([finding]);
+  });
+
+  test("a long run with missing or incomplete samples fails", () => {
+    const flat = hour(() => ({}));
     expect(outcome("memory", changed({ kind: "end" }, { at: 3_600_000 })).findings).toEqual([
-      "there are only 0 samples",
+      "there is no sample for 60 minutes",
+    ]);
+    expect(judged(flat.toSpliced(40, 9)).findings).toEqual(["there is no sample for 10 minutes"]);
+    expect(judged(flat.map((it) => ({ ...it, mallocUsedMib: undefined }))).findings).toEqual([
+      "the samples do not say how many MiB native there are",
     ]);
   });
 });

@@ -1,5 +1,9 @@
-/** The result of one check: a line of counts, and the violations. */
-export type Outcome = { readonly summary: string; readonly findings: readonly string[] };
+/** The result of one check: a line of counts, the violations, and further lines to print. */
+export type Outcome = {
+  readonly summary: string;
+  readonly findings: readonly string[];
+  readonly details?: readonly string[];
+};
 
 export function seconds(ms: number): string {
   return `${(ms / 1000).toFixed(2)} s`;

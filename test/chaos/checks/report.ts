@@ -3,7 +3,8 @@ import { checkHolders, checkLiveConfigs } from "./clients.ts";
 import { checkBackups, checkCompareAndSet, checkWatches, checkWrites } from "./data.ts";
 import { checkLeader } from "./leader.ts";
 import { checkLocks } from "./locks.ts";
-import { checkMemory, checkNodes } from "./nodes.ts";
+import { checkMemory } from "./memory.ts";
+import { checkNodes } from "./nodes.ts";
 import { maxOf, type Outcome, seconds } from "./outcome.ts";
 import { type Timeline, timelineOf } from "./timeline.ts";
 
@@ -34,12 +35,13 @@ export function checkHistory(history: readonly Entry[]): Report {
 }
 
 export function formatReport(report: Report): string {
-  const lines = report.flatMap(({ name, summary, findings }) => [
+  const lines = report.flatMap(({ name, summary, findings, details = [] }) => [
     `${findings.length > 0 ? "FAIL" : "ok  "} ${name.padEnd(8)} ${summary}`,
     ...findings.slice(0, findingsShown).map((finding) => `       ${finding}`),
     ...(findings.length > findingsShown
       ? [`       and ${findings.length - findingsShown} more`]
       : []),
+    ...details.map((line) => `       ${line}`),
   ]);
   return `${lines.join("\n")}\n`;
 }
