@@ -330,11 +330,13 @@ export function invalidRequest(detail: string): wire.InvalidRequestProblem {
 }
 
 /**
- * The type of `result` in the errors that calls return. With the function's own type, one call's error
- * could not be returned as another's. Assign the error to `UsingError<Value>` to get that type.
+ * Gives `Failure` an optional `result` of the type `Value`. The index signatures make the first form
+ * assignable to the second, so one call's error can be returned as another's whatever their values.
  */
-// biome-ignore lint/suspicious/noExplicitAny: `unknown` would break the programs that read it.
-export type AnyResult = any;
+export type WithResult<Failure, Value> =
+  // biome-ignore lint/suspicious/noExplicitAny: no other type takes a value and is assignable to undefined.
+  | (Failure & { readonly result?: Value; readonly [name: `result${string}`]: any })
+  | (Failure & { readonly [name: `result${string}`]: undefined });
 
 /**
  * Adds what the user's function returned to an error. Errors get logged, so a result that JSON cannot

@@ -15,7 +15,7 @@ import {
 import type { InvalidValue } from "../config/schema.ts";
 import type { Transport } from "../connection/transport.ts";
 import { momentOf } from "../environment.ts";
-import { type AnyResult, aborted, type LockLost, withResult } from "../errors.ts";
+import { aborted, type LockLost, type WithResult, withResult } from "../errors.ts";
 import type { AcquireError, AcquireOptions } from "../locks/acquire.ts";
 import { promptly } from "../locks/cleanup.ts";
 import { Hold } from "../locks/hold.ts";
@@ -87,7 +87,7 @@ export type Once = <Value>(
   Result<
     OnceResult<Value>,
     | Exclude<AcquireError, LockLost>
-    | (LockLost & { readonly result?: AnyResult })
+    | WithResult<LockLost, Value>
     | GetError
     | PutError
     | InvalidValue

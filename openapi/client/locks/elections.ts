@@ -3,11 +3,11 @@ import { type CallResult, mutate } from "../connection/calls.ts";
 import { claimsOf } from "../connection/order.ts";
 import type { Transport } from "../connection/transport.ts";
 import {
-  type AnyResult,
   aborted,
   type ClientError,
   lastErrorIn,
   type ProblemOf,
+  type WithResult,
   withResult,
 } from "../errors.ts";
 import { defined, type ReadOptions, timeMsMax, type WriteOptions } from "../options.ts";
@@ -39,7 +39,7 @@ export type LeadOptions = {
  * The errors of `elections.lead` and `groups.join`. If `work` has returned after its lock was lost,
  * `result` is its latest such return value, because that work may be committed.
  */
-export type LeadError<Value> = AcquireError & { readonly result?: Value };
+export type LeadError<Value> = WithResult<AcquireError, Value>;
 
 /** The current leader. Each new leader has a higher fencing token. */
 export type Leader = { readonly candidate: string | null; readonly fence: number };
@@ -84,7 +84,7 @@ export type ElectionClient = {
     name: string,
     options: LeadOptions,
     work: (hold: Hold) => Value | Promise<Value>,
-  ) => Promise<Result<Value, LeadError<AnyResult>>>;
+  ) => Promise<Result<Value, LeadError<Value>>>;
   /**
    * Waits up to one day to become the leader, and returns the hold. Call `hold.release()` to
    * resign. Unlike `lead`, it does not campaign again after losing leadership.

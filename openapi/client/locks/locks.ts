@@ -3,10 +3,10 @@ import { isAbortOf } from "../base/signals.ts";
 import { mutate, queryOf, read } from "../connection/calls.ts";
 import { scoped, type Transport, tracked } from "../connection/transport.ts";
 import {
-  type AnyResult,
   type ClientError,
   type LockLost,
   type ProblemOf,
+  type WithResult,
   withResult,
 } from "../errors.ts";
 import { createOnce, type Once } from "../jobs/once.ts";
@@ -24,8 +24,7 @@ import { type ResumeError, resumeHold } from "./resume.ts";
  * The errors of `locks.using`. If the function had returned when the loss of the lock was found,
  * `lock_lost` has its return value as `result`, because that work may be committed.
  */
-export type UsingError<Value> =
-  Exclude<AcquireError, LockLost> | (LockLost & { readonly result?: Value });
+export type UsingError<Value> = Exclude<AcquireError, LockLost> | WithResult<LockLost, Value>;
 
 /** Options of `locks.list`: up to `limit` locks (default 100) under `prefix`, after `cursor`. */
 export type LockListOptions = ReadOptions & {
@@ -117,12 +116,12 @@ export type LockClient = {
       names: readonly string[],
       options: AcquireAllOptions,
       work: (hold: HoldOfAll) => Value | Promise<Value>,
-    ): Promise<Result<Value, UsingError<AnyResult>>>;
+    ): Promise<Result<Value, UsingError<Value>>>;
     <Value>(
       name: string,
       options: AcquireOptions,
       work: (hold: Hold) => Value | Promise<Value>,
-    ): Promise<Result<Value, UsingError<AnyResult>>>;
+    ): Promise<Result<Value, UsingError<Value>>>;
   };
   /**
    * Runs `job` once per tick, however many replicas call it. Call it from your scheduler in each

@@ -35,6 +35,33 @@ export async function countAndName(): ReturnType<typeof name> {
   const typed: sdk.UsingError<{ count: number }> = counted.error;
   if (typed.code === "lock_lost")
     expectTypeOf(typed.result?.count).toEqualTypeOf<number | undefined>();
-  if (counted.error.code === "lock_lost") void counted.error.result?.count;
+  if (counted.error.code === "lock_lost")
+    expectTypeOf(counted.error.result).toEqualTypeOf<{ count: number } | undefined>();
   return counted;
 }
+
+// So can the errors of `lead` and `once`, and also where the compiler infers the return type.
+const lead = <Value>(value: Value) => client.elections.lead("e", { ttlMs: 1_000 }, () => value);
+const once = <Value>(value: Value) => client.locks.once("o", { ttlMs: 1_000 }, () => value);
+const [led, ran] = [await lead([1]), await once([1])];
+if (!led.ok) {
+  led satisfies Awaited<ReturnType<typeof lead<string>>>;
+  const { result } = led.error;
+  result?.map((item) => item + 1);
+}
+if (!ran.ok) {
+  ran satisfies Awaited<ReturnType<typeof once<string>>>;
+  if ("result" in ran.error) ran.error.result?.map((item) => item + 1);
+}
+async function nested() {
+  const first = await client.locks.using("count", { ttlMs: 1_000 }, () => 1);
+  return first.ok ? name() : first;
+}
+nested() satisfies ReturnType<typeof name>;
+
+// A test double can make such an error, with or without a result.
+declare const lost: sdk.LockLost;
+[lost, { ...lost, result: 1 }] satisfies sdk.UsingError<number>[];
+declare const failure: Extract<sdk.UsingError<number>, { code: "lock_lost" }>;
+failure satisfies sdk.LockLost & { readonly result?: number };
+expectTypeOf<(typeof failure)["result"]>().toEqualTypeOf<number | undefined>();
