@@ -2,6 +2,7 @@ import type { KeyholdService } from "../../src/service/service.ts";
 import type { Reply } from "../contract/reply.ts";
 import type { RouteContext } from "../http/context.ts";
 import type { CallSocket } from "../watch/context.ts";
+import type { CallWindows } from "./call-windows.ts";
 
 /** The value of the `Keyhold-Position` header. */
 export function positionOf(service: Pick<KeyholdService, "position">): string {
@@ -19,12 +20,14 @@ export function positionOf(service: Pick<KeyholdService, "position">): string {
 export class Outbox {
   readonly #socket: CallSocket;
   readonly #context: RouteContext;
+  readonly #windows: CallWindows;
   readonly #messages: { answers: string; bytes: number }[] = [];
   readonly #changedJobs = new Set<string>();
   #bytes = 0;
   #isScheduled = false;
 
-  constructor(socket: CallSocket, context: RouteContext) {
+  constructor(socket: CallSocket, windows: CallWindows, context: RouteContext) {
+    this.#windows = windows;
     this.#socket = socket;
     this.#context = context;
   }
@@ -69,8 +72,10 @@ export class Outbox {
     this.#bytes = 0;
     if (messages.length + this.#changedJobs.size > 1) writer.cork();
     const position = JSON.stringify(positionOf(this.#context.service));
+    const { window } = this.#windows;
+    const head = `"position":${position}${window === undefined ? "" : `,"window":${window}`}`;
     for (const { answers } of messages)
-      writer.sendRequested("answers", `{"position":${position},"answers":[${answers}]}`);
+      writer.sendRequested("answers", `{${head},"answers":[${answers}]}`);
     for (const name of this.#changedJobs)
       writer.sendRequested("job:changed", JSON.stringify({ name }));
     this.#changedJobs.clear();

@@ -26,6 +26,7 @@ import { executeOperation, readsOnly } from "../rest/batches/batch-operations.ts
 import type { CallServer, CallSession, CallSocket, WatchContext } from "../watch/context.ts";
 import type { NoticeSink } from "../watch/lock-notices.ts";
 import { type Call, compileCallParser } from "./call-message.ts";
+import { CallWindows } from "./call-windows.ts";
 import { forwardConnectionId, newConnectionId } from "./connection-ids.ts";
 import { type JobRead, JobSubscriptions } from "./job-subscriptions.ts";
 import { Outbox, positionOf } from "./outbox.ts";
@@ -38,6 +39,7 @@ type Host = {
   readonly parse: ReturnType<typeof compileCallParser>;
   readonly jobSlots: Semaphore<{ readonly max: number }>;
   readonly sessions: Map<string, SocketCalls>;
+  readonly windows: CallWindows;
   callCount: number;
 };
 
@@ -47,6 +49,8 @@ export function createCallServer(context: Context): CallServer {
     parse: compileCallParser(context.contract),
     jobSlots: new Semaphore({ count: { max: context.limits.calls.jobsMax } }),
     sessions: new Map(),
+    // Each of these calls may be followed by a release, which no window holds back.
+    windows: new CallWindows(context.shedding.backlogMax / 2, context.ports.clock),
     callCount: 0,
   };
   context.metrics.add({ name: "keyhold_socket_calls_total", value: () => host.callCount });
@@ -69,6 +73,13 @@ const notWritable = invalidRequest(
   "body/operation",
 );
 const duplicateId = invalidRequest("A long poll with this id has no answer yet.", "body/id");
+
+/**
+ * The share of a request that a call counts as while the node sheds load. Its cost is mostly that of
+ * a commit, which it shares. With fewer calls in each commit, the retries of rejected ones would
+ * keep the node overloaded.
+ */
+const callShare = 1 / 8;
 
 /** Each kind has its own limit, so that a renewal is never rejected because of other calls. */
 type Kind = "ordinary" | "urgent" | "longPoll";
@@ -105,7 +116,7 @@ class SocketCalls implements CallSession {
     this.#host = host;
     this.#context = context;
     this.#connectionId = newConnectionId(context);
-    this.#outbox = new Outbox(socket, context);
+    this.#outbox = new Outbox(socket, host.windows, context);
     this.#jobs = new JobSubscriptions(this.#outbox, host.jobSlots, context);
     this.#noticeSink = {
       caller: socket.caller,
@@ -136,9 +147,9 @@ class SocketCalls implements CallSession {
 
   receive(text: unknown): () => Promise<void> {
     const receivedAtMs = this.#context.ports.clock.monotonicMs();
-    this.#queued += 1;
+    this.#countQueued(1);
     return () => {
-      this.#queued -= 1;
+      this.#countQueued(-1);
       return this.#handle(text, receivedAtMs).catch(this.#socket.failed);
     };
   }
@@ -156,6 +167,7 @@ class SocketCalls implements CallSession {
   }
 
   close(): void {
+    this.#countQueued(-this.#queued);
     this.#isClosed = true;
     this.#host.sessions.delete(this.#connectionId);
     for (const { poll } of this.#longPolls.values()) poll?.abort();
@@ -176,6 +188,7 @@ class SocketCalls implements CallSession {
       if (pending.ok) accepted.push(pending.value);
       else this.#reject(checked.ok ? checked.value : { id }, pending.error, receivedAtMs);
     }
+    this.#host.windows.note(this.#connectionId, this.#inFlight.ordinary);
     for (const id of message.cancel) this.#longPolls.get(id)?.poll?.abort();
     if (accepted.length === 0) return this.#checkDrained();
 
@@ -228,7 +241,7 @@ class SocketCalls implements CallSession {
     let running = 0;
     for (const pending of calls) {
       const isLoad = !isShed && pending.kind !== "longPoll";
-      if (isLoad && running++ === 0) leave = shedding.enter();
+      if (isLoad && running++ === 0) leave = shedding.enter(Math.min(1, calls.length * callShare));
       this.#execute(pending, caller, isShed)
         .then((result) => {
           if (isLoad && --running === 0) leave?.();
@@ -272,6 +285,7 @@ class SocketCalls implements CallSession {
 
   #finish(pending: Pending, caller: Caller | undefined, result: RouteResult): void {
     const { call, kind, job, receivedAtMs } = pending;
+    this.#host.windows.note(this.#connectionId, this.#inFlight.ordinary);
     this.#inFlight[kind] -= 1;
     if (kind === "longPoll") this.#longPolls.delete(call.id);
     const reply = result.ok ? result.value : problemReply(result.error);
@@ -355,6 +369,12 @@ class SocketCalls implements CallSession {
   }
 
   readonly #isOpen = (): boolean => !this.#isClosed;
+
+  #countQueued(change: number): void {
+    if (this.#isClosed) return;
+    this.#queued += change;
+    this.#context.shedding.countQueued(change);
+  }
 
   #checkDrained(): void {
     if (this.#onDrained === undefined || this.#isClosed) return;

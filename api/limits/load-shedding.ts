@@ -36,15 +36,20 @@ export class LoadShedding {
   readonly #limits: SheddingLimits;
   readonly #ports: Ports;
   /** The requests in flight that began in the current period, and in each recent one. */
-  #current = { period: 0, open: 0 };
+  #current = { period: 0, open: 0, served: 0 };
   #periods = [this.#current];
   #delayed = 0;
+  #queued = 0;
   #rejected = 0;
   #backlogSinceMs: number | undefined;
 
   constructor(limits: SheddingLimits, ports: Ports) {
     this.#limits = limits;
     this.#ports = ports;
+  }
+
+  get backlogMax(): number {
+    return this.#limits.backlogMax;
   }
 
   get rejected(): number {
@@ -57,14 +62,14 @@ export class LoadShedding {
     const nowMs = this.#ports.clock.monotonicMs();
     const period = Math.floor(nowMs / periodMs);
     if (period !== this.#current.period) {
-      this.#current = { period, open: 0 };
+      this.#current = { period, open: 0, served: 0 };
       this.#periods = [this.#current, ...this.#periods].slice(0, periodsCounted.backlog);
     }
 
     let served = 0;
-    let backlog = this.#delayed + this.#ports.unread();
-    for (const { period: began, open } of this.#periods) {
-      if (period - began < periodsCounted.served) served += open;
+    let backlog = this.#delayed + this.#queued + this.#ports.unread();
+    for (const { period: began, open, served: share } of this.#periods) {
+      if (period - began < periodsCounted.served) served += share;
       if (period - began < periodsCounted.backlog) backlog += open;
     }
 
@@ -77,13 +82,23 @@ export class LoadShedding {
     );
   }
 
-  /** Counts a request as in flight until the returned function is called, once. */
-  enter(): () => void {
+  /**
+   * Counts a request as in flight until the returned function is called, once. Call it after
+   * `isShedding`. It counts as `share` of a request toward `servedMax`.
+   */
+  enter(share = 1): () => void {
     const counted = this.#current;
     counted.open += 1;
+    counted.served += share;
     return () => {
       counted.open -= 1;
+      counted.served -= share;
     };
+  }
+
+  /** Counts the `calls` messages that have arrived and are not parsed yet. */
+  countQueued(change: number): void {
+    this.#queued += change;
   }
 
   /**

@@ -5649,8 +5649,8 @@ export interface components {
             readonly position: string;
             /**
              * Format: int64
-             * @description Only nodes of version 0.5.0 send it, while several clients keep them busy. It suggests a lower limit on this client's
-             *     unanswered calls, and is not enforced.
+             * @description Present while several clients keep the node busy. Until the next `answers`, this client should keep its unanswered calls within this
+             *     number too, and queue the rest. Long polls, renewals, releases and stale reads need not wait. The node enforces only `inFlightMax`.
              */
             readonly window?: number;
             readonly answers: readonly components["schemas"]["SocketAnswer"][];

@@ -96,7 +96,7 @@ export class Attempt implements Sendable {
         this.#reject = reject;
         this.#join();
         // This follows the queue's flush, after which most attempts are on their way.
-        void Promise.resolve().then(() => this.#limitWait());
+        void Promise.resolve().then(() => this.#limitWait(this.#call.waitMs ?? 0));
       });
       // After the `await`, a request of its own has the caller's context, which a tracer reads.
       const fetched = "onEnd" in next ? await this.#request(next).finally(next.onEnd) : next;
@@ -189,11 +189,18 @@ export class Attempt implements Sendable {
     else this.#queue.add(this, lane ?? (isCleanup || isWaiter ? "passing" : "ordinary"));
   }
 
-  #limitWait(): void {
+  /**
+   * In a surge, an acquire stays for its `waitMs` or for as long as other calls, but not for the sum.
+   * The backlog would otherwise outlast the surge by that sum.
+   */
+  #limitWait(waitMs: number): void {
     if (this.#path !== undefined || this.isOver) return;
     const { clock } = this.#settings.environment;
     const leftMs = Math.max(0, this.#plan.sendByMs - clock.monotonicMs());
-    this.#cancelTimer = clock.setTimer(leftMs, this.#timeOut);
+    const stayMs = Math.min(leftMs, Math.max(waitMs, leftMs - waitMs));
+    this.#cancelTimer = clock.setTimer(stayMs, () =>
+      stayMs === leftMs || this.#queue.isThrottled ? this.#timeOut() : this.#limitWait(0),
+    );
   }
 
   #nodeMs(): number {

@@ -428,7 +428,8 @@ class CallRun {
     const { queue, connection } = this.#parts;
     if (this.#cancellation.isCancelled) return this.#aborted();
     if (this.#lastFailure !== undefined) return finalError(this.#retries, this.#lastFailure);
-    const window = connection.route().link?.hello?.calls?.inFlightMax ?? 1;
+    const { link } = connection.route();
+    const window = link?.calls?.share ?? link?.hello?.calls?.inFlightMax ?? 1;
     const isBehind = this.#turn?.isReady === false;
     return backlogError(queue, this.#servedBefore, isBehind ? undefined : window);
   }

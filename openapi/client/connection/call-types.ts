@@ -75,6 +75,8 @@ export type Call<Operation extends keyof operations> = {
   readonly footprint?: Ordered["footprint"];
   /** A request of a waiter that has its queue position, and may already have the lock. */
   readonly isWaiter?: boolean | undefined;
+  /** The part of `timeoutMs` that a new acquire may spend in its lock's queue. */
+  readonly waitMs?: number | undefined;
   /** Whether an attempt without a response may have changed something. */
   readonly mutates: boolean;
   readonly idempotencyKey?: IdempotencyKey;

@@ -53,6 +53,8 @@ export class LinkCalls {
   isWritable = false;
   /** Spaces the requests for that. */
   readonly writeRequests: Backoff;
+  /** The limit on ordinary calls that a busy node has asked for in its latest answers. */
+  share: number | undefined;
   readonly #parts: Parts;
   #lastId = 0;
   #sent = new Map<number, Sent>();
@@ -109,7 +111,7 @@ export class LinkCalls {
     if (passing + stale + ordinary >= inFlightMax) return false;
     const second = lane === "stale" ? undefined : this.#rounds[1];
     if (second !== undefined && this.#nowMs() - second.sentAtMs >= slowRoundMs) return false;
-    const ordinaryMax = ordinaryPartMax * inFlightMax;
+    const ordinaryMax = Math.min(ordinaryPartMax * inFlightMax, this.share ?? inFlightMax);
     return (
       lane !== "ordinary" || (ordinary < ordinaryMax && this.#characters < windowCharactersMax)
     );
@@ -200,9 +202,10 @@ export class LinkCalls {
     return this.#parts.settings.environment.clock.monotonicMs();
   }
 
-  #onAnswers({ position, answers }: wire.SocketAnswers): void {
+  #onAnswers({ position, window, answers }: wire.SocketAnswers): void {
     const { seen, onCapacity } = this.#parts;
     seen.note(position);
+    this.share = window;
     for (const answer of answers) {
       const sent = this.#sent.get(answer.id);
       if (sent === undefined) continue;

@@ -65,6 +65,12 @@ export class Queue {
     return [...this.#http.values()].some(({ inFlight }) => inFlight.poll > 0);
   }
 
+  /** Whether calls wait because their node, which serves, is busy with other clients too. */
+  get isThrottled(): boolean {
+    const { link } = this.#connection.health.route();
+    return this.lastFailure === undefined && link?.calls?.share !== undefined;
+  }
+
   add(call: Sendable, given: Lane): void {
     const lane = given === "alone" && call.follows !== undefined ? "following" : given;
     if (lane === "following" && this.#isIdle(lane)) this.#followingMax = followingMin;

@@ -51,6 +51,7 @@ export function requestAcquire(
     signal: request.signal,
     isCleanup: request.isCleanup === true,
     isWaiter: request.isWaiter,
+    waitMs: request.isWaiter || request.isCleanup ? 0 : body.waitMs,
     closed: request.isCleanup ? undefined : transport.closed,
   };
   if (names !== undefined) return requestSet(transport, { names, ...body }, call);

@@ -262,6 +262,22 @@ test("a stopping node answers the calls in flight, rejects later ones, and then 
 });
 
 describe("limits", () => {
+  test("busy sockets are told their share of half the backlog, for as long as they are busy", async () => {
+    let nowMs = 0;
+    const shedding = { ...testLimits.shedding, backlogMax: 24 };
+    const api = await ownApi({ limits: { shedding }, monotonicMs: () => nowMs });
+    const windowAfter = async (count: number) => {
+      const client = await CallClient.open(api);
+      const message = new Promise((resolve) => client.socket.once("answers", resolve));
+      await client.all(callsOf(...Array(count).fill(get("k"))));
+      return (await message).window;
+    };
+    const windows = [];
+    for (const count of [4, 3, 4, 4, 4]) windows.push(await windowAfter(count));
+    for (nowMs of [1_000, 2_000]) windows.push(await windowAfter(1));
+    expect(windows).toEqual([undefined, undefined, 6, 4, 4, 4, undefined]);
+  });
+
   test("inFlightMax does not apply to long polls, renewals and releases", async () => {
     const api = await ownApi({
       limits: { calls: { ...testLimits.calls, inFlightMax: 1, exemptMax: 2 } },

@@ -51,6 +51,15 @@ test("a burst is served; a standing backlog is shed until half of it is gone", a
     expect(await served(atMs, unread), `at ${atMs}`).toBe(expected);
 });
 
+test("a node that sheds serves more requests at once if each is light", async () => {
+  const { shedding, served } = setUp();
+  await served(0, 100);
+  await served(1000, 100);
+  let count = 0;
+  for (; !shedding.isShedding(); count++) shedding.enter(1 / 8);
+  expect(count).toBe(16);
+});
+
 test("delayed rejections are part of the backlog until they are sent, before their clients give up", async () => {
   const { shedding, served } = setUp();
   await served(0, 100);

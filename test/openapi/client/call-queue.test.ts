@@ -35,6 +35,34 @@ test("calls beyond the window wait in the client, and are each sent once with a 
   expect(Math.min(...node.timeoutsMs)).toBeGreaterThan(2_900);
 });
 
+test("a busy node's window limits ordinary calls, but no release, until its answers omit it", async () => {
+  const { flood, pass, finish, calls, node, hold } = await start(512);
+  node.window = 4;
+  await finish(flood(1));
+  void flood(40);
+  void hold.release();
+  await pass(400);
+  expect(calls).toHaveLength(1 + 4 + 1);
+  node.window = undefined;
+  await pass(200);
+  expect(calls).toHaveLength(1 + 40 + 1);
+});
+
+test.each([
+  [5_000, 4, "overloaded"],
+  [30_000, 4, "ok"],
+  [5_000, undefined, "ok"],
+])(
+  "behind a queue of 10 s, an acquire with waitMs %i and a busy node's window of %s is %s",
+  async (waitMs, window, code) => {
+    const { client, flood, finish, node } = await start();
+    node.window = window;
+    void flood(80, { timeoutMs: 60_000 });
+    const acquired = await finish(client.locks.acquire("y", { ttlMs: 15_000, waitMs }));
+    expect(codes([acquired])).toEqual([code]);
+  },
+);
+
 test.each([10_000, 2_400])(
   "with a timeout of %i ms, a call that would be sent too late fails as overloaded",
   async (timeoutMs) => {

@@ -21,6 +21,8 @@ type Node = {
   lagMs?: number;
   /** The window that its `hello` offers. */
   inFlightMax?: number;
+  /** The `window` of its answers. */
+  window?: number;
   /** Replaces its next answer to an acquire. */
   nextAcquire?: object;
   /** Its answers get lost. */
@@ -99,7 +101,10 @@ export function startSocketNodes(
           const answers = [{ id, notifies: true, ...(scripted || answerOf(node)) }];
           node.timeoutsMs?.push(timeoutMs);
           if (node.losesAnswers) continue;
-          later(() => send("answers", { position: "s1.7", answers }), node.commitMs);
+          later(
+            () => send("answers", { position: "s1.7", window: node.window, answers }),
+            node.commitMs,
+          );
         }
       },
     };
