@@ -2,7 +2,7 @@ import type { ApiPorts } from "../ports.ts";
 
 /** The smallest window. A socket that has this many calls in flight is busy. */
 const windowMin = 4;
-/** A socket counts as busy for the rest of this period, and for the next one. */
+/** A commit answers many sockets at once, so the peak of this period and the last one counts. */
 const periodMs = 1_000;
 
 /**
@@ -15,8 +15,9 @@ export class CallWindows {
   readonly #clock: ApiPorts["clock"];
   #period = 0;
   /** The IDs of the busy sockets. */
-  #busy = new Set<string>();
-  #busyBefore = 0;
+  readonly #busy = new Set<string>();
+  #peak = 0;
+  #peakBefore = 0;
 
   constructor(callsMax: number, clock: ApiPorts["clock"]) {
     this.#callsMax = callsMax;
@@ -26,21 +27,25 @@ export class CallWindows {
   /** Undefined unless several sockets are busy. */
   get window(): number | undefined {
     this.#advance();
-    const busy = Math.max(this.#busy.size, this.#busyBefore);
+    const busy = Math.max(this.#peak, this.#peakBefore);
     return busy > 1 ? Math.max(windowMin, Math.floor(this.#callsMax / busy)) : undefined;
   }
 
+  /** Call it after each change of a socket's ordinary calls in flight. */
   note(connectionId: string, inFlight: number): void {
-    if (inFlight < windowMin) return;
+    const isBusy = inFlight >= windowMin;
+    if (isBusy === this.#busy.has(connectionId)) return;
     this.#advance();
-    this.#busy.add(connectionId);
+    if (isBusy) this.#busy.add(connectionId);
+    else this.#busy.delete(connectionId);
+    this.#peak = Math.max(this.#peak, this.#busy.size);
   }
 
   #advance(): void {
     const period = Math.floor(this.#clock.monotonicMs() / periodMs);
     if (period === this.#period) return;
-    this.#busyBefore = period === this.#period + 1 ? this.#busy.size : 0;
-    this.#busy = new Set();
+    this.#peakBefore = period === this.#period + 1 ? this.#peak : this.#busy.size;
+    this.#peak = this.#busy.size;
     this.#period = period;
   }
 }

@@ -285,8 +285,8 @@ class SocketCalls implements CallSession {
 
   #finish(pending: Pending, caller: Caller | undefined, result: RouteResult): void {
     const { call, kind, job, receivedAtMs } = pending;
-    this.#host.windows.note(this.#connectionId, this.#inFlight.ordinary);
     this.#inFlight[kind] -= 1;
+    this.#host.windows.note(this.#connectionId, this.#inFlight.ordinary);
     if (kind === "longPoll") this.#longPolls.delete(call.id);
     const reply = result.ok ? result.value : problemReply(result.error);
 

@@ -71,6 +71,8 @@ export class LinkCalls {
   #rounds: Round[] = [];
   #nextRound: Round | undefined;
   #characters = 0;
+  /** The ordinary calls in flight that follow others. */
+  #followers = 0;
   #callers = 0;
   /** The next message, without its end. */
   #message = "";
@@ -104,17 +106,18 @@ export class LinkCalls {
   }
 
   /** Renewals and long polls do not count toward the window. */
-  hasCapacity(lane: Lane): boolean {
+  hasCapacity({ follows }: Sendable, lane: Lane): boolean {
     const { inFlightMax } = this.#parts.offer;
     const { passing, stale, ordinary } = this.#inFlight;
     if (lane === "renewal" || lane === "poll") return true;
     if (passing + stale + ordinary >= inFlightMax) return false;
     const second = lane === "stale" ? undefined : this.#rounds[1];
     if (second !== undefined && this.#nowMs() - second.sentAtMs >= slowRoundMs) return false;
-    const ordinaryMax = Math.min(ordinaryPartMax * inFlightMax, this.share ?? inFlightMax);
-    return (
-      lane !== "ordinary" || (ordinary < ordinaryMax && this.#characters < windowCharactersMax)
-    );
+    if (lane !== "ordinary") return true;
+    // Followers may be waiting for this very call, so they must not use up its share.
+    const sharing = follows === undefined ? ordinary - this.#followers : ordinary;
+    if (sharing >= (this.share ?? inFlightMax)) return false;
+    return ordinary < ordinaryPartMax * inFlightMax && this.#characters < windowCharactersMax;
   }
 
   /** Adds a call to the next message. `timeoutMs` is the node's time, without a long poll. */
@@ -139,6 +142,7 @@ export class LinkCalls {
     const characters = lane === "ordinary" ? text.length : 0;
     this.#sent.set(id, { call, lane, round, characters, dueAtMs });
     this.#inFlight[lane] += 1;
+    if (lane === "ordinary" && round === undefined) this.#followers += 1;
     this.#characters += characters;
     this.#callers += 1;
     call.onAbandoned = () => {
@@ -193,6 +197,7 @@ export class LinkCalls {
       this.#rounds.splice(this.#rounds.indexOf(round), 1);
     this.#sent.delete(id);
     this.#inFlight[lane] -= 1;
+    if (lane === "ordinary" && round === undefined) this.#followers -= 1;
     this.#characters -= characters;
     if (!call.isOver) this.#callers -= 1;
     call.onAbandoned = undefined;

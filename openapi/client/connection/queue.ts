@@ -92,13 +92,20 @@ export class Queue {
       this.#isFlushScheduled = false;
       const path = this.#connection.route();
       for (const lane of lanes) {
-        if (this.#waiting[lane].length > 0)
-          this.#flush(lane, lane === "renewal" ? this.#connection.route(true) : path);
+        if (lane === "renewal") this.#flushRenewals(path);
+        else if (this.#waiting[lane].length > 0) this.#flush(lane, path);
         // Renewals and long polls have a message of their own, which a node parses sooner.
         if (lane === "poll" || lane === "ordinary") path.link?.calls?.flush();
       }
     });
   };
+
+  #flushRenewals(others: Path<Link>): void {
+    if (this.#waiting.renewal.length === 0) return;
+    const path = this.#connection.route(true);
+    this.#flush("renewal", path);
+    if (path.link !== others.link) path.link?.calls?.flush();
+  }
 
   /** Sends the calls of a lane in order, until one has to wait. Each may add those that follow it. */
   #flush(lane: Lane, path: Path<Link>, max: number = requestsMax[lane]): void {
@@ -120,7 +127,7 @@ export class Queue {
       if (call.isOver || !call.takeTurn()) {
         // It has timed out here or was aborted, or a write that it follows has failed.
       } else if (call.mayUseLink && calls?.takes(call)) {
-        if (!calls.hasCapacity(lane)) break;
+        if (!calls.hasCapacity(call, lane)) break;
         calls.add(call, lane, call.start(path));
       } else if (mayAwaitLink && this.#connection.awaitsLink(call)) {
         break;

@@ -262,18 +262,24 @@ test("a stopping node answers the calls in flight, rejects later ones, and then 
 });
 
 describe("limits", () => {
-  test("busy sockets are told their share of half the backlog, for as long as they are busy", async () => {
+  test("sockets are told their share of half the backlog only if several were busy at once", async () => {
     let nowMs = 0;
     const shedding = { ...testLimits.shedding, backlogMax: 24 };
     const api = await ownApi({ limits: { shedding }, monotonicMs: () => nowMs });
-    const windowAfter = async (count: number) => {
+    const reads = [];
+    /** A new socket has `count` calls in flight: until the next write, or else only briefly. */
+    const windowAfter = async (count: number, operation: object = get("k")) => {
       const client = await CallClient.open(api);
-      const message = new Promise((resolve) => client.socket.once("answers", resolve));
-      await client.all(callsOf(...Array(count).fill(get("k"))));
-      return (await message).window;
+      reads.push(client.all(callsOf(...Array(count - 1).fill(operation), get("k"))));
+      await client.until(() => client.of("answers").length > 0);
+      return client.of("answers")[0].window;
     };
+    expect([await windowAfter(5), await windowAfter(5)]).toEqual([undefined, undefined]);
+
     const windows = [];
-    for (const count of [4, 3, 4, 4, 4]) windows.push(await windowAfter(count));
+    for (const count of [5, 3, 5, 5, 5]) windows.push(await windowAfter(count, nextRead(api)));
+    await send(api, "POST", "/v1/locks/l/acquire", { body: { ttlMs: 60_000 } });
+    await Promise.all(reads);
     for (nowMs of [1_000, 2_000]) windows.push(await windowAfter(1));
     expect(windows).toEqual([undefined, undefined, 6, 4, 4, 4, undefined]);
   });

@@ -48,6 +48,22 @@ test("a busy node's window limits ordinary calls, but no release, until its answ
   expect(calls).toHaveLength(1 + 40 + 1);
 });
 
+test("writes that follow others leave a busy node's window to the calls that do not", async () => {
+  const { client, flood, pass, finish, calls, node, sockets } = await start(512);
+  node.window = 4;
+  sockets[0].send("calls:writable");
+  await finish(flood(1));
+  calls.length = 0;
+  // Each has its own message, and none but the first counts as a slow round.
+  for (let i = 0; i < 4; i++) {
+    void client.config.put("k", i);
+    await pass(100);
+  }
+  void flood(10);
+  await pass(10);
+  expect(calls.map(({ via }) => via)).toEqual(Array(4 + 3).fill("a"));
+});
+
 test.each([
   [5_000, 4, "overloaded"],
   [30_000, 4, "ok"],
