@@ -289,7 +289,7 @@ class CallRun {
     const onSlow = () => {
       const detail = `${path.endpoint} did not respond within ${Math.round(hedge.afterMs)} ms`;
       this.#isHedged = true;
-      connection.observe({ kind: "timedOut", path });
+      connection.observe({ kind: "timedOut", path, isRenewal: true });
       failed?.(path.endpoint, detail);
       hedge.onSlow();
     };
@@ -333,7 +333,7 @@ class CallRun {
     }
     // A node that is cut off serves stale reads too.
     if (endpoint === undefined && !(kind === "served" && lane === "stale"))
-      connection.observe({ kind, path, tookMs });
+      connection.observe({ kind, path, tookMs, isRenewal: lane === "renewal" });
     if (outcome.kind === "succeeded" && path.link === undefined && batched?.needsWritable)
       this.#requestWrites();
   }

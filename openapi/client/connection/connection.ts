@@ -191,8 +191,9 @@ export class Connection {
 
   /** A renewal subscribes its link to the notices about its lease. */
   #followLeases(): void {
-    const { leases } = this.#parts;
-    const calls = leases.isEmpty ? undefined : this.route(true).link?.calls;
+    const { leases, settings } = this.#parts;
+    if (leases.isEmpty || settings.callsOver !== "socket") return;
+    const calls = this.health.healthyLink?.calls;
     if (calls !== undefined) leases.followOn(calls);
   }
 

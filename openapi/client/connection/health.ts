@@ -29,6 +29,8 @@ export abstract class LinkStatus {
   /** It gets no call until it has answered a ping. */
   isInDoubt = false;
   owesPong = false;
+  /** A renewal has failed at its endpoint since this link last served. */
+  hasFailedRenewal = false;
   /** It gets no new work at all. */
   isRetired = false;
   failure: LinkFailure = { detail: "closed" };
@@ -68,7 +70,12 @@ export type Evidence = "served" | "busy" | "rejected" | "timedOut" | "broken";
 
 export type Observation<Link> =
   /** `tookMs` is set for an attempt that is no long poll. */
-  | { readonly kind: Evidence; readonly path: Path<Link>; readonly tookMs?: number | undefined }
+  | {
+      readonly kind: Evidence;
+      readonly path: Path<Link>;
+      readonly tookMs?: number | undefined;
+      readonly isRenewal?: boolean;
+    }
   | { readonly kind: "greeted"; readonly link: Link; readonly takesCalls: boolean }
   | { readonly kind: "stalled"; readonly link: Link; readonly failure: LinkFailure }
   /** Without `failure`, the node is not to blame. */
@@ -168,13 +175,14 @@ export class Health<Link extends LinkStatus> {
     return this.#endpoint(endpoint).verdict;
   }
 
-  /** A link that is ready: to the current endpoint, a good one or a slow one. Otherwise HTTP. */
+  /** A link that is ready, to the current endpoint or a good one. */
+  get healthyLink(): Link | undefined {
+    return this.readyLink(this.current) ?? this.#readyAt("good");
+  }
+
+  /** A healthy link, or else one to a node that may only be slow. Otherwise HTTP. */
   route(isRenewal = false): Path<Link> {
-    const link =
-      this.readyLink(this.current) ??
-      this.#readyAt("good") ??
-      // A node that is cut off answers pings too, and a renewal has no time to try it again.
-      (isRenewal ? undefined : this.#readyAt("slow"));
+    const link = this.healthyLink ?? (isRenewal ? this.#linkForRenewal() : this.#readyAt("slow"));
     return { endpoint: link?.endpoint ?? this.current, link };
   }
 
@@ -191,6 +199,17 @@ export class Health<Link extends LinkStatus> {
     if (atCurrent === undefined) return { link, needsDial: true };
     // The pong is overdue. Behind a load balancer, a second link may reach another node.
     return { link, needsDial: second === undefined && atCurrent.silentMs >= reviewMs };
+  }
+
+  /**
+   * A renewal is hedged, so it can afford to try a link before it pays for a handshake. But it tries
+   * each only once, because a node that is cut off answers pings too, and only one that may be dead.
+   */
+  #linkForRenewal(): Link | undefined {
+    const untried = this.links.filter((link) => mayCarryCalls(link) && !link.hasFailedRenewal);
+    const slow = untried.find((link) => isReady(link) && this.verdictOf(link.endpoint) === "slow");
+    if (slow !== undefined || this.links.some((link) => link.hasFailedRenewal)) return slow;
+    return untried.find((link) => !isReady(link));
   }
 
   #readyAt(verdict: Verdict): Link | undefined {
@@ -238,6 +257,9 @@ export class Health<Link extends LinkStatus> {
       const { kind, path, tookMs = this.#latencyMs } = observation;
       this.#latencyMs = kind === "served" ? tookMs : Math.max(this.#latencyMs, tookMs);
       this.#weigh(kind, path, nowMs);
+      if (kind === "served" && path.link !== undefined) path.link.hasFailedRenewal = false;
+      if (kind !== "served" && observation.isRenewal)
+        for (const link of this.links) link.hasFailedRenewal ||= link.endpoint === path.endpoint;
       // It was worth waiting for, but another node may be idle.
       if (kind === "served" && (observation.tookMs ?? 0) > this.#options.attemptTimeoutMs)
         this.#fail(path.endpoint, "busy", nowMs);
@@ -273,7 +295,9 @@ export class Health<Link extends LinkStatus> {
     const wantsLink = this.#options.callsOver === "socket" && (isLasting || isFrequent);
     // If an open link takes no calls, the node is too old for them.
     const hasLink = this.find(this.current, isOpen) !== undefined;
-    if (wantsLink && !hasLink && this.mayDial(this.current, "forCalls", nowMs))
+    // While all nodes are slow, the current endpoint changes faster than a handshake ends.
+    const isDialling = this.links.some((link) => link.state === "connecting" && !link.isStream);
+    if (wantsLink && !hasLink && !isDialling && this.mayDial(this.current, "forCalls", nowMs))
       this.#effects.push({ kind: "dial", endpoint: this.current });
     if (watches !== "none") this.#planReturn(watches === "home", nowMs);
     return this.#takeEffects();

@@ -37,7 +37,7 @@ function start(endpoints = ["a", "b", "c"], random = () => 0) {
   return {
     ...{ health, time, observe, dial },
     note: (kind, endpoint, more = {}) =>
-      observe({ kind, path: { endpoint, link: more.link }, tookMs: more.tookMs }),
+      observe({ kind, path: { endpoint, link: more.link }, ...more }),
     open(endpoint: string) {
       const link = dial(endpoint);
       observe({ kind: "greeted", link, takesCalls: true });
@@ -260,11 +260,43 @@ test.each([
 });
 
 describe("while the next endpoint has no link", () => {
-  test("calls stay on the link of a slow node, and renewals leave it", () => {
+  test("calls stay on the link of a slow node, and renewals until one has failed there", () => {
     const { health, open, note, review } = start();
     const link = open("a");
     note("busy", "a", { link });
+    expect([health.route().link, health.route(true).link]).toEqual([link, link]);
+    note("busy", "a", { link, isRenewal: true });
     expect([health.route().link, health.route(true)]).toEqual([link, { endpoint: "b" }]);
+    expect(review(1, { isHolding: true })).toEqual(["dial b"]);
+    for (const kind of ["served", "busy"]) note(kind, "a", { link });
+    expect(health.route(true).link).toBe(link);
+  });
+
+  test("renewals try only one of the links that are in doubt, and another once it answers", () => {
+    const { health, open, note, observe } = start();
+    const [first, second] = [open("a"), open("b")];
+    for (const link of [first, second]) note("timedOut", link.endpoint, { link });
+    expect(health.route(true).link).toBe(first);
+    note("timedOut", "a", { link: first, isRenewal: true });
+    observe({ kind: "ponged", link: first });
+    expect(health.route(true)).toEqual({ endpoint: "c" });
+    observe({ kind: "ponged", link: second });
+    expect(health.route(true).link).toBe(second);
+  });
+
+  test("a renewal that has failed over HTTP does not try that endpoint's link", () => {
+    const { health, open, note } = start();
+    open("a");
+    note("timedOut", "a", { isRenewal: true });
+    expect(health.route(true)).toEqual({ endpoint: "b" });
+  });
+
+  test("a review starts a second handshake only when the first is overdue", () => {
+    const { open, note, dial, observe, review } = start();
+    note("busy", "a", { link: open("a") });
+    const link = dial("c");
+    expect(review(1, { isHolding: true })).toEqual([]);
+    observe({ kind: "stalled", link, failure: { detail: "" } });
     expect(review(1, { isHolding: true })).toEqual(["dial b"]);
   });
 
