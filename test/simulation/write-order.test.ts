@@ -2,6 +2,8 @@
 import { expect, test, vi } from "vitest";
 import { unwrap } from "../../openapi/client/index.ts";
 import { Driver } from "../../src/replica/driver.ts";
+import { thisNode } from "../../src/service/service.ts";
+import { make } from "../src/machine/machine-fixture.ts";
 import { balancerUrl } from "./clients/sdk-network.ts";
 import { SdkProcess } from "./clients/sdk-process.ts";
 import { scriptedWithSdk } from "./scripted-sdk.ts";
@@ -84,6 +86,29 @@ test("a write that is invalid or fails its condition has its own result, and sto
   const results = await resultOf(Promise.all(options.map((one) => config.put("k", 1, one))));
   const outcomes = results.map(({ value, error }) => value?.version ?? error.code);
   expect(outcomes).toEqual([1, "revision_mismatch", 2, "invalid_request", 3]);
+});
+
+test("writes that violate a schema delay no others", async () => {
+  const { config, burst, resultOf } = await start();
+  unwrap(await resultOf(config.schemas.set("k", { type: "number" })));
+  const { values, roundTrips } = await burst(30, (i) => {
+    void config.put("k", "text");
+    return config.put("k", i);
+  });
+  expect(values.map(({ version }) => version)).toEqual(upTo(30));
+  expect(roundTrips).toBeLessThan(5);
+});
+
+test("an addition under a schema does not block one that it follows, and that arrives later", async () => {
+  const { config, cluster, resultOf, pass } = await start();
+  unwrap(await resultOf(config.schemas.set("k", { type: "number" })));
+  const { service } = cluster.leader().process;
+  const add = (requestId, follows?) =>
+    service.execute(make.add("k", 1), { caller: thisNode, requestId, follows, timeoutMs: 3_000 });
+  const second = add("second", ["first"]);
+  await pass(roundTripMs);
+  const results = await resultOf(Promise.all([add("first"), second]));
+  expect(results.map(({ value }) => value?.version)).toEqual([1, 2]);
 });
 
 test("more writes than the retry budget keep their order through a crash of every node", async () => {

@@ -1,6 +1,7 @@
 import { Socket } from "node:net";
-import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { RateLimiter } from "../../../api/limits/rate-limiter.ts";
+import { createClient, unwrap } from "../../../openapi/client/index.ts";
 import { TokenBucket } from "../../../src/flow/limits.ts";
 import type { Caller } from "../../../src/service/service.ts";
 import { recordRefusal } from "../../kit/api/contract-recorder.ts";
@@ -248,4 +249,20 @@ test("a connection that closed before its caller was known is not metered for ev
   rateLimiter.tick();
   rateLimiter.tick();
   expect(looks).toBe(1);
+});
+
+test("a client's writes to one key keep their order while the limit rejects some", async () => {
+  const limited = await startGuardedApi({
+    limits: { principals: { ...none, requestsPerSecond: 100 } },
+  });
+  const token = await limited.principal([{ kind: "config", verbs: ["write"], prefix: "" }]);
+  let retries = 0;
+  const hooks = { retry: () => retries++ };
+  const client = createClient({ endpoints: [limited.on.url], token, hooks });
+  onTestFinished(() => limited.on.stop());
+  onTestFinished(() => client.close());
+  const numbers = Array.from({ length: 180 }, (_, i) => i + 1);
+  const puts = await Promise.all(numbers.map((i) => unwrap(client.config.put("k", i))));
+  expect(puts.map(({ version }) => version)).toEqual(numbers);
+  expect(retries).toBeGreaterThan(0);
 });
