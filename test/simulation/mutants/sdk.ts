@@ -83,6 +83,30 @@ export const sdkMutants: readonly Mutant[] = [
     ],
   },
   {
+    name: "renewal-skips-open-links",
+    why: "After a pause of all nodes, each renewal pays for a handshake.",
+    caughtBy: "test/openapi/client/health.test.ts",
+    edits: [
+      {
+        file: "openapi/client/connection/health.ts",
+        find: "this.#linkForRenewal()",
+        replace: "undefined",
+      },
+    ],
+  },
+  {
+    name: "client-ignores-window",
+    why: "A surge waits in the log, ahead of the renewals.",
+    caughtBy: "test/openapi/client/call-queue.test.ts",
+    edits: [
+      {
+        file: "openapi/client/connection/link-calls.ts",
+        find: "this.share = window",
+        replace: "this.share = undefined",
+      },
+    ],
+  },
+  {
     name: "apply-ignores-follows",
     why: "A client's later writes pass one in the middle that must be retried.",
     caughtBy: "test/simulation/write-order.test.ts",
