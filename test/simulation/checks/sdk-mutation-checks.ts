@@ -31,7 +31,11 @@ export function checkSdkMutations(
 
 /** Calls with the same mark cannot be told apart, so they are counted. */
 function explains(calls: readonly SdkMutation[], applied: readonly Execution[]): boolean {
-  const possible = calls.filter(({ outcome }) => outcome !== "nothing");
+  // Each attempt of a renewal runs anew, and the lease may end between two of them.
+  const possible = calls.filter(
+    ({ outcome, mark, code }) =>
+      outcome !== "nothing" || (mark.startsWith("keepAlive ") && code === "lease_not_found"),
+  );
   if (applied.length > possible.length && !possible.some(({ mayRepeat }) => mayRepeat))
     return false;
   return calls.every(
