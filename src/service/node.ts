@@ -366,6 +366,10 @@ export class KeyholdNode implements KeyholdService {
     return longPoll ?? written;
   }
 
+  hasExecuted(options: WriteOptions): boolean {
+    return this.#writer.hasExecuted(options);
+  }
+
   awaitFollowed(options: WriteOptions): Promise<Result<null, ServiceError>> {
     return this.#writer.awaitFollowed(options);
   }

@@ -10,7 +10,12 @@ import type { ChangesCursor, ConfigEntry, QueryResults } from "../../machine/que
 import { deletionType, isStagedKey, stagedRoot } from "../../machine/rule-keys.ts";
 import { type Revision, type RolloutPlan, toRevision } from "../../machine/types.ts";
 import type { ReadOptions, ServiceError } from "../types.ts";
-import { type CompoundCall, commitIfUnchanged, readRecord } from "./compound-call.ts";
+import {
+  type CompoundCall,
+  commitIfUnchanged,
+  readRecord,
+  unlessExecuted,
+} from "./compound-call.ts";
 
 /** A change request at the revision of its staged keys. */
 export type ChangeRequestName = { readonly id: Revision; readonly revision: Revision };
@@ -144,7 +149,7 @@ export async function stagedEntriesOf(
   } while (after !== null);
 
   if (staged[0] === undefined || reviewOf(staged[0].record).id !== id)
-    return err({ kind: "reviewConflict", cause: "outdated", key: null });
+    return unlessExecuted(call, { kind: "reviewConflict", cause: "outdated", key: null });
   // The command's own denial would name a key that the caller may not know of.
   if (!staged.every(({ key }) => mayKnow(self.value, "config", key)))
     return err(denied({ kind: "config", verb: "read", prefix: stagedRoot }));
@@ -235,9 +240,10 @@ export async function approveChange(
     return found;
   if (!found.ok || found.value?.record.modRevision !== revision) {
     const current = await readRecord(call, stagedKey);
-    return current.ok
-      ? err({ kind: "revisionMismatch", actual: current.value.modRevision })
-      : current;
+    return unlessExecuted(
+      call,
+      current.ok ? { kind: "revisionMismatch", actual: current.value.modRevision } : current.error,
+    );
   }
   if (needsWholeChangeRequest(found.value.record))
     return err({ kind: "partOfRequest", key, id: reviewOf(found.value.record).id });

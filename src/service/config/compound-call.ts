@@ -11,7 +11,7 @@ import type { KeyholdService, ReadOptions, ServiceError, WriteOptions } from "..
 
 /** One client request that takes several calls to the service. */
 export type CompoundCall = {
-  readonly service: Pick<KeyholdService, "read" | "execute" | "status">;
+  readonly service: Pick<KeyholdService, "read" | "execute" | "hasExecuted" | "status">;
   /** The timeout of the whole request. */
   readonly timeoutMs: number;
   /** At least 1. */
@@ -31,6 +31,19 @@ export async function readRecord(
   const found = await service.read({ kind: "config", key, revision }, reads());
   if (!found.ok) return found;
   return found.value === null ? err({ kind: "keyNotFound" }) : ok(found.value.record);
+}
+
+/**
+ * Fails a call whose command cannot be built from history. If an earlier attempt has run, that history
+ * was compacted since, and `error` would wrongly say that nothing was written.
+ */
+export function unlessExecuted(
+  { service, writes }: CompoundCall,
+  error: ServiceError,
+): Result<never, ServiceError> {
+  return service.hasExecuted(writes())
+    ? err({ kind: "requestForgotten", requestId: "" })
+    : err(error);
 }
 
 /**

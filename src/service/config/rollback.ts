@@ -24,6 +24,7 @@ import {
   checkWritePermission,
   commitIfUnchanged,
   readNext,
+  unlessExecuted,
 } from "./compound-call.ts";
 
 /** Reads the version to which a rollback of one key returns. */
@@ -35,8 +36,11 @@ export async function versionToRestore(
   const allowed = await checkWritePermission(call, key);
   if (!allowed.ok) return allowed;
   const found = await call.service.read({ kind: "configVersion", key, revision }, call.reads());
-  if (!found.ok) return found;
-  return found.value === null ? err({ kind: "keyNotFound" }) : ok(found.value.record);
+  if (!found.ok)
+    return found.error.kind === "compacted" ? unlessExecuted(call, found.error) : found;
+  return found.value === null
+    ? unlessExecuted(call, { kind: "keyNotFound" })
+    : ok(found.value.record);
 }
 
 /**
@@ -89,7 +93,7 @@ export async function revisionAtTime(
     after = page.value.next;
   } while (after !== null);
   if (horizon !== null)
-    return err({
+    return unlessExecuted(call, {
       kind: "compacted",
       compactRevision: call.service.status().compactRevision,
       missing: { horizon },
@@ -183,7 +187,8 @@ export async function rollbackPrefix(
 ): Promise<Result<RolledBack, RollbackError>> {
   const { comment } = request;
   const found = await planRollback(call, request);
-  if (!found.ok) return found;
+  if (!found.ok)
+    return found.error.kind === "compacted" ? unlessExecuted(call, found.error) : found;
   const { fromRevision, steps, skipped, ...rest } = found.value;
   const writes = steps.map(({ key, old }): Write => {
     if (old === undefined) return { kind: "delete", key };

@@ -49,12 +49,15 @@ export class Predecessors {
     if (requestId !== null) this.#proposals.delete(requestId);
   }
 
+  isApplied(requestId: string, caller: Caller): boolean {
+    const principal = caller.kind === "principal" ? caller.name : undefined;
+    return hasOutcome(this.#tables, principal, requestId);
+  }
+
   /** The first predecessor that a write must still wait for. */
   #missingFor({ follows, caller, proposedAfter }: Successor): string | undefined {
-    const principal = caller.kind === "principal" ? caller.name : undefined;
     return follows.find(
-      (id) =>
-        (this.#proposals.get(id) ?? 0) <= proposedAfter && !hasOutcome(this.#tables, principal, id),
+      (id) => (this.#proposals.get(id) ?? 0) <= proposedAfter && !this.isApplied(id, caller),
     );
   }
 

@@ -164,6 +164,10 @@ export class Writer {
     }
   }
 
+  hasExecuted({ caller, requestId }: WriteOptions): boolean {
+    return requestId !== null && this.#parts.store.predecessors.isApplied(requestId, caller);
+  }
+
   async awaitFollowed(
     { follows = [], caller, timeoutMs }: WriteOptions,
     proposedAfter = 0,

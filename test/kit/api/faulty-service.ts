@@ -151,6 +151,8 @@ export class FaultyService implements KeyholdService {
 
   isNoOp: KeyholdService["isNoOp"] = (command, caller) => this.#service.isNoOp(command, caller);
 
+  hasExecuted: KeyholdService["hasExecuted"] = (options) => this.#service.hasExecuted(options);
+
   awaitFollowed: KeyholdService["awaitFollowed"] = (options) =>
     this.#service.awaitFollowed(options);
   catchUp: KeyholdService["catchUp"] = (options) => this.#service.catchUp(options);

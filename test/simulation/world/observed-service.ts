@@ -13,6 +13,7 @@ export function observedService(service: KeyholdService, touched: () => void): K
   return {
     execute: (command, options) => observed(service.execute(command, options)),
     awaitFollowed: (options) => observed(service.awaitFollowed(options)),
+    hasExecuted: (options) => service.hasExecuted(options),
     check: (command, options) => observed(service.check(command, options)),
     acquire: (command, options) => observed(service.acquire(command, options)),
     read: (query, options) => observed(service.read(query, options)),
