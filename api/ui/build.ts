@@ -66,8 +66,8 @@ function replacing(file: string, functions: Readonly<Record<string, string>>): P
         let contents = readFileSync(path, "utf8");
         for (const [name, value] of Object.entries(functions))
           contents = contents.replace(
-            new RegExp(`function ${name}\\b`),
-            `const ${name} = ${value}; function omitted_${name}`,
+            new RegExp(`(async )?function ${name}\\b`),
+            `const ${name} = ${value}; $1function omitted_${name}`,
           );
         return { loader: "ts", contents };
       }),
@@ -76,10 +76,11 @@ function replacing(file: string, functions: Readonly<Record<string, string>>): P
 
 const nothing = "() => undefined";
 
-/** The console only inspects and breaks locks, sends no patches and has no hooks. */
+/** The console only inspects and breaks locks, sends no patches, and has no hooks or validators. */
 const withoutUnusedCalls = [
   replacing("locks/locks.ts", { createLockClient: "createLockAdmin" }),
   replacing("config/update.ts", { createPatch: nothing }),
+  replacing("config/schema.ts", { checkValue: nothing }),
   replacing("connection/transport.ts", { withHooks: "(call) => call" }),
 ];
 
