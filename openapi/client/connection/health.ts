@@ -40,6 +40,8 @@ export abstract class LinkStatus {
   unusedReviews = 0;
   failingSinceMs: number | undefined;
   reviews = 0;
+  /** Until this many reviews, its node may still be working off the backlog of a pause. */
+  backlogUntil = 0;
   /** Since a large message was seen arriving, behind which an answer would have to wait. */
   reviewsSinceBulk = Number.POSITIVE_INFINITY;
 
@@ -261,8 +263,9 @@ export class Health<Link extends LinkStatus> {
       if (kind !== "served" && observation.isRenewal)
         for (const link of this.links) link.hasFailedRenewal ||= link.endpoint === path.endpoint;
       // It was worth waiting for, but another node may be idle.
-      if (kind === "served" && (observation.tookMs ?? 0) > this.#options.attemptTimeoutMs)
-        this.#fail(path.endpoint, "busy", nowMs);
+      const isLate = (observation.tookMs ?? 0) > this.#options.attemptTimeoutMs;
+      const isExpected = path.link !== undefined && path.link.reviews < path.link.backlogUntil;
+      if (kind === "served" && isLate && !isExpected) this.#fail(path.endpoint, "busy", nowMs);
     } else if (observation.link.state !== "closed") this.#observeLink(observation, nowMs);
     return this.#takeEffects();
   }
@@ -404,11 +407,21 @@ export class Health<Link extends LinkStatus> {
     link.quietReviews = 0;
   }
 
-  /** The node was only slow. Returning to it is cheaper than a handshake with the next one. */
+  /**
+   * The node was only slow, and the next one is no faster unless it has connected by now. Its
+   * handshake is given up, so that it is not added to that node's backlog.
+   */
   #revive(link: Link): void {
-    if (!isSilent(link) || link.isStream) return;
-    this.#endpoint(link.endpoint).verdict = "good";
-    if (this.find(this.current, isOpen) === undefined) this.current = link.endpoint;
+    const wasLate = isSilent(link) || (link.isInDoubt && link.silentMs >= reviewMs);
+    if (!wasLate || link.isStream) return;
+    const hasMoved = this.find(this.current, isOpen) !== undefined;
+    if (isSilent(link) || !hasMoved) this.#endpoint(link.endpoint).verdict = "good";
+    if (hasMoved) return;
+    this.current = link.endpoint;
+    link.backlogUntil = link.reviews + surplusMs / reviewMs;
+    for (const other of this.links)
+      if (other.state !== "open" && other.endpoint !== link.endpoint)
+        this.#effects.push({ kind: "close", link: other });
   }
 
   /** A slow node ends the oldest handshake first, so only that one is worth keeping. */

@@ -291,6 +291,28 @@ describe("while the next endpoint has no link", () => {
     expect(health.route(true)).toEqual({ endpoint: "b" });
   });
 
+  test.each([2, 4])("a node that answers after %i reviews ends the failover", (reviews) => {
+    const { health, open, note, dial, observe, review } = start();
+    const link = open("a");
+    note("timedOut", "a", { link });
+    dial("b");
+    review(reviews);
+    expect(observe({ kind: "ponged", link })).toEqual(["close b"]);
+    note("served", "a", { link, tookMs: 5_000 });
+    expect([health.current, health.verdictOf("a")]).toEqual(["a", "good"]);
+    review(10);
+    note("served", "a", { link, tookMs: 5_000 });
+    expect([health.current, health.verdictOf("a")]).toEqual(["b", "slow"]);
+  });
+
+  test("a node that answers a ping at once may be cut off, so the failover continues", () => {
+    const { health, open, note, dial, observe } = start();
+    const link = open("a");
+    note("timedOut", "a", { link });
+    dial("b");
+    expect([observe({ kind: "ponged", link }), health.current]).toEqual([[], "b"]);
+  });
+
   test("a review starts a second handshake only when the first is overdue", () => {
     const { open, note, dial, observe, review } = start();
     note("busy", "a", { link: open("a") });
