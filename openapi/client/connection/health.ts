@@ -412,12 +412,15 @@ export class Health<Link extends LinkStatus> {
    * handshake is given up, so that it is not added to that node's backlog.
    */
   #revive(link: Link): void {
-    const wasLate = isSilent(link) || (link.isInDoubt && link.silentMs >= reviewMs);
-    if (!wasLate || link.isStream) return;
+    // A failover must get its turn, however slow the network is.
+    const mayStay = !link.isRetired && link.reviews >= link.backlogUntil;
+    const isPongLate = link.isInDoubt && link.silentMs > reviewMs && !link.hasFailedRenewal;
+    if (link.isStream || !(isSilent(link) || (isPongLate && mayStay))) return;
     const hasMoved = this.find(this.current, isOpen) !== undefined;
     if (isSilent(link) || !hasMoved) this.#endpoint(link.endpoint).verdict = "good";
     if (hasMoved) return;
     this.current = link.endpoint;
+    if (!mayStay) return;
     link.backlogUntil = link.reviews + surplusMs / reviewMs;
     for (const other of this.links)
       if (other.state !== "open" && other.endpoint !== link.endpoint)

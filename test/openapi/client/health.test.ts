@@ -291,7 +291,7 @@ describe("while the next endpoint has no link", () => {
     expect(health.route(true)).toEqual({ endpoint: "b" });
   });
 
-  test.each([2, 4])("a node that answers after %i reviews ends the failover", (reviews) => {
+  test.each([3, 4])("a node that answers after %i reviews ends the failover", (reviews) => {
     const { health, open, note, dial, observe, review } = start();
     const link = open("a");
     note("timedOut", "a", { link });
@@ -305,12 +305,18 @@ describe("while the next endpoint has no link", () => {
     expect([health.current, health.verdictOf("a")]).toEqual(["b", "slow"]);
   });
 
-  test("a node that answers a ping at once may be cut off, so the failover continues", () => {
-    const { health, open, note, dial, observe } = start();
-    const link = open("a");
+  test.each([
+    ["is on time, as that of a cut-off node is", 2, {}],
+    ["follows a failed renewal", 3, { hasFailedRenewal: true }],
+    ["is from a retired link", 4, { isRetired: true }],
+    ["is from a link that has just ended another", 4, { backlogUntil: 10 }],
+  ])("the failover continues after a pong that %s", (_, reviews, state) => {
+    const { open, note, dial, observe, review } = start();
+    const link = Object.assign(open("a"), state);
     note("timedOut", "a", { link });
     dial("b");
-    expect([observe({ kind: "ponged", link }), health.current]).toEqual([[], "b"]);
+    review(reviews);
+    expect(observe({ kind: "ponged", link })).toEqual([]);
   });
 
   test("a review starts a second handshake only when the first is overdue", () => {
