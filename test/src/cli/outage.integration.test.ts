@@ -42,10 +42,13 @@ test("every command that an outage ends names the last failure, and an ordinary 
     snapshot: start("snapshot save copy"),
     env: start("env app/ --timeout 2s -- true"),
   };
-  for (const command of [early.waiting, late.job, late.render]) {
+  for (const command of [late.job, late.render]) {
     await expect.poll(() => command.stderr).toContain("ECONNREFUSED");
     command.child.kill("SIGINT");
   }
+  // Its only notice may name the connection that broke, and not the refusals since.
+  await expect.poll(() => early.waiting.stderr).toContain("Still waiting for a response");
+  early.waiting.child.kill("SIGINT");
 
   const expectEnd = async (command: Running, status: number, ...lines: RegExp[]) => {
     const ended = await command.ended();
