@@ -1,6 +1,6 @@
 /**
  * Tells a leak from a plateau, on the node that is never restarted. Large writes raise resident
- * memory for good, because glibc keeps what the node frees. So memory in use must stay flat, and
+ * memory permanently, because glibc keeps what the node frees. So memory in use must stay flat, and
  * resident memory must level off. A level is the median of a quarter of the run: a leak raises it,
  * and a burst does not.
  */
