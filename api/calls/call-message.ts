@@ -18,7 +18,11 @@ export type Call = Schemas["SocketCall"];
 
 type CallMessage = {
   readonly token: string | undefined;
-  readonly calls: readonly { readonly id: number; readonly checked: Result<Call, Problem> }[];
+  readonly calls: readonly {
+    readonly id: number;
+    readonly unchecked: Fields;
+    readonly checked: Result<Call, Problem>;
+  }[];
   readonly cancel: readonly number[];
 };
 
@@ -65,7 +69,11 @@ export function compileCallParser(contract: Contract): (text: unknown) => CallMe
       return callOf(call, emptied !== undefined);
     };
     noteSpelling(body, emptied ?? text, nestingMax);
-    return { token, cancel, calls: calls.map((call) => ({ id: call.id, checked: check(call) })) };
+    return {
+      token,
+      cancel,
+      calls: calls.map((call) => ({ id: call.id, unchecked: call, checked: check(call) })),
+    };
   };
 }
 

@@ -22,6 +22,7 @@ import { isUrgent, rejectionOf } from "../limits/admission.ts";
 import { respondWithinMs } from "../limits/request-timeout.ts";
 import type { RouteResult } from "../operations/handler.ts";
 import { fullPollMs } from "../operations/long-poll.ts";
+import { noteIfRejected } from "../operations/rejected-writes.ts";
 import { executeOperation, readsOnly } from "../rest/batches/batch-operations.ts";
 import type { CallServer, CallSession, CallSocket, WatchContext } from "../watch/context.ts";
 import type { NoticeSink } from "../watch/lock-notices.ts";
@@ -183,7 +184,8 @@ class SocketCalls implements CallSession {
 
     // This precedes authentication, so that calls that wait for it are limited and can be cancelled.
     const accepted: Pending[] = [];
-    for (const { id, checked } of message.calls) {
+    for (const { id, unchecked, checked } of message.calls) {
+      if (!checked.ok) noteIfRejected(this.#context.service, 400, unchecked["operation"]);
       const pending = checked.ok ? this.#accept(checked.value, receivedAtMs) : checked;
       if (pending.ok) accepted.push(pending.value);
       else this.#reject(checked.ok ? checked.value : { id }, pending.error, receivedAtMs);

@@ -24,6 +24,7 @@ import type { BodySize } from "../http/request-body.ts";
 import type { FlowControl } from "../limits/flow-control.ts";
 import { requestTimeoutOf } from "../limits/request-timeout.ts";
 import type { RouteResult } from "../operations/handler.ts";
+import { noteIfRejected } from "../operations/rejected-writes.ts";
 
 export type RouterContext = AdmitContext &
   Pick<FlowControl, "bodyWriter"> & { readonly contract: Contract };
@@ -106,7 +107,10 @@ export function createRouter(app: Express, context: RouterContext): Router {
         if (hasBackpressure && request.method !== "HEAD")
           return serveRead(route, request, response);
         const reply = await handle(route, request, response);
-        if (reply !== null) context.responder.send(response, reply);
+        if (reply === null) return;
+        context.responder.send(response, reply);
+        const idempotencyKey = request.headers["idempotency-key"];
+        noteIfRejected(context.service, reply.status, { idempotencyKey });
       });
     },
   };

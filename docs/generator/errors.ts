@@ -61,7 +61,7 @@ const overloads: Record<OverloadLimit, string> = {
     "The result does not fit into the batch's response or the socket's output. Send this read as a separate request.",
   callsInFlight:
     "Too many calls on one Socket.IO connection have no answer yet. With the title `Client has a backlog`, the call waited too long in the SDK.",
-  followsMs: "A write that this one `follows` has not reached the log in time.",
+  followsMs: "A write that this one `follows` was rejected, or has not reached the log in time.",
   heavyRequestsMax:
     "An expensive request, such as a rollback or a wide transaction, waited half its timeout for a slot.",
   refusalsAtOnceMax:

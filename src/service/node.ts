@@ -374,6 +374,10 @@ export class KeyholdNode implements KeyholdService {
     return this.#writer.awaitFollowed(options);
   }
 
+  noteRejected(requestId: string): void {
+    this.#store.predecessors.rejected(requestId);
+  }
+
   check(command: CommandBody, options: CallOptions): Promise<Result<null, ServiceError>> {
     return this.#writer.check(command, options);
   }

@@ -364,6 +364,8 @@ export interface KeyholdService {
    * Call it before the write takes a slot that they may still need.
    */
   awaitFollowed(options: WriteOptions): Promise<Result<null, ServiceError>>;
+  /** The request is malformed or was denied, so the writes that follow it stop waiting. */
+  noteRejected(requestId: string): void;
   /** Whether this node has applied an earlier attempt of the request, and still remembers it. */
   hasExecuted(options: WriteOptions): boolean;
   /** Runs the schema validation of a write without executing it. */

@@ -1,5 +1,5 @@
 // A client's concurrent writes to one key, at a round trip of 20 ms in virtual time.
-import { expect, test, vi } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { unwrap } from "../../openapi/client/index.ts";
 import { Driver } from "../../src/replica/driver.ts";
 import { thisNode } from "../../src/service/service.ts";
@@ -11,12 +11,12 @@ import { scriptedWithSdk } from "./scripted-sdk.ts";
 const roundTripMs = 20;
 const upTo = (length: number) => Array.from({ length }, (_, i) => i + 1);
 
-async function start({ isWarm = true, voters = 1 } = {}) {
+async function start({ isWarm = true, voters = 1, options = {} } = {}) {
   const world = await scriptedWithSdk(voters);
   const { network, cluster, resultOf, pass } = world;
   // The jitter reorders requests that have a connection each.
   network.delayMs = () => roundTripMs / 2 + network.random.fraction();
-  const { client, machine } = world.startProgram();
+  const { client, machine } = world.startProgram(cluster.nodes, options);
   for (const _ of upTo(isWarm ? 15 : 0)) {
     await resultOf(client.config.put("warm", 1));
     await pass(100);
@@ -86,6 +86,37 @@ test("a write that is invalid or fails its condition has its own result, and sto
   const results = await resultOf(Promise.all(options.map((one) => config.put("k", 1, one))));
   const outcomes = results.map(({ value, error }) => value?.version ?? error.code);
   expect(outcomes).toEqual([1, "revision_mismatch", 2, "invalid_request", 3]);
+});
+
+const malformed = {
+  "a long comment": (config) => config.put("k", 0, { comment: "x".repeat(2_000) }),
+  "a repeated key": (config) => config.transact({ writes: Array(2).fill({ key: "k", value: 0 }) }),
+  "a large value": (config) => config.put("k", Buffer.alloc(2 ** 20 + 1)),
+};
+
+describe.each([
+  ["on a socket", "socket", writes.puts],
+  ["in batches", "rest", writes.puts],
+  ["in requests of their own", "rest", writes["puts of bytes"]],
+])("writes %s", (_, callsOver, write) => {
+  test.each(Object.keys(malformed))("do not wait for one with %s", async (name) => {
+    const { config, burst, pass } = await start({ options: { callsOver } });
+    // A busy client gets a socket, and then the right to write on it.
+    for (const _ of upTo(3)) {
+      await burst(20, (i) => config.put(`warm/${i}`, 1));
+      await pass(200);
+    }
+    const rejected = [];
+    const { values, roundTrips } = await burst(9, (i) => {
+      if (i % 3 === 1) rejected.push(malformed[name](config));
+      return write(config, i);
+    });
+    expect(values.map(({ version }) => version)).toEqual(upTo(9));
+    for (const { error } of await Promise.all(rejected))
+      expect(error.code).toBe(name === "a large value" ? "too_large" : "invalid_request");
+    // One wait at the node would take over 30.
+    expect(roundTrips).toBeLessThan(20);
+  });
 });
 
 test("writes that violate a schema delay no others", async () => {

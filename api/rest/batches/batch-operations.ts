@@ -2,6 +2,7 @@
 // route, so that all give the same result.
 
 import { socketOperations } from "../../../openapi/generated/operations.ts";
+import { problems } from "../../../openapi/generated/problems.ts";
 import { unreachable } from "../../../src/base/assert.ts";
 import { extended } from "../../../src/base/objects.ts";
 import { err, type Result } from "../../../src/base/result.ts";
@@ -41,6 +42,7 @@ import {
   release,
   verify,
 } from "../../operations/locks.ts";
+import { noteIfRejected } from "../../operations/rejected-writes.ts";
 import { deleteEntry, readEntry, writeEntry } from "../config/config-routes.ts";
 import { add } from "../config/counter-routes.ts";
 import { transact } from "../config/transaction.ts";
@@ -125,7 +127,9 @@ export async function executeOperation(
   context: OperationContext,
 ): Promise<RouteResult> {
   try {
-    return await dispatch(operation, call, context);
+    const result = await dispatch(operation, call, context);
+    if (!result.ok) noteIfRejected(context.service, problems[result.error.code].status, operation);
+    return result;
   } catch (error) {
     const fields = { err: error, route: operation.operation, traceId: call.traceId() };
     context.logger.error(fields, "operation failed");

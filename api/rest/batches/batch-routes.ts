@@ -21,6 +21,7 @@ import type { FlowControl } from "../../limits/flow-control.ts";
 import { isPatient } from "../../limits/request-timeout.ts";
 import { batchBytesMax } from "../../limits/work-queues.ts";
 import { type RouteResult, splicedJson } from "../../operations/handler.ts";
+import { noteIfRejected } from "../../operations/rejected-writes.ts";
 import type { WatchContext } from "../../watch/context.ts";
 import { checkJsonType, type Exchange, type Router } from "../router.ts";
 import {
@@ -131,8 +132,11 @@ async function runBatch(
     exchange.bytes.length <= smallRequestBytesMax &&
     !all.some((one) => one.ok && isUrgent(one.value.operation));
   const delayWithinMs = mayDelay ? exchange.timeoutMs : undefined;
-  const started = all.map((checked) => {
-    if (!checked.ok) return results.text(err(conditions.explain(checked.error)));
+  const started = all.map((checked, i) => {
+    if (!checked.ok) {
+      noteIfRejected(context.service, 400, operations[i]);
+      return results.text(err(conditions.explain(checked.error)));
+    }
     const operation = checked.value;
     const { caller, isShed } = exchange;
     const arrival = { operation: operation.operation, caller, isShed, delayWithinMs };

@@ -2,7 +2,16 @@ import type { Caller } from "../../machine/caller.ts";
 import { hasOutcome } from "../../machine/state/requests.ts";
 import type { TableWriter } from "../../machine/state/tables.ts";
 
+/** Successors arrive soon after a rejection. One that comes too late waits until its deadline. */
+const absentMax = 1_024;
+/**
+ * A client resends a successor at once, perhaps before it has heard of the rejection. After this many
+ * attempts the successor waits, so that a late or lost response causes no busy loop.
+ */
+const earlyFailuresMax = 3;
+
 type Successor = {
+  readonly requestId: string | null;
   /** The request IDs of its predecessors. */
   readonly follows: readonly string[];
   readonly caller: Caller;
@@ -28,6 +37,8 @@ export class Predecessors {
   readonly #proposals = new Map<string, number>();
   /** By the first predecessor that each lacks. */
   readonly #waiters = new Map<string, Waiter[]>();
+  /** Requests that ended without a proposal, oldest first, and how often each may still fail others. */
+  readonly #absent = new Map<string, number>();
   #lastNumber = 0;
   #isClosed = false;
 
@@ -39,6 +50,7 @@ export class Predecessors {
   proposed(requestId: string | null): number {
     this.#lastNumber += 1;
     if (requestId !== null) {
+      this.#absent.delete(requestId);
       this.#proposals.set(requestId, this.#lastNumber);
       this.#wake(requestId);
     }
@@ -47,6 +59,11 @@ export class Predecessors {
 
   settled(requestId: string | null): void {
     if (requestId !== null) this.#proposals.delete(requestId);
+  }
+
+  /** The request is malformed or was denied, so the chain behind it would wait in vain. */
+  rejected(requestId: string): void {
+    this.#markAbsent(requestId, earlyFailuresMax);
   }
 
   isApplied(requestId: string, caller: Caller): boolean {
@@ -61,8 +78,12 @@ export class Predecessors {
     );
   }
 
-  /** Resolves with false at the deadline. At shutdown, the proposal itself fails. */
+  /**
+   * Resolves with false at the deadline, or when a predecessor is absent. At shutdown, the proposal
+   * itself fails.
+   */
   wait(successor: Successor, deadlineMs: number): Promise<boolean> {
+    if (successor.requestId !== null) this.#absent.delete(successor.requestId);
     return new Promise((settle) => this.#add({ ...successor, deadlineMs, settle }));
   }
 
@@ -90,7 +111,27 @@ export class Predecessors {
   #add(waiter: Waiter): void {
     const id = this.#isClosed ? undefined : this.#missingFor(waiter);
     if (id === undefined) waiter.settle(true);
+    else if (this.#absent.has(id)) this.#failEarly(waiter, id);
     else if (this.#waiters.get(id)?.push(waiter) === undefined) this.#waiters.set(id, [waiter]);
+  }
+
+  #failEarly({ requestId, settle }: Waiter, absentId: string): void {
+    settle(false);
+    // Deferred, because a chain can be longer than the stack is deep.
+    void Promise.resolve().then(() => {
+      const left = (this.#absent.get(absentId) ?? 0) - 1;
+      if (left > 0) this.#absent.set(absentId, left);
+      else this.#absent.delete(absentId);
+      // This one will be resent, so the retries of its own successors must wait for it.
+      if (requestId !== null) this.#markAbsent(requestId, 1);
+    });
+  }
+
+  #markAbsent(id: string, failures: number): void {
+    this.#absent.set(id, failures);
+    const [oldest = id] = this.#absent.keys();
+    if (this.#absent.size > absentMax) this.#absent.delete(oldest);
+    this.#wake(id);
   }
 
   #wake(id: string): void {

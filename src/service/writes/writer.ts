@@ -169,12 +169,12 @@ export class Writer {
   }
 
   async awaitFollowed(
-    { follows = [], caller, timeoutMs }: WriteOptions,
+    { requestId, follows = [], caller, timeoutMs }: WriteOptions,
     proposedAfter = 0,
   ): Promise<Result<null, Overloaded>> {
     const { store, clock } = this.#parts;
     const waitMs = Math.max(0, Math.round(followsShare * timeoutMs));
-    const successor = { follows, caller, proposedAfter };
+    const successor = { requestId, follows, caller, proposedAfter };
     const mayPropose = await store.predecessors.wait(successor, clock.monotonicMs() + waitMs);
     return mayPropose ? ok(null) : err(overloaded("followsMs", waitMs));
   }

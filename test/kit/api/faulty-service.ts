@@ -155,6 +155,7 @@ export class FaultyService implements KeyholdService {
 
   awaitFollowed: KeyholdService["awaitFollowed"] = (options) =>
     this.#service.awaitFollowed(options);
+  noteRejected: KeyholdService["noteRejected"] = (id) => this.#service.noteRejected(id);
   catchUp: KeyholdService["catchUp"] = (options) => this.#service.catchUp(options);
 
   statusFor: KeyholdService["statusFor"] = (options) => {

@@ -12,6 +12,7 @@ export function observedService(service: KeyholdService, touched: () => void): K
   };
   return {
     execute: (command, options) => observed(service.execute(command, options)),
+    noteRejected: (requestId) => service.noteRejected(requestId),
     awaitFollowed: (options) => observed(service.awaitFollowed(options)),
     hasExecuted: (options) => service.hasExecuted(options),
     check: (command, options) => observed(service.check(command, options)),

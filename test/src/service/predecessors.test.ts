@@ -1,0 +1,47 @@
+import { setImmediate } from "node:timers/promises";
+import { expect, test } from "vitest";
+import { thisNode } from "../../../src/service/service.ts";
+import { Predecessors } from "../../../src/service/writes/predecessors.ts";
+import { MachineFixture } from "../machine/machine-fixture.ts";
+
+function start() {
+  const predecessors = new Predecessors(new MachineFixture().tables);
+  const follow = (requestId: string, id: string) => {
+    const successor = { requestId, follows: [id], caller: thisNode, proposedAfter: 0 };
+    const ended = predecessors.wait(successor, 1_000).then((may) => (may ? "goes" : "fails"));
+    return Promise.race([ended, setImmediate("waits")]);
+  };
+  return { predecessors, follow };
+}
+
+test("a rejection fails the whole chain behind it, and no other write", async () => {
+  const { predecessors, follow } = start();
+  const chain = Array.from({ length: 10_000 }, (_, i) => follow(`${i + 1}`, `${i}`));
+  const other = follow("b", "a");
+  predecessors.rejected("0");
+  expect(new Set(await Promise.all(chain))).toEqual(new Set(["fails"]));
+  expect(await other).toBe("waits");
+});
+
+test("a client that has not heard of a rejection cannot retry in a busy loop", async () => {
+  const { predecessors, follow } = start();
+  predecessors.rejected("a");
+  const outcomes = [];
+  for (let i = 0; i < 4; i++) outcomes.push(await follow("b", "a"));
+  expect(outcomes).toEqual(["fails", "fails", "fails", "waits"]);
+});
+
+test("the retry of a chain may arrive in any order", async () => {
+  const { predecessors, follow } = start();
+  predecessors.rejected("a");
+  expect([await follow("b", "a"), await follow("c", "b")]).toEqual(["fails", "fails"]);
+  const retry = follow("c", "b");
+  predecessors.proposed("b");
+  expect(await retry).toBe("goes");
+});
+
+test("only the latest rejections are remembered", async () => {
+  const { predecessors, follow } = start();
+  for (let i = 0; i < 2_000; i++) predecessors.rejected(`${i}`);
+  expect([await follow("a", "0"), await follow("b", "1999")]).toEqual(["waits", "fails"]);
+});
