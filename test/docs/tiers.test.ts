@@ -15,9 +15,10 @@ function featuresOf(page: string, tier: string): readonly string[] {
 }
 
 test.each(["Core", "Optional"])("every page lists the same features as %s", (tier) => {
-  const features = featuresOf("docs/README.md", tier);
+  const features = featuresOf("README.md", tier);
   expect(features).not.toEqual([]);
-  expect(featuresOf("README.md", tier)).toEqual(features);
+  // The manual's index links to the README's optional features instead of repeating them.
+  expect(featuresOf("docs/README.md", tier)).toEqual(tier === "Core" ? features : []);
 
   const inTable = new RegExp(`(?<=^\\| )[^|]+(?= \\| ${tier} \\|)`, "gm");
   expect(readPage("docs/internals/architecture.md").match(inTable)).toEqual(features);
