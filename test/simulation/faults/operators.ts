@@ -76,7 +76,10 @@ export class Operators {
     for (const node of living) if (removed.has(node.id)) node.retire();
   }
 
-  /** Also stops nodes that never became members, unless a membership change is in flight. */
+  /**
+   * Also stops nodes that never became members, and copies of former members that no member can
+   * reject, unless a membership change is in flight.
+   */
   retireNonMembers(): void {
     this.retireRemoved();
     const leader = this.#cluster.leader();
@@ -84,6 +87,9 @@ export class Operators {
     if (leader === null || membership === null || leader.membership !== membership) return;
     const members = membersOf(membership);
     for (const node of this.#cluster.living) if (!members.includes(node.id)) node.retire();
+    const { runningStaleNodes, awaitingRejection } = this.#cluster.staleNodes;
+    for (const node of runningStaleNodes)
+      if (!members.includes(node.id) && !awaitingRejection.includes(node)) node.retire();
   }
 
   /**
