@@ -426,6 +426,7 @@ class Run {
     return [
       ...nodes,
       ...this.#watchers.map((watcher, i) => `watch ${i} at ${watcher.covered}`),
+      ...(this.#sdk?.covered ?? []).map((covered, i) => `SDK watch ${i} at ${covered}`),
     ].join("; ");
   }
 

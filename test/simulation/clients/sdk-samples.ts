@@ -176,6 +176,13 @@ const holding = (acquire) => async (stage: Stage, prepared) => {
   return acquired.value.release();
 };
 
+/** A candidate retries until its signal aborts, and a run may end with a full store. */
+function candidacy(sleep: Stage["sleep"]) {
+  const stop = new AbortController();
+  void sleep(60_000).then(() => stop.abort());
+  return { ttlMs, signal: stop.signal };
+}
+
 export const holdSamples: Record<string, Sample> = {
   "locks.acquire": only(holding(({ locks, name }) => locks.acquire(name, { ttlMs }))),
   "locks.tryAcquire": only(holding(({ locks, name }) => locks.tryAcquire(name, { ttlMs }))),
@@ -189,8 +196,12 @@ export const holdSamples: Record<string, Sample> = {
   "locks.using": only(({ locks, name, work }) => locks.using(name, { ttlMs }, work)),
   "locks.once": only(({ locks, name, work }) => locks.once(name, { tick: 1, ttlMs }, work)),
   "elections.campaign": only(holding(({ elections, name }) => elections.campaign(name, { ttlMs }))),
-  "elections.lead": only(({ elections, name, work }) => elections.lead(name, { ttlMs }, work)),
-  "groups.join": only(({ groups, name, work }) => groups.join(name, { member: "m", ttlMs }, work)),
+  "elections.lead": only(({ elections, name, work, sleep }) =>
+    elections.lead(name, candidacy(sleep), work),
+  ),
+  "groups.join": only(({ groups, name, work, sleep }) =>
+    groups.join(name, { member: "m", ...candidacy(sleep) }, work),
+  ),
   "jobs.run": only(({ jobs, name, work }) => jobs.run(name, { tick: 1, ttlMs }, work)),
   "jobs.schedule": only(async ({ jobs, name, work, sleep }) => {
     let schedule: ReturnType<KeyholdClient["jobs"]["schedule"]>;
