@@ -28,9 +28,12 @@ describe.each([
     const { startProgram, resultOf } = await scriptedWithSdk(1);
     const { client } = startProgram();
     const writes = [];
-    // Writes to one key take a round trip each, so an end that does not wait comes before the last.
+    // Each put waits for a patch's result, so an end that does not wait comes before the last.
     const work = (hold: Hold) => {
-      for (let i = 0; i < 10; i++) writes.push(client.config.put("k", i, tieTo(hold)));
+      for (let i = 0; i < 10; i++) {
+        void client.config.patch("k", i);
+        writes.push(client.config.put("k", i, tieTo(hold)));
+      }
     };
     await resultOf(ways[way](client, work));
     const outcomes = (await resultOf(Promise.all(writes))).map(({ error }) => error?.code ?? "ok");
