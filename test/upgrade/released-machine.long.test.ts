@@ -40,6 +40,7 @@ const releases = [
   { release: "0.4.0", commit: "c00a11f8", clusterVersion: 8 },
   { release: "0.5.0", commit: "944fc84b", clusterVersion: 9 },
   { release: "0.6.0", commit: "a1f7e72d", clusterVersion: 10 },
+  { release: "0.7.0", commit: "9a94b97e", clusterVersion: 11 },
 ];
 
 function expectSameRows(ours, theirs, released) {

@@ -13,6 +13,7 @@ const commands: Readonly<Record<string, string>> = {
   c00a11f8: "dist/bin/keyhold.js",
   "944fc84b": "dist/bin/keyhold.js",
   a1f7e72d: "dist/bin/keyhold.js",
+  "9a94b97e": "dist/bin/keyhold.js",
 };
 
 export const releases = Object.keys(commands);
