@@ -36,8 +36,11 @@ vitest := NODE_COMPILE_CACHE="$(CURDIR)/node_modules/.cache/compiled" $(bin)/vit
 installed := node_modules/.package-lock.json
 # The Node.js versions for tests. npm installs only the builds for this platform, if any.
 pinned := test/versions/node_modules/.package-lock.json
+# Stryker and the coverage provider, which no other target needs.
+tools := test/tools/node_modules/.package-lock.json
+node24 = $$(ls test/versions/node_modules/node-24-*/bin/node 2>/dev/null || echo node)
 
-.PHONY: document test-integration test-deploy test-long test-versions test-load test-power test-mutants test-soak build-tools chaos audit release
+.PHONY: test-searches coverage mutate document test-integration test-deploy test-long test-versions test-load test-power test-mutants test-soak build-tools chaos audit release
 .PHONY: help run demo cluster test check types contract lint unused sbom signatures versions fix generate build bench simulate soak access fuzz clean packages packages-long node
 
 help: ## List the targets
@@ -54,12 +57,16 @@ cluster:
 	@test -f dist/bin/keyhold.js || { echo "Keyhold is not built yet. Run: make build" >&2; exit 1; }
 	@exec node dist/bin/keyhold.js dev --nodes $(NODES) --data-dir "$(DATA)" --base-port $(BASE_PORT) $(if $(TLS),--tls) $(if $(AUTH),--auth)
 
-test: $(installed) ## Lint, types, contract, unit tests, 30 simulator seeds, one real cluster (needs only Node.js)
+test: $(installed) ## Lint, types, contract, unit tests, the simulator, one real cluster (needs only Node.js)
 	@$(MAKE) -j2 unused contract build types lint
 	@$(vitest) --project unit --project alone --project no-addon
 
+test-searches: build ## Run the random and exhaustive searches of `make test` at their full size (SEED=)
+	@files=$$(node --import tsx test/tools/searches.ts) && \
+	  SIZE=full $(vitest) --project unit --project alone --project no-addon $$files
+
 test-integration: build ## Test real processes with real neighbours (`make packages` installs those)
-	@$(vitest) --project integration
+	@$(vitest) --project integration --project fences
 
 test-deploy: build ## Test packed installs, the Helm chart on a real control plane, and the data of earlier releases
 	@node --import tsx test/upgrade/build-releases.ts
@@ -83,6 +90,15 @@ test-mutants: document ## Check that the tests catch each mutant (MUTANTS=name,n
 
 test-soak: ## Simulate fresh seeds for two minutes
 	@$(MAKE) soak MINUTES=2
+
+coverage: build $(tools) ## Show the code that no test runs, in dist/coverage (TESTS=)
+	@$(vitest) --coverage --project unit --project alone --project fences $(TESTS)
+	@node --import tsx test/tools/untaken.ts
+
+# Stryker needs Node.js 22 or later.
+mutate: build $(tools) $(pinned) ## Let Stryker mutate the source, and list what the tests miss (FILES=, SINCE=, SAMPLE=)
+	@NODE_COMPILE_CACHE="$(CURDIR)/node_modules/.cache/compiled" $(node24) --import tsx test/tools/mutate.ts $(FILES) \
+	  --since="$(SINCE)" --sample="$(SAMPLE)" --seed="$(SEED)" --only="$(MUTANTS)" --tests="$(TESTS)" --workers="$(WORKERS)"
 
 # An earlier name.
 versions: test-versions
@@ -145,7 +161,7 @@ bench: build-tools ## Benchmark a local cluster (BENCH="load --help" lists the o
 	@node dist/test/bench/main.js $(BENCH)
 
 simulate: document ## Replay one simulator seed and print its trace (SEED=, VIRTUAL_SECONDS=)
-	@$(or $(wildcard test/versions/node_modules/node-24-*/bin/node),node) --import tsx test/simulation/main.ts --seed $(SEED) --virtual-seconds $(VIRTUAL_SECONDS) $(MODE) --shrink
+	@$(node24) --import tsx test/simulation/main.ts --seed $(SEED) --virtual-seconds $(VIRTUAL_SECONDS) $(MODE) --shrink
 
 soak: document ## Run the simulator on all cores; shrink and save failing seeds (MINUTES=, FROM=)
 	@node --import tsx test/simulation/main.ts --minutes $(MINUTES) --from $(FROM) --workers $$(nproc) \
@@ -161,7 +177,7 @@ fuzz: document ## Fuzz the peer protocol of running nodes (FRAMES=, MINUTES=, SE
 	@node --import tsx test/chaos/fuzz/main.ts $(FRAMES) $(MINUTES) $(SEED)
 
 clean: ## Remove build output and installed packages (keeps the data in .keyhold)
-	rm -rf dist openapi/generated/document.ts node_modules openapi/dist test/versions/node_modules
+	rm -rf dist openapi/generated/document.ts node_modules openapi/dist test/{tools,versions}/node_modules
 
 packages: ## Install the programs that the integration tests need, from Debian (as root) and conda-forge (micromamba)
 	@.ci/packages
@@ -178,6 +194,11 @@ $(pinned): test/versions/package-lock.json | node
 	@echo "Installing the versions of Node.js that tests run on ..."
 	@npm ci --prefix test/versions --ignore-scripts --no-audit --no-fund --loglevel=error
 	@mkdir -p $(@D) && touch $@
+
+$(tools): test/tools/package-lock.json | node
+	@echo "Installing Stryker and the coverage provider ..."
+	@npm ci --prefix test/tools --ignore-scripts --no-audit --no-fund --loglevel=error
+	@touch $@
 
 node:
 	@command -v node npm >/dev/null || { echo "Keyhold needs Node.js >= 20.19 with npm: https://nodejs.org" >&2; exit 1; }

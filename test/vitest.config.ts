@@ -1,13 +1,14 @@
 /**
  * A file's suffix decides which command runs it:
  *
- *   NAME.test.ts               make test
+ *   NAME.test.ts               make test, and make test-searches if it uses `sized`
  *   NAME.integration.test.ts   make test-integration, or make test-deploy for those in `deployment`
  *   NAME.long.test.ts          make test-long
  */
 import { availableParallelism } from "node:os";
 import { defineConfig } from "vitest/config";
 import { FileOrder } from "./kit/file-order.ts";
+import { ProgressReporter } from "./kit/progress-reporter.ts";
 import { ReplayReporter, seed } from "./kit/replay.ts";
 
 const integration = "test/**/*.integration.test.ts";
@@ -16,6 +17,8 @@ const deployment = [
   "test/{deploy/install,upgrade}/**/*.integration.test.ts",
   "test/deploy/kubernetes*.integration.test.ts",
 ];
+/** They run on real PostgreSQL and Redis servers, and count for `make coverage`. */
+const fences = "test/openapi/{postgres,redis}/*.integration.test.ts";
 const long = "test/**/*.long.test.ts";
 /** They count what their whole process does, so nothing of another file may be left in it. */
 const alone = ["test/src/service/costs.test.ts", "test/api/contract/costly-json.test.ts"];
@@ -35,6 +38,15 @@ const unit = {
 
 const processes = { globalSetup: ["test/kit/built.ts"], testTimeout: 240_000 };
 
+const neighbours = {
+  ...processes,
+  env: offline,
+  isolate: false,
+  // These files spend half of their time waiting for elections and lease expiries.
+  maxWorkers: 4,
+  sequence: { groupOrder: 1 },
+};
+
 export default defineConfig({
   test: {
     // Generous, because a busy machine is slow and no test passes sooner with a shorter timeout.
@@ -45,11 +57,21 @@ export default defineConfig({
     runner: "test/kit/shuffling-runner.ts",
     sequence: { seed, sequencer: FileOrder },
     reporters: [
-      "default",
+      new ProgressReporter(),
       ...(process.env.GITHUB_ACTIONS === "true" ? ["github-actions"] : []),
       new ReplayReporter(),
     ],
     experimental: { fsModuleCache: true },
+    coverage: {
+      // Vitest's own V8 provider, from where `make coverage` installs it.
+      provider: "custom",
+      customProviderModule: "test/tools/node_modules/@vitest/coverage-v8/dist/index.js",
+      include: ["{api,openapi,src}/**/*.ts"],
+      exclude: ["**/dist/**", "api/ui/**", "openapi/{examples,generated}/**"],
+      reporter: ["html", "json", "text-summary"],
+      reportsDirectory: "dist/coverage",
+      reportOnFailure: true,
+    },
     projects: [
       {
         extends: true,
@@ -75,17 +97,13 @@ export default defineConfig({
       {
         extends: true,
         test: {
-          ...processes,
+          ...neighbours,
           name: "integration",
-          env: offline,
           include: [integration],
-          exclude: [...deployment, "**/node_modules/**"],
-          isolate: false,
-          // These files spend half of their time waiting for elections and lease expiries.
-          maxWorkers: 4,
-          sequence: { groupOrder: 1 },
+          exclude: [...deployment, fences, "**/node_modules/**"],
         },
       },
+      { extends: true, test: { ...neighbours, name: "fences", include: [fences] } },
       {
         extends: true,
         test: {

@@ -1,0 +1,134 @@
+/** `make mutate`. Exits with 1 if a mutant survives, and with 2 if it could not run. */
+import { existsSync, mkdirSync, writeFileSync } from "node:fs";
+import { availableParallelism } from "node:os";
+import { dirname, join, relative } from "node:path";
+import { parseArgs } from "node:util";
+import { messageOf } from "../../src/base/assert.ts";
+import { coreFilesOf, coreModules, moduleOf, root, sourcesAt } from "./core.ts";
+import { changedLines, type Lines, type Mutant, overlaps, sample } from "./selection.ts";
+import { git, mutantsOf, type Result, readResults, runMutants } from "./stryker.ts";
+
+const usage = `Choose the mutants with one or more of these:
+  FILES="src/raft/log.ts src/raft/step.ts:40-60"   files, lines or directories (default: the core)
+  SINCE=main                                       the lines changed since a commit
+  SAMPLE=300 SEED=7                                a random sample
+  MUTANTS=name,name                                mutants that an earlier run printed
+TESTS= replaces the module's own tests with files or globs. WORKERS= mutants run at a time.`;
+
+const resultsFile = join(root, "dist/mutation/results.jsonl");
+const wholeFile: Lines = [1, Number.POSITIVE_INFINITY];
+const outcomes: Readonly<Record<string, string>> = {
+  Killed: "failed a test",
+  RuntimeError: "threw outside a test",
+  Timeout: "timed out",
+  Survived: "survived",
+  NoCoverage: "never ran",
+  Ignored: "skipped (outside any test)",
+};
+
+const text = { type: "string", default: "" } as const;
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: { since: text, sample: text, seed: text, only: text, tests: text, workers: text },
+});
+
+try {
+  await main();
+} catch (error) {
+  process.stderr.write(`${messageOf(error)}\n`);
+  process.exitCode = 2;
+}
+
+async function main(): Promise<void> {
+  const workers = values.workers ? count("WORKERS", values.workers) : availableParallelism();
+  const chosen = await choose();
+  if (chosen.length === 0) return print("The chosen lines have no mutants, so nothing ran.");
+
+  mkdirSync(dirname(resultsFile), { recursive: true });
+  writeFileSync(resultsFile, "");
+  for (const [path, mutants] of Map.groupBy(chosen, ({ fileName }) => moduleOf(fileName).path)) {
+    const own = moduleOf(mutants[0].fileName);
+    const module = values.tests ? { ...own, tests: values.tests.split(/\s+/), slow: [] } : own;
+    print(`${path}: ${mutants.length} mutants, after one run of its tests without any`);
+    await runMutants(module, mutants, Math.min(workers, mutants.length), resultsFile);
+  }
+
+  const results = readResults(resultsFile);
+  report(results);
+  if (results.length !== chosen.length)
+    throw new Error(`Stryker reported ${results.length} of ${chosen.length} mutants.`);
+}
+
+async function choose(): Promise<Mutant[]> {
+  if (positionals.length === 0 && !values.since && !values.sample && !values.only)
+    throw new Error(usage);
+  const size = values.sample ? count("SAMPLE", values.sample) : undefined;
+  const targets = positionals.length === 0 ? coreModules.flatMap(coreFilesOf) : positionals;
+
+  const byName = new Map<string, Mutant>();
+  for (const { file, lines } of targets.flatMap(parseTarget)) {
+    const changes = values.since ? changesOf(file) : [wholeFile];
+    if (changes.length === 0) continue;
+    for (const mutant of await mutantsOf(file))
+      if (overlaps(mutant, lines) && changes.some((change) => overlaps(mutant, change)))
+        byName.set(mutant.name, mutant);
+  }
+
+  const names = values.only ? [...new Set(values.only.split(","))] : [...byName.keys()];
+  const unknown = names.filter((name) => !byName.has(name));
+  if (unknown.length > 0)
+    throw new Error(`No such mutant: ${unknown.join(", ")}. Its line changed, or is not in FILES.`);
+  const mutants = names.map((name) => byName.get(name));
+  if (size === undefined) return mutants;
+  print(`Drawing from ${mutants.length} mutants with SEED=${values.seed}`);
+  return sample(mutants, size, values.seed);
+}
+
+function parseTarget(target: string): { file: string; lines: Lines }[] {
+  const [, given, first, last = first] = /^(.*?)(?::(\d+)(?:-(\d+))?)?$/.exec(target);
+  const path = relative(root, given);
+  if (!/^(api|openapi|src)(\/[^.]*(\.ts)?)?$/.test(path) || !existsSync(join(root, path)))
+    throw new Error(`${given} is not a .ts file or a directory in api, openapi or src.`);
+  const lines: Lines = first === undefined ? wholeFile : [Number(first), Number(last)];
+  return sourcesAt(path).map((file) => ({ file, lines }));
+}
+
+function changesOf(file: string): Lines[] {
+  const diff = git("diff", "--unified=0", "--no-color", "--no-ext-diff", values.since, "--", file);
+  return git("ls-files", "--", file) === "" ? [wholeFile] : changedLines(diff);
+}
+
+function count(name: string, value: string): number {
+  if (!/^[1-9]\d*$/.test(value)) throw new Error(`${name} must be a positive integer: ${value}`);
+  return Number(value);
+}
+
+function report(results: readonly Result[]): void {
+  const brief = (code: string): string => code.replaceAll(/\s+/g, " ").slice(0, 160);
+  const missed = results
+    .filter(({ status }) => status === "Survived" || status === "NoCoverage")
+    .sort(
+      (a, b) =>
+        a.fileName.localeCompare(b.fileName) || a.location.start.line - b.location.start.line,
+    );
+  for (const { fileName, location, name, status, original, replacement } of missed) {
+    print(`\n${fileName}:${location.start.line + 1} ${outcomes[status]} (${name})`);
+    print(`  - ${brief(original)}\n  + ${brief(replacement)}`);
+  }
+
+  print("");
+  for (const [path, group] of Map.groupBy(results, ({ fileName }) => moduleOf(fileName).path)) {
+    const counts = Object.entries(
+      Object.groupBy(group, ({ status }) => outcomes[status] ?? status),
+    );
+    print(`${path}: ${counts.map(([outcome, { length }]) => `${length} ${outcome}`).join(", ")}`);
+  }
+  print(
+    `The tests missed ${missed.length} of ${results.length}. See ${relative(root, resultsFile)}.`,
+  );
+  if (missed.length > 0) process.exitCode = 1;
+}
+
+function print(line: string): void {
+  process.stdout.write(`${line}\n`);
+}
