@@ -2,4 +2,5 @@
 import fc from "fast-check";
 import { seed } from "./replay.ts";
 
-fc.configureGlobal({ seed });
+// By default, an array or a string has at most 10 items, however large its `maxLength` is.
+fc.configureGlobal({ seed, defaultSizeToMaxWhenMaxSpecified: true });

@@ -55,7 +55,7 @@ export const coreModules: readonly Module[] = [
       "locks",
     ],
     tests: ["test/openapi/client/*.test.ts"],
-    slow: ["**/*.integration.test.ts"],
+    slow: ["**/*.integration.test.ts", "test/openapi/client/{browser,examples}.test.ts"],
   },
   {
     path: "openapi/postgres",
