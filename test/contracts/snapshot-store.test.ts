@@ -2,7 +2,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { LmdbStorage } from "../../src/storage/lmdb-storage.ts";
-import { temporaryDirectory } from "../kit/temporary-directory.ts";
+import { memoryDirectory } from "../kit/temporary-directory.ts";
 import { SimSnapshotStore } from "../simulation/world/snapshot-store.ts";
 import { optionsFor } from "../src/storage/storage-options.ts";
 import { appliedAt, baseAt } from "./entries.ts";
@@ -12,7 +12,7 @@ import { written } from "./storage-contract.ts";
 const meta = baseAt(7, 2);
 
 async function real() {
-  const storage = await LmdbStorage.open(optionsFor(temporaryDirectory()));
+  const storage = await LmdbStorage.open(optionsFor(memoryDirectory()));
   onTestFinished(() => storage.close());
   return { disk: storage, store: storage };
 }

@@ -56,7 +56,11 @@ const remove = (key: string): TableWrite => ({ table: "requestOrder", key, recor
 const keys = (rows: Iterable<readonly [string, unknown]>) => [...rows].map(([key]) => key);
 
 /** Runs the contract on the storages of `harness`. */
-export function describeStorage(name: string, harness: () => Promise<StorageHarness>): void {
+export function describeStorage(
+  name: string,
+  harness: () => Promise<StorageHarness>,
+  { keyRuns, logRuns } = { keyRuns: 60, logRuns: 25 },
+): void {
   describe(name, () => {
     let state: StorageHarness;
     let disk: Disk;
@@ -359,12 +363,12 @@ export function describeStorage(name: string, harness: () => Promise<StorageHarn
 
     test("an iteration may be left early, many times", async () => {
       await written(disk, { tableWrites: ["a", "b", "c"].map((key) => put(key, key)) });
+      const firstKeys = new Set();
       for (let i = 0; i < 300; i++) {
-        for (const [key] of disk.tables.range("requestOrder", {})) {
-          expect(key).toBe("a");
-          break;
-        }
+        const [[key]] = disk.tables.range("requestOrder", {});
+        firstKeys.add(key);
       }
+      expect([...firstKeys]).toEqual(["a"]);
       expect(keys(disk.tables.range("requestOrder", {}))).toEqual(["a", "b", "c"]);
     });
 
@@ -394,7 +398,12 @@ export function describeStorage(name: string, harness: () => Promise<StorageHarn
     });
 
     test("keys are in the order of compareKeys, whatever they are", async () => {
-      const key = fc.string({ unit: "binary", minLength: 1, maxLength: 12 });
+      // Arbitrary code points almost never give two keys a common prefix.
+      const edges = fc.constantFrom("\u0000", "a", "é", "\ud7ff", "\ue000", "\uffff", "🎈");
+      const key = fc.oneof(
+        fc.string({ unit: "binary", minLength: 1, maxLength: 12 }),
+        fc.string({ unit: edges, minLength: 1, maxLength: 3 }),
+      );
       await fc.assert(
         fc.asyncProperty(
           fc.uniqueArray(key, { minLength: 1, maxLength: 30 }),
@@ -418,7 +427,8 @@ export function describeStorage(name: string, harness: () => Promise<StorageHarn
             expect(keys(disk.tables.range("requestOrder", { reverse }))).toEqual(sorted);
           },
         ),
-        { numRuns: 60 },
+        // UTF-16 puts these two keys in the other order.
+        { numRuns: 1 + keyRuns, examples: [[["🎈", "\uffff"], "\ue000", "🎈", false]] },
       );
     });
 
@@ -430,6 +440,11 @@ export function describeStorage(name: string, harness: () => Promise<StorageHarn
         cut: fc.option(fc.nat(8), { freq: 3 }),
         restart: fc.boolean(),
       });
+      const everyKind = [
+        { back: 0, count: 5, bytes: 200, cut: null, restart: false },
+        { back: 2, count: 1, bytes: 0, cut: 0, restart: false },
+        { back: 2, count: 3, bytes: 100, cut: 1, restart: true },
+      ];
       await fc.assert(
         fc.asyncProperty(fc.array(step, { maxLength: 12 }), async (steps) => {
           let term = disk.log.term(disk.log.lastIndex) ?? 0;
@@ -460,7 +475,7 @@ export function describeStorage(name: string, harness: () => Promise<StorageHarn
             );
           }
         }),
-        { numRuns: 25 },
+        { numRuns: 1 + logRuns, examples: [[everyKind]] },
       );
     });
   });

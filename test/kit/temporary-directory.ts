@@ -1,4 +1,4 @@
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, rmSync, statfsSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
@@ -9,11 +9,18 @@ export function temporaryDirectory(): string {
 }
 
 /**
- * As `temporaryDirectory`, in memory where there is such a file system: for thousands of writes
- * whose syncs are not what is tested.
+ * As `temporaryDirectory`, in memory where there is such a file system: for writes whose syncs
+ * are not what is tested.
  */
 export function memoryDirectory(): string {
-  return folderIn(existsSync("/dev/shm") ? "/dev/shm" : tmpdir());
+  return folderIn(hasSpace("/dev/shm") ? "/dev/shm" : tmpdir());
+}
+
+/** A container's /dev/shm has 64 MiB by default, which tests that run side by side would fill. */
+function hasSpace(path: string): boolean {
+  if (!existsSync(path)) return false;
+  const { bavail, bsize } = statfsSync(path);
+  return bavail * bsize >= 512 * 1024 * 1024;
 }
 
 function folderIn(parent: string): string {

@@ -22,7 +22,7 @@ import { decodeChecked, encodedIn, RecordEncoder } from "../../../src/storage/re
 import { appliedAt, baseAt, noop } from "../../contracts/entries.ts";
 import { written } from "../../contracts/storage-contract.ts";
 import { privateValue } from "../../kit/logged-secrets.ts";
-import { temporaryDirectory } from "../../kit/temporary-directory.ts";
+import { memoryDirectory } from "../../kit/temporary-directory.ts";
 import { filesWith } from "./files-with.ts";
 import { optionsFor } from "./storage-options.ts";
 
@@ -49,7 +49,7 @@ const open = async (folder: string, keys?: Keyring) =>
   LmdbStorage.open({ ...optionsFor(folder), cipher: openDataKeys(folder, keys) });
 
 async function filledFolder(keys?: Keyring): Promise<string> {
-  const folder = temporaryDirectory();
+  const folder = memoryDirectory();
   await using storage = await open(folder, keys);
   await write(storage, 1);
   return folder;
@@ -159,7 +159,7 @@ test("a row that is moved to another key is corrupt, even with a matching checks
 
 test("a snapshot moves between directories with different keys, and is never on disk in clear text", async () => {
   await using sender = await open(await filledFolder(old), old);
-  const folder = temporaryDirectory();
+  const folder = memoryDirectory();
   await using receiver = await open(folder, next);
   const [source, sink] = [
     sender.openSnapshot({ meta: baseAt(1, 1), chunkBytesMax: 100 }),
@@ -206,7 +206,7 @@ test("a volume with a Kubernetes fsGroup is accepted, unless others can read a f
 });
 
 test("an empty volume is made private", () => {
-  const folder = temporaryDirectory();
+  const folder = memoryDirectory();
   mkdirSync(join(folder, "lost+found"));
   chmodSync(folder, 0o755);
   ensurePrivate(folder);

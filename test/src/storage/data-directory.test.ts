@@ -21,7 +21,7 @@ import { LmdbStorage } from "../../../src/storage/lmdb-storage.ts";
 import type { LmdbStorageOptions, StorageEvent } from "../../../src/storage/options.ts";
 import { noop } from "../../contracts/entries.ts";
 import { written } from "../../contracts/storage-contract.ts";
-import { temporaryDirectory } from "../../kit/temporary-directory.ts";
+import { memoryDirectory } from "../../kit/temporary-directory.ts";
 import { waitForOwnerGreeting } from "./owner-greeting.ts";
 import { optionsFor } from "./storage-options.ts";
 
@@ -42,7 +42,7 @@ const create = async (directory: string, entries = [noop(1, 1)]) => {
 };
 
 test("a directory of another cluster is rejected, and the error names that cluster", async () => {
-  const directory = temporaryDirectory();
+  const directory = memoryDirectory();
   await create(directory);
   expect(await refusal({ ...optionsFor(directory), clusterId: "cluster-2" })).toMatchObject({
     code: "foreignCluster",
@@ -53,7 +53,7 @@ test("a directory of another cluster is rejected, and the error names that clust
 });
 
 test("a directory of another node is rejected, and the error names that node", async () => {
-  const directory = temporaryDirectory();
+  const directory = memoryDirectory();
   await create(directory);
   expect(await refusal({ ...optionsFor(directory), nodeId: toNodeId("b") })).toMatchObject({
     code: "foreignNode",
@@ -63,7 +63,7 @@ test("a directory of another node is rejected, and the error names that node", a
 
 test("a directory in use is rejected, and is free again after close", async () => {
   waitForOwnerGreeting();
-  const directory = temporaryDirectory();
+  const directory = memoryDirectory();
   const first = await LmdbStorage.open(optionsFor(directory));
   expect(await refusal(optionsFor(directory))).toMatchObject({
     code: "inUse",
@@ -74,7 +74,7 @@ test("a directory in use is rejected, and is free again after close", async () =
 });
 
 test("of many that open a directory at once exactly one gets it", async () => {
-  const directory = temporaryDirectory();
+  const directory = memoryDirectory();
   await create(directory);
   const results = await Promise.allSettled(
     Array.from({ length: 6 }, () => LmdbStorage.open(optionsFor(directory))),
@@ -85,7 +85,7 @@ test("of many that open a directory at once exactly one gets it", async () => {
 });
 
 test("a path too long for a socket address works", async () => {
-  const directory = join(temporaryDirectory(), "x".repeat(100), "y".repeat(100));
+  const directory = join(memoryDirectory(), "x".repeat(100), "y".repeat(100));
   await create(directory);
   const first = await LmdbStorage.open(optionsFor(directory));
   expect(await refusal(optionsFor(directory))).toMatchObject({ code: "inUse" });
@@ -93,20 +93,20 @@ test("a path too long for a socket address works", async () => {
 });
 
 test("only the owner can access the directory", async () => {
-  const directory = join(temporaryDirectory(), "data");
+  const directory = join(memoryDirectory(), "data");
   await create(directory);
   expect(statSync(directory).mode & 0o777).toBe(0o700);
   expect(statSync(join(directory, "state-00000001")).mode & 0o777).toBe(0o700);
 });
 
 test("after close nothing but the state and its mark are left in the directory", async () => {
-  const directory = temporaryDirectory();
+  const directory = memoryDirectory();
   await create(directory);
   expect(readdirSync(directory)).toEqual(["HIGH-WATER", "state-00000001"]);
 });
 
 test("an interrupted first start does no harm", async () => {
-  const directory = temporaryDirectory();
+  const directory = memoryDirectory();
   mkdirSync(join(directory, "state-00000001.new"));
   writeFileSync(join(directory, "state-00000001.new", "data.mdb"), Buffer.alloc(4096, 0xff));
   await create(directory);
@@ -114,7 +114,7 @@ test("an interrupted first start does no harm", async () => {
 });
 
 test("the state with the highest number is used, and older and unfinished ones are removed", async () => {
-  const directory = temporaryDirectory();
+  const directory = memoryDirectory();
   await create(directory);
   cpSync(join(directory, "state-00000001"), join(directory, "state-00000003.new"), {
     recursive: true,
@@ -165,7 +165,7 @@ const broken = [
 test.each(broken)(
   "a file of tables that is $what is set aside, and the vote is kept",
   async ({ change, why }) => {
-    const directory = temporaryDirectory();
+    const directory = memoryDirectory();
     await create(directory);
     writeFileSync(dataFile(directory), change(readFileSync(dataFile(directory))));
     expect(await beginsAnew(directory)).toEqual([why]);
@@ -173,7 +173,7 @@ test.each(broken)(
 );
 
 test("a file of tables that is missing is replaced, and the vote is kept", async () => {
-  const directory = temporaryDirectory();
+  const directory = memoryDirectory();
   await create(directory);
   rmSync(dataFile(directory));
   const events: StorageEvent[] = [];
@@ -197,7 +197,7 @@ function bytesOfPages(file: string): number {
 test.each([0.9, 0.5, 0.1])(
   "a file of tables cut to %d of its size is set aside instead of killing the process",
   async (share) => {
-    const directory = temporaryDirectory();
+    const directory = memoryDirectory();
     {
       await using storage = await LmdbStorage.open(optionsFor(directory));
       await written(storage, { entries: [noop(1, 1)], tableWrites: [largeRow] });
@@ -213,7 +213,7 @@ test.each([0.9, 0.5, 0.1])(
 );
 
 test("a tables file that lacks only unused pages is opened", async () => {
-  const directory = temporaryDirectory();
+  const directory = memoryDirectory();
   const row = (record: string) => ({ table: "requestOrder", key: "l", record }) as const;
   {
     await using storage = await LmdbStorage.open(optionsFor(directory));
@@ -231,7 +231,7 @@ test("a tables file that lacks only unused pages is opened", async () => {
 });
 
 test("a state without a log directory is rejected with advice, and left unchanged", async () => {
-  const directory = temporaryDirectory();
+  const directory = memoryDirectory();
   await create(directory);
   rmSync(join(directory, "state-00000001", "log"), { recursive: true });
   rmSync(join(directory, "HIGH-WATER"));

@@ -9,7 +9,7 @@ import { LmdbStorage } from "../../../src/storage/lmdb-storage.ts";
 import type { StorageEvent } from "../../../src/storage/options.ts";
 import { baseAt } from "../../contracts/entries.ts";
 import { written } from "../../contracts/storage-contract.ts";
-import { temporaryDirectory } from "../../kit/temporary-directory.ts";
+import { memoryDirectory } from "../../kit/temporary-directory.ts";
 import { MachineFixture, make } from "../machine/machine-fixture.ts";
 import { answer } from "../machine/questions.ts";
 import { optionsFor } from "./storage-options.ts";
@@ -27,14 +27,14 @@ describe("an iteration", () => {
   test("that is left before its end does not keep the storage open", {
     timeout: 10_000,
   }, async () => {
-    const storage = await LmdbStorage.open(optionsFor(temporaryDirectory()));
+    const storage = await LmdbStorage.open(optionsFor(memoryDirectory()));
     await written(storage, { tableWrites: rows(1000, 100) });
     for (let i = 0; i < 5; i++) storage.tables.range("requestOrder", {})[Symbol.iterator]().next();
     await storage.close();
   });
 
   test("that is left keeps no pages: a page of an old list, then a file that does not grow", async () => {
-    await using storage = await LmdbStorage.open(optionsFor(temporaryDirectory()));
+    await using storage = await LmdbStorage.open(optionsFor(memoryDirectory()));
     const staged = new StagedTables(storage.tables);
     const fixture = new MachineFixture(staged);
     for (let i = 0; i < 300; i++) fixture.do(make.put(`k${i}`, "x"));
@@ -53,7 +53,7 @@ describe("an iteration", () => {
   });
 
   test("spans a table of many pages, forwards, backwards and with limits", async () => {
-    await using storage = await LmdbStorage.open(optionsFor(temporaryDirectory()));
+    await using storage = await LmdbStorage.open(optionsFor(memoryDirectory()));
     const all = rows(1000, 300);
     await written(storage, { tableWrites: all });
     const keys = all.map(({ key }) => key);
@@ -72,7 +72,7 @@ describe("a snapshot that is open", () => {
   test("is aborted when it makes the file grow too far, and the file stops growing", async () => {
     const events: StorageEvent[] = [];
     const options = {
-      ...optionsFor(temporaryDirectory()),
+      ...optionsFor(memoryDirectory()),
       onEvent: (event: StorageEvent) => events.push(event),
     };
     await using storage = await LmdbStorage.open(options);
@@ -95,7 +95,7 @@ describe("a snapshot that is open", () => {
   }, async () => {
     const events: StorageEvent[] = [];
     const options = {
-      ...optionsFor(temporaryDirectory()),
+      ...optionsFor(memoryDirectory()),
       onEvent: (event: StorageEvent) => events.push(event),
     };
     await using storage = await LmdbStorage.open(options);
@@ -127,7 +127,7 @@ describe("a snapshot that is open", () => {
   });
 
   test("is not aborted while there is space", async () => {
-    await using storage = await LmdbStorage.open(optionsFor(temporaryDirectory()));
+    await using storage = await LmdbStorage.open(optionsFor(memoryDirectory()));
     await written(storage, { tableWrites: rows(8, MIB) });
     const source = storage.openSnapshot({ meta: baseAt(0, 0), chunkBytesMax: 1000 });
     for (let i = 0; i < 10; i++)
@@ -138,7 +138,7 @@ describe("a snapshot that is open", () => {
 });
 
 test("what is in use falls when data is deleted, and the file keeps its size", async () => {
-  await using storage = await LmdbStorage.open(optionsFor(temporaryDirectory()));
+  await using storage = await LmdbStorage.open(optionsFor(memoryDirectory()));
   await written(storage, { tableWrites: rows(20, MIB) });
   const full = storage.usage();
   expect(full.usedBytes).toBeGreaterThan(20 * MIB);

@@ -6,7 +6,8 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import type { TableName } from "../../../src/machine/state/tables.ts";
 import { Environment, type Reading } from "../../../src/storage/environment.ts";
-import { temporaryDirectory } from "../../kit/temporary-directory.ts";
+import { sized } from "../../kit/size.ts";
+import { memoryDirectory } from "../../kit/temporary-directory.ts";
 
 const key = (index: number, length: number) =>
   `${String((index * 7919) % 1_000).padStart(4, "0")}${"k".repeat(length)}`;
@@ -31,11 +32,24 @@ const write = fc.record({
   reader: fc.constantFrom("comes", "goes", "none", "none"),
 });
 
+/** Readers pin every page, so each write grows the file by all that it touches. */
+const pinnedRewrites = [
+  { count: 20, bytes: 40_000 },
+  { count: 1_000, bytes: 900 },
+  { count: 1_000, bytes: 0 },
+  { count: 400, bytes: 2_000 },
+  { count: 200, bytes: 0, remove: true },
+  { count: 1_000, bytes: 0, keyLength: 900, table: "history" },
+].map((each) => ({
+  rows: [{ from: 0, keyLength: 0, table: "config", remove: false, ...each }],
+  reader: "comes",
+}));
+
 test("no write grows the file by more than was computed", async () => {
   let closest = 0;
   await fc.assert(
     fc.asyncProperty(fc.array(write, { minLength: 5, maxLength: 12 }), async (writes) => {
-      const environment = await Environment.open(temporaryDirectory(), {
+      const environment = await Environment.open(memoryDirectory(), {
         mapSizeBytes: 512 * 1024 * 1024,
       });
       const readings: Reading[] = [];
@@ -62,7 +76,7 @@ test("no write grows the file by more than was computed", async () => {
       for (const reading of readings) reading.end();
       await environment.close();
     }),
-    { numRuns: 15 },
+    { numRuns: 1 + sized(3, 15), examples: [[pinnedRewrites]] },
   );
   // A bound that is too loose would reject writes that fit.
   expect(closest).toBeGreaterThan(0.4);

@@ -8,7 +8,7 @@ import { expect, test } from "vitest";
 import { LmdbStorage } from "../../../src/storage/lmdb-storage.ts";
 import { command } from "../../contracts/entries.ts";
 import { written } from "../../contracts/storage-contract.ts";
-import { temporaryDirectory } from "../../kit/temporary-directory.ts";
+import { memoryDirectory } from "../../kit/temporary-directory.ts";
 import { optionsFor } from "./storage-options.ts";
 
 const state = "state-00000001";
@@ -20,7 +20,7 @@ const append = (storage: LmdbStorage, bytes = 300) =>
 
 /** What a kill would leave of `directory` now, but for a segment that is being made. */
 function copyOf(directory: string): string {
-  const copy = temporaryDirectory();
+  const copy = memoryDirectory();
   cpSync(directory, copy, { recursive: true, filter: (path) => !/LOCK|\.new$/.test(path) });
   return copy;
 }
@@ -45,7 +45,7 @@ async function startIn(directory: string): Promise<unknown> {
 
 /** A directory whose process was killed right after entry 3 began the second segment. */
 async function killedInSecondSegment(): Promise<string> {
-  const directory = temporaryDirectory();
+  const directory = memoryDirectory();
   await using storage = await open(directory);
   for (const bytes of [300, 300, 7_000]) await append(storage, bytes);
   const killed = copyOf(directory);
@@ -78,7 +78,7 @@ test("no quarantine starts with the vote of such a log if it is also damaged", a
 });
 
 test("a state is accepted with its own mark or an older one, but not with the mark of a later process", async () => {
-  const directory = temporaryDirectory();
+  const directory = memoryDirectory();
   const images: { readonly folder: string; readonly lastIndex: number; readonly marked: number }[] =
     [];
   for (let run = 0; run < 2; run++) {
@@ -103,7 +103,7 @@ test("a state is accepted with its own mark or an older one, but not with the ma
 });
 
 test("a process that writes nothing marks what its killed predecessor had written", async () => {
-  const directory = temporaryDirectory();
+  const directory = memoryDirectory();
   await using storage = await open(directory);
   await append(storage);
   const early = copyOf(directory);

@@ -21,7 +21,7 @@ import {
   writeIdentity,
 } from "../../../src/storage/identity-file.ts";
 import { type PeerRecord, readPeersFile, writePeersFile } from "../../../src/storage/peers-file.ts";
-import { temporaryDirectory } from "../../kit/temporary-directory.ts";
+import { memoryDirectory } from "../../kit/temporary-directory.ts";
 
 const n1 = toNodeId("n1");
 // A name that every plain object seems to have.
@@ -86,7 +86,7 @@ const checksumOfFormatThree = "9c6cb7fc2b842a98ada02f589f9805f5361ba3b95d9ebc266
 
 /** A member's data directory: its record, and a stand-in for its state. */
 function memberFolder(record = established): string {
-  const folder = temporaryDirectory();
+  const folder = memoryDirectory();
   mkdirSync(join(folder, "state-00000001"));
   writeIdentity(folder, record);
   return folder;
@@ -185,7 +185,7 @@ describe("the IDENTITY file", () => {
 
   const traces = ["state-00000001", "state-00000007.new", "damaged-00000002", "DAMAGED", "PEERS"];
   test.each(traces)("that is missing beside %s is refused", (trace) => {
-    const folder = temporaryDirectory();
+    const folder = memoryDirectory();
     writeFileSync(join(folder, trace), "");
     expect(refusal(() => readIdentity(folder))).toMatchObject({
       code: "beyondRepair",
@@ -206,14 +206,14 @@ describe("the IDENTITY file", () => {
 
   test("of a node that never joined may lack a state, after an interrupted first start", () => {
     for (const record of [fresh, locked]) {
-      const folder = temporaryDirectory();
+      const folder = memoryDirectory();
       writeIdentity(folder, record);
       expect(readIdentity(folder)).toEqual(record);
     }
   });
 
   test("that cannot be read is rejected, and nothing is written", () => {
-    const folder = temporaryDirectory();
+    const folder = memoryDirectory();
     mkdirSync(join(folder, "IDENTITY"));
     expect(refusal(() => readIdentity(folder))).toMatchObject({
       code: "unreadable",
@@ -230,7 +230,7 @@ describe("the IDENTITY file", () => {
   });
 
   test("an empty directory, and one that only a starting process has touched, are new", () => {
-    const folder = temporaryDirectory();
+    const folder = memoryDirectory();
     expect(readIdentity(folder)).toBeUndefined();
     writeFileSync(join(folder, "LOCK"), "");
     writeFileSync(join(folder, "IDENTITY.new"), '{"format":2');
@@ -278,14 +278,14 @@ describe("replacing it", () => {
 
 describe("the PEERS file", () => {
   test("comes back as it was written, and nothing is remembered at first", () => {
-    const folder = temporaryDirectory();
+    const folder = memoryDirectory();
     expect(readPeersFile(folder)).toEqual({ incarnations: new Map(), damaged: undefined });
     writePeersFile(folder, incarnations);
     expect(readPeersFile(folder)).toEqual({ incarnations, damaged: undefined });
   });
 
   test("with any byte damaged is reported as lost", () => {
-    const folder = temporaryDirectory();
+    const folder = memoryDirectory();
     const path = join(folder, "PEERS");
     writePeersFile(folder, incarnations);
     for (const { bytes, at } of flipped(readFileSync(path))) {
@@ -314,7 +314,7 @@ describe("the PEERS file", () => {
       { n1: { instanceId: "one", start: 3, runId: "r", ancestors: [], forgotten: 0 } },
       ["n1"],
     ]) {
-      const folder = temporaryDirectory();
+      const folder = memoryDirectory();
       writeChecksummed(join(folder, "PEERS"), body);
       expect(readPeersFile(folder)).toEqual({
         incarnations: new Map(),
@@ -324,14 +324,14 @@ describe("the PEERS file", () => {
   });
 
   test("that cannot be read is rejected", () => {
-    const folder = temporaryDirectory();
+    const folder = memoryDirectory();
     mkdirSync(join(folder, "PEERS"));
     expect(refusal(() => readPeersFile(folder))).toMatchObject({ code: "unreadable" });
   });
 });
 
 test("a checksummed file that is not a record is damaged", () => {
-  const path = join(temporaryDirectory(), "SEALED");
+  const path = join(memoryDirectory(), "SEALED");
   for (const text of [
     "",
     "null",

@@ -1,10 +1,6 @@
 /**
  * Runs the storage contract on LMDB with all entries cached, with almost none, and with encryption.
  */
-
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 import { toLogIndex } from "../../../src/raft/types.ts";
 import { keyringOf, newKey } from "../../../src/security/encryption.ts";
@@ -12,7 +8,8 @@ import { Environment } from "../../../src/storage/environment.ts";
 import { LmdbStorage } from "../../../src/storage/lmdb-storage.ts";
 import { appliedAt, baseAt, command } from "../../contracts/entries.ts";
 import { describeStorage, written } from "../../contracts/storage-contract.ts";
-import { temporaryDirectory } from "../../kit/temporary-directory.ts";
+import { sized } from "../../kit/size.ts";
+import { memoryDirectory } from "../../kit/temporary-directory.ts";
 import { optionsFor } from "./storage-options.ts";
 
 const variants = [
@@ -24,7 +21,7 @@ for (const { logCacheBytesMax, cipher } of variants) {
   describeStorage(
     `the storage on LMDB, caching ${logCacheBytesMax} bytes of log${cipher ? ", encrypted" : ""}`,
     async () => {
-      const directory = mkdtempSync(join(tmpdir(), "keyhold-storage-"));
+      const directory = memoryDirectory();
       let storage: LmdbStorage | undefined;
       return {
         open: async () => {
@@ -32,33 +29,27 @@ for (const { logCacheBytesMax, cipher } of variants) {
           return storage;
         },
         receiveSnapshot: async ({ meta, rows }) => {
-          const folder = mkdtempSync(join(tmpdir(), "keyhold-sender-"));
-          {
-            await using sender = await LmdbStorage.open(optionsFor(folder));
-            await written(sender, { tableWrites: [appliedAt(meta), ...rows] });
-            const source = sender.openSnapshot({ meta, chunkBytesMax: 1000 });
-            const sink = storage?.beginSnapshot();
-            for (
-              let bytes = source.read(0);
-              bytes !== null;
-              bytes = source.read(sink?.nextSequence ?? 0)
-            )
-              await sink?.write(bytes);
-          }
-          rmSync(folder, { recursive: true });
+          await using sender = await LmdbStorage.open(optionsFor(memoryDirectory()));
+          await written(sender, { tableWrites: [appliedAt(meta), ...rows] });
+          const source = sender.openSnapshot({ meta, chunkBytesMax: 1000 });
+          const sink = storage?.beginSnapshot();
+          for (
+            let bytes = source.read(0);
+            bytes !== null;
+            bytes = source.read(sink?.nextSequence ?? 0)
+          )
+            await sink?.write(bytes);
         },
         close: async () => storage?.close(),
-        dispose: async () => {
-          await storage?.close();
-          rmSync(directory, { recursive: true });
-        },
+        dispose: async () => storage?.close(),
       };
     },
+    sized({ keyRuns: 10, logRuns: 2 }, undefined),
   );
 }
 
 test("cached and uncached entries are read as one log", async () => {
-  const directory = temporaryDirectory();
+  const directory = memoryDirectory();
   await using storage = await LmdbStorage.open({ ...optionsFor(directory), logCacheBytesMax: 300 });
   await written(storage, { entries: [1, 2, 3, 4, 5, 6].map((index) => command(index, 1, 36)) });
   const range = { from: toLogIndex(2), to: toLogIndex(5), bytesMax: 10_000 };
@@ -75,7 +66,7 @@ test("cached and uncached entries are read as one log", async () => {
 });
 
 test("uncached entries share their reads, and later writes are not hidden by those", async () => {
-  const options = { ...optionsFor(temporaryDirectory()), logCacheBytesMax: 0 };
+  const options = { ...optionsFor(memoryDirectory()), logCacheBytesMax: 0 };
   await using storage = await LmdbStorage.open(options);
   for (const from of [1, 21]) {
     const entries = Array.from({ length: 20 }, (_, offset) => command(from + offset, 1, 36));
@@ -87,7 +78,7 @@ test("uncached entries share their reads, and later writes are not hidden by tho
 });
 
 test("a commit that LMDB has made and not yet reported is not seen by reads", async () => {
-  await using storage = await LmdbStorage.open(optionsFor(temporaryDirectory()));
+  await using storage = await LmdbStorage.open(optionsFor(memoryDirectory()));
   const row = (record: string) => ({ table: "requestOrder", key: "k", record }) as const;
   const read = () => [
     storage.tables.get("requestOrder", "k"),
@@ -112,7 +103,7 @@ test("a commit that LMDB has made and not yet reported is not seen by reads", as
 });
 
 test("usage says how many bytes the file of the tables holds and grows with it", async () => {
-  await using storage = await LmdbStorage.open(optionsFor(temporaryDirectory()));
+  await using storage = await LmdbStorage.open(optionsFor(memoryDirectory()));
   const before = storage.usage();
   expect(before.bytes).toBeLessThan(100_000);
   expect(before.mapBytes).toBeGreaterThanOrEqual(64 * 1024 * 1024);

@@ -1,3 +1,4 @@
+import { deepStrictEqual } from "node:assert";
 import { isNativeAccelerationEnabled, Packr } from "msgpackr";
 import { expect, test } from "vitest";
 import { unpackExactly } from "../../../src/storage/message-pack.ts";
@@ -37,6 +38,6 @@ test("no other type hides a string or is taken for one", () => {
     ...[72, 300, 70_000].map(binary),
   ]) {
     const record = { value, key: marked(70) };
-    expect(unpackExactly(packr, new Uint8Array(packr.pack(record)))).toStrictEqual(record);
+    deepStrictEqual(unpackExactly(packr, new Uint8Array(packr.pack(record))), record);
   }
 });

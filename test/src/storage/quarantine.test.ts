@@ -21,7 +21,7 @@ import { LmdbStorage } from "../../../src/storage/lmdb-storage.ts";
 import type { StorageEvent } from "../../../src/storage/options.ts";
 import { appliedAt, baseAt, command, membership, noop } from "../../contracts/entries.ts";
 import { written } from "../../contracts/storage-contract.ts";
-import { temporaryDirectory } from "../../kit/temporary-directory.ts";
+import { memoryDirectory } from "../../kit/temporary-directory.ts";
 import { optionsFor } from "./storage-options.ts";
 
 const vote: HardState = { currentTerm: toTerm(7), votedFor: toNodeId("b"), lostLog: null };
@@ -83,7 +83,7 @@ const refusal = (directory: string): Promise<unknown> =>
   );
 
 test("a flipped bit in an entry sets the state aside, and the node restarts in quarantine with its vote", async () => {
-  const directory = temporaryDirectory();
+  const directory = memoryDirectory();
   await create(directory);
   damage(logFile(directory), Buffer.alloc(300, 2), 150);
   const bytes = readFileSync(logFile(directory));
@@ -112,7 +112,7 @@ for (const { what, bytes } of [
 ]) {
   test(`damage to ${what} is found at the start`, async () => {
     const lostLog = { lastIndex: 3, term: 7 };
-    const directory = temporaryDirectory();
+    const directory = memoryDirectory();
     await create(directory);
     {
       await using storage = await LmdbStorage.open(optionsFor(directory));
@@ -145,7 +145,7 @@ function takeBackLast(directory: string): void {
 }
 
 test("tables that lost their newest transaction do no harm while the log covers it, and are damage when it does not", async () => {
-  const directory = temporaryDirectory();
+  const directory = memoryDirectory();
   await create(directory);
   const write = async (...parts: Parameters<typeof written>[1][]) => {
     await using storage = await LmdbStorage.open(optionsFor(directory));
@@ -175,7 +175,7 @@ test("tables that lost their newest transaction do no harm while the log covers 
 });
 
 test("a log that ends before what was applied has lost a write that was synced, and perhaps a vote: the node does not start", async () => {
-  const directory = temporaryDirectory();
+  const directory = memoryDirectory();
   await create(directory);
   const before = readFileSync(logFile(directory));
   {
@@ -193,7 +193,7 @@ test("a log that ends before what was applied has lost a write that was synced, 
 });
 
 test("a row whose key has changed is found at the start, since no read of its key would find it", async () => {
-  const directory = temporaryDirectory();
+  const directory = memoryDirectory();
   await create(directory);
   {
     await using storage = await LmdbStorage.open(optionsFor(directory));
@@ -208,7 +208,7 @@ test("a row whose key has changed is found at the start, since no read of its ke
 });
 
 test("a row under a key that is not its own is found, in a range and by its key", async () => {
-  const directory = temporaryDirectory();
+  const directory = memoryDirectory();
   await create(directory);
   {
     await using storage = await LmdbStorage.open(optionsFor(directory));
@@ -244,7 +244,7 @@ const reads = [
 test.each(reads)(
   "a bad record found in $how while the node runs ends it once, and the next start knows",
   async ({ read }) => {
-    const directory = temporaryDirectory();
+    const directory = memoryDirectory();
     await create(directory);
     {
       const { storage, failures } = await open(directory);
@@ -285,7 +285,7 @@ test.each(reads)(
 );
 
 test("a node whose last vote cannot be read does not start, and reports why and what to do", async () => {
-  const directory = temporaryDirectory();
+  const directory = memoryDirectory();
   await create(directory);
   const before = readFileSync(logFile(directory));
   // Every record header has the vote, and the last one applies.
@@ -305,10 +305,10 @@ test("a node whose last vote cannot be read does not start, and reports why and 
 });
 
 test("a diverged state stays marked over a restart, and only the last one that a snapshot replaced is kept", async () => {
-  const directory = temporaryDirectory();
+  const directory = memoryDirectory();
   await create(directory);
   await using sender = await LmdbStorage.open({
-    ...optionsFor(temporaryDirectory()),
+    ...optionsFor(memoryDirectory()),
     nodeId: toNodeId("b"),
   });
   await written(sender, { tableWrites: [appliedAt(baseAt(2, 1))] });
@@ -342,12 +342,12 @@ test("a diverged state stays marked over a restart, and only the last one that a
 });
 
 test("the quarantine lasts over restarts and snapshots, and ends in the write that says so", async () => {
-  const directory = temporaryDirectory();
+  const directory = memoryDirectory();
   await create(directory);
   damage(logFile(directory), Buffer.alloc(300, 2), 150);
   await (await open(directory)).storage.close();
   const sender = await LmdbStorage.open({
-    ...optionsFor(temporaryDirectory()),
+    ...optionsFor(memoryDirectory()),
     nodeId: toNodeId("b"),
   });
   await written(sender, { tableWrites: [appliedAt(baseAt(2, 1))] });
@@ -380,7 +380,7 @@ test("the quarantine lasts over restarts and snapshots, and ends in the write th
 });
 
 test("damage during the quarantine does not shorten it, and only the newest damaged state is kept", async () => {
-  const directory = temporaryDirectory();
+  const directory = memoryDirectory();
   await create(directory);
   damage(logFile(directory), Buffer.alloc(300, 2), 150);
   {
@@ -402,7 +402,7 @@ test("damage during the quarantine does not shorten it, and only the newest dama
 });
 
 test("a crash right after the new state took over changes nothing", async () => {
-  const directory = temporaryDirectory();
+  const directory = memoryDirectory();
   await create(directory);
   damage(logFile(directory), Buffer.alloc(300, 2), 150);
   await (await open(directory)).storage.close();
@@ -415,7 +415,7 @@ test("a crash right after the new state took over changes nothing", async () => 
 });
 
 test("a crash right before the new state takes over leaves the damage to the next start", async () => {
-  const directory = temporaryDirectory();
+  const directory = memoryDirectory();
   await create(directory);
   // The record is intact again, as can happen with a bad cable. A state that was once corrupt is
   // never trusted.
@@ -434,7 +434,7 @@ test("a crash right before the new state takes over leaves the damage to the nex
 });
 
 test("an unreadable marker counts as damage", async () => {
-  const directory = temporaryDirectory();
+  const directory = memoryDirectory();
   await create(directory);
   writeFileSync(join(directory, "DAMAGED"), "");
   const { storage, events } = await open(directory);

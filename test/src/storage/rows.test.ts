@@ -6,7 +6,7 @@ import { LmdbStorage } from "../../../src/storage/lmdb-storage.ts";
 import { decodeChecked } from "../../../src/storage/records.ts";
 import { baseAt } from "../../contracts/entries.ts";
 import { written } from "../../contracts/storage-contract.ts";
-import { temporaryDirectory } from "../../kit/temporary-directory.ts";
+import { memoryDirectory } from "../../kit/temporary-directory.ts";
 import { MachineFixture, make } from "../machine/machine-fixture.ts";
 import { stateHash } from "../machine/state-hash.ts";
 import { optionsFor } from "./storage-options.ts";
@@ -37,9 +37,9 @@ async function transfer(sender: LmdbStorage, receiver: LmdbStorage) {
 }
 
 test("rows have format 9 below cluster version 6, and take format 10 when they are next written", async () => {
-  await using storage = await LmdbStorage.open(optionsFor(temporaryDirectory()));
+  await using storage = await LmdbStorage.open(optionsFor(memoryDirectory()));
   await using receiver = await LmdbStorage.open({
-    ...optionsFor(temporaryDirectory()),
+    ...optionsFor(memoryDirectory()),
     nodeId: toNodeId("b"),
   });
   const staged = new StagedTables(storage.tables);

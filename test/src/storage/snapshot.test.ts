@@ -10,7 +10,7 @@ import type { SnapshotSink } from "../../../src/storage/snapshot-sink.ts";
 import type { SnapshotSource } from "../../../src/storage/snapshot-source.ts";
 import { appliedAt, baseAt, command, noop } from "../../contracts/entries.ts";
 import { written } from "../../contracts/storage-contract.ts";
-import { temporaryDirectory } from "../../kit/temporary-directory.ts";
+import { memoryDirectory } from "../../kit/temporary-directory.ts";
 import { optionsFor } from "./storage-options.ts";
 
 const rowsOf = (storage: LmdbStorage) => [...storage.tables.range("requestOrder", {})];
@@ -21,7 +21,7 @@ const installed = (storage: LmdbStorage, batch: Parameters<LmdbStorage["installS
   new Promise<void>((resolve) => storage.installSnapshot(batch, resolve));
 
 /** A storage with rows k000 to k099 of 100 bytes, and `true` under `lease` in another table. */
-async function filled(directory = temporaryDirectory()): Promise<LmdbStorage> {
+async function filled(directory = memoryDirectory()): Promise<LmdbStorage> {
   const storage = await LmdbStorage.open(optionsFor(directory));
   const tableWrites = Array.from({ length: 100 }, (_, i) =>
     row(`k${String(i).padStart(3, "0")}`, "v".repeat(100)),
@@ -49,7 +49,7 @@ async function copy(source: SnapshotSource, sink: SnapshotSink): Promise<void> {
 test("a snapshot holds the moment in which it was opened, in chunks of bounded size", async () => {
   await using sender = await filled();
   await using receiver = await LmdbStorage.open({
-    ...optionsFor(temporaryDirectory()),
+    ...optionsFor(memoryDirectory()),
     nodeId: toNodeId("b"),
   });
   const source = sender.openSnapshot({ meta: baseAt(2, 3), chunkBytesMax: 1000 });
@@ -77,7 +77,7 @@ test("a snapshot holds the moment in which it was opened, in chunks of bounded s
 
 test("installing replaces log, vote and tables in one step, and writing continues", async () => {
   await using sender = await filled();
-  const directory = temporaryDirectory();
+  const directory = memoryDirectory();
   const vote = { currentTerm: toTerm(4), votedFor: toNodeId("b"), lostLog: null };
   {
     await using receiver = await LmdbStorage.open(optionsFor(directory));
@@ -117,9 +117,9 @@ test("a chunk can be read again, so that a transfer resumes after an interruptio
 
 test("chunks that are damaged, out of order, incomplete or foreign are rejected", async () => {
   await using sender = await filled();
-  await using receiver = await LmdbStorage.open(optionsFor(temporaryDirectory()));
+  await using receiver = await LmdbStorage.open(optionsFor(memoryDirectory()));
   await using stranger = await LmdbStorage.open({
-    ...optionsFor(temporaryDirectory()),
+    ...optionsFor(memoryDirectory()),
     clusterId: "cluster-2",
   });
   const source = sender.openSnapshot({ meta: baseAt(2, 3), chunkBytesMax: 6_000 });
@@ -146,7 +146,7 @@ test("chunks that are damaged, out of order, incomplete or foreign are rejected"
 
 test("a snapshot that is aborted, or interrupted by a crash, leaves nothing behind", async () => {
   await using sender = await filled();
-  const directory = temporaryDirectory();
+  const directory = memoryDirectory();
   const receiver = await LmdbStorage.open(optionsFor(directory));
   await written(receiver, { tableWrites: [row("own", "x")] });
   const source = sender.openSnapshot({ meta: baseAt(2, 3), chunkBytesMax: 100_000 });
@@ -155,7 +155,7 @@ test("a snapshot that is aborted, or interrupted by a crash, leaves nothing behi
   expect(states(directory)).toEqual(["state-00000001"]);
   await copy(source, receiver.beginSnapshot());
   // What a crash just before the install leaves on disk.
-  const crashed = join(temporaryDirectory(), "crashed");
+  const crashed = join(memoryDirectory(), "crashed");
   cpSync(join(directory, "state-00000002.new"), join(crashed, "state-00000002.new"), {
     recursive: true,
   });
@@ -168,7 +168,7 @@ test("a snapshot that is aborted, or interrupted by a crash, leaves nothing behi
 
 test("the next snapshot may start while the last one is still being discarded", async () => {
   await using sender = await filled();
-  const directory = temporaryDirectory();
+  const directory = memoryDirectory();
   await using receiver = await LmdbStorage.open(optionsFor(directory));
   const source = sender.openSnapshot({ meta: baseAt(2, 3), chunkBytesMax: 100_000 });
   await copy(source, receiver.beginSnapshot());
@@ -182,7 +182,7 @@ test("the next snapshot may start while the last one is still being discarded", 
 
 test("an iteration over the old state survives the install", async () => {
   await using sender = await filled();
-  const directory = temporaryDirectory();
+  const directory = memoryDirectory();
   await using receiver = await LmdbStorage.open(optionsFor(directory));
   await written(receiver, { tableWrites: [row("a", "1"), row("b", "2"), row("c", "3")] });
   await copy(
@@ -200,7 +200,7 @@ test("an iteration over the old state survives the install", async () => {
 
 test("removing the old state spares the current one while its successor is being published", async () => {
   await using sender = await filled();
-  const directory = temporaryDirectory();
+  const directory = memoryDirectory();
   await using receiver = await filled(directory);
   await copy(
     sender.openSnapshot({ meta: baseAt(2, 3), chunkBytesMax: 100_000 }),
@@ -219,7 +219,7 @@ test("removing the old state spares the current one while its successor is being
 
 test("many snapshots can be received one after the other", async () => {
   await using sender = await filled();
-  const directory = temporaryDirectory();
+  const directory = memoryDirectory();
   await using receiver = await LmdbStorage.open(optionsFor(directory));
   for (let i = 0; i < 5; i++) {
     await written(sender, { entries: [noop(3 + i, 3)], tableWrites: [row("round", String(i))] });

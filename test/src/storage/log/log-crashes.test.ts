@@ -3,6 +3,8 @@
  * must be atomic, whichever of its sectors reached the disk. Later corruption must always be
  * detected.
  */
+
+import { deepStrictEqual } from "node:assert";
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import fc from "fast-check";
@@ -11,6 +13,7 @@ import { CorruptRecord } from "../../../../src/storage/errors.ts";
 import type { LogWrite } from "../../../../src/storage/log/segmented-log.ts";
 import { salvageLog } from "../../../../src/storage/quarantine.ts";
 import { baseAt, command } from "../../../contracts/entries.ts";
+import { sized } from "../../../kit/size.ts";
 import { type Content, contentIn, newLog, openLog, vote, write } from "./log-rig.ts";
 
 const sector = 512;
@@ -25,6 +28,11 @@ const step = fc.record({
   blank: fc.boolean(),
 });
 type Step = typeof step extends fc.Arbitrary<infer Value> ? Value : never;
+
+/** Writes of four sectors each. The fourth begins the second segment. */
+function appends(count: number): Step[] {
+  return Array(count).fill({ back: 0, sizes: [800, 800], cut: null, votes: true, blank: false });
+}
 
 /** The write of a step after `before`, in `term`, and what the log holds then. */
 function plan(
@@ -84,6 +92,10 @@ const files = (folder: string) => readdirSync(folder).filter((name) => name.ends
 
 test("after a crash the log holds every acknowledged write, and all or nothing of the write in flight", async () => {
   const seen = { whole: 0, nothing: 0 };
+  const examples = [1, 2, 3, 4, 5, 6].flatMap((count) => [
+    [appends(count), [true]],
+    [appends(count), [0, 1, 2].map((at) => at !== count % 3)],
+  ]);
   await fc.assert(
     fc.asyncProperty(
       fc.array(step, { minLength: 1, maxLength: 14 }),
@@ -112,7 +124,7 @@ test("after a crash the log holds every acknowledged write, and all or nothing o
         const found = await contentIn(folder);
         const isWhole = arrives.slice(0, changed).every(Boolean);
         seen[isWhole ? "whole" : "nothing"]++;
-        expect(found).toEqual(isWhole ? after : before);
+        deepStrictEqual(found, isWhole ? after : before);
         // Nothing is left of it, and the log continues.
         const log = openLog(folder);
         const { parts, after: next } = plan(
@@ -122,11 +134,11 @@ test("after a crash the log holds every acknowledged write, and all or nothing o
         );
         await write(log, parts);
         await log.close();
-        expect(await contentIn(folder)).toEqual(next);
+        deepStrictEqual(await contentIn(folder), next);
         for (const path of [folder, copy]) rmSync(path, { recursive: true });
       },
     ),
-    { numRuns: 100 },
+    { numRuns: examples.length + sized(15, 100), examples },
   );
   expect(seen.whole).toBeGreaterThan(5);
   expect(seen.nothing).toBeGreaterThan(5);
@@ -150,6 +162,8 @@ const faults = {
 for (const [name, damage] of Object.entries(faults)) {
   test(`a sector that is ${name} in any record but the last is noticed, and the vote is known all the same`, async () => {
     const seen = { noticed: 0, harmless: 0 };
+    // The first record, a middle one, the end of the first segment and the start of the second.
+    const examples = [0, 6, 12, 13].map((where) => [appends(5), where, 0]);
     await fc.assert(
       fc.asyncProperty(
         fc.array(step, { minLength: 2, maxLength: 14 }),
@@ -165,11 +179,8 @@ for (const [name, damage] of Object.entries(faults)) {
             .filter((file) => files(folder).includes(file))
             .flatMap((file) => {
               const bytes = readFileSync(join(copy, file));
-              const count = bytes.length / sector;
-              const last = Array.from({ length: count }, (_, i) => i).findLast((i) =>
-                bytes.subarray(i * sector).some((byte) => byte !== 0),
-              );
-              return Array.from({ length: last ?? 0 }, (_, i) => ({
+              const last = Math.floor(bytes.findLastIndex((byte) => byte !== 0) / sector);
+              return Array.from({ length: last }, (_, i) => ({
                 file,
                 start: (i + 1) * sector,
               }));
@@ -190,16 +201,16 @@ for (const [name, damage] of Object.entries(faults)) {
           } else {
             // The segment was not needed any more, or the sector is as it was.
             seen.harmless++;
-            expect(found).toEqual(after);
+            deepStrictEqual(found, after);
             const isSame = intact.equals(bytes);
             expect(isSame || place.file !== files(folder).at(-1)).toBe(true);
           }
           for (const each of [folder, copy]) rmSync(each, { recursive: true });
         },
       ),
-      { numRuns: 100 },
+      { numRuns: examples.length + sized(10, 100), examples },
     );
-    expect(seen.noticed).toBeGreaterThan(30);
+    expect(seen.noticed).toBeGreaterThan(sized(3, 30));
   }, 120_000);
 }
 
@@ -233,7 +244,7 @@ test("a segment that lost its only record is noticed when another one was made a
   const log = openLog(folder);
   for (const index of [1, 2, 3])
     await write(log, { hardState: vote(index), entries: [command(index, 1, 5_000)] });
-  await expect.poll(() => files(folder)).toContain("00000004.log");
+  await expect.poll(() => files(folder), { interval: 1 }).toContain("00000004.log");
   await log.close();
   const path = join(folder, "00000003.log");
   const intact = readFileSync(path);
