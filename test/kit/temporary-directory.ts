@@ -13,7 +13,9 @@ export function temporaryDirectory(): string {
  * are not what is tested.
  */
 export function memoryDirectory(): string {
-  return folderIn(hasSpace("/dev/shm") ? "/dev/shm" : tmpdir());
+  // A mutant may write without end, and its files stay behind when it is stopped.
+  const runsMutants = process.env["STRYKER_MUTATOR_WORKER"] !== undefined;
+  return folderIn(!runsMutants && hasSpace("/dev/shm") ? "/dev/shm" : tmpdir());
 }
 
 /** A container's /dev/shm has 64 MiB by default, which tests that run side by side would fill. */
