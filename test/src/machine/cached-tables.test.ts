@@ -4,9 +4,11 @@ import { expect, test } from "vitest";
 import { StagedTables } from "../../../src/machine/state/staged-tables.ts";
 import type { TableReader, Tables } from "../../../src/machine/state/tables.ts";
 import { MemoryTables, writeAll } from "../../contracts/memory-tables.ts";
+import { sized } from "../../kit/size.ts";
+import { expectSame } from "./same.ts";
 
-/** So large that a few records fill a generation. */
-const value = new Uint8Array(1024 * 1024);
+/** So large that two records fill a generation. */
+const value = new Uint8Array(8 * 1024 * 1024);
 const recordOf = (version: number) => ({ value, version }) as unknown as Tables["config"];
 
 const key = fc.constantFrom("a", "b", "c", "d", "e", "f", "g", "h", "i", "j");
@@ -15,7 +17,7 @@ const step = fc.oneof(
   { weight: 2, arbitrary: fc.record({ kind: fc.constant("delete" as const), key }) },
   { weight: 9, arbitrary: fc.record({ kind: fc.constant("get" as const), key }) },
   {
-    weight: 2,
+    weight: 6,
     arbitrary: fc.record({ kind: fc.constantFrom("freeze" as const, "settle" as const) }),
   },
   { weight: 1, arbitrary: fc.record({ kind: fc.constant("replace" as const) }) },
@@ -23,7 +25,7 @@ const step = fc.oneof(
 
 test("a read finds the last write, or the row of a state that replaced the current one", () => {
   fc.assert(
-    fc.property(fc.array(step, { maxLength: 120 }), (steps) => {
+    fc.property(fc.array(step, { minLength: 40, maxLength: 120 }), (steps) => {
       const base = new MemoryTables();
       const staged = new StagedTables(base);
       const plain = new Map<string, number>();
@@ -35,7 +37,7 @@ test("a read finds the last write, or the row of a state that replaced the curre
           staged.delete("config", one.key);
           plain.delete(one.key);
         } else if (one.kind === "get")
-          expect(staged.get("config", one.key)?.version).toBe(plain.get(one.key));
+          expectSame(staged.get("config", one.key)?.version, plain.get(one.key));
         else if (one.kind === "freeze" && !staged.writing) writeAll(base, staged.freeze());
         else if (one.kind === "settle" && staged.writing) staged.settle();
         else if (one.kind === "replace") {
@@ -47,7 +49,7 @@ test("a read finds the last write, or the row of a state that replaced the curre
         }
       }
     }),
-    { numRuns: 500 },
+    { numRuns: sized(60, 500) },
   );
 });
 

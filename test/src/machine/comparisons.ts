@@ -40,7 +40,7 @@ export function expectSameState(tables: TableReader, model: NaiveModel, pick: nu
       ok: true,
       value: {
         items: rest.slice(0, 1),
-        next: rest.length > 1 ? expect.any(String) : null,
+        next: rest.length > 1 ? String(page.value?.next) : null,
         revision,
       },
     });
@@ -140,7 +140,7 @@ function expectSameLock(tables: TableReader, model: NaiveModel, name: string): v
   const delay = model.delays.find((one) => one.name === name && !model.isDue(one));
   expectSame(view.ok && view.value.delayMs, delay && delay.deadlineMs - model.nowMs);
   if (![...model.holds, ...model.delays].some((one) => one.name === name)) expectSame(queue, []);
-  for (const { limit } of holders) expect(holders.length).toBeLessThanOrEqual(limit);
+  for (const { limit } of holders) expectSame(holders.slice(limit), []);
   if (holders.length === 0 && queue.length === 0 && delay === undefined) {
     expectSame(view, { ok: true, value: { name, holders: [], queueLength: 0, queue: [] } });
     return;

@@ -8,6 +8,7 @@ import type { CommandBody } from "../../../src/machine/command.ts";
 import { initialMeta, readMeta } from "../../../src/machine/state/meta.ts";
 import { toLogIndex } from "../../../src/raft/types.ts";
 import { MemoryTables } from "../../contracts/memory-tables.ts";
+import { sized } from "../../kit/size.ts";
 import { MachineFixture, make } from "./machine-fixture.ts";
 import { requestOutcome } from "./questions.ts";
 
@@ -18,8 +19,6 @@ vi.mock("../../../src/machine/limits.ts", async (original) => ({
 }));
 
 const storeId = "store";
-/** SEED replays the random steps. */
-const seed = process.env["SEED"] === undefined ? {} : { seed: Number(process.env["SEED"]) };
 
 function fixtureOf(): MachineFixture {
   const tables = new MemoryTables();
@@ -104,9 +103,11 @@ describe("a request that carries the position its client had seen", () => {
           }
         }
       }),
-      { numRuns: 300, ...seed },
+      { numRuns: sized(80, 300) },
     );
-    expect(Math.min(...Object.values(counts)), JSON.stringify(counts)).toBeGreaterThan(100);
+    expect(Math.min(...Object.values(counts)), JSON.stringify(counts)).toBeGreaterThan(
+      sized(25, 100),
+    );
   });
 
   test("executes at the horizon, and is rejected one entry before it", () => {

@@ -5,6 +5,8 @@ import { prefixEnd } from "../../../src/machine/state/keys.ts";
 import { StagedTables } from "../../../src/machine/state/staged-tables.ts";
 import { compareKeys, type KeyRange } from "../../../src/machine/state/tables.ts";
 import { MemoryTables, writeAll } from "../../contracts/memory-tables.ts";
+import { sized } from "../../kit/size.ts";
+import { expectSame } from "./same.ts";
 
 const table = "requestOrder";
 const keys = Array.from({ length: 12 }, (_, number) => String(10 + number));
@@ -37,6 +39,7 @@ test("a range read returns the right rows at every point of a checkpoint, and re
       const [base, plain] = [new CountingTables(), new MemoryTables()];
       for (const tables of [base, plain]) for (const name of keys) tables.put(table, name, "old");
       const staged = new StagedTables(base);
+      let excess = 0;
       let frozen: ReturnType<StagedTables["freeze"]> = [];
       for (const [number, { kind, key: name, range: asked }] of steps.entries()) {
         const exists = plain.get(table, name) !== undefined;
@@ -51,11 +54,12 @@ test("a range read returns the right rows at every point of a checkpoint, and re
 
         base.touched = 0;
         const rows = [...staged.range(table, asked)];
-        expect(rows.join()).toBe([...plain.range(table, asked)].join());
-        expect(base.touched).toBeLessThanOrEqual(2 * rows.length + 2);
+        expectSame(rows.join(), [...plain.range(table, asked)].join());
+        excess = Math.max(excess, base.touched - 2 * rows.length);
       }
+      expect(excess).toBeLessThanOrEqual(2);
     }),
-    { numRuns: 300 },
+    { numRuns: sized(80, 300) },
   );
 });
 

@@ -7,6 +7,7 @@ import { expect, test } from "vitest";
 import { hasBacklog } from "../../../src/machine/reads/lookups.ts";
 import { readMeta } from "../../../src/machine/state/meta.ts";
 import { toRevision } from "../../../src/machine/types.ts";
+import { sized } from "../../kit/size.ts";
 import { MachineFixture, make } from "./machine-fixture.ts";
 
 const steps = {
@@ -72,5 +73,5 @@ test("after any deletes, compactions and policies, an idle store stops asking fo
     for (const [name, folder, count] of after) steps[name](machine, folder, count);
     expectBacklogToEnd(machine);
   });
-  fc.assert(property, { numRuns: Number(process.env.RUNS ?? 60), endOnFailure: true });
+  fc.assert(property, { numRuns: Number(process.env.RUNS ?? sized(10, 60)), endOnFailure: true });
 });

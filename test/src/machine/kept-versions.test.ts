@@ -9,6 +9,7 @@ import type { Page, QueryError } from "../../../src/machine/query.ts";
 import { readMeta } from "../../../src/machine/state/meta.ts";
 import { type Revision, toRevision } from "../../../src/machine/types.ts";
 import { toNodeId } from "../../../src/raft/types.ts";
+import { sized } from "../../kit/size.ts";
 import { MachineFixture, make } from "./machine-fixture.ts";
 import { answer, countState } from "./questions.ts";
 
@@ -197,7 +198,7 @@ test("whatever is written, deleted and compacted, the last versions of each key 
           );
       },
     ),
-    { numRuns: 50 },
+    { numRuns: sized(15, 50) },
   );
 });
 

@@ -5,12 +5,14 @@ import { compareKeys } from "../../../src/machine/state/tables.ts";
 import { leaseIdAt, toRevision, toTicket } from "../../../src/machine/types.ts";
 import { toClusterTimeMs } from "../../../src/raft/types.ts";
 
-const name = fc.string({
+const anyName = fc.string({
   minLength: 1,
   maxLength: 8,
   unit: fc.constantFrom("a", "b", "/", " ", "~", "é", "\uffff", "😀"),
 });
-const count = fc.oneof(fc.nat(20), fc.maxSafeNat());
+/** Two of these are often equal, or one is a prefix of the other. */
+const name = fc.oneof(anyName, fc.constantFrom("a", "a ", "a/"));
+const count = fc.oneof(fc.nat(20), fc.integer({ min: 16_382, max: 16_385 }), fc.maxSafeNat());
 
 function sign(value: number): number {
   return Math.sign(value);
@@ -31,6 +33,7 @@ describe("a key", () => {
           ),
         ).toBe(sign(order));
       }),
+      { numRuns: 300 },
     );
   });
 
@@ -51,6 +54,7 @@ describe("a key", () => {
         const lease = { deadlineMs, owner: { kind: "lease", leaseId } };
         expect(keys.parseDeadlineKey(keys.leaseDeadlineKey(deadlineMs, leaseId))).toEqual(lease);
       }),
+      { numRuns: 300 },
     );
   });
 
@@ -61,6 +65,7 @@ describe("a key", () => {
         const { from = "", below = "" } = keys.waitersOf(other);
         expect(compareKeys(from, key) <= 0 && compareKeys(key, below) < 0).toBe(own === other);
       }),
+      { numRuns: 300 },
     );
   });
 });

@@ -7,8 +7,10 @@ import { keptRows } from "../../../src/machine/state/keys.ts";
 import { readMeta } from "../../../src/machine/state/meta.ts";
 import { rowBytes } from "../../../src/machine/state/usage.ts";
 import { clusterVersionSupported } from "../../../src/machine/versions.ts";
+import { sized } from "../../kit/size.ts";
 import { MachineFixture, make } from "./machine-fixture.ts";
 import { answer, countState, storedVersions } from "./questions.ts";
+import { expectSame } from "./same.ts";
 
 // Small enough that short runs slide the window and clean chunks.
 vi.mock("../../../src/machine/limits.ts", async (original) => ({
@@ -383,16 +385,18 @@ test("after any writes, across the upgrade, history holds each key's last versio
     "compact",
   );
   const steps = fc.array(fc.record({ kind, key: fc.constantFrom("a/1", "a/1", "a/2", "b") }), {
+    minLength: sized(60, 0),
     maxLength: 120,
-    size: "max",
   });
   fc.assert(
-    fc.property(steps, fc.nat(30), (plans, upgradeAt) => {
+    fc.property(steps, fc.nat(sized(15, 30)), (plans, upgradeAt) => {
       begin(5);
       let floor = 0;
       for (const [i, { kind, key }] of plans.entries()) {
         if (i === upgradeAt) machine.apply({ kind: "clusterVersion", version: 6 });
         if (i === 3 * upgradeAt + 1) machine.apply({ kind: "clusterVersion", version: 7 });
+        if (i === 3 * upgradeAt + 10 && upgradeAt % 2 === 1)
+          machine.apply({ kind: "clusterVersion", version: clusterVersionSupported });
         if (kind === "put" || kind === "large")
           write(key, kind === "put" ? i : String(i).padEnd(5_000));
         else if (kind === "both")
@@ -414,7 +418,7 @@ test("after any writes, across the upgrade, history holds each key's last versio
         batchesMax: 99,
         bytesMax: 1e9,
       });
-      expect(window.value).toEqual(machine.batches.slice(compactRevision));
+      expectSame(window.value, machine.batches.slice(compactRevision));
 
       const changes = machine.batches.flatMap(({ revision, changes }) =>
         changes.map((change) => ({ ...change, revision })),
@@ -429,9 +433,10 @@ test("after any writes, across the upgrade, history holds each key's last versio
           .filter(({ endRevision }) => (endRevision ?? Number.POSITIVE_INFINITY) > floor)
           .slice(-5);
         const found = versionsOf(key);
-        expect(found.slice(0, last.length)).toEqual(last.toReversed());
+        expectSame(found.slice(0, last.length), last.toReversed());
         const revisions = found.map(({ record }) => record.modRevision);
-        expect(found).toEqual(
+        expectSame(
+          found,
           versions.filter(({ record }) => revisions.includes(record.modRevision)).reverse(),
         );
         promisedFrom.set(key, Math.max(floor, last.length === 5 ? last[0].record.modRevision : 0));
@@ -444,7 +449,7 @@ test("after any writes, across the upgrade, history holds each key's last versio
           revision >=
           Math.min(compactRevision, Math.max(promisedFrom.get("a/1"), promisedFrom.get("a/2")));
         const listed = listAt("a/", revision);
-        if (isPromised || listed !== "compacted") expect(listed).toEqual(Object.fromEntries(state));
+        if (isPromised || listed !== "compacted") expectSame(listed, Object.fromEntries(state));
         if (revision % 5 > 0) continue;
         const { items, isComplete } = changesSince("a/", { revision }, 1 + (revision % 3));
         const all = changes
@@ -453,9 +458,9 @@ test("after any writes, across the upgrade, history holds each key's last versio
         const expected = all.sort((a, b) => a.key.localeCompare(b.key)).map((one) => shown(one));
         if (isPromised) expect(isComplete).toBe(true);
         const got = items.map((one) => shown(one));
-        expect(got).toEqual(isComplete ? expected : expected.filter((one) => got.includes(one)));
+        expectSame(got, isComplete ? expected : expected.filter((one) => got.includes(one)));
       }
     }),
-    { numRuns: 30 },
+    { numRuns: sized(4, 60) },
   );
 }, 120_000);

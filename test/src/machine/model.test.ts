@@ -12,6 +12,7 @@ import { readMeta } from "../../../src/machine/state/meta.ts";
 import { StagedTables } from "../../../src/machine/state/staged-tables.ts";
 import { toRevision } from "../../../src/machine/types.ts";
 import { writeAll } from "../../contracts/memory-tables.ts";
+import { sized } from "../../kit/size.ts";
 import { expectRisingFences, expectSameState, expectTidy } from "./comparisons.ts";
 import { newestTables, stepModel, steps } from "./histories.ts";
 import { NaiveModel } from "./naive-model.ts";
@@ -42,18 +43,16 @@ describe("random histories", () => {
           const applied = at(applyEntries(tables, [entry]), 0);
           expectSame(applied.outcome, outcome);
           expectSame(applied.batches, batches);
-          for (const batch of batches)
-            expect(
-              batch.changes.filter((change) => change.kind === "lockGranted").length,
-            ).toBeLessThan(2);
+          for (const { changes } of batches)
+            expectSame(changes.filter(({ kind }) => kind === "lockGranted").slice(1), []);
           expectSameState(tables, model, one.pick);
         }
         expectTidy(tables, model);
         expectRisingFences(model);
         const bounds = { after: toRevision(0), batchesMax: 1_000, bytesMax: 1_000_000 };
-        expect(readChanges(tables, bounds)).toEqual({ ok: true, value: model.batches });
+        expectSame(readChanges(tables, bounds), { ok: true, value: model.batches });
       }),
-      { numRuns: 100 },
+      { numRuns: sized(30, 100) },
     );
   });
 
@@ -79,12 +78,12 @@ describe("random histories", () => {
             bytesMax: 1_000_000,
           } as const;
           const list = answer(tables, { ...all, revision: toRevision(revision) });
-          expect(list).toEqual({
+          expectSame(list, {
             ok: true,
             value: { items: at(model.keysAt, revision), next: null, revision },
           });
           const bounds = { after: toRevision(revision), batchesMax: 1_000, bytesMax: 1_000_000 };
-          expect(readChanges(tables, bounds)).toEqual({
+          expectSame(readChanges(tables, bounds), {
             ok: true,
             value: model.batches.slice(revision),
           });
@@ -96,7 +95,7 @@ describe("random histories", () => {
           expect([...tables.range("config", {})].length).toBe(current.length);
         }
       }),
-      { numRuns: 60 },
+      { numRuns: sized(10, 60) },
     );
   });
 
@@ -116,20 +115,20 @@ describe("random histories", () => {
         const staged = new StagedTables(base);
         const stagedOutcomes: unknown[] = [];
         for (let done = 0, i = 0; done < entries.length; i++) {
-          const { length, disk } = at(batchCuts, i);
+          const { length, disk } = at(batchCuts, i % batchCuts.length);
           stagedOutcomes.push(...applyEntries(staged, entries.slice(done, done + length)));
           done += length;
           if (staged.writing) {
             if (disk > 0) staged.settle();
           } else if (disk > 0) writeAll(base, staged.freeze());
         }
-        expect(stagedOutcomes).toEqual(outcomes);
+        expectSame(stagedOutcomes, outcomes);
         expect(stateHash(staged)).toBe(stateHash(whole));
         if (staged.writing) staged.settle();
         writeAll(base, staged.freeze());
         expect(stateHash(base)).toBe(stateHash(whole));
       }),
-      { numRuns: 60 },
+      { numRuns: sized(10, 60) },
     );
   });
 });

@@ -4,6 +4,7 @@ import { type Chunk, ChunkAppender, ChunkReader, mapChunk } from "../../../src/b
 import { Packer, Unpacker } from "../../../src/bytes/packing.ts";
 import { rememberedRequest } from "../../../src/machine/state/requests.ts";
 import { MachineFixture, make } from "./machine-fixture.ts";
+import { expectSame } from "./same.ts";
 
 const { value: plainValue } = fc.letrec((tie) => ({
   value: fc.oneof(
@@ -12,7 +13,7 @@ const { value: plainValue } = fc.letrec((tie) => ({
     fc.maxSafeInteger(),
     fc.double({ noNaN: true }).filter((number) => !Object.is(number, -0)),
     fc.string({ unit: "binary", maxLength: 300 }),
-    fc.uint8Array(),
+    fc.uint8Array({ maxLength: 300 }),
     fc.array(tie("value")),
     fc.dictionary(fc.constantFrom("key", "reason", "other", ""), tie("value")),
   ),
@@ -24,7 +25,7 @@ test("plain data is read back as it was packed", () => {
     fc.property(plainValue, (value) => {
       packer.value(value);
       const reader = new Unpacker(packer.take());
-      expect(reader.value()).toEqual(value);
+      expectSame(reader.value(), value);
       expect(reader.offset).toBe(reader.bytes.length);
     }),
   );

@@ -5,6 +5,7 @@ import { PastRows, type PastView } from "../../../src/machine/state/past-rows.ts
 import type { KeyRange } from "../../../src/machine/state/tables.ts";
 import type { HoldingRecord } from "../../../src/machine/types.ts";
 import { MemoryTables } from "../../contracts/memory-tables.ts";
+import { expectSame } from "./same.ts";
 
 const keys = ["a", "b", "b\u0001", "c", "\u{10000}", "\uffff"];
 const key = fc.constantFrom(...keys);
@@ -58,11 +59,8 @@ describe("a view of the past", () => {
             closed?.view.close();
           }
           for (const { view, copy } of views) {
-            expect([...view.range("holdings", wanted)]).toEqual([
-              ...copy.range("holdings", wanted),
-            ]);
-            for (const at of keys)
-              expect(view.get("holdings", at)).toEqual(copy.get("holdings", at));
+            expectSame([...view.range("holdings", wanted)], [...copy.range("holdings", wanted)]);
+            for (const at of keys) expectSame(view.get("holdings", at), copy.get("holdings", at));
           }
         }
         for (const { view } of views) view.close();

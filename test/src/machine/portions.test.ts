@@ -10,6 +10,7 @@ import { leaseKey } from "../../../src/machine/state/keys.ts";
 import { StagedTables } from "../../../src/machine/state/staged-tables.ts";
 import { toFence } from "../../../src/machine/types.ts";
 import { writeAll } from "../../contracts/memory-tables.ts";
+import { sized } from "../../kit/size.ts";
 import { expectRisingFences, expectSameState, expectTidy } from "./comparisons.ts";
 import { newestTables, plan, stepModel } from "./histories.ts";
 import { leaseId, MachineFixture, make } from "./machine-fixture.ts";
@@ -65,7 +66,7 @@ describe("what is due and not ended yet", () => {
         expectTidy(tables, model);
         expectRisingFences(model);
       }),
-      { numRuns: 100 },
+      { numRuns: sized(20, 100) },
     );
   });
 
@@ -85,7 +86,7 @@ describe("what is due and not ended yet", () => {
         expectSameState(tables, model, 0);
         expectTidy(tables, model);
       }),
-      { numRuns: 60 },
+      { numRuns: sized(20, 60) },
     );
   });
 });

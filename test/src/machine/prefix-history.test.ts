@@ -9,6 +9,7 @@ import { runQuery } from "../../../src/machine/reads/run-query.ts";
 import { shareKeys } from "../../../src/machine/state/keys.ts";
 import { readMeta } from "../../../src/machine/state/meta.ts";
 import { clusterVersionSupported } from "../../../src/machine/versions.ts";
+import { sized } from "../../kit/size.ts";
 import { MachineFixture, make } from "./machine-fixture.ts";
 import { answer, countState } from "./questions.ts";
 
@@ -137,7 +138,7 @@ describe("the rows that a read takes follow its answer", () => {
       return Math.max(...reads.map(({ rows }) => rows));
     };
     expect(rowsWith(100)).toBeLessThan(60);
-    expect(rowsWith(2_000)).toBeLessThan(60);
+    expect(rowsWith(sized(400, 2_000))).toBeLessThan(60);
   });
 
   test("a listing reads one key of each folder, also at an earlier revision", () => {
@@ -213,6 +214,8 @@ test("after any writes, across the upgrade, changes and rollbacks are right or s
       const written: string[] = [];
       for (const [i, { kind, key }] of plans.entries()) {
         if (i === upgradeAt) machine.apply({ kind: "clusterVersion", version: 7 });
+        if (i === upgradeAt + 20 && upgradeAt % 2 === 1)
+          machine.apply({ kind: "clusterVersion", version: clusterVersionSupported });
         if (kind === "put") put(key, i) && written.push(key);
         else if (kind === "remove")
           machine.advance(1).run(make.remove(written.at(i % written.length) ?? key));
@@ -246,7 +249,7 @@ test("after any writes, across the upgrade, changes and rollbacks are right or s
             expect(planned).toEqual(Object.fromEntries(differences));
         }
     }),
-    { numRuns: 12, seed: 1 },
+    { numRuns: sized(3, 24) },
   );
 }, 120_000);
 
@@ -263,7 +266,8 @@ describe("neighbours do no harm", () => {
       const good = machine.revision;
       for (const prefix of quiet) put(`${prefix}pool`, "bad");
       let [id, lastMonth] = [0, 0];
-      for (const day of upTo(365)) {
+      const daysPerRound = sized(3, 1);
+      for (let day = 0; day < 365; day += daysPerRound) {
         const { leaseId } = machine.do(make.lease(60_000));
         put(`sessions/${scattered(id++)}`, "session", leaseId);
         for (const name of ["jobs/*", "app/jobs/*", "app/runs/*/state", "p*"]) {
@@ -273,7 +277,7 @@ describe("neighbours do no harm", () => {
         }
         if (day === 345) for (const prefix of quiet) remove(`${prefix}old`);
         if (day === 360) lastMonth = put("jobs/open");
-        machine.advance(dayMs);
+        machine.advance(daysPerRound * dayMs);
         review(3);
       }
       for (const prefix of quiet)
@@ -411,7 +415,7 @@ describe("a sample of the changes", () => {
     // The summary begins after the first entry.
     machine.tick();
     put("shop/settings/pool");
-    const [few, many] = [300, 3_000].map((count) => {
+    const [few, many] = [300, sized(1_000, 3_000)].map((count) => {
       for (const i of upTo(count)) put(`shop/hits/${scattered(count + i)}`);
       const { items, rows } = sample();
       const newest = `shop/hits/${scattered(2 * count - 1)}`;

@@ -8,6 +8,8 @@ import { readMeta } from "../../../src/machine/state/meta.ts";
 import { rowBytes } from "../../../src/machine/state/usage.ts";
 import { toRevision } from "../../../src/machine/types.ts";
 import { clusterVersionSupported } from "../../../src/machine/versions.ts";
+import { seed } from "../../kit/replay.ts";
+import { sized } from "../../kit/size.ts";
 import { MachineFixture, make } from "./machine-fixture.ts";
 import { answer, countState, storedVersions } from "./questions.ts";
 
@@ -76,7 +78,7 @@ test("a purge leaves no stored version of the key, while compaction moves versio
       for (let i = 0; i < 40; i++) machine.do(make.put("traffic", "1"));
       expectExactCounts(machine);
     }),
-    { numRuns: 8, seed: 40, endOnFailure: true },
+    { numRuns: sized(4, 8), seed: 39 + seed, endOnFailure: true },
   );
 });
 

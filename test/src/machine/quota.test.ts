@@ -13,6 +13,7 @@ import { requestShareBytes } from "../../../src/machine/state/usage.ts";
 import { type Membership, toNodeId } from "../../../src/raft/types.ts";
 import { mapBytesMin, planBudget } from "../../../src/storage/budget.ts";
 import { MemoryTables } from "../../contracts/memory-tables.ts";
+import { sized } from "../../kit/size.ts";
 import { MachineFixture, make } from "./machine-fixture.ts";
 import { countState } from "./questions.ts";
 
@@ -290,7 +291,7 @@ test("whatever is written and deleted, the count is that of the rows, and never 
         usage(fixture).used < quota,
       );
     }),
-    { numRuns: 60 },
+    { numRuns: sized(15, 60) },
   );
 });
 

@@ -11,6 +11,7 @@ import { readMeta } from "../../../src/machine/state/meta.ts";
 import { toRevision } from "../../../src/machine/types.ts";
 import { sentChunkBytesMax } from "../../../src/server/limit-relations.ts";
 import { chunkBytesMax } from "../../../src/transport/snapshot-chunks.ts";
+import { sized } from "../../kit/size.ts";
 import { newestTables } from "./histories.ts";
 import { MachineFixture, make } from "./machine-fixture.ts";
 import { answer } from "./questions.ts";
@@ -144,15 +145,17 @@ test.each([
     const { clusterVersion } = row;
     machine.tables.put("meta", "state", { ...readMeta(machine.tables), clusterVersion });
     machine.do(make.put("_policies/", JSON.stringify({ keptVersionsMax: row.keptVersionsMax })));
-    const prefixes = Array.from({ length: 10 }, (_, i) => `${i}/`);
+    const prefixes = Array.from({ length: sized(row.compacted + 1, 10) }, (_, i) => `${i}/`);
     for (const prefix of prefixes) fill(prefix, 1_000);
-    machine.do({ kind: "historyCompact", revision: toRevision(201) });
+    const filled = machine.revision;
+    const emptied = filled + prefixes.length;
+    machine.do({ kind: "historyCompact", revision: toRevision(filled) });
     finishCompaction();
     for (const prefix of prefixes) machine.do(make.removeRange(prefix));
-    machine.do({ kind: "historyCompact", revision: toRevision(211) });
-    expect(readMeta(machine.tables).compactRevision).toBe(201 + row.compacted);
+    machine.do({ kind: "historyCompact", revision: toRevision(emptied) });
+    expect(readMeta(machine.tables).compactRevision).toBe(filled + row.compacted);
     finishCompaction();
-    expect(readMeta(machine.tables).compactRevision).toBe(211);
+    expect(readMeta(machine.tables).compactRevision).toBe(emptied);
     expect([...machine.tables.range("history", { below: keptRows.from })]).toEqual([]);
   },
 );
@@ -195,7 +198,7 @@ test.each(["rewrite the same keys", "fill and empty a queue"])(
     const meta = readMeta(machine.tables);
     const quotaBytes = 4 * meta.usedBytes;
     machine.tables.put("meta", "state", { ...meta, quotaBytes });
-    for (let head = 0; head < 12_800; head += 64) {
+    for (let head = 0; head < sized(4_096, 12_800); head += 64) {
       if (load.endsWith("queue")) {
         write(head, null);
         write(head + 1_024, value);

@@ -7,6 +7,8 @@ import { expect, test, vi } from "vitest";
 import { at } from "../../../src/base/assert.ts";
 import { applyEntries } from "../../../src/machine/apply.ts";
 import { toRevision } from "../../../src/machine/types.ts";
+import { seed } from "../../kit/replay.ts";
+import { sized } from "../../kit/size.ts";
 import { newestTables, ruledSteps, stepModel } from "./histories.ts";
 import { NaiveModel } from "./naive-model.ts";
 import { protectedBy } from "./naive-rules.ts";
@@ -32,43 +34,47 @@ const all = {
 
 test("under policies and pins the machine rejects, writes and forgets what the naive model does", () => {
   const met = new Set<string>();
-  fc.assert(
-    fc.property(ruledSteps(120), (plans) => {
-      const [model, tables] = [new NaiveModel(), newestTables()];
-      for (const [i, plan] of plans.entries()) {
-        const { entry, outcome, batches } = stepModel(model, plan, i + 1);
-        expectSame(at(applyEntries(tables, [entry]), 0), { outcome, batches });
-        const { floor, isHeld } = model.retention;
-        const listAt = (revision: number) =>
-          answer(tables, { ...all, revision: toRevision(revision) });
-        expectSame(listAt(floor), {
-          ok: true,
-          value: { items: at(model.keysAt, floor), next: null, revision: floor },
+  const property = fc.property(ruledSteps(120), (plans) => {
+    const [model, tables] = [new NaiveModel(), newestTables()];
+    for (const [i, plan] of plans.entries()) {
+      const { entry, outcome, batches } = stepModel(model, plan, i + 1);
+      expectSame(at(applyEntries(tables, [entry]), 0), { outcome, batches });
+      const { floor, isHeld } = model.retention;
+      const listAt = (revision: number) =>
+        answer(tables, { ...all, revision: toRevision(revision) });
+      expectSame(listAt(floor), {
+        ok: true,
+        value: { items: at(model.keysAt, floor), next: null, revision: floor },
+      });
+      if (floor > 0)
+        expectSame(listAt(floor - 1), {
+          ok: false,
+          error: { kind: "compacted", compactRevision: floor },
         });
-        if (floor > 0)
-          expectSame(listAt(floor - 1), {
-            ok: false,
-            error: { kind: "compacted", compactRevision: floor },
-          });
-        if (outcome?.ok === false) met.add(outcome.error.kind);
-        if (isHeld) met.add("pinned");
-        const [change] = batches.at(-1)?.changes ?? [];
-        if (
-          plan.verb === "approve" &&
-          change?.kind === "configPut" &&
-          protectedBy(model.keys, change.key)
-        )
-          met.add("approved");
-      }
-    }),
-    { numRuns: 200 },
-  );
-  const refusals = [
+      if (outcome?.ok === false) met.add(outcome.error.kind);
+      if (isHeld) met.add("pinned");
+      const [change] = batches.at(-1)?.changes ?? [];
+      if (
+        plan.verb === "approve" &&
+        change?.kind === "configPut" &&
+        protectedBy(model.keys, change.key)
+      )
+        met.add("approved");
+    }
+  });
+  const cases = [
     "preconditionRequired",
     "commentRequired",
     "prefixFull",
     "approvalRequired",
     "futureRevision",
+    "pinned",
+    "approved",
   ];
-  expect([...met]).toEqual(expect.arrayContaining([...refusals, "pinned", "approved"]));
+  const missing = () => cases.filter((one) => !met.has(one));
+  fc.assert(property, { numRuns: sized(20, 200) });
+  // Some seeds need further histories to reach every case.
+  for (let round = 1; round <= 100 && missing().length > 0; round++)
+    fc.assert(property, { numRuns: 5, seed: seed + 1_000 * round });
+  expect(missing()).toEqual([]);
 });

@@ -6,7 +6,9 @@ import { rememberedRequest } from "../../../src/machine/state/requests.ts";
 import { StagedTables } from "../../../src/machine/state/staged-tables.ts";
 import { compareKeys, type KeyRange } from "../../../src/machine/state/tables.ts";
 import { MemoryTables, writeAll } from "../../contracts/memory-tables.ts";
+import { sized } from "../../kit/size.ts";
 import { MachineFixture, make } from "./machine-fixture.ts";
+import { expectSame } from "./same.ts";
 
 const table = "requestOrder";
 
@@ -22,7 +24,8 @@ function rowsOf(plain: ReadonlyMap<string, string>, range: KeyRange): [string, s
 }
 
 // "￿" is above "😀" by UTF-16 unit and below it by code point.
-const key = fc.constantFrom("a", "aa", "b", "c", "d", "e", "f", "g", "\uffff", "😀");
+const keys = ["a", "aa", "b", "c", "d", "e", "f", "g", "\uffff", "😀"];
+const key = fc.constantFrom(...keys);
 const range: fc.Arbitrary<KeyRange> = fc.record(
   { from: key, below: key, reverse: fc.boolean(), limit: fc.nat(5) },
   { requiredKeys: [] },
@@ -46,6 +49,7 @@ const step = fc.oneof(
   },
   { weight: 4, arbitrary: fc.record({ kind: fc.constant("delete" as const), key }) },
   { weight: 2, arbitrary: fc.record({ kind: fc.constant("freeze" as const) }) },
+  { weight: 1, arbitrary: fc.record({ kind: fc.constant("land" as const) }) },
   { weight: 2, arbitrary: fc.record({ kind: fc.constant("settle" as const) }) },
   {
     weight: 1,
@@ -57,10 +61,11 @@ const step = fc.oneof(
 describe("staged tables", () => {
   test("read like a plain map, whatever of them is on disk", () => {
     fc.assert(
-      fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
+      fc.property(fc.array(step, { minLength: 20, maxLength: 60 }), (steps) => {
         const base = new MemoryTables();
         const staged = new StagedTables(base);
         const plain = new Map<string, string>();
+        let frozen: ReturnType<StagedTables["freeze"]> = [];
         for (const one of steps) {
           if (one.kind === "put") {
             staged.put(table, one.key, one.value);
@@ -80,22 +85,24 @@ describe("staged tables", () => {
             }
             staged.reset();
           } else if (one.kind === "range") {
-            expect([...staged.range(table, one.range)]).toEqual(rowsOf(plain, one.range));
+            expectSame([...staged.range(table, one.range)], rowsOf(plain, one.range));
           } else if (one.kind === "settle" && staged.writing) {
+            writeAll(base, frozen);
             staged.settle();
           } else if (one.kind === "freeze" && !staged.writing) {
+            frozen = staged.freeze();
+          } else if (one.kind === "land" && staged.writing) {
             // The disk may show a write at any moment between freeze and settle.
-            writeAll(base, staged.freeze());
+            writeAll(base, frozen);
           }
-          for (const name of ["a", "b", "😀"])
-            expect(staged.get(table, name)).toBe(plain.get(name));
+          for (const name of keys) expectSame(staged.get(table, name), plain.get(name));
         }
         expect([...staged.range(table, {})]).toEqual(rowsOf(plain, {}));
         expect([...staged.range(table, { reverse: true, limit: 3 })]).toEqual(
           rowsOf(plain, { reverse: true, limit: 3 }),
         );
       }),
-      { numRuns: 500 },
+      { numRuns: sized(120, 500) },
     );
   });
 

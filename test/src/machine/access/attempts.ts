@@ -16,6 +16,7 @@ import { bytes, make } from "../machine-fixture.ts";
 import { queryKinds } from "../query-kinds.ts";
 import {
   counter,
+  healthy,
   names,
   prefixes,
   proposalOf,
@@ -30,6 +31,24 @@ export type Attempt =
   | { readonly kind: "command"; readonly body: CommandBody }
   | { readonly kind: "query"; readonly query: Query }
   | { readonly kind: "watch"; readonly target: WatchTarget };
+
+/** The fields whose values choose between cases. For other fields, only their presence does. */
+const choices = ["kind", "state", "outcome"];
+
+/** The kind of an attempt, and each case that it has, such as `rolloutStart.plan.healthKey=null`. */
+export function variantsOf(attempt: Attempt): readonly string[] {
+  const { kind, ...fields } = attempt.body ?? attempt.query ?? attempt;
+  const variants = new Set([kind]);
+  const visit = (path: string, value: unknown, isChoice = false): void => {
+    if (isChoice || value === null || typeof value === "boolean") variants.add(`${path}=${value}`);
+    else if (Array.isArray(value) && value.length > 0) for (const item of value) visit(path, item);
+    else if (value?.constructor === Object)
+      for (const name in value) visit(`${path}.${name}`, value[name], choices.includes(name));
+    else variants.add(path);
+  };
+  visit(kind, fields);
+  return [...variants];
+}
 
 /** They have the most cases, so they are drawn more often. */
 const intricateKinds = ["transaction", "configPut", "lockAcquire", "reviewPropose", "reviewDecide"];
@@ -76,6 +95,7 @@ export class Draws {
       make.transaction([], { [key]: "new" }),
       make.removeRange(this.#one([protectedPrefix, ...prefixes])),
       make.rollout(key, "1"),
+      make.endRollout(this.#often(rolling), "promoted"),
       make.add(this.#often(`${protectedPrefix}0`), 1),
     ]);
     return { ...write, override: "an incident" };
@@ -92,39 +112,51 @@ export class Draws {
     configDelete: () => ({ ...make.remove(this.#name()), ...this.#guard() }),
     configAdd: () => ({ ...make.add(this.#often(counter), 1), ...this.#terms() }),
     configDeleteRange: () =>
-      make.removeRange(this.#one(prefixes), { from: this.#often(""), ...this.#guard() }),
+      make.removeRange(this.#one(prefixes), {
+        from: this.#often(""),
+        ...this.#one([{}, { inParts: true }]),
+        ...this.#guard(),
+      }),
     configPurge: () => {
       const key = this.#name();
       const endRevision = this.#world.fixture.tables.get("config", key)?.modRevision ?? 1;
       return { key, versions: [{ isStaged: false, endRevision }] };
     },
     transaction: () => ({ ...this.#transaction(), ...this.#guard() }),
-    rolloutStart: () => make.rollout(this.#often(counter), "1", { healthKey: this.#often(null) }),
+    rolloutStart: () =>
+      make.rollout(this.#often(counter), "1", {
+        healthKey: this.#often(this.#one([null, healthy])),
+      }),
     rolloutEnd: () => make.endRollout(this.#often(rolling), this.#one(["promoted", "aborted"])),
     reviewPropose: () => {
       const { key, revision } = this.#one(this.#world.proposals);
       const precondition = { kind: this.#one(["none", "exists"]) };
       const target = this.#often(key).replace("_staged/", "");
       const amends = { revision, keys: [key] };
-      const more = this.#one([{}, { amends }, { amends, seen: [] }]);
+      const rollout = make.rollout(target, "1", { healthKey: healthy }).plan;
+      const more = this.#one([{}, { amends }, { amends, seen: [] }, { rollout }]);
       return { ...proposalOf([make.put(target, "new", { precondition })]), ...more };
     },
     reviewDecide: () => {
       const { key, value, revision } = this.#one(this.#world.proposals);
       const state = this.#one(["approved", "rejected", "withdrawn"]);
       const changes = [{ key, value: this.#one([value, value, null]) }];
-      return { state, revision, size: 1, reason: null, changes };
+      return { state, revision, size: 1, reason: null, changes, ...this.#one([{}, { seen: [] }]) };
     },
     leaseGrant: () => make.lease(1_000),
     leaseRevoke: () => make.revoke(this.#one(this.#world.leases)),
     leaseRenew: () => make.renew(...this.#world.leases),
     lockAcquire: () => ({
       ...make.acquire(this.#name(), { waitMs: this.#one([0, 1_000]) }),
-      ...this.#one([{}, { others: [this.#name()] }]),
+      ...this.#one([
+        {},
+        { others: [this.#name(), ...this.#some(2, () => this.#name())] },
+        { limit: 2, reentryKey: "again", lockDelayMs: 1 },
+      ]),
       lease: this.#lease(),
     }),
     lockAcquireAll: () => ({
-      ...make.acquireAll([...new Set([this.#often("a/0"), this.#often("b/0")])]),
+      ...make.acquireAll([...new Set(["a/0", "b/0", healthy].map((free) => this.#often(free)))]),
       lease: this.#lease(),
     }),
     lockRelease: () => this.#hold(),
@@ -200,7 +232,8 @@ export class Draws {
     };
     const unique = (writes: readonly Write[]) =>
       writes.filter(({ key }, i) => writes.findIndex((one) => one.key === key) === i);
-    const conditions = this.#some(2, (): Condition => {
+    const conditions = this.#some(3, (): Condition => {
+      if (this.#random() < 0.2) return { kind: "version", key: this.#name(), version: 2 };
       if (this.#random() < 0.2) return { kind: "value", key: this.#name(), value: bytes("guess") };
       if (this.#random() < 0.5)
         return {

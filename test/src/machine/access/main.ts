@@ -7,7 +7,7 @@ import { tryAccess } from "./oracle.ts";
 
 const [pairs = "10000000", seed = "1"] = process.argv.slice(2);
 const startedMs = performance.now();
-const { denied } = tryAccess(Number(pairs), seededRandom(Number(seed)));
+const denied = tryAccess(Number(pairs), seededRandom(Number(seed)));
 const seconds = ((performance.now() - startedMs) / 1000).toFixed(0);
 process.stdout.write(
   `${pairs} pairs from seed ${seed} in ${seconds} s, ${denied} of them refused: every answer was within its role\n`,

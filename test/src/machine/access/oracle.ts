@@ -25,7 +25,7 @@ import { selectorOf } from "../../../../src/service/watches/selections.ts";
 import type { MemoryTables } from "../../../contracts/memory-tables.ts";
 import { NaiveIdentity } from "../naive-identity.ts";
 import { answer } from "../questions.ts";
-import { type Attempt, Draws } from "./attempts.ts";
+import { type Attempt, Draws, variantsOf } from "./attempts.ts";
 import { LayeredTables } from "./layered-tables.ts";
 import {
   createWorld,
@@ -38,37 +38,61 @@ import {
   type World,
 } from "./world.ts";
 
-/** How many pairs were denied for a missing permission, and how often each kind succeeded. */
-export type Tried = { readonly denied: number; readonly succeeded: Record<string, number> };
-
 /**
  * Tries `pairs` random pairs. Throws at the first that sees or changes more than is granted, or is
- * wrongly denied.
+ * wrongly denied. Returns how many were denied for a missing permission.
  *
  * A denied request is usually tried again with the one permission that its error names. It so comes
  * to run with the least that the product requires, and any effect beyond that is found.
  */
-export function tryAccess(pairs: number, random: () => number): Tried {
+export function tryAccess(pairs: number, random: () => number): number {
   const world = createWorld();
   const tables = new LayeredTables(world.fixture.tables as MemoryTables);
   const draws = new Draws(random, world);
-  const tried = { denied: 0, succeeded: {} };
+  let denied = 0;
   let retry: { grants: readonly Grant[]; attempt: Attempt } | undefined;
   for (let pair = 0; pair < pairs; pair++) {
     const { grants, attempt } = retry ?? { grants: draws.grants(), attempt: draws.attempt() };
     retry = undefined;
     const result = judged(new Judge(grants, world, tables), { pair, grants, attempt });
-    const { kind } = attempt.body ?? attempt.query ?? attempt;
-    if (result.ok) tried.succeeded[kind] = (tried.succeeded[kind] ?? 0) + 1;
-    else if (result.error.kind === "permissionDenied") {
-      tried.denied += 1;
+    if (!result.ok && result.error.kind === "permissionDenied") {
+      denied += 1;
       if (random() < 0.8) retry = { grants: widened(grants, result.error), attempt };
     }
   }
-  return tried;
+  return denied;
 }
 
-function judged(judge: Judge, pair: { readonly attempt: Attempt }) {
+/**
+ * Draws `count` requests, and tries each that has a variant with fewer than `times` successes. Its
+ * role starts empty and gains each permission that is denied. Returns the successes of each variant.
+ */
+export function tryVariants(count: number, times: number, random: () => number) {
+  const world = createWorld();
+  const tables = new LayeredTables(world.fixture.tables as MemoryTables);
+  const draws = new Draws(random, world);
+  const successes = new Map<string, number>();
+  const isRare = () => [...successes.values()].some((successCount) => successCount < times);
+  // Some seeds need further draws for the rarest variants.
+  for (let pair = 0; pair < count || (pair < 200_000 && isRare()); pair++) {
+    const attempt = draws.attempt();
+    const variants = variantsOf(attempt);
+    if (variants.every((variant) => successes.get(variant) >= times)) continue;
+
+    let grants: readonly Grant[] = [];
+    const run = () => judged(new Judge(grants, world, tables), { pair, grants, attempt });
+    let result = run();
+    for (; result.error?.kind === "permissionDenied" && grants.length < 32; result = run())
+      grants = widened(grants, result.error);
+    for (const variant of variants)
+      successes.set(variant, (successes.get(variant) ?? 0) + (result.ok ? 1 : 0));
+  }
+  return successes;
+}
+
+type Pair = { readonly pair: number; readonly grants: readonly Grant[]; readonly attempt: Attempt };
+
+function judged(judge: Judge, pair: Pair) {
   try {
     return judge.run(pair.attempt);
   } catch (cause) {

@@ -31,10 +31,12 @@ export const usedNames = [
 ];
 /** A number, a key with a rollout, and the staged changes of `me` and of `other`. */
 export const [counter, rolling, ...staged] = ["a/1", "a/2", "_staged/a/b", "_staged/b/a"];
+/** A key that lets a rollout start. */
+export const healthy = "a/4";
 /** Jobs that `me` and `other` are running. */
 const running = ["a/3", "b/3"];
 /** Names of keys, locks and jobs. Nothing has the last two. */
-export const names = [...usedNames, counter, rolling, ...staged, ...running, "a/0", "b/0"];
+export const names = [...usedNames, counter, rolling, healthy, ...staged, ...running, "a/0", "b/0"];
 /** Of grants, of lists and of policies. */
 export const prefixes = ["", "_schemas/", "a", "a/", "a/b", "a/b/", "b", "b/", "z", "ä"];
 
@@ -85,6 +87,7 @@ export function createWorld() {
   // schema.
   fixture.apply({ kind: "clusterVersion", version: clusterVersionSupported });
   for (const key of [counter, rolling]) fixture.do(make.add(key, 1));
+  fixture.do(make.put(healthy, "true"));
   fixture.do(make.rollout(rolling, "2"));
   for (const [i, caller] of [me, other].entries()) {
     fixture.caller = caller;
