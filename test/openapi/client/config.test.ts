@@ -9,7 +9,7 @@ import { ManualClock } from "./manual-clock.ts";
 let node: FakeNode | undefined;
 afterEach(() => node?.close());
 
-async function connect(reply: FakeNode["answer"], environment: Partial<Environment> = {}) {
+async function connect(reply: FakeNode["reply"], environment: Partial<Environment> = {}) {
   const fake = await startFakeNode(reply);
   node = fake;
   return {

@@ -60,7 +60,7 @@ export function problem(status: number, code: string, extra: object = {}): FakeR
  * Starts a scripted HTTP node on a free loopback port. It records its requests, and stops when the
  * test ends.
  */
-export async function startFakeNode(reply: FakeNode["answer"]): Promise<FakeNode> {
+export async function startFakeNode(reply: FakeNode["reply"]): Promise<FakeNode> {
   const received: ReceivedRequest[] = [];
   const server = createServer((request, response) => {
     void serve(node, request, response);

@@ -16,7 +16,7 @@ const page = (status: number): FakeResponse => ({
 const written = json(200, { key: "k", modRevision: 8 });
 
 async function connect(
-  reply: FakeNode["answer"],
+  reply: FakeNode["reply"],
   options: Partial<ClientOptions> = {},
   userInfo = "",
 ) {

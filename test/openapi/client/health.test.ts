@@ -2,6 +2,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { Health, isSilent, LinkStatus } from "../../../openapi/client/connection/health.ts";
+import { sized } from "../../kit/size.ts";
 
 class FakeLink extends LinkStatus {
   isStream = false;
@@ -358,7 +359,7 @@ test("after any history, calls go only to a link that is open and has answered s
       const { health, open, review, note, observe } = start();
       const doubted = new Set();
       for (const [kind, endpoint, index] of steps) {
-        const link = health.links[index];
+        const link = health.links[index % health.links.length];
         if (kind === "open") open(endpoint).isOwed = index === 0;
         else if (kind === "review") review(index);
         else if (["served", "rejected", "timedOut"].includes(kind)) note(kind, endpoint);
@@ -376,6 +377,7 @@ test("after any history, calls go only to a link that is open and has answered s
         ]);
       }
     }),
+    { numRuns: sized(100, 1_000) },
   );
 });
 

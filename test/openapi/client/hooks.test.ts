@@ -22,7 +22,7 @@ afterEach(async () => {
   for (const each of opened.splice(0)) await each.close();
 });
 
-async function connect(hooks: ClientHooks, reply: FakeNode["answer"], environment = {}) {
+async function connect(hooks: ClientHooks, reply: FakeNode["reply"], environment = {}) {
   const node = await startFakeNode(reply);
   const client = createClient({
     endpoints: [node.url],

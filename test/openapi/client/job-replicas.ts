@@ -22,7 +22,7 @@ export class Replicas {
   readonly #given: { readonly url: string; readonly name: string } & Schedule;
   readonly #clocks = new Set<ManualClock>();
   #nowMs: number;
-  #inFlight = 0;
+  readonly #inFlight = new Set<Promise<Response>>();
 
   constructor(time: string, given: { readonly url: string; readonly name: string } & Schedule) {
     this.#nowMs = Date.parse(time);
@@ -39,15 +39,15 @@ export class Replicas {
     clock.moveWall(this.#nowMs + skewMs - clock.wallTimeMs());
     this.#clocks.add(clock);
     let isDead = false;
+    const exchange = async (request: Request) => {
+      const response = this.intercept(request) ?? (await fetch(request));
+      return new Response(await response.text(), response);
+    };
     const send = async (request: Request) => {
       if (isDead) throw new Error("the process has died");
-      this.#inFlight++;
-      try {
-        const response = this.intercept(request) ?? (await fetch(request));
-        return new Response(await response.text(), response);
-      } finally {
-        this.#inFlight--;
-      }
+      const sent = exchange(request).finally(() => this.#inFlight.delete(sent));
+      this.#inFlight.add(sent);
+      return sent;
     };
     const warn = (message: string) => this.warnings.push(message);
     const environment = { clock, fetch: send, warn };
@@ -81,8 +81,10 @@ export class Replicas {
 
   /** Waits until the replicas wait for nothing but their clocks. */
   async settle(): Promise<void> {
-    for (let quiet = 0; quiet < 10; quiet = this.#inFlight > 0 ? 0 : quiet + 1)
+    for (let quiet = 0; quiet < 10; quiet = this.#inFlight.size > 0 ? 0 : quiet + 1) {
+      await Promise.allSettled(this.#inFlight);
       await nextIteration();
+    }
   }
 
   /** Lets time pass from timer to timer. */

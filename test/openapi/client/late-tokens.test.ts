@@ -2,6 +2,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { hostEnvironment } from "../../../openapi/client/environment.ts";
 import { createClient } from "../../../openapi/client/index.ts";
 import { type GuardedApi, startGuardedApi } from "../../kit/api/guarded-api.ts";
+import { sized } from "../../kit/size.ts";
 import { must, waitersOf } from "./test-cluster-clients.ts";
 
 let api: GuardedApi;
@@ -14,7 +15,7 @@ const soon = { timeout: 15_000 };
 const invalid = `khk_gone_${"x".repeat(43)}`;
 
 /** A client whose token the test can replace, and whose monotonic clock it can move. */
-function connect(token = api.admin) {
+function connect(token = api.admin, hooks = {}) {
   const state = { token, skippedMs: 0, warnings: [] };
   const clock = {
     ...hostEnvironment.clock,
@@ -23,6 +24,7 @@ function connect(token = api.admin) {
   const client = createClient({
     endpoints: [api.on.url],
     token: () => state.token,
+    hooks,
     environment: { clock, warn: (message) => state.warnings.push(message) },
   });
   // Unlike `close`, it waits until a candidate has left its queue.
@@ -50,12 +52,16 @@ test("a leader whose new token is late leads again once it arrives", async () =>
 });
 
 async function waitWithRejectedToken(name: string) {
-  const [admin, candidate] = [connect().client, connect()];
+  // The second request is a long poll of 3 s, during which the client opens its socket.
+  let acceptedRequests = sized(1, 2);
+  const onEnd = () => {
+    if (--acceptedRequests === 0) candidate.token = invalid;
+  };
+  const [admin, candidate] = [connect().client, connect(api.admin, { call: () => onEnd })];
   const first = await must(admin.locks.acquire(name, { ttlMs: 600_000 }));
   const led = candidate.client.elections.lead(name, { ttlMs: 6_000 }, ({ leaseId }) => leaseId);
   await expect.poll(() => waitersOf(admin, name), soon).toBe(1);
   const { queue } = await must(admin.locks.inspect(name));
-  candidate.token = invalid;
   await expect.poll(() => candidate.warnings.length, soon).toBe(1);
   return { candidate, first, led, leaseId: queue[0].leaseId };
 }

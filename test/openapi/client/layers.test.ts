@@ -9,13 +9,11 @@ import { LiveValues } from "../../../openapi/client/live/values.ts";
 import { environmentOf } from "../../../src/cli/documents/environment.ts";
 import { exportText } from "../../../src/cli/documents/export-text.ts";
 import { parseTemplate, render } from "../../../src/cli/documents/template.ts";
+import { sized } from "../../kit/size.ts";
 import { until } from "../../kit/until.ts";
 import { must, withTestCluster } from "./test-cluster-clients.ts";
 
-const runs = {
-  seed: Number(process.env["SEED"] ?? 1),
-  numRuns: Number(process.env["RUNS"] ?? 300),
-};
+const runs = { numRuns: sized(30, 300) };
 const prefixes = ["a/", "b/", "c/"];
 
 const namesIn = (stored: object, rule?: MergeRule) =>

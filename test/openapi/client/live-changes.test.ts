@@ -9,6 +9,7 @@ import { Layers, mergeDeeply, originsOf } from "../../../openapi/client/live/lay
 import { Version } from "../../../openapi/client/live/table.ts";
 import { LiveValues } from "../../../openapi/client/live/values.ts";
 import { KeyholdProvider } from "../../../openapi/openfeature/provider.ts";
+import { sized } from "../../kit/size.ts";
 import { ManualClock } from "./manual-clock.ts";
 import { ScriptedNode, type Writes } from "./scripted-node.ts";
 import { must } from "./test-cluster-clients.ts";
@@ -203,7 +204,7 @@ describe("after any changes", () => {
     [["a/", "a/b/", "c/"], undefined],
     [["a/", "a/b/", "c/"], "deep"],
   ] as const;
-  const runs = { numRuns: 25, endOnFailure: true };
+  const runs = { numRuns: sized(3, 25), endOnFailure: true };
 
   test.each(rules)("the values of %j (%s) are those of a merge of all keys", (prefixes, merge) =>
     fc.assert(

@@ -16,7 +16,7 @@ afterEach(async () => {
   for (const each of opened.splice(0)) await each.close();
 });
 
-async function connect(reply: FakeNode["answer"]) {
+async function connect(reply: FakeNode["reply"]) {
   const clock = new ManualClock();
   const node = await startFakeNode(reply);
   const client = createClient({ endpoints: [node.url], environment: { clock, random: () => 0 } });

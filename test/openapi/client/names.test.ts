@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { createClient } from "../../../openapi/client/index.ts";
 import { send, startApi, type TestApi } from "../../kit/api/harness.ts";
+import { sized } from "../../kit/size.ts";
 import { awkwardNames, expectExactName } from "./awkward-names.ts";
 import { must } from "./test-cluster-clients.ts";
 
@@ -46,7 +47,13 @@ function clientOf({ rewrite = (path: string) => path, isOldNode = false, node = 
   return client;
 }
 
-test.each(awkwardNames)(
+test("behind a proxy that normalizes paths, a read names exactly its lock", async () => {
+  const { locks } = clientOf({ rewrite: normalize });
+  const read = await Promise.all(awkwardNames.map((name) => must(locks.inspect(name))));
+  expect(read.map(({ name }) => name)).toEqual(awkwardNames);
+});
+
+test.each(sized(["a/%2e%2e/b", "a/queue/1"], awkwardNames))(
   "behind a proxy that normalizes paths, every call acts on exactly %j",
   (name) => expectExactName(name, clientOf({ rewrite: normalize }), clientOf()),
 );

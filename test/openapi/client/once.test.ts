@@ -2,6 +2,7 @@ import { describe, expect, test } from "vitest";
 import { hostEnvironment } from "../../../openapi/client/environment.ts";
 import type { KeyholdClient, OnceOptions } from "../../../openapi/client/index.ts";
 import { until } from "../../kit/until.ts";
+import { Replicas } from "./job-replicas.ts";
 import { must, waitersOf, withTestCluster } from "./test-cluster-clients.ts";
 
 const connect = withTestCluster();
@@ -146,8 +147,13 @@ test("a skipped call warns unless another caller has its tick", async () => {
   expect(await call(5)).toMatch(/this tick, started by first .* was interrupted$/);
   first.finish();
   await first.result;
+
   await must(connect().locks.acquire("told", { ttlMs }));
-  expect(await call(6)).toBe("told is skipped because another client holds the lock");
+  const replicas = new Replicas("2026-03-01T12:00Z", { url: connect.endpoints()[0], name: "told" });
+  const skipped = replicas.connect().client.locks.once("told", { tick: 6, ttlMs }, () => 1);
+  await replicas.pass(5_000);
+  expect(await must(skipped)).toMatchObject({ ran: false });
+  expect(replicas.warnings).toEqual(["told is skipped because another client holds the lock"]);
 });
 
 test.each([

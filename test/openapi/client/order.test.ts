@@ -2,21 +2,25 @@ import fc from "fast-check";
 import { expect, onTestFinished, test } from "vitest";
 import { WriteOrder } from "../../../openapi/client/connection/order.ts";
 import { createClient } from "../../../openapi/client/index.ts";
+import { sized } from "../../kit/size.ts";
 import { startSocketNodes } from "./socket-nodes.ts";
 
-const key = fc.constantFrom("a/1", "a/2", "b/1");
+const runs = { numRuns: sized(100, 300) };
+/** Some are prefixes of others, and some share only a part of their names. */
+const allKeys = ["a/1", "a/12", "a/2", "ab", "b/1"];
+const key = fc.constantFrom(...allKeys);
 const holds = fc.subarray(["one", "two"]);
 const footprint = fc.oneof(
   fc.record({ keys: fc.array(key, { minLength: 1, maxLength: 2 }), needs: holds }),
   fc.record({ counter: key, needs: holds }),
-  fc.record({ prefix: fc.constantFrom("", "a/", "a/1", "b/"), needs: holds }),
+  fc.record({ prefix: fc.constantFrom("", "a", "a/", "a/1", "b/"), needs: holds }),
   fc.record({ ends: holds }),
 );
 
 /** The guarantee, written down for one pair of calls. */
 function mustFollow(later, earlier): boolean {
   const changes = ({ keys = [], counter, prefix }) =>
-    ["a/1", "a/2", "b/1"].filter(
+    allKeys.filter(
       (one) =>
         keys.includes(one) || one === counter || (prefix !== undefined && one.startsWith(prefix)),
     );
@@ -25,28 +29,40 @@ function mustFollow(later, earlier): boolean {
   return sharesKey || (later.ends ?? []).some((hold) => earlier.needs?.includes(hold));
 }
 
+/** Any number picks a call, so that no step is wasted on one that has left or does not exist. */
+function unfinished(calls, choice: number) {
+  const open = calls.filter(({ hasLeft }) => !hasLeft);
+  return open[choice % open.length];
+}
+
 test("a call waits for exactly the unfinished calls that it must follow, and for what they wait for", () => {
   fc.assert(
-    fc.property(fc.array(fc.oneof(footprint, fc.nat(20)), { maxLength: 40 }), (steps) => {
-      const order = new WriteOrder();
-      const calls = [];
-      const isGone = (call) => call.hasLeft && call.ahead.every(isGone);
-      for (const step of steps) {
-        if (typeof step !== "number") {
-          const ahead = calls.filter((other) => !isGone(other) && mustFollow(step, other.step));
-          const call = { step, ahead, turn: order.enter(step), hasLeft: false };
-          call.isTold = false;
-          call.turn.whenReady(() => Object.assign(call, { isTold: true }));
-          calls.push(call);
-        } else if (calls[step]?.hasLeft === false) {
-          calls[step].hasLeft = true;
-          calls[step].turn.leave();
+    fc.property(
+      fc.array(fc.oneof(footprint, footprint, fc.nat(20)), { maxLength: 60 }),
+      (steps) => {
+        const order = new WriteOrder();
+        const calls = [];
+        const isGone = (call) => call.isGone;
+        for (const step of steps) {
+          if (typeof step !== "number") {
+            const ahead = calls.filter((other) => !isGone(other) && mustFollow(step, other.step));
+            const call = { step, ahead, turn: order.enter(step), hasLeft: false };
+            call.isTold = false;
+            call.turn.whenReady(() => Object.assign(call, { isTold: true }));
+            calls.push(call);
+          } else {
+            const call = unfinished(calls, step);
+            if (call === undefined) continue;
+            call.hasLeft = true;
+            call.turn.leave();
+          }
+          for (const call of calls) call.isGone = call.hasLeft && call.ahead.every(isGone);
+          const isWrong = (call) => !call.hasLeft && call.isTold !== call.ahead.every(isGone);
+          expect(calls.findIndex(isWrong)).toBe(-1);
         }
-        for (const { ahead, isTold } of calls.filter(({ hasLeft }) => !hasLeft))
-          expect(isTold).toBe(ahead.every(isGone));
-      }
-    }),
-    { numRuns: 300 },
+      },
+    ),
+    runs,
   );
 });
 
@@ -57,10 +73,11 @@ test("the requests that a call names cannot be executed before any call that it 
       const order = new WriteOrder();
       const calls = [];
       for (const step of steps) {
-        const [kind, index] = Array.isArray(step) ? step : [];
+        const [kind, choice] = Array.isArray(step) ? step : [];
         if (kind === undefined) calls.push({ step, turn: order.enter(step) });
-        const call = calls[index];
-        if (call === undefined || call.hasLeft) continue;
+        const call = kind && unfinished(calls, choice);
+        if (call === undefined) continue;
+        const index = calls.indexOf(call);
         call.hasLeft = kind === "leave";
         if (kind === "leave") call.turn.leave();
         if (kind === "fail") call.turn.failed();
@@ -72,7 +89,7 @@ test("the requests that a call names cannot be executed before any call that it 
         call.turn.sent([String(index)]);
       }
     }),
-    { numRuns: 300 },
+    runs,
   );
 });
 

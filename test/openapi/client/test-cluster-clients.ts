@@ -1,3 +1,5 @@
+import { existsSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { afterAll, beforeAll } from "vitest";
 import {
   type ClientOptions,
@@ -7,6 +9,9 @@ import {
 } from "../../../openapi/client/index.ts";
 import { createTestCluster, type TestCluster } from "../../../src/server/test-cluster.ts";
 
+/** In memory if possible, because these tests make thousands of writes, and none is about syncs. */
+export const parentFolder = existsSync("/dev/shm") ? "/dev/shm" : tmpdir();
+
 /**
  * Starts a node for the calling test file, and returns a factory for clients that are closed
  * afterwards.
@@ -15,7 +20,7 @@ export function withTestCluster() {
   let cluster: TestCluster;
   const clients: KeyholdClient[] = [];
   beforeAll(async () => {
-    cluster = await createTestCluster();
+    cluster = await createTestCluster({ parentFolder });
   });
   afterAll(async () => {
     for (const client of clients) client.close();

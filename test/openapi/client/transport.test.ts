@@ -10,7 +10,7 @@ afterEach(async () => {
   for (const node of opened.splice(0)) await node.close();
 });
 
-async function startNodes(...answers: FakeNode["answer"][]): Promise<readonly FakeNode[]> {
+async function startNodes(...answers: FakeNode["reply"][]): Promise<readonly FakeNode[]> {
   const nodes = await Promise.all(answers.map((reply) => startFakeNode(reply)));
   opened.push(...nodes);
   return nodes;

@@ -16,6 +16,7 @@ import {
   putAt,
   startFakeWatchNode,
 } from "./fake-watch-node.ts";
+import { ManualClock } from "./manual-clock.ts";
 
 const opened: { close: () => unknown }[] = [];
 afterEach(async () => {
@@ -292,9 +293,16 @@ describe("failover", () => {
       session.accept(1);
       session.events([putAt(1)]);
     });
-    expect(await take(watch([mute, live], { from: "now" }, { attemptTimeoutMs: 50 }), 1)).toEqual([
-      "events 1",
-    ]);
+    const clock = new ManualClock();
+    const environment = { clock, random: () => 0 };
+    const taken = take(watch([mute, live], { from: "now" }, { environment }), 1);
+    await until(() => mute.opened.length === 1);
+    clock.advance(4_000);
+    await until("the watch has moved", () => {
+      clock.advance(0);
+      return live.opened.length === 1;
+    });
+    expect(await taken).toEqual(["events 1"]);
   });
 });
 

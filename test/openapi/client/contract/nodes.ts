@@ -1,5 +1,4 @@
 import { mkdtemp, readFile, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createClient } from "../../../../openapi/client/index.ts";
 import { clusterVersionSupported } from "../../../../src/machine/versions.ts";
@@ -7,6 +6,7 @@ import { startNode } from "../../../../src/server/start-node.ts";
 import { loadSettings } from "../../../../src/settings/settings.ts";
 import { freePorts } from "../../../kit/ports.ts";
 import { until } from "../../../kit/until.ts";
+import { parentFolder } from "../test-cluster-clients.ts";
 
 export type Nodes = {
   readonly apiPorts: readonly number[];
@@ -22,7 +22,7 @@ const logger = { debug: nothing, info: nothing, warn: nothing, error: nothing };
 
 /** Starts a cluster in this process that requires tokens, and waits for its newest version. */
 export async function startNodes(count: number): Promise<Nodes> {
-  const directory = await mkdtemp(join(tmpdir(), "keyhold-contract-"));
+  const directory = await mkdtemp(join(parentFolder, "keyhold-contract-"));
   const ports = await freePorts(2 * count);
   const [apiPorts, peerPorts] = [ports.slice(0, count), ports.slice(count)];
   const urlOf = (port: number) => `http://127.0.0.1:${port}`;
