@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { applyEntries } from "../../../src/machine/apply.ts";
 import { readMeta, writeInitialState } from "../../../src/machine/state/meta.ts";
+import { StagedTables } from "../../../src/machine/state/staged-tables.ts";
 import {
   type Membership,
   toClusterTimeMs,
@@ -237,4 +238,28 @@ describe("the hash of a state", () => {
     other.put("locks", "a", { queueLength: 1, holders: [] });
     expect(stateHash(one)).toBe(stateHash(other));
   });
+});
+
+test("applying no entry leaves nothing for a checkpoint", () => {
+  const tables = new StagedTables(new MemoryTables());
+  expect([applyEntries(tables, []), tables.dirty]).toEqual([[], false]);
+});
+
+test("a migrated entry has the effect of its rows, and reports their changes", () => {
+  const tables = new MemoryTables();
+  const machine = new MachineFixture(tables);
+  machine.request("first", make.acquire("a"));
+  const staged = new StagedTables(tables.copy());
+  const original = new MachineFixture(staged);
+  const release = make.release("a", "l1", 1);
+  original.request("second", release);
+
+  const entry = machine.entry({ kind: "migrated", writes: staged.freeze() });
+  const next = { ...entry, index: toLogIndex(3), payload: { kind: "clock" } } as const;
+  // Its rows count as work, so the next entry has to wait.
+  expect(applyEntries(tables, [entry, next], 2)).toEqual([
+    { outcome: undefined, batches: original.batches },
+  ]);
+  expect(stateHash(tables)).toBe(stateHash(staged));
+  expect(machine.request("second", release)).toEqual({ ok: true, value: { revision: 2 } });
 });

@@ -1,11 +1,12 @@
 import { expect, test } from "vitest";
-import { leaseId, MachineFixture, make } from "./machine-fixture.ts";
+import { certified, leaseId, MachineFixture, make } from "./machine-fixture.ts";
 
 test("every holder is notified with each renewal, and keeps the lock and its TTL", () => {
   const fixture = new MachineFixture();
   fixture.do(make.acquire("a", { limit: 3 }));
   fixture.do(make.acquire("a", { limit: 3 }));
-  const before = ["l1", "l2"].map((id) => fixture.tables.get("deadlines", id));
+  const before = [...fixture.tables.range("deadlines", {})];
+  fixture.advance(100);
   const asked = { name: "a", by: "ann", reason: "why", revision: 3 };
   expect(fixture.do(make.ask("a", { by: "ann", reason: "why" }))).toEqual({
     revision: 3,
@@ -15,7 +16,7 @@ test("every holder is notified with each renewal, and keeps the lock and its TTL
     { kind: "lockReleaseAsked", name: "a", fence: 1, leaseId: "l1", by: "ann", reason: "why" },
     { kind: "lockReleaseAsked", name: "a", fence: 2, leaseId: "l2", by: "ann", reason: "why" },
   ]);
-  expect(["l1", "l2"].map((id) => fixture.tables.get("deadlines", id))).toEqual(before);
+  expect([...fixture.tables.range("deadlines", {})]).toEqual(before);
   for (let time = 0; time < 2; time++)
     expect(fixture.do(make.renew("l1", "l2")).renewals).toEqual([
       { leaseId: "l1", ttlMs: 10_000, releaseAsked: { ...asked, fence: 1 } },
@@ -47,3 +48,28 @@ test("a request for a free lock, or for a hold that has ended, notifies no holde
   fixture.advance(600);
   expect(fixture.run(make.ask("a"))).toEqual(free);
 });
+
+test.each([
+  { name: "holder", scope: "other", isShown: true },
+  { name: "keeper", scope: "a", isShown: true },
+  { name: "keeper", scope: "other", isShown: false },
+])(
+  "a renewal by the $name, who may read $scope, shows a request for a: $isShown",
+  ({ name, scope, isShown }) => {
+    const fixture = new MachineFixture();
+    const grants = [
+      { kind: "lease", verbs: ["manage"], prefix: "" },
+      { kind: "lock", verbs: ["read"], exact: scope },
+    ] as const;
+    fixture.do({ kind: "rolePut", name: "r", grants });
+    fixture.do({ kind: "principalPut", name: "holder", roles: ["admin"] });
+    fixture.caller = certified("holder");
+    fixture.do(make.acquire("a"));
+    fixture.do(make.ask("a"));
+    fixture.do({ kind: "principalPut", name, roles: ["r"] });
+    fixture.caller = certified(name);
+    expect(
+      fixture.do(make.renew("l1")).renewals.map((one) => [one.ttlMs, "releaseAsked" in one]),
+    ).toEqual([[10_000, isShown]]);
+  },
+);

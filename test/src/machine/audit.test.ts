@@ -273,3 +273,55 @@ test("no node keeps an audit log while some members cannot", () => {
   fixture.do(make.breakLock("n"));
   expect(told(fixture)).toEqual([]);
 });
+
+test.each([
+  ["a hold with its own lease", 8, [make.acquire("n")], { fence: 1, endedLeaseId: "l1" }],
+  ["a hold of a set", 8, [make.acquireAll(["m", "n"])], { fence: 2, endedLeaseId: "l1" }],
+  [
+    "a hold on another lease",
+    8,
+    [make.acquire("m"), make.acquireWith("l1", "n")],
+    { fence: 2, endedLeaseId: null },
+  ],
+  ["a hold", 7, [make.acquire("n")], undefined],
+  ["a hold", 5, [make.acquire("n")], undefined],
+])(
+  "the break of %s at cluster version %i records its reason, and the hold from version 8 on",
+  (_, clusterVersion, commands, hold) => {
+    const fixture = machine();
+    fixture.setMeta({ clusterVersion });
+    for (const body of [...commands, { ...make.breakLock("n"), reason: "stuck" }])
+      run(fixture, body);
+    const [[, record]] = fixture.tables.range("audit", { reverse: true });
+    expect([record.about, record.hold]).toEqual([["stuck"], hold && { ...hold, principal: "ann" }]);
+  },
+);
+
+test("a person is recorded with the display name, and without a token", () => {
+  const fixture = machine();
+  fixture.caller = { ...ann, credential: { kind: "signOn", groups: [], displayName: "Ann" } };
+  fixture.do({ kind: "rolePut", name: "r", grants: [] });
+  expect(list(fixture).items[0]).toMatchObject({ principal: "Ann (ann)", tokenId: null });
+});
+
+test("a trusted caller that ends a principal's lease is not recorded", () => {
+  const fixture = machine();
+  run(fixture, make.lease(1_000));
+  fixture.do(make.revoke("l1"));
+  expect(told(fixture, { after: 2 })).toEqual([]);
+});
+
+test("a request for several members is attributed to each of them, and to no other", () => {
+  const fixture = machine();
+  const ids = ["n1", "n2", "n3"];
+  run(fixture, { kind: "membershipAsk", ids });
+  expect(fixture.tables.get("audit", "asked")).toMatchObject({ action: "asked", target: "" });
+  const none = { votersOutgoing: [], learners: [], learnersNext: [], addresses: {}, removed: [] };
+  fixture.apply({ kind: "membership", membership: { ...none, voters: [...ids, "n4"] } });
+  expect(list(fixture, { after: 2 }).items.map(({ principal }) => principal)).toEqual([
+    null,
+    "ann",
+    "ann",
+    "ann",
+  ]);
+});

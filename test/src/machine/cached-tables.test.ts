@@ -1,6 +1,7 @@
 /** The cache must match the tables on disk, whatever was written, evicted or replaced. */
 import fc from "fast-check";
-import { expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
+import { CachedTables } from "../../../src/machine/state/cached-tables.ts";
 import { StagedTables } from "../../../src/machine/state/staged-tables.ts";
 import type { TableReader, Tables } from "../../../src/machine/state/tables.ts";
 import { MemoryTables, writeAll } from "../../contracts/memory-tables.ts";
@@ -103,3 +104,70 @@ for (const { name, table, keyLength, record, rows } of heavyRows) {
     expect(reads - rows).toBe(1);
   });
 }
+
+/** A disk on which every key has `record`, and a list of the keys that were read from it. */
+function cacheOver(record: unknown) {
+  const disk = { record, reads: [] as string[] };
+  const get = (_: string, name: string) => {
+    disk.reads.push(name);
+    return disk.record;
+  };
+  return { disk, cache: new CachedTables({ get } as TableReader) };
+}
+
+test.each([
+  ["config", recordOf(1)],
+  ["versions", value],
+] as const)(
+  "a full cache keeps the rows of %s that are in use, and evicts the others",
+  (table, record) => {
+    const { disk, cache } = cacheOver(record);
+    for (const name of "abcadaeab") expect(cache.get(table, name) === record).toBe(true);
+    expect(disk.reads.join("")).toBe("abcdeb");
+  },
+);
+
+test("a row that is rewritten again and again evicts no other", () => {
+  const { disk, cache } = cacheOver(undefined);
+  cache.get("config", "quiet");
+  for (let i = 0; i < 10; i++) cache.written("config", [{ key: "busy", record: recordOf(i) }]);
+  expect([cache.get("config", "quiet"), cache.get("config", "busy")?.version]).toEqual([
+    undefined,
+    9,
+  ]);
+  expect(disk.reads).toEqual(["quiet"]);
+});
+
+describe.each([
+  ["older", "a"],
+  ["younger", "c"],
+])("a row in the %s generation", (_, name) => {
+  test("does not survive a snapshot", () => {
+    const { disk, cache } = cacheOver(recordOf(1));
+    for (const each of "abc") cache.get("config", each);
+    disk.record = recordOf(2);
+    cache.forget();
+    expect(cache.get("config", name)?.version).toBe(2);
+  });
+
+  test.each([
+    ["config", recordOf(1)],
+    ["versions", value],
+  ] as const)("of %s does not survive its deletion", (table, record) => {
+    const { disk, cache } = cacheOver(record);
+    for (const each of "abc") cache.get(table, each);
+    disk.record = undefined;
+    cache.written(table, [{ key: name, record: undefined }]);
+    expect(typeof cache.get(table, name)).toBe("undefined");
+  });
+});
+
+test.each(["checkpoint", "snapshot"])("a seek finds a row that a %s has added", (cause) => {
+  const base = new MemoryTables();
+  const cache = new CachedTables(base);
+  expect(cache.firstKey("deadlines", "a")).toBeUndefined();
+  base.put("deadlines", "b", true);
+  if (cause === "snapshot") cache.forget();
+  else cache.written("deadlines", [{ key: "b", record: true }]);
+  expect(cache.firstKey("deadlines", "a")).toBe("b");
+});

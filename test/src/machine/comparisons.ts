@@ -1,16 +1,28 @@
 /** Compares the machine's results with those of the naive model. */
 import { expect } from "vitest";
 import { at } from "../../../src/base/assert.ts";
+import { applyEntries } from "../../../src/machine/apply.ts";
 import { nextDeadline } from "../../../src/machine/reads/lookups.ts";
 import { readMeta } from "../../../src/machine/state/meta.ts";
 import { type TableReader, tableNames } from "../../../src/machine/state/tables.ts";
 import { type ConfigRecord, type Revision, toRevision } from "../../../src/machine/types.ts";
 import { toClusterTimeMs } from "../../../src/raft/types.ts";
-import { callerOf, keys, names } from "./histories.ts";
+import { callerOf, keys, names, newestTables, type Plan, stepModel } from "./histories.ts";
 import type { NaiveModel } from "./naive-model.ts";
 import { answer, countState, requestOutcome, storedRequests, storedVersions } from "./questions.ts";
 import { expectSame, expectWithin } from "./same.ts";
 import { expectSameFor } from "./seen-by.ts";
+
+/** Compares the outcome and the changes of each step, and the state only at the end. */
+export function expectSameRun(model: NaiveModel, plans: readonly Plan[]): void {
+  const tables = newestTables();
+  for (const [i, plan] of plans.entries()) {
+    const { entry, outcome, batches } = stepModel(model, plan, i + 1);
+    expectSame(applyEntries(tables, [entry]), [{ outcome, batches }]);
+  }
+  expectSameState(tables, model, 0);
+  expectTidy(tables, model);
+}
 
 /** Compares every query with the model. */
 export function expectSameState(tables: TableReader, model: NaiveModel, pick: number): void {

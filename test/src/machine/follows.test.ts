@@ -31,3 +31,23 @@ test("a request follows only those of its own principal", () => {
   put(fixture, "a", undefined, "two");
   expect(put(fixture, "b", ["a"], "two")).toBe(denial);
 });
+
+test.each(["a", "b", "c"])("a command that follows a, b and c waits for %s alone", (late) => {
+  const fixture = new MachineFixture();
+  const earlier = ["a", "b", "c"];
+  for (const id of earlier) if (id !== late) put(fixture, id);
+  expect(put(fixture, "d", earlier)).toBe("outOfOrder");
+  put(fixture, late);
+  expect(put(fixture, "d", earlier)).toBe(4);
+});
+
+test.each([
+  ["ann", "ann"],
+  [undefined, "ann"],
+  ["ann", undefined],
+])("a request of the principal %s can be followed by one of %s", (first, second) => {
+  const fixture = new MachineFixture();
+  fixture.do({ kind: "principalPut", name: "ann", roles: ["admin"] });
+  put(fixture, "a", undefined, first);
+  expect(put(fixture, "b", ["a"], second)).toBe(2);
+});

@@ -62,8 +62,7 @@ const grant: fc.Arbitrary<Grant> = fc
       }) as Grant,
   );
 
-/** Any step. */
-export const plan: fc.Arbitrary<Plan> = fc.record({
+const planFields = {
   verb: fc.constantFrom(
     ...[
       "put",
@@ -118,7 +117,10 @@ export const plan: fc.Arbitrary<Plan> = fc.record({
     { weight: 1, arbitrary: fc.constantFrom("t1", "t2", "t3") },
   ),
   grants: fc.array(grant, { maxLength: 3 }),
-});
+};
+
+/** Any step. */
+export const plan: fc.Arbitrary<Plan> = fc.record(planFields);
 
 /** Up to `length` steps, before which two principals with a role each have their tokens. */
 export function steps(length: number): fc.Arbitrary<readonly Plan[]> {
@@ -173,6 +175,27 @@ export function ruledSteps(length: number): fc.Arbitrary<readonly Plan[]> {
       ...rest,
     ];
   });
+}
+
+/** Up to `length` steps on locks and leases alone, so that queues grow and sets move between them. */
+export function lockSteps(length: number): fc.Arbitrary<readonly Plan[]> {
+  const weights = {
+    acquire: 8,
+    acquireSet: 5,
+    release: 5,
+    acquireAll: 2,
+    break: 1,
+    cancel: 1,
+    grant: 1,
+    revoke: 1,
+    renew: 1,
+    put: 1,
+  };
+  const verb = fc.constantFrom(
+    ...Object.entries(weights).flatMap(([one, weight]) => Array(weight).fill(one)),
+  );
+  const step = fc.record({ ...planFields, verb, who: fc.constant(null), grants: fc.constant([]) });
+  return fc.noBias(fc.array(step, { maxLength: length }));
 }
 
 function picked<T>(items: readonly T[], pick: number): T | undefined {

@@ -1,6 +1,6 @@
 import { describe, expect, test, vi } from "vitest";
 import { nextDeadline } from "../../../src/machine/reads/lookups.ts";
-import { leaseId, MachineFixture, make } from "./machine-fixture.ts";
+import { certified, leaseId, MachineFixture, make } from "./machine-fixture.ts";
 import { answer } from "./questions.ts";
 
 describe("a lease", () => {
@@ -228,3 +228,87 @@ test("a lease from before authentication belongs to the first principal with man
   expect(renewBy("bob")).toEqual([{ leaseId, ttlMs: null }]);
   expect(renewBy("ada")).toEqual([{ leaseId, ttlMs: 10_000 }]);
 });
+
+describe.each([0, 1, 2])("a renewal of three leases skips only the one at index %i", (index) => {
+  test.each(["revoked", "expired", "another principal's"])("if that is %s", (cause) => {
+    const machine = new MachineFixture();
+    machine.do({
+      kind: "rolePut",
+      name: "r",
+      grants: [{ kind: "lease", verbs: ["write"], prefix: "" }],
+    });
+    for (const name of ["ann", "bob"]) machine.do({ kind: "principalPut", name, roles: ["r"] });
+    const ids = [null, null, null].with(index, cause).map((own) => {
+      machine.caller = certified(own === "another principal's" ? "bob" : "ann");
+      return machine.do(make.lease(own === "expired" ? 500 : 1_000)).leaseId;
+    });
+    machine.caller = certified("ann");
+    if (cause === "revoked") machine.do(make.revoke(ids[index]));
+
+    const { renewals } = machine.advance(600).do(make.renew(...ids));
+    expect(renewals.map(({ ttlMs }) => ttlMs)).toEqual([1_000, 1_000, 1_000].with(index, null));
+    machine.advance(1_000).tick();
+    expect(
+      machine
+        .advance(1)
+        .tick()
+        .map((ended) => ended.leaseId),
+    ).toEqual(ids.toSpliced(index, 1));
+  });
+});
+
+test("a lease stays with its principal when an administrator or a node renews it", () => {
+  const machine = new MachineFixture();
+  for (const name of ["ann", "bob"]) machine.do({ kind: "principalPut", name, roles: ["admin"] });
+  machine.caller = certified("ann");
+  machine.do(make.lease(1_000));
+  for (const caller of [certified("bob"), null]) {
+    machine.caller = caller;
+    machine.advance(1).do(make.renew("l1"));
+    expect(machine.tables.get("leases", "0000000000000001").principal).toBe("ann");
+  }
+});
+
+test("only the lease of a migrated wait may be renewed to an earlier deadline", () => {
+  const machine = new MachineFixture();
+  machine.do(make.lease(60_000));
+  const [[key, lease]] = machine.tables.range("leases", {});
+  machine.tables.put("leases", key, { ...lease, ttlMs: 1_000 });
+  expect(() => machine.do(make.renew("l1"))).toThrow("back from 60001 to 1001");
+  machine.tables.put("leases", key, { ...lease, ttlMs: 1_000, migratedWait: true });
+  machine.do(make.renew("l1"));
+  expect(nextDeadline(machine.tables)).toBe(1_001);
+});
+
+test.each([
+  [1, undefined],
+  [5, true],
+])("at cluster version %i, an expired hold has the mark %s", (version, expired) => {
+  const machine = MachineFixture.at(version);
+  machine.do(make.acquire("a", { ttlMs: 500 }));
+  expect(machine.advance(501).tick()[0]).toEqual({
+    kind: "lockReleased",
+    name: "a",
+    fence: 1,
+    leaseId: "l1",
+    reason: "leaseEnded",
+    expired,
+  });
+});
+
+// Replicas of different releases compare hashes of their state, which includes this cursor.
+test.each([
+  { version: 6, ttlsMs: [], dueFrom: "0000000000000601" },
+  { version: 7, ttlsMs: [], dueFrom: "" },
+  { version: 7, ttlsMs: [1_599], dueFrom: "0000000000001600\u0001l0000000000000001" },
+  { version: 7, ttlsMs: [1_600], dueFrom: "0000000000001601" },
+  { version: 7, ttlsMs: [500], dueFrom: "0000000000001601" },
+])(
+  "at cluster version $version, with leases of $ttlsMs ms, expiry resumes where released nodes do",
+  ({ version, ttlsMs, dueFrom }) => {
+    const machine = MachineFixture.at(version);
+    for (const ttlMs of ttlsMs) machine.do(make.lease(ttlMs));
+    machine.advance(600).tick();
+    expect(machine.tables.get("meta", "state").dueFrom).toBe(dueFrom);
+  },
+);

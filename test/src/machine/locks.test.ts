@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { nextDeadline } from "../../../src/machine/reads/lookups.ts";
 import { toFence, toTicket } from "../../../src/machine/types.ts";
-import { MachineFixture, make } from "./machine-fixture.ts";
+import { certified, MachineFixture, make } from "./machine-fixture.ts";
 import { answer, requestOutcome, ticketState } from "./questions.ts";
 
 const verified = (fixture: MachineFixture, fence: number) => {
@@ -469,3 +469,83 @@ describe("an inspection of a lock", () => {
     expect(second).toMatchObject({ ok: true, value: { items: [{ name: "b/3" }], next: null } });
   });
 });
+
+describe("a reentry", () => {
+  const enter = (more = {}) => ({ ...make.acquire("a"), reentryKey: "k", ...more });
+
+  test.each([1, 2, 3])(
+    "finds hold %i of three, renews it, and needs a release of its own",
+    (fence) => {
+      const fixture = new MachineFixture();
+      const leaseId = `l${fence}`;
+      for (const number of [1, 2, 3]) fixture.do(enter({ limit: 3, reentryKey: `k${number}` }));
+      const again = enter({
+        limit: 3,
+        reentryKey: `k${fence}`,
+        lease: { kind: "existing", leaseId },
+      });
+      expect(fixture.advance(5_000).do(again)).toEqual({
+        kind: "granted",
+        fence,
+        leaseId,
+        ttlMs: 10_000,
+        ticket: null,
+        count: 2,
+      });
+      expect(fixture.do(make.release("a", leaseId, fence))).toEqual({ revision: 5, count: 1 });
+      fixture.advance(10_000).tick();
+      expect(fixture.tables.get("locks", "a").holders).toMatchObject([{ fence }]);
+    },
+  );
+
+  test.each([{ limit: 1 }, { limit: 2, lease: { kind: "existing", leaseId: "l2" } }])(
+    "into a shared hold is rejected with %j",
+    (more) => {
+      const fixture = new MachineFixture();
+      fixture.do(enter({ limit: 2 }));
+      fixture.do(make.lease(1_000));
+      expect(fixture.run(enter(more)).error).toEqual({ kind: "alreadyHeld", leaseId: "l1" });
+    },
+  );
+
+  test("does not enter the hold of another principal", () => {
+    const fixture = new MachineFixture();
+    fixture.do({ kind: "principalPut", name: "ann", roles: ["admin"] });
+    fixture.do(enter());
+    fixture.caller = certified("ann");
+    expect(fixture.run(enter()).error.kind).toBe("lockHeld");
+  });
+
+  test.each([
+    [undefined, undefined, undefined],
+    [undefined, 200, 200],
+    [100, 200, 200],
+    [200, 100, 200],
+  ])("into a hold with a lock-delay of %s, asking for %s, leaves %s", (first, second, longest) => {
+    const fixture = new MachineFixture();
+    for (const lockDelayMs of [first, second]) fixture.do(enter({ lockDelayMs }));
+    expect(fixture.tables.get("locks", "a").holders[0].lockDelayMs).toBe(longest);
+  });
+});
+
+test.each([
+  { delaysMs: [300, 100, 200], fence: 1 },
+  { delaysMs: [100, 300, 300], fence: 2 },
+  { delaysMs: [100, 200, 300], fence: 3 },
+])(
+  "of the lock-delays $delaysMs of lost holds, the first longest one applies",
+  ({ delaysMs, fence }) => {
+    const fixture = new MachineFixture();
+    for (const lockDelayMs of delaysMs)
+      fixture.do({ ...make.acquire("a", { limit: 3 }), lockDelayMs });
+    for (const _ of delaysMs) fixture.do(make.breakLock("a"));
+    expect(fixture.advance(299).run(make.acquire("a")).error).toMatchObject({
+      holder: { fence },
+      remainingMs: 1,
+      delayed: true,
+    });
+    fixture.advance(1).tick();
+    expect(fixture.tables.get("locks", "a")).toBeUndefined();
+    expect(fixture.tables.get("meta", "state").delayCount).toBe(0);
+  },
+);

@@ -16,6 +16,7 @@ import type {
 } from "../../../src/machine/command.ts";
 import type { RunEnding } from "../../../src/machine/jobs/types.ts";
 import { readMeta, writeInitialState } from "../../../src/machine/state/meta.ts";
+import type { MetaRecord } from "../../../src/machine/state/records.ts";
 import type { TableWriter } from "../../../src/machine/state/tables.ts";
 import {
   type LeaseId,
@@ -38,6 +39,11 @@ export function leaseId(value: string): LeaseId {
   const id = parseLeaseId(value);
   if (id === undefined) throw new Error(`${value} is no lease id`);
   return id;
+}
+
+/** A caller that needs no token. */
+export function certified(name: string): PrincipalCaller {
+  return { kind: "principal", name, credential: { kind: "certificate" } };
 }
 
 const noPrecondition: Precondition = { kind: "none" };
@@ -201,6 +207,11 @@ export class MachineFixture {
     const { clusterVersion } = readMeta(this.tables);
     writeInitialState(this.tables, options);
     this.tables.put("meta", "state", { ...readMeta(this.tables), clusterVersion });
+  }
+
+  /** Sets counters, to reach a limit without the commands that lead there. */
+  setMeta(fields: Partial<MetaRecord>): void {
+    this.tables.put("meta", "state", { ...readMeta(this.tables), ...fields });
   }
 
   get revision(): number {

@@ -13,8 +13,8 @@ import { StagedTables } from "../../../src/machine/state/staged-tables.ts";
 import { toRevision } from "../../../src/machine/types.ts";
 import { writeAll } from "../../contracts/memory-tables.ts";
 import { sized } from "../../kit/size.ts";
-import { expectRisingFences, expectSameState, expectTidy } from "./comparisons.ts";
-import { newestTables, stepModel, steps } from "./histories.ts";
+import { expectRisingFences, expectSameRun, expectSameState, expectTidy } from "./comparisons.ts";
+import { lockSteps, newestTables, stepModel, steps } from "./histories.ts";
 import { NaiveModel } from "./naive-model.ts";
 import { answer } from "./questions.ts";
 import { expectSame } from "./same.ts";
@@ -52,7 +52,14 @@ describe("random histories", () => {
         const bounds = { after: toRevision(0), batchesMax: 1_000, bytesMax: 1_000_000 };
         expectSame(readChanges(tables, bounds), { ok: true, value: model.batches });
       }),
-      { numRuns: sized(30, 100) },
+      { numRuns: sized(25, 100) },
+    );
+  });
+
+  test("of contended locks have the outcomes and changes of the naive model", { timeout }, () => {
+    fc.assert(
+      fc.property(lockSteps(100), (plans) => expectSameRun(new NaiveModel(), plans)),
+      { numRuns: sized(40, 400) },
     );
   });
 

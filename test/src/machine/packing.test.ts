@@ -2,6 +2,15 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { type Chunk, ChunkAppender, ChunkReader, mapChunk } from "../../../src/bytes/chunks.ts";
 import { Packer, Unpacker } from "../../../src/bytes/packing.ts";
+import {
+  packChange,
+  packRequest,
+  packVersion,
+  takeChangeHead,
+  takeRequest,
+  takeVersion,
+  withOwnBytes,
+} from "../../../src/machine/state/layouts.ts";
 import { rememberedRequest } from "../../../src/machine/state/requests.ts";
 import { MachineFixture, make } from "./machine-fixture.ts";
 import { expectSame } from "./same.ts";
@@ -81,4 +90,70 @@ test("the index finds exactly the remembered requests while it grows, wraps arou
   expect(found()).toEqual(ids.slice(-401));
   machine.tables.requestIds.forget();
   expect(found()).toEqual(ids.slice(-401));
+});
+
+const version = {
+  version: 1,
+  createRevision: 2,
+  modRevision: 3,
+  wallTimeMs: 4,
+  contentType: "text/plain",
+  leaseId: "l1",
+  author: "ann",
+  comment: "why",
+  value: Uint8Array.of(5),
+};
+
+test.each([
+  {},
+  { rollout: { value: Uint8Array.of(6), step: 0 } },
+  { ending: { author: "bob" } },
+  { metadata: { purged: true, counter: true } },
+])("a version with %j is read back, and its copy outlives the packed bytes", (more) => {
+  const packed = Uint8Array.from(packVersion({ ...version, ...more }));
+  const own = withOwnBytes(takeVersion(new Unpacker(packed)));
+  packed.fill(0);
+  expect(own).toStrictEqual({ ...version, ...more });
+});
+
+test("metadata of a later release is skipped", () => {
+  const packer = new Packer();
+  packer.integer(2);
+  for (const tag of [99, 2]) {
+    packer.integer(tag);
+    packer.value(true);
+  }
+  const packed = Uint8Array.of(...packVersion(version), ...packer.take());
+  expect(takeVersion(new Unpacker(packed)).metadata).toStrictEqual({ purged: true });
+});
+
+test.each([{}, { principal: "ann" }])("a request with %j is read back", (more) => {
+  const outcome = { ok: true, value: { revision: 1 } };
+  const request = {
+    id: "r",
+    fingerprint: "f",
+    outcome,
+    clusterTimeMs: 2,
+    index: 3,
+    order: 4,
+    ...more,
+  };
+  expect(takeRequest(new Unpacker(packRequest(request)))).toStrictEqual(request);
+});
+
+test("the head of a revision counts the values and the rows that its changes ended", () => {
+  const changes = [
+    { kind: "configPut", superseded: { valueBytes: 1, rowBytes: 300 } },
+    { kind: "configPut", superseded: null },
+    { kind: "configPut", superseded: { valueBytes: 10, rowBytes: 0 } },
+    { kind: "leaseEnded" },
+    { kind: "configDeleted", superseded: { valueBytes: 100, rowBytes: 300 } },
+  ];
+  const packed = packChange({ revision: 7, wallTimeMs: 0, changes }, 500);
+  expect(takeChangeHead(new Unpacker(packed))).toEqual({
+    revision: 7,
+    bytes: 500,
+    valueBytes: 111,
+    rows: 2,
+  });
 });

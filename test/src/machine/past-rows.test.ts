@@ -116,3 +116,13 @@ describe("a view of the past", () => {
     second.close();
   });
 });
+
+test("views that open without a write between them are abandoned together", () => {
+  const { past, put } = setUp(2);
+  const views = [past.open(), past.open()];
+  put("a", 1);
+  views.push(past.open());
+  for (const at of ["b", "c"]) put(at, 1);
+  expect(views.map(({ lost }) => lost)).toEqual([true, true, false]);
+  expect(() => views[0].get("holdings", "a")).toThrow("given up");
+});

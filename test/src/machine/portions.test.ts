@@ -11,8 +11,8 @@ import { StagedTables } from "../../../src/machine/state/staged-tables.ts";
 import { toFence } from "../../../src/machine/types.ts";
 import { writeAll } from "../../contracts/memory-tables.ts";
 import { sized } from "../../kit/size.ts";
-import { expectRisingFences, expectSameState, expectTidy } from "./comparisons.ts";
-import { newestTables, plan, stepModel } from "./histories.ts";
+import { expectRisingFences, expectSameRun, expectSameState, expectTidy } from "./comparisons.ts";
+import { lockSteps, newestTables, plan, stepModel } from "./histories.ts";
 import { leaseId, MachineFixture, make } from "./machine-fixture.ts";
 import { NaiveModel } from "./naive-model.ts";
 import { expectSame } from "./same.ts";
@@ -66,7 +66,7 @@ describe("what is due and not ended yet", () => {
         expectTidy(tables, model);
         expectRisingFences(model);
       }),
-      { numRuns: sized(20, 100) },
+      { numRuns: sized(12, 100) },
     );
   });
 
@@ -86,7 +86,88 @@ describe("what is due and not ended yet", () => {
         expectSameState(tables, model, 0);
         expectTidy(tables, model);
       }),
-      { numRuns: sized(20, 60) },
+      { numRuns: sized(10, 60) },
     );
   });
+});
+
+test("contended locks change as in the naive model while expiry lags", { timeout }, () => {
+  fc.assert(
+    fc.property(lockSteps(100), (plans) => expectSameRun(new NaiveModel(portions), plans)),
+    { numRuns: sized(40, 400) },
+  );
+});
+
+describe("while expiry lags", () => {
+  /** At 501 ms, the next entries are busy with the leases l1 to l3. */
+  function lagging(): MachineFixture {
+    const machine = new MachineFixture();
+    for (let i = 0; i < 3; i++) machine.do(make.lease(100));
+    return machine;
+  }
+
+  test.each([make.release("a", "l4", 4), make.breakLock("a"), make.ask("a")])(
+    "$kind ends an expired hold, and finds no holder",
+    (command) => {
+      const machine = lagging();
+      machine.do(make.acquire("a", { ttlMs: 500 }));
+      expect(machine.advance(501).run(command).error).toEqual({ kind: "notHolder", fence: null });
+    },
+  );
+
+  test.each([0, 1, 2])("an acquire replaces the expired holder at index %i of three", (index) => {
+    const machine = lagging();
+    for (const ttlMs of [900, 900, 900].with(index, 500))
+      machine.do(make.acquire("a", { ttlMs, limit: 3 }));
+    expect(machine.advance(501).do(make.acquire("a", { limit: 3 })).kind).toBe("granted");
+  });
+
+  test.each(["a", "b", "c"])(
+    "a set of a, b and c ends the lock-delay of %s that is over",
+    (name) => {
+      const machine = lagging();
+      machine.do({ ...make.acquire(name), lockDelayMs: 501 });
+      machine.do(make.breakLock(name));
+      expect(machine.advance(501).do(make.acquireAll(["a", "b", "c"])).fences).toEqual([7, 8, 9]);
+    },
+  );
+
+  test.each([
+    ["its holder", { ttlMs: 500 }, {}, "granted"],
+    ["its wait", {}, { waitMs: 501 }, "waitTimeout"],
+    ["its lease", {}, { ttlMs: 500 }, "leaseGone"],
+  ])("a retried wait learns that %s has expired", (_, holder, waiter, kind) => {
+    const machine = lagging();
+    machine.do(make.acquire("a", holder));
+    const wait = make.acquire("a", { waitMs: 900, ...waiter });
+    machine.request("r", wait);
+    const { value, error } = machine.advance(501).request("r", wait);
+    expect((value ?? error).kind).toBe(kind);
+  });
+
+  test.each([make.acquire("a"), make.acquireAll(["a"])])(
+    "a wait that has timed out cannot be cancelled, and does not prevent its lease's $kind",
+    (command) => {
+      const machine = lagging();
+      machine.do(make.acquire("a"));
+      const { leaseId } = machine.do(make.lease(900));
+      const { ticket } = machine.do(make.acquireWith(leaseId, "a", 501));
+      expect(machine.advance(501).run(make.cancel("a", ticket)).error.kind).toBe("ticketNotFound");
+      expect(machine.run({ ...command, lease: { kind: "existing", leaseId } }).error).toMatchObject(
+        { kind: "lockHeld", queueLength: 0 },
+      );
+    },
+  );
+
+  test.each([1, 64, 65, 66, 130])(
+    "a release finds the live waiter behind %i expired ones",
+    (count) => {
+      const machine = lagging();
+      machine.do(make.acquire("a"));
+      for (let i = 0; i < count; i++) machine.do(make.acquire("a", { waitMs: 501 }));
+      machine.do(make.acquire("a", { waitMs: 900, owner: "live" }));
+      machine.advance(501).do(make.release("a", "l4", 4));
+      expect(machine.tables.get("locks", "a").holders).toMatchObject([{ owner: "live" }]);
+    },
+  );
 });

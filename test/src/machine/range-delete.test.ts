@@ -5,7 +5,7 @@ import { isCompactionPending, slideWindow } from "../../../src/machine/config/co
 import { numbersPerRow } from "../../../src/machine/limits.ts";
 import { runQuery } from "../../../src/machine/reads/run-query.ts";
 import { deletionType } from "../../../src/machine/rule-keys.ts";
-import { newDraft } from "../../../src/machine/state/draft.ts";
+import { addDelete, begin, newDraft } from "../../../src/machine/state/draft.ts";
 import { keptRows } from "../../../src/machine/state/keys.ts";
 import { readMeta } from "../../../src/machine/state/meta.ts";
 import { toRevision } from "../../../src/machine/types.ts";
@@ -271,4 +271,21 @@ test("a range delete that leaves the window in its own entry writes five rows fo
   // `queue/` and the keys directly in it each have a share and a rank.
   expect(written.filter((table) => table === "shares")).toHaveLength(4);
   expect(written.length).toBeLessThan(5_100);
+});
+
+test.each([
+  ["author", "x".repeat(16_384), {}],
+  ["review", { reason: "x".repeat(16_371) }, {}],
+  ["override", { reason: "x".repeat(16_384) }, { override: { reason: "…" } }],
+])("the deletions of one revision carry their %s only up to 32 KiB", (field, note, short) => {
+  const transaction = begin(newDraft(machine.tables));
+  const deletion = { key: "k", reason: "deleted" };
+  const full = { [field]: note };
+  for (let i = 0; i < 3; i++) addDelete(transaction, { ...deletion, ...full });
+  const expected = [full, full, short].map((more) => ({
+    kind: "configDeleted",
+    ...deletion,
+    ...more,
+  }));
+  expect([transaction.changes, transaction.stored]).toEqual([expected, expected]);
 });

@@ -5,10 +5,10 @@
 import { describe, expect, test } from "vitest";
 import type { CommandBody } from "../../../src/machine/command.ts";
 import { forgottenPerEntryMax, requestAgeMsMax, requestsMax } from "../../../src/machine/limits.ts";
-import { rememberedRequest } from "../../../src/machine/state/requests.ts";
+import { migratedFingerprint, rememberedRequest } from "../../../src/machine/state/requests.ts";
 import { clusterVersionSupported } from "../../../src/machine/versions.ts";
 import { MemoryTables } from "../../contracts/memory-tables.ts";
-import { MachineFixture, make } from "./machine-fixture.ts";
+import { certified, MachineFixture, make } from "./machine-fixture.ts";
 import { requestOutcome, storedRequests } from "./questions.ts";
 
 const queued = { ok: true, value: { kind: "queued", ticket: 2, position: 1 } };
@@ -233,4 +233,65 @@ describe("a request id that two principals use", () => {
       expect(add(second)).toMatchObject(mismatch);
     },
   );
+});
+
+test.each([
+  [[], true],
+  [["configPut", "leaseGrant", "lockBreak"], true],
+  [["leaseGrant", "configPut", "lockBreak"], true],
+  [["leaseGrant", "lockBreak", "configPut"], true],
+  [["leaseGrant"], false],
+])("a put is the retry of a migrated request of the kinds %j: %s", (kinds, isRetry) => {
+  const fixture = new MachineFixture();
+  fixture.request("r", make.put("k", "1"), migratedFingerprint(kinds));
+  expect([fixture.request("r", make.put("k", "1")).ok, fixture.revision]).toEqual([isRetry, 1]);
+});
+
+test("a denial is remembered, and hides an earlier outcome without replacing it", () => {
+  const fixture = new MachineFixture();
+  const attempt = (id: string, roles: readonly string[]) => {
+    fixture.caller = null;
+    fixture.do({ kind: "principalPut", name: "ann", roles });
+    fixture.caller = certified("ann");
+    const { value, error } = fixture.request(id, make.put("k", "1"));
+    return value?.version ?? error.kind;
+  };
+  expect([attempt("a", []), attempt("a", ["admin"])]).toEqual([
+    "permissionDenied",
+    "permissionDenied",
+  ]);
+  expect([attempt("b", ["admin"]), attempt("b", []), attempt("b", ["admin"])]).toEqual([
+    1,
+    "permissionDenied",
+    1,
+  ]);
+});
+
+test("a retried wait does not renew a lease that it does not own", () => {
+  const fixture = new MachineFixture();
+  fixture.do(make.acquire("a"));
+  fixture.do(make.lease(1_000));
+  const attempts = [0, 1_000, 1].map((ms) =>
+    fixture.advance(ms).request("r", make.acquireWith("l2", "a", 5_000)),
+  );
+  expect(attempts.map(({ value, error }) => (value ?? error).kind)).toEqual([
+    "queued",
+    "queued",
+    "leaseGone",
+  ]);
+});
+
+test("each request is forgotten a day after its own use", () => {
+  const fixture = new MachineFixture().advance(500);
+  for (const id of ["a", "b", "c"]) fixture.advance(1).request(id, make.remove("k"));
+  expect(fixture.tables.get("meta", "state").requestOldestMs).toBe(501);
+  fixture.advance(requestAgeMsMax - 3);
+  const left = [1, 1, 1, 1].map((ms) => {
+    fixture.advance(ms).tick();
+    return storedRequests(fixture.tables)
+      .map(({ id }) => id)
+      .join("");
+  });
+  expect(left).toEqual(["abc", "bc", "c", ""]);
+  expect(fixture.tables.get("meta", "state")).toMatchObject({ requestFirst: 3, usedBytes: 0 });
 });

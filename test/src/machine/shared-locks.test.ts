@@ -97,3 +97,14 @@ describe("a lock", () => {
     expect(fences(fixture)).toHaveLength(2);
   });
 });
+
+test.each([0, 1, 2])(
+  "the limit of the holder at index %i alone keeps a fourth one out",
+  (index) => {
+    const fixture = new MachineFixture();
+    for (const limit of [4, 4, 4].with(index, 3)) fixture.do(make.acquire("a", { limit }));
+    expect(fixture.do(reader({ waitMs: 1_000 })).kind).toBe("queued");
+    fixture.do(make.release("a", `l${index + 1}`, index + 1));
+    expect(fences(fixture)).toEqual([1, 2, 3, 6].toSpliced(index, 1));
+  },
+);

@@ -2,6 +2,7 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { OrderedMap } from "../../../src/machine/state/ordered-map.ts";
 import { rememberedRequest } from "../../../src/machine/state/requests.ts";
 import { StagedTables } from "../../../src/machine/state/staged-tables.ts";
 import { compareKeys, type KeyRange } from "../../../src/machine/state/tables.ts";
@@ -209,4 +210,69 @@ test("after a reset, only the requests of the new state are found", () => {
   new MachineFixture(base).request("after", make.put("k", "1"));
   staged.reset();
   expect(found()).toEqual(["after"]);
+});
+
+test.each(["freeze", "reset"] as const)(
+  "the counts that trigger a checkpoint follow the writes until a %s",
+  (end) => {
+    const staged = new StagedTables(new MemoryTables());
+    const counts = () => [
+      staged.dirty,
+      staged.accumulatedRows,
+      staged.leaseRows,
+      staged.accumulatedWrites,
+      staged.accumulatedBytes,
+    ];
+    for (const length of [1, 10]) staged.put("config", "a", { value: new Uint8Array(length) });
+    staged.put("history", "a", { value: new Uint8Array(100) });
+    staged.delete("config", "b");
+    staged.put("leases", "a", {});
+    for (const name of ["a", "b", "c"]) staged.insert("deadlines", name, true);
+    staged.delete("deadlines", "c");
+    expect(counts()).toEqual([true, 3.75, 3, 9, 111]);
+    staged[end]();
+    expect(counts()).toEqual([false, 0, 0, 0, 0]);
+  },
+);
+
+test.each(["leases", "holdings", "locks", "waiters"] as const)(
+  "a view of %s ignores later writes, and is lost with a reset",
+  (viewed) => {
+    const staged = new StagedTables(new MemoryTables());
+    staged.put(viewed, "a", "old");
+    const view = staged.openView();
+    staged.delete(viewed, "a");
+    staged.insert(viewed, "b", "new");
+    staged.put(table, "a", "not viewed");
+    expect([[...view.range(viewed, {})], staged.keptRows]).toEqual([[["a", "old"]], 2]);
+    staged.reset();
+    expect([view.lost, staged.keptRows]).toEqual([true, 0]);
+  },
+);
+
+test("an ordered map finds the neighbours of every key, also after whole chunks are deleted", () => {
+  const map = new OrderedMap<true>();
+  const all = Array.from({ length: 1_000 }, (_, i) => String(1_000 + i));
+  const expectKeys = (expected: readonly string[]) => {
+    expectSame(
+      map.range({}).map(([name]) => name),
+      expected,
+    );
+    expectSame(
+      expected.map((name) => map.firstKey(`${name}+`)),
+      [...expected.slice(1), undefined],
+    );
+    expectSame(
+      [...expected, "9"].map((name) => map.lastKey(name)),
+      [undefined, ...expected],
+    );
+  };
+  const kept = all.toSpliced(100, 800);
+  // The first deletions meet keys that are not sorted yet.
+  for (const isSorted of [false, true]) {
+    for (const name of all) map.set(name, true);
+    if (isSorted) expectKeys(all);
+    for (const name of all.slice(100, 900)) map.delete(name);
+    expectKeys(kept);
+  }
 });

@@ -137,3 +137,39 @@ describe("a transaction", () => {
     expect(answers).toEqual([1, 2].map(() => ({ ok: true, value: { unmet: null, revision: 1 } })));
   });
 });
+
+describe.each([0, 1, 2])("a transaction writes nothing if, at index %i of three,", (index) => {
+  test.each([
+    key("k", { kind: "absent" }),
+    holds("job", 1),
+    { kind: "version", key: "k", version: 2 },
+    { kind: "value", key: "k", value: Buffer.from("2") },
+  ])("a condition on a $kind does not hold", (unmet) => {
+    const fixture = new MachineFixture();
+    fixture.do(make.put("k", "1"));
+    const conditions = Array(3)
+      .fill(key("k", { kind: "exists" }))
+      .with(index, unmet);
+    expect(fixture.do(make.transaction(conditions, { a: "1" }))).toEqual({
+      unmet: index,
+      revision: 1,
+    });
+  });
+
+  test.each([
+    ["leaseNotFound", {}, { leaseId: "l9" }],
+    ["quotaExceeded", {}, { value: new Uint8Array(9_000) }],
+    ["commentRequired", { commentRequired: true }, {}],
+    ["preconditionRequired", { preconditionRequired: true }, {}],
+    ["approvalRequired", { approvalRequired: true }, {}],
+    ["prefixFull", { keysMax: 0 }, {}],
+  ])("a write of either branch fails with %s", (kind, policy, fields) => {
+    const fixture = new MachineFixture();
+    const valid = make.transaction([], { a: "1", b: "1", c: "1" });
+    fixture.do(make.put("_policies/ruled", JSON.stringify(policy)));
+    const writes = valid.writes.with(index, { ...valid.writes[index], key: "ruled", ...fields });
+    for (const branch of [{ writes }, { conditions: [holds("job", 1)], otherwise: writes }])
+      expect(fixture.run({ ...valid, ...branch }).error?.kind).toBe(kind);
+    expect(fixture.do(valid).revision).toBe(2);
+  });
+});

@@ -1,4 +1,4 @@
-import { expect, test, vi } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { readLock } from "../../../src/machine/locks/locks.ts";
 import { readMeta } from "../../../src/machine/state/meta.ts";
 import { MachineFixture, make } from "./machine-fixture.ts";
@@ -235,4 +235,129 @@ test("each entry makes a bounded number of revisions when many large sets get th
   });
   expect(Math.max(...counts)).toBeLessThan(300);
   expect(holders(["59/41", "y"])).toBe("s59 -");
+});
+
+describe.each(["a", "b", "c"])("a set of a, b and c", (name) => {
+  const names = ["a", "b", "c"];
+  const only = (owner: string) => names.map((one) => (one === name ? owner : "-")).join(" ");
+
+  test.each([9, 11])(`takes no lock at cluster version %i while ${name} is held`, (version) => {
+    const { machine, ask, holders } = start(version);
+    ask("other", [name], { limit: 2 });
+    expect(machine.run(make.acquireAll(names)).error).toMatchObject({ kind: "lockHeld", name });
+    expect(holders(names)).toBe(only("other"));
+  });
+
+  test(`takes no lock while ${name} has a lock-delay, and all of them after it`, () => {
+    const { machine, ask, holders, after } = start();
+    machine.do({ ...make.acquire(name), lockDelayMs: 500 });
+    machine.do(make.breakLock(name));
+    expect(ask("try", names, { waitMs: 0 }).error).toMatchObject({ name, delayed: true });
+    ask("set", names);
+    expect(holders(names)).toBe("- - -");
+    after(500);
+    expect(holders(names)).toBe("set set set");
+  });
+
+  test(`is rejected if its lease has ${name} already`, () => {
+    const { machine, ask, holders } = start();
+    const { leaseId } = ask("own", [name]).value;
+    const command = { ...make.acquireAll(names), lease: { kind: "existing", leaseId } };
+    expect(machine.run(command).error).toEqual({ kind: "alreadyHeld", leaseId });
+    expect(holders(names)).toBe(only("own"));
+  });
+
+  test.each(["at once", "after a wait"])(
+    `that was granted %s ends as a whole with ${name}`,
+    (when) => {
+      const { machine, ask, release, holders } = start();
+      if (when === "after a wait") ask("other", ["b"]);
+      ask("set", names);
+      if (when === "after a wait") release("b");
+      expect(holders(names)).toBe("set set set");
+      machine.do(make.breakLock(name));
+      expect([holders(names), readMeta(machine.tables).leaseCount]).toEqual(["- - -", 0]);
+    },
+  );
+
+  test(`is cancelled under the name ${name}, and not under that of another lock`, () => {
+    const { machine, ask } = start();
+    ask("other", ["b"]);
+    const { ticket } = ask("set", names).value;
+    expect(machine.run(make.cancel("d", ticket)).error).toEqual({ kind: "ticketNotFound", ticket });
+    machine.do(make.cancel(name, ticket));
+    expect(ask("set", names).error).toEqual({ kind: "waitCancelled", ticket });
+  });
+});
+
+test("a set takes the free locks before the one that it waits for, and yields them last first", () => {
+  const { machine, ask, release, holders } = start();
+  for (const owner of ["b1", "d1"]) ask(owner, [owner[0]]);
+  ask("set", ["e", "c", "a", "d", "b"]);
+  release("b");
+  expect(holders([..."abcde"])).toBe("set set set d1 -");
+  expect(
+    machine
+      .advance(1_000)
+      .tick()
+      .map(({ name, reason }) => `${name} ${reason}`),
+  ).toEqual(["c released", "b released", "a released"]);
+});
+
+test("a set that takes the last position of a queue keeps its lock and then its position", () => {
+  const { ask, after, queueSets } = start();
+  for (let waiter = 0; waiter < 200; waiter++) ask(`b${waiter}`, ["b"]);
+  queueSets(["set"]);
+  expect([after(999), after(1)]).toEqual(["set b0", "- b0"]);
+  expect(ask("set", ["a", "b"]).value.kind).toBe("queued");
+});
+
+test("a set whose wait ends just when it would yield times out", () => {
+  const { ask, after, queueSets } = start();
+  ask("b1", ["b"]);
+  queueSets(["set"], { waitMs: 1_000 });
+  expect([after(999), after(1)]).toEqual(["set b1", "- b1"]);
+  expect(ask("set", ["a", "b"]).error.kind).toBe("waitTimeout");
+});
+
+test("a set's patience grows by twice the time since it first yielded", () => {
+  const { ask, release, after, queueSets } = start();
+  ask("b1", ["b"]);
+  queueSets(["set"]);
+  for (const owner of ["a1", "a2", "b2"]) ask(owner, [owner[0]]);
+  after(1_000);
+  release("b");
+  after(300);
+  release("a");
+  expect([after(1_599), after(1)]).toEqual(["set b2", "a2 b2"]);
+});
+
+describe("a lock that a lease has got from its queue", () => {
+  /** The lease l1 begins with `first`, waits for b, gets it, and then asks for b and c together. */
+  function join({ version = 9, first = make.acquire("a"), limit = 1, waits = true }) {
+    const started = start(version);
+    const { machine, ask, release } = started;
+    machine.do(first);
+    if (waits) ask("other", ["b"]);
+    machine.do({ ...make.acquireWith("l1", "b", 1_000), limit });
+    if (waits) release("b");
+    const lease = { kind: "existing", leaseId: "l1" };
+    return { ...started, outcome: machine.run({ ...make.acquireAll(["b", "c"]), lease }) };
+  }
+
+  test("joins the lease's other locks with its fence, and ends them when it ends", () => {
+    const { machine, release, outcome } = join({});
+    expect(outcome.value).toEqual({ fences: [5, 7], leaseId: "l1", ttlMs: 10_000 });
+    release("b");
+    expect([...machine.tables.range("locks", {})]).toEqual([]);
+  });
+
+  test.each([
+    ["before cluster version 9", { version: 8 }],
+    ["if no hold owns the lease", { first: make.lease(10_000) }],
+    ["if it is shared", { limit: 2 }],
+    ["if it was free after all", { waits: false }],
+  ])("does not join others %s", (_, options) => {
+    expect(join(options).outcome.error).toEqual({ kind: "alreadyHeld", leaseId: "l1" });
+  });
 });

@@ -1,0 +1,66 @@
+/** What the definitions of commands on locks, leases and roles say besides how to apply them. */
+import { describe, expect, test } from "vitest";
+import { decodeCommand, encodeCommand } from "../../../src/codec/command-codec.ts";
+import { itemBytes } from "../../../src/machine/commands/definition.ts";
+import { commandSize, contentSinceVersion } from "../../../src/machine/commands/table.ts";
+import { make } from "./machine-fixture.ts";
+
+const role = (...grants: object[]) => ({ kind: "rolePut", name: "r", grants });
+const grant = (kind: string, scope: object = { prefix: "" }) => ({
+  kind,
+  verbs: ["read"],
+  ...scope,
+});
+const decoded = (body) => decodeCommand(encodeCommand({ caller: null, request: null, body })).body;
+const set = { ...make.acquire("a"), others: ["b", "c"] };
+
+test.each([
+  ["an exclusive acquire", 1, make.acquire("a", { waitMs: 5, owner: "me" })],
+  ["an exclusive acquire with a lease", 1, make.acquireWith("l1", "a")],
+  ["a shared acquire", 5, make.acquire("a", { limit: 2 })],
+  ["a shared acquire with a lease", 5, { ...make.acquireWith("l1", "a"), limit: 100 }],
+  ["an acquire of a set", 10, set],
+  ["an acquire of several locks", 1, make.acquireAll(["a", "b"])],
+  ["a break with a fence", 11, { ...make.breakLock("a"), fence: 1 }],
+  [
+    "a role",
+    1,
+    role(grant("config", { exact: "a" }), grant("lock", { prefix: "b" }), grant("lease")),
+  ],
+  ["a role with seven verbs", 8, role({ ...grant("config"), verbs: Array(7).fill("read") })],
+])(
+  "%s is read back as it was written, and its content needs cluster version %i",
+  (_, version, body) => {
+    expect(decoded(body)).toEqual(body);
+    expect(contentSinceVersion(body)).toBe(version);
+  },
+);
+
+describe.each([0, 1, 2])("at index %i of a list", (index) => {
+  const roleWith = (one: object) => role(...Array(3).fill(grant("config")).with(index, one));
+
+  test("a grant to override needs cluster version 8", () => {
+    expect(contentSinceVersion(roleWith({ ...grant("config"), verbs: ["override"] }))).toBe(8);
+  });
+
+  test.each([{ prefix: "a" }, { exact: "a" }])("a grant on the leases %j is malformed", (scope) => {
+    expect(() => decoded(roleWith(grant("lease", scope)))).toThrow("for all of its kind");
+  });
+
+  test("a repeated lock or key is malformed", () => {
+    const names = ["a", "b", "c"].with(index, "bca"[index]);
+    expect(() => decoded(make.acquireAll(names))).toThrow("different locks");
+    const writes = names.map((key) => ({ kind: "delete", key }));
+    expect(() => decoded({ ...make.transaction([], {}), writes })).toThrow("different keys");
+  });
+});
+
+test("a waiting command counts for each lock and lease that it names", () => {
+  const commands = [make.acquire("a"), set, make.acquireAll(["a", "b"]), make.renew("l1", "l2")];
+  expect(commands.map(commandSize)).toEqual([
+    itemBytes,
+    3 * itemBytes,
+    2 * itemBytes,
+    itemBytes + 128,
+  ]);
+});
