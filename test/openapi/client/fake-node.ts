@@ -1,5 +1,10 @@
+/** A node whose responses a test scripts. */
+import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
+import { onTestFinished } from "vitest";
+import { createClient } from "../../../openapi/client/index.ts";
+import { ManualClock } from "./manual-clock.ts";
 
 export type ReceivedRequest = {
   readonly method: string;
@@ -29,7 +34,6 @@ export type FakeResponse =
 
 export type FakeNode = {
   readonly url: string;
-  readonly server: Server;
   readonly received: ReceivedRequest[];
   reply: (received: ReceivedRequest, count: number) => FakeResponse | Promise<FakeResponse>;
   readonly close: () => Promise<void>;
@@ -71,20 +75,33 @@ export async function startFakeNode(reply: FakeNode["reply"]): Promise<FakeNode>
       .end("HTTP/1.1 400 Bad Request\r\n\r\n")
       .resume(),
   );
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  const { port } = server.address() as AddressInfo;
-  const node: FakeNode = {
-    url: `http://127.0.0.1:${port}`,
-    server,
-    received,
-    reply,
-    close: () =>
-      new Promise((resolve) => {
-        server.close(() => resolve());
-        server.closeAllConnections();
-      }),
-  };
+  const node: FakeNode = { received, reply, ...(await listen(server)) };
   return node;
+}
+
+/** Starts a fake node, and a client of it that has a manual clock and never backs off. */
+export async function connectToFakeNode(reply: FakeNode["reply"]) {
+  const clock = new ManualClock();
+  const node = await startFakeNode(reply);
+  const environment = { clock, random: () => 0, warn: () => {} };
+  const client = createClient({ endpoints: [node.url], environment });
+  onTestFinished(() => client.close());
+  return { clock, node, client };
+}
+
+/** Serves on a free loopback port until `close` is called or the test ends. */
+export async function listen(
+  server: Server,
+  stop = (done: () => void): unknown => server.close(done),
+) {
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const close = () =>
+    new Promise<void>((resolve) => {
+      stop(() => resolve());
+      server.closeAllConnections();
+    });
+  onTestFinished(close);
+  return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, close };
 }
 
 async function serve(

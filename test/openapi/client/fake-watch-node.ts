@@ -1,14 +1,17 @@
+/** Nodes that serve only watches: one over Socket.IO, and one without a network. */
 import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import { Server, type Socket } from "socket.io";
 import type {
   ConfigEntry,
   Hello,
-  WatchAck,
   WatchBatch,
+  WatchEvent,
   WatchOpen,
   WatchOpenAck,
 } from "../../../openapi/generated/types.ts";
+import { until } from "../../kit/until.ts";
+import { listen } from "./fake-node.ts";
+import { socketInMemory } from "./socket-nodes.ts";
 
 /** A `watch:open` that the node received, with the responses that a script can send. */
 export type Opened = {
@@ -49,35 +52,16 @@ export async function startFakeWatchNode(
     serveClient: false,
   });
   const namespace = io.of("/watch");
-  await new Promise<void>((resolve) => http.listen(0, "127.0.0.1", resolve));
-  const { port } = http.address() as AddressInfo;
   const node: FakeWatchNode = {
-    url: `http://127.0.0.1:${port}`,
+    ...(await listen(http, (done) => io.close(done))),
     opened: [],
     acked: 0,
     storeId: "s1",
     connected: () => namespace.sockets.size,
-    close: async () => {
-      await io.close();
-    },
   };
   namespace.on("connection", (socket) => {
-    const limits = {
-      watchesMax: 10,
-      targetsMax: 10,
-      unackedMax: 4,
-      messageBytesMax: 1_000,
-      progressMs: 10_000,
-    };
-    socket.emit("hello", {
-      storeId: node.storeId,
-      node: "n1",
-      term: 1,
-      revision: 100,
-      compactRevision: 0,
-      limits,
-    } satisfies Hello);
-    socket.on("watch:ack", (_: WatchAck) => {
+    socket.emit("hello", helloOf(node.storeId, 100));
+    socket.on("watch:ack", () => {
       node.acked += 1;
     });
     socket.on("watch:open", (request: WatchOpen, ack: (reply: WatchOpenAck) => void) => {
@@ -86,6 +70,12 @@ export async function startFakeWatchNode(
     });
   });
   return node;
+}
+
+function helloOf(storeId: string, revision: number): Hello {
+  const sizes = { watchesMax: 10, targetsMax: 100, unackedMax: 4, messageBytesMax: 1_000 };
+  const limits = { ...sizes, progressMs: 10_000 };
+  return { storeId, node: "n1", term: 1, revision, compactRevision: 0, limits };
 }
 
 function toOpened(socket: Socket, request: WatchOpen, ack: (reply: WatchOpenAck) => void): Opened {
@@ -137,4 +127,87 @@ export function entryAt(revision: number, key = "a"): ConfigEntry {
     comment: null,
     updatedAt: "2026-01-01T00:00:00.000Z",
   };
+}
+
+/** The writes of one revision. Undefined deletes the key. */
+export type Writes = readonly (readonly [key: string, value: unknown])[];
+
+type Follower = { readonly revision: number | null };
+
+/** Serves all its keys to one watch, without a network. */
+export class ScriptedNode {
+  storeId = "s1";
+  revision = 1;
+  /** In the order of the last snapshot, then of their creation. */
+  stored = new Map<string, ConfigEntry>();
+  /** The error code with which it rejects every new watch. */
+  rejection: string | undefined;
+  /** The environment of the client. */
+  readonly environment = { random: () => 0, openSocket: () => this.#openSocket() };
+  #watch: Opened | undefined;
+  #disconnect = () => {};
+
+  constructor(writes: Writes) {
+    this.#apply(writes);
+  }
+
+  /** Sends one message with a revision for each element, and resolves when `live` has them. */
+  async commit(live: Follower, revisions: readonly Writes[]): Promise<void> {
+    this.send(revisions);
+    await until(() => live.revision === this.revision);
+  }
+
+  /** Like `commit`, without waiting. */
+  send(revisions: readonly Writes[]): void {
+    const batches = revisions.map((writes) => this.#apply(writes));
+    this.#watch?.events(batches, {});
+  }
+
+  /** Like `commit`, but `live` misses the revision and gets a new snapshot. */
+  async compact(live: Follower, writes: Writes): Promise<void> {
+    this.#apply(writes);
+    this.#watch?.fail("compacted");
+    await until(() => live.revision === this.revision);
+  }
+
+  /** Closes the connection, and comes back as `storeId` with only these keys. */
+  restart(storeId: string, writes: Writes): void {
+    this.storeId = storeId;
+    this.stored.clear();
+    this.#apply(writes);
+    this.#disconnect();
+  }
+
+  #apply(writes: Writes): WatchBatch {
+    const revision = ++this.revision;
+    const events = writes.map(([key, value]) => {
+      if (value === undefined) {
+        this.stored.delete(key);
+        return { kind: "configDeleted", key, revision };
+      }
+      this.stored.set(key, { ...entryAt(revision, key), value });
+      return { kind: "configPut", ...structuredClone(this.stored.get(key)) };
+    });
+    return { revision, wallTimeMs: 0, events: events as WatchEvent[] };
+  }
+
+  #openSocket() {
+    const { storeId, revision } = this;
+    const emit = (event: string, message: unknown) => socket.isOpen && socket.send(event, message);
+    const socket = socketInMemory({
+      "watch:open": (request, ack) => {
+        const watch = toOpened({ emit } as Socket, request, ack);
+        const code = (request.storeId ?? storeId) === storeId ? this.rejection : "store_changed";
+        if (code !== undefined) return watch.refuse(code);
+        this.#watch = watch;
+        this.stored = new Map([...this.stored].sort(([a], [b]) => (a < b ? -1 : 1)));
+        watch.accept(this.revision + 1);
+        watch.snapshot(this.revision, structuredClone([...this.stored.values()]));
+        watch.synced(this.revision);
+      },
+    });
+    this.#disconnect = () => emit("close", "closed");
+    queueMicrotask(() => emit("hello", helloOf(storeId, revision)));
+    return socket.client;
+  }
 }

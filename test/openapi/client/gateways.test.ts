@@ -1,11 +1,6 @@
-import { afterEach, expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { type ClientOptions, createClient } from "../../../openapi/client/index.ts";
 import { type FakeNode, type FakeResponse, json, problem, startFakeNode } from "./fake-node.ts";
-
-const opened: { close: () => unknown }[] = [];
-afterEach(async () => {
-  for (const each of opened.splice(0)) await each.close();
-});
 
 const page = (status: number): FakeResponse => ({
   kind: "raw",
@@ -27,7 +22,7 @@ async function connect(
     retry,
     ...options,
   });
-  opened.push(client, node);
+  onTestFinished(() => client.close());
   return { node, client };
 }
 
@@ -105,7 +100,7 @@ test("credentials go only to the endpoint whose URL has them", async () => {
     endpoints: [first.url.replace("//", "//a:b@"), second.url],
     environment: { random: () => 0 },
   });
-  opened.push(client, first, second);
+  onTestFinished(() => client.close());
   await client.config.put("k", 1);
   expect([first, second].map(({ received }) => received[0]?.headers.authorization)).toEqual([
     "Basic YTpi",

@@ -1,12 +1,6 @@
-import { afterEach, describe, expect, test } from "vitest";
-import { createClient, type HoldToken, LockLostError } from "../../../openapi/client/index.ts";
-import { type FakeNode, type FakeResponse, json, problem, startFakeNode } from "./fake-node.ts";
-import { ManualClock } from "./manual-clock.ts";
-
-const opened: { close: () => unknown }[] = [];
-afterEach(async () => {
-  for (const each of opened.splice(0)) await each.close();
-});
+import { describe, expect, test } from "vitest";
+import { type HoldToken, LockLostError } from "../../../openapi/client/index.ts";
+import { connectToFakeNode, type FakeNode, type FakeResponse, json, problem } from "./fake-node.ts";
 
 const token: HoldToken = { name: "a", fence: 44, storeId: "s1", leaseId: "l44", ttlMs: 15_000 };
 const granted = json(200, { ...token, ticket: null });
@@ -21,14 +15,11 @@ const verified = json(200, {
 const renewed = json(200, { leaseId: "l44", ttlMs: 15_000 });
 
 async function connect(answers: Readonly<Record<string, FakeResponse>>) {
-  const clock = new ManualClock();
-  const node = await startFakeNode(({ path }) => {
+  const { clock, node, client } = await connectToFakeNode(({ path }) => {
     // The node's response time.
     clock.skip(100);
     return answers[path.split("/").at(-1) ?? ""] ?? { kind: "hang" };
   });
-  const client = createClient({ endpoints: [node.url], environment: { clock, random: () => 0 } });
-  opened.push(client, node);
   return { clock, node, locks: client.locks };
 }
 

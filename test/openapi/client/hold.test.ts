@@ -1,22 +1,16 @@
-import { afterEach, describe, expect, test } from "vitest";
-import { createClient, LockLostError } from "../../../openapi/client/index.ts";
+import { describe, expect, test } from "vitest";
+import { LockLostError } from "../../../openapi/client/index.ts";
 import type { Hold } from "../../../openapi/client/locks/hold.ts";
 import { safetyMarginMs } from "../../../openapi/client/locks/renewer.ts";
 import { until } from "../../kit/until.ts";
 import {
+  connectToFakeNode,
   type FakeNode,
   type FakeResponse,
   json,
   problem,
   type ReceivedRequest,
-  startFakeNode,
 } from "./fake-node.ts";
-import { ManualClock } from "./manual-clock.ts";
-
-const opened: { close: () => unknown }[] = [];
-afterEach(async () => {
-  for (const each of opened.splice(0)) await each.close();
-});
 
 const ttlMs = 15_000;
 const granted = json(200, {
@@ -34,16 +28,10 @@ const released = json(200, { name: "a", fence: 44, revision: 50 });
 async function acquire(
   reply: (received: ReceivedRequest, action: string) => FakeResponse | Promise<FakeResponse>,
 ) {
-  const clock = new ManualClock();
-  const node = await startFakeNode((received) => {
+  const { clock, node, client } = await connectToFakeNode((received) => {
     const action = received.path.split("/").at(-1) ?? "";
     return action === "acquire" ? granted : reply(received, action);
   });
-  const client = createClient({
-    endpoints: [node.url],
-    environment: { clock, random: () => 0, warn: () => {} },
-  });
-  opened.push(client, node);
   const result = await client.locks.acquire("a", { ttlMs });
   if (!result.ok) throw new Error(result.error.detail);
   return { clock, node, client, hold: result.value };

@@ -5,7 +5,7 @@ import {
   SpanStatusCode,
   type Tracer,
 } from "@opentelemetry/api";
-import { afterEach, expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import {
   type CallEnd,
   type CallSetback,
@@ -17,11 +17,6 @@ import { traced } from "../../../openapi/examples/traces.ts";
 import { type FakeNode, json, problem, startFakeNode } from "./fake-node.ts";
 import { ManualClock } from "./manual-clock.ts";
 
-const opened: { close: () => unknown }[] = [];
-afterEach(async () => {
-  for (const each of opened.splice(0)) await each.close();
-});
-
 async function connect(hooks: ClientHooks, reply: FakeNode["reply"], environment = {}) {
   const node = await startFakeNode(reply);
   const client = createClient({
@@ -29,7 +24,7 @@ async function connect(hooks: ClientHooks, reply: FakeNode["reply"], environment
     hooks,
     environment: { random: () => 0, ...environment },
   });
-  opened.push(client, node);
+  onTestFinished(() => client.close());
   return { node, client };
 }
 

@@ -1,17 +1,16 @@
 /** Compares the deep merge with that of the real Helm. */
 import { execFileSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import fc from "fast-check";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { parse } from "yaml";
 import { Layers } from "../../../openapi/client/live/layers.ts";
+import { temporaryDirectory } from "../../kit/temporary-directory.ts";
 import { lacks, program } from "../../programs.ts";
 
 function mergedByHelm(base: unknown, override: unknown): unknown {
-  const chart = mkdtempSync(join(tmpdir(), "keyhold-merge-"));
-  onTestFinished(() => rmSync(chart, { recursive: true }));
+  const chart = temporaryDirectory();
   mkdirSync(join(chart, "templates"));
   const files = {
     "Chart.yaml": "{apiVersion: v2, name: merge, version: 1.0.0}",

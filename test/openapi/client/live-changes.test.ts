@@ -10,8 +10,8 @@ import { Version } from "../../../openapi/client/live/table.ts";
 import { LiveValues } from "../../../openapi/client/live/values.ts";
 import { KeyholdProvider } from "../../../openapi/openfeature/provider.ts";
 import { sized } from "../../kit/size.ts";
+import { ScriptedNode, type Writes } from "./fake-watch-node.ts";
 import { ManualClock } from "./manual-clock.ts";
-import { ScriptedNode, type Writes } from "./scripted-node.ts";
 import { must } from "./test-cluster-clients.ts";
 
 function connect(node: ScriptedNode, environment = {}) {

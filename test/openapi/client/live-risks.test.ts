@@ -5,8 +5,8 @@ import { z } from "zod";
 import { createClient } from "../../../openapi/client/index.ts";
 import { liveKeys } from "../../../src/cli/cluster/live-keys.ts";
 import { say } from "../../../src/cli/terminal/messages.ts";
+import { ScriptedNode } from "./fake-watch-node.ts";
 import { ManualClock } from "./manual-clock.ts";
-import { ScriptedNode } from "./scripted-node.ts";
 
 vi.mock("../../../src/cli/terminal/messages.ts", () => ({ say: vi.fn() }));
 

@@ -1,19 +1,14 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { z } from "zod";
 import type { LiveCache, LiveChange, LiveStatus } from "../../../openapi/client/index.ts";
 import { createClient } from "../../../openapi/client/index.ts";
 import { cacheFile } from "../../../openapi/node/cache-file.ts";
+import { temporaryDirectory } from "../../kit/temporary-directory.ts";
 import { until } from "../../kit/until.ts";
 import { entryAt, type FakeWatchNode, type Opened, startFakeWatchNode } from "./fake-watch-node.ts";
 import { ManualClock } from "./manual-clock.ts";
-
-const opened: { close: () => unknown }[] = [];
-afterEach(async () => {
-  for (const each of opened.splice(0)) await each.close();
-});
 
 type Stored = Readonly<Record<string, unknown>>;
 const entriesOf = (stored: Stored) =>
@@ -33,7 +28,6 @@ async function startNode(stored: Stored, revision = 40) {
     if (session.request.from === "snapshot") session.snapshot(revision, entriesOf(stored));
     session.synced(revision);
   });
-  opened.push(node);
   const put = (at: number, changes: Stored) =>
     sessions.at(-1)?.events([
       {
@@ -58,7 +52,7 @@ function clientOf(nodes: readonly Pick<FakeWatchNode, "url">[], environment = {}
     endpoints: nodes.map(({ url }) => url),
     environment: { random: () => 0, ...environment },
   });
-  opened.unshift(client);
+  onTestFinished(() => client.close());
   return client;
 }
 
@@ -271,8 +265,7 @@ test("nested values are frozen although the schema has frozen their parent", asy
 
 describe("the cache", () => {
   test("provides the last valid values to a program that starts while the cluster is unreachable", async () => {
-    const directory = mkdtempSync(join(tmpdir(), "keyhold-live-"));
-    opened.push({ close: () => rmSync(directory, { recursive: true }) });
+    const directory = temporaryDirectory();
     const path = join(directory, "made/settings.json");
     const { node, put } = await startNode({ theme: "dark" });
     {
@@ -314,8 +307,7 @@ describe("the cache", () => {
   });
 
   test("that has other content, or cannot be written, is reported and otherwise ignored", async () => {
-    const directory = mkdtempSync(join(tmpdir(), "keyhold-live-"));
-    opened.push({ close: () => rmSync(directory, { recursive: true }) });
+    const directory = temporaryDirectory();
     const path = join(directory, "settings.json");
     writeFileSync(path, '{"keyhold":1,"prefix":"other/","storeId":"s1","revision":1,"values":[]}');
     const { node } = await startNode({ bytes: 1 });

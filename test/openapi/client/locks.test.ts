@@ -1,7 +1,8 @@
-import { afterEach, describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { createClient } from "../../../openapi/client/index.ts";
 import { until } from "../../kit/until.ts";
 import {
+  connectToFakeNode as connect,
   type FakeNode,
   type FakeResponse,
   json,
@@ -10,19 +11,6 @@ import {
   startFakeNode,
 } from "./fake-node.ts";
 import { ManualClock } from "./manual-clock.ts";
-
-const opened: { close: () => unknown }[] = [];
-afterEach(async () => {
-  for (const each of opened.splice(0)) await each.close();
-});
-
-async function connect(reply: FakeNode["reply"]) {
-  const clock = new ManualClock();
-  const node = await startFakeNode(reply);
-  const client = createClient({ endpoints: [node.url], environment: { clock, random: () => 0 } });
-  opened.push(client, node);
-  return { clock, node, client };
-}
 
 const granted = json(200, {
   name: "orders/42",
@@ -358,7 +346,7 @@ describe("aborting", () => {
       attemptTimeoutMs: 3_000,
       environment: { clock, random: () => 0 },
     });
-    opened.push(client, node);
+    onTestFinished(() => client.close());
     let outcome: unknown;
     void client.locks
       .acquire("orders/42", { ttlMs: 15_000, signal: caller.signal })
@@ -440,7 +428,7 @@ describe("a grant that is renewed before it is returned", () => {
         },
       },
     });
-    opened.push(client);
+    onTestFinished(() => client.close());
     return { clock, received, client };
   }
 

@@ -1,3 +1,4 @@
+import { setImmediate as nextIteration } from "node:timers/promises";
 import type { Clock } from "../../../openapi/client/environment.ts";
 
 type Timer = { readonly atMs: number; readonly callback: () => void };
@@ -43,6 +44,15 @@ export class ManualClock implements Clock {
     }
     this.#nowMs = endMs;
   }
+
+  /** Advances time in steps of 50 ms, between which promises settle. */
+  readonly pass = async (ms: number): Promise<void> => {
+    for (let passedMs = 0; passedMs < ms; passedMs += 50) {
+      await nextIteration();
+      this.advance(50);
+    }
+    await nextIteration();
+  };
 
   /** Moves only the wall clock, as in a suspend or a clock adjustment. */
   moveWall(byMs: number): void {

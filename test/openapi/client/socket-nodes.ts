@@ -1,6 +1,6 @@
-import { setImmediate as settled } from "node:timers/promises";
 import { onTestFinished } from "vitest";
 import { createClient } from "../../../openapi/client/index.ts";
+import { json, problem } from "./fake-node.ts";
 import { ManualClock } from "./manual-clock.ts";
 
 type Node = {
@@ -31,6 +31,27 @@ type Node = {
   timeoutsMs?: number[];
 };
 
+/**
+ * A socket without a network. `client` is for `openSocket`, and passes each message to the handler
+ * of its event in `receive`. `send` is the node's end, where the event `close` breaks the socket.
+ */
+export function socketInMemory(receive: Record<string, (message, ack) => void>) {
+  const handlers = new Map();
+  const socket = {
+    isOpen: true,
+    send: (event: string, ...message: unknown[]) => handlers.get(event)?.(...message),
+    client: {
+      emit: (event, message, ack) => receive[event]?.(message, ack),
+      on: (event, handler) => void handlers.set(event, handler),
+      onClose: (handler) => void handlers.set("close", handler),
+      close() {
+        socket.isOpen = false;
+      },
+    },
+  };
+  return socket;
+}
+
 /** A client of scripted nodes that take calls on sockets, in virtual time. Its home is the first. */
 export function startSocketNodes(
   nodes: Record<string, Node> = { a: {}, b: {}, c: {} },
@@ -42,25 +63,14 @@ export function startSocketNodes(
   const when = (node, act, delayMs = 0) =>
     clock.setTimer(Math.max(delayMs, (node.pausedUntilMs ?? 0) - clock.monotonicMs()), act);
   const grant = { name: "x", fence: 7, storeId: "s1", leaseId: "l1", ttlMs: 15_000, ticket: null };
-  const answerOf = ({ rejects }) =>
-    rejects
-      ? {
-          status: 503,
-          body: {
-            type: `urn:keyhold:problem:${rejects}`,
-            status: 503,
-            code: rejects,
-            detail: rejects,
-          },
-        }
-      : { status: 200, body: grant };
+  const answerOf = ({ rejects }) => {
+    const { status, body } = rejects ? problem(503, rejects) : json(200, grant);
+    return { status, body };
+  };
 
   const openSocket = ({ endpoint }) => {
     const name = new URL(endpoint).hostname;
     const node = nodes[name];
-    const handlers = new Map();
-    const send = (event, ...message) => handlers.get(event)?.(...message);
-    const socket = { name, send, isOpen: true, isForgotten: false, pings: 0, bytes: 0 };
     const later = (act, delayMs = node.lagMs) =>
       when(node, () => socket.isOpen && !socket.isForgotten && act(), delayMs);
     const { inFlightMax = 512 } = node;
@@ -108,19 +118,18 @@ export function startSocketNodes(
         }
       },
     };
+    const socket = Object.assign(socketInMemory(receive), {
+      name,
+      isForgotten: false,
+      pings: 0,
+      bytes: 0,
+    });
+    const { send } = socket;
     sockets.push(socket);
     later(() =>
       node.isDown ? send("close", "refused", undefined, node.cause) : send("hello", hello),
     );
-    return {
-      emit: (event, message, ack) => receive[event]?.(message, ack),
-      on: (event, handler) => void handlers.set(event, handler),
-      onClose: (handler) => void handlers.set("close", handler),
-      bytesReceived: () => socket.bytes,
-      close() {
-        socket.isOpen = false;
-      },
-    };
+    return { ...socket.client, bytesReceived: () => socket.bytes };
   };
 
   const rest = { inFlight: 0, inFlightMax: 0 };
@@ -152,13 +161,7 @@ export function startSocketNodes(
     ...options,
   });
   onTestFinished(() => client.close());
-  const pass = async (ms: number) => {
-    for (let passedMs = 0; passedMs < ms; passedMs += 50) {
-      await settled();
-      clock.advance(50);
-    }
-    await settled();
-  };
+  const { pass } = clock;
   return {
     ...{ client, clock, nodes, sockets, calls, rest, grant, chance, pass, warnings },
     opened: () => sockets.map(({ name }) => name),

@@ -1,9 +1,10 @@
 // Watches and holds against scripted nodes that confirm, in virtual time.
-import { setImmediate as settled } from "node:timers/promises";
+
 import { describe, expect, onTestFinished, test } from "vitest";
 import { createClient } from "../../../openapi/client/index.ts";
 import { putAt } from "./fake-watch-node.ts";
 import { ManualClock } from "./manual-clock.ts";
+import { socketInMemory } from "./socket-nodes.ts";
 import { must } from "./test-cluster-clients.ts";
 
 /** A node responds after `delayMs`, and catches a watch up unless `syncs` is false. */
@@ -30,25 +31,21 @@ function start(nodes: Record<string, Node> = { a: {}, b: {} }) {
   const openSocket = ({ endpoint }) => {
     const name = new URL(endpoint).hostname;
     const node = nodes[name];
-    const handlers = new Map();
-    const send = (event, message) => handlers.get(event)?.({ watchId: "w", ...message });
-    const socket = { name, send, isOpen: true, from: undefined, isSynced: false };
+    const send = (event, message) => emit(event, { watchId: "w", ...message });
     const later = (act) => clock.setTimer(node.delayMs ?? 0, () => socket.isOpen && act());
-    sockets.push(socket);
     const limits = node.isOld ? {} : { heartbeatMs: 1, confirmMs: 3_000 };
     const hello = { storeId: node.storeId ?? "s1", limits };
     const position = { revision: 1, currentForMs: node.isOld ? undefined : 4_900 };
-    later(() => (node.isDown ? handlers.get("close")("refused") : send("hello", hello)));
-    return {
-      emit(event, message, onAck) {
-        if (event === "watch:open")
-          later(() => {
-            socket.from = message.from;
-            onAck({ ok: true, startRevision: 1 });
-            socket.isSynced = node.syncs !== false;
-            if (socket.isSynced) send("watch:synced", position);
-          });
-        if (event !== "watch:confirm") return;
+    later(() => (node.isDown ? emit("close", "refused") : send("hello", hello)));
+    const socket = socketInMemory({
+      "watch:open": (message, onAck) =>
+        later(() => {
+          socket.from = message.from;
+          onAck({ ok: true, startRevision: 1 });
+          socket.isSynced = node.syncs !== false;
+          if (socket.isSynced) send("watch:synced", position);
+        }),
+      "watch:confirm": (message) => {
         asked.push({ atMs: clock.monotonicMs(), leaseIds: message.leaseIds });
         const ttlMs = lease.isGone ? null : lease.ttlMs;
         const { releaseAsked } = lease;
@@ -64,12 +61,10 @@ function start(nodes: Record<string, Node> = { a: {}, b: {} }) {
           }),
         );
       },
-      on: (event, handler) => void handlers.set(event, handler),
-      onClose: (handler) => void handlers.set("close", handler),
-      close() {
-        socket.isOpen = false;
-      },
-    };
+    });
+    const emit = socket.send;
+    sockets.push(Object.assign(socket, { name, send, isSynced: false }));
+    return socket.client;
   };
   const fetch = async ({ url }: Request) => {
     const headers = { "keyhold-position": "s1.7" };
@@ -98,13 +93,7 @@ function start(nodes: Record<string, Node> = { a: {}, b: {} }) {
         if (item.kind === "events") revisions.push(item.revision);
     },
     acquire: (more = {}) => must(client.locks.acquire("x", { ttlMs: lease.ttlMs, ...more })),
-    async pass(ms: number) {
-      for (let passedMs = 0; passedMs < ms; passedMs += 50) {
-        await settled();
-        clock.advance(50);
-      }
-      await settled();
-    },
+    pass: clock.pass,
   };
 }
 

@@ -1,4 +1,4 @@
-import { afterEach, describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import {
   type CallSetback,
   createClient,
@@ -12,22 +12,10 @@ import { until } from "../../kit/until.ts";
 import {
   entryAt,
   type FakeWatchNode,
-  type Opened,
   putAt,
-  startFakeWatchNode,
+  startFakeWatchNode as startNode,
 } from "./fake-watch-node.ts";
 import { ManualClock } from "./manual-clock.ts";
-
-const opened: { close: () => unknown }[] = [];
-afterEach(async () => {
-  for (const each of opened.splice(0)) await each.close();
-});
-
-async function startNode(script: (opened: Opened, count: number) => void): Promise<FakeWatchNode> {
-  const node = await startFakeWatchNode(script);
-  opened.push(node);
-  return node;
-}
 
 function watch(
   nodes: readonly FakeWatchNode[],
@@ -39,7 +27,7 @@ function watch(
     environment: { random: () => 0 },
     ...clientOptions,
   });
-  opened.unshift(client);
+  onTestFinished(() => client.close());
   return client.watch({ targets: [{ kind: "config", prefix: "" }], ...options });
 }
 
@@ -102,7 +90,7 @@ describe("the stream", () => {
       session.progress(50);
     });
     const client = createClient({ endpoints: [node.url] });
-    opened.unshift(client);
+    onTestFinished(() => client.close());
     const items = client.watch({ prefix: "a/" })[Symbol.asyncIterator]();
     const reported: unknown[] = [];
     for (let i = 0; i < 6; i++) reported.push(await items.next());
@@ -182,7 +170,7 @@ describe("the stream", () => {
         session.events([putAt(1), putAt(2)]);
       });
       const client = createClient({ endpoints: [node.url] });
-      opened.unshift(client);
+      onTestFinished(() => client.close());
       const items = client.watch({ prefix: "", from: { revision: 1 } });
       const iterator = items[Symbol.asyncIterator]();
       expect(await iterator.next()).toMatchObject({ value: { kind: "events", revision: 1 } });
@@ -234,7 +222,7 @@ describe("failover", () => {
   });
 
   test("an unreachable node is skipped", async () => {
-    const gone = await startFakeWatchNode(() => {});
+    const gone = await startNode(() => {});
     await gone.close();
     const live = await startNode((session) => {
       session.accept(1);
