@@ -1,7 +1,7 @@
 // Releases that fail, and the errors of an outage, against scripted nodes in virtual time.
 import { describe, expect, test } from "vitest";
+import { unwrap } from "../../../openapi/client/index.ts";
 import { startSocketNodes } from "./socket-nodes.ts";
-import { must } from "./test-cluster-clients.ts";
 
 const terms = { ttlMs: 15_000 };
 
@@ -85,7 +85,7 @@ describe("a release that fails", () => {
 
   test("because its caller has aborted it still happens, without a warning", async () => {
     const { client, finish, pass, releases, warnings } = start();
-    const hold = await must(finish(client.locks.acquire("x", terms)));
+    const hold = await unwrap(finish(client.locks.acquire("x", terms)));
     expect((await hold.release({ signal: AbortSignal.abort() })).error.code).toBe("aborted");
     await pass(200);
     expect([releases(), warnings]).toEqual([1, []]);

@@ -30,6 +30,11 @@ test.each(["free", "contended"])(
   },
 );
 
+test("an empty set of locks is invalid", async () => {
+  const { error } = await connect().locks.acquireAll([], { ttlMs, waitMs: 1_000 });
+  expect(error.code).toBe("invalid_request");
+});
+
 test("five philosophers all eat, and never share a fork", { timeout: 60_000 }, async () => {
   const inUse = new Set<string>();
   const dine = async (seat: number) => {

@@ -1,5 +1,8 @@
 import { expect, test } from "vitest";
 import type { ElectionItem } from "../../../openapi/client/index.ts";
+import { problem } from "./fake-node.ts";
+import { observeLocks } from "./fake-watch-node.ts";
+import { delayed, grant, success, terms, token, withScript } from "./lock-script.ts";
 import { waitersOf, withTestCluster } from "./test-cluster-clients.ts";
 
 const connect = withTestCluster();
@@ -62,7 +65,7 @@ test("a leader whose lock is broken campaigns again", async () => {
     },
   );
   await expect.poll(() => fences.length, soon).toBe(1);
-  await client.locks.break("e/broken");
+  await connect.cluster().breakLock("e/broken");
   await expect.poll(() => fences.length, soon).toBe(2);
   stop.abort();
   expect((await leading).ok).toBe(true);
@@ -88,4 +91,87 @@ test("an observer receives the error that ends its watch", async () => {
   const items: ElectionItem[] = [];
   for await (const item of connect().elections.observe("x".repeat(500))) items.push(item);
   expect(items).toMatchObject([{ kind: "failed", error: { code: "invalid_request" } }]);
+});
+
+test("an observer sees each change of the leader and no other event, also after a compaction", async () => {
+  const lock = { name: "e", owner: "bob", fence: 3 };
+  const items = await observeLocks(
+    ({ elections }) => elections.observe("e"),
+    [[{ name: "e", holders: [{ owner: "ada", fence: 1 }] }], []],
+    [
+      [{ kind: "lockQueued", ...lock }],
+      [
+        { kind: "lockReleased", name: "e" },
+        { kind: "lockGranted", ...lock },
+      ],
+    ],
+  );
+  expect(items).toMatchObject([
+    { kind: "leader", revision: 1, leader: { candidate: "ada", fence: 1 } },
+    { kind: "leader", revision: 3, leader: null },
+    { kind: "leader", revision: 3, leader: { candidate: "bob", fence: 3 } },
+    { kind: "leader", revision: 50, leader: null },
+    { kind: "failed", error: { code: "permission_denied" } },
+  ]);
+});
+
+test.each([
+  "bad_response",
+  "invalid_request",
+  "method_not_allowed",
+  "misdirected_request",
+  "not_found",
+  "origin_not_allowed",
+  "permission_denied",
+  "unauthenticated",
+])("a candidate does not retry %s", async (code) => {
+  const { client, finish } = withScript({ acquire: [problem(400, code), grant()] });
+  const { error } = await finish(client.elections.lead("x", terms, () => "led"));
+  expect([error.code, "result" in error]).toEqual([code, false]);
+});
+
+const full = problem(429, "limit_reached");
+
+test.each([
+  ["a timeout", problem(409, "wait_timeout"), ["cannot acquire", "cannot acquire"]],
+  ["a lost lock", grant(), ["cannot acquire", "has lost", "cannot acquire"]],
+])("a candidate's backoff and warnings start again after %s", async (_, step, expected) => {
+  const { client, finish, timesOf, warnings } = withScript({
+    acquire: [full, full, step, full, problem(403, "permission_denied")],
+    verify: [problem(409, "not_holder")],
+  });
+  const work = (hold) => hold.verify().then(() => "paid");
+  const { error } = await finish(client.elections.lead("x", terms, work));
+  expect(timesOf("acquire")).toEqual([0, 100, 300, 350, 450]);
+  expect(warnings.map((text) => /^The client (.*?) the lock/.exec(text)[1])).toEqual(expected);
+  expect(error.result).toBe(expected.includes("has lost") ? "paid" : undefined);
+});
+
+test.each([
+  ["limit_reached", "aborted; last error: limit_reached"],
+  ["wait_timeout", "aborted"],
+])("a candidate that is stopped in its pause after %s says %j", async (code, detail) => {
+  const { client, finish, abortIn, nowMs } = withScript({ acquire: [problem(409, code)] });
+  const led = client.elections.lead("x", { ...terms, signal: abortIn(20) }, () => "led");
+  expect([(await finish(led)).error, nowMs()]).toEqual([{ code: "aborted", detail }, 20]);
+});
+
+test("a failed read of the leader is an error, not a vacancy", async () => {
+  const { client, finish } = withScript({ x: [problem(403, "permission_denied")] });
+  expect((await finish(client.elections.leader("x"))).error.code).toBe("permission_denied");
+});
+
+test("a proclamation follows the earlier one of its election, and the resignation follows both", async () => {
+  const { client, acquire, finish, sent, timesOf } = withScript({
+    proclaim: [delayed(700, success())],
+  });
+  const hold = await acquire();
+  for (const leader of [hold, hold, { ...token, name: "y" }])
+    void client.elections.proclaim(leader, "v");
+  await finish(hold.release());
+  const following = sent("proclaim").filter(({ query }) => "follows" in query);
+  expect([following.map(({ path }) => path), timesOf("release")]).toEqual([
+    ["/v1/elections/x/proclaim"],
+    [700],
+  ]);
 });

@@ -1,6 +1,8 @@
 /** Nodes that serve only watches: one over Socket.IO, and one without a network. */
 import { createServer } from "node:http";
 import { Server, type Socket } from "socket.io";
+import { onTestFinished } from "vitest";
+import { createClient, type KeyholdClient } from "../../../openapi/client/index.ts";
 import type {
   ConfigEntry,
   Hello,
@@ -23,7 +25,7 @@ export type Opened = {
   readonly progress: (revision: number) => void;
   /** Sends the batches, and by default requests an acknowledgement. */
   readonly events: (batches: readonly WatchBatch[], ask?: { readonly ack?: true }) => void;
-  readonly snapshot: (revision: number, config: readonly ConfigEntry[]) => void;
+  readonly snapshot: (revision: number, config: readonly ConfigEntry[], locks?: object[]) => void;
   readonly fail: (code: string, extra?: object) => void;
 };
 
@@ -91,13 +93,13 @@ function toOpened(socket: Socket, request: WatchOpen, ack: (reply: WatchOpenAck)
     progress: (revision) => void socket.emit("watch:progress", { watchId, revision }),
     events: (batches, ask = { ack: true }) =>
       void socket.emit("watch:events", { watchId, ...ask, batches }),
-    snapshot: (revision, config) =>
+    snapshot: (revision, config, locks = []) =>
       void socket.emit("watch:snapshot", {
         watchId,
         ack: true,
         revision,
         config,
-        locks: [],
+        locks,
         leases: [],
       }),
     fail: (code, extra = {}) => void socket.emit("watch:error", error(code, extra)),
@@ -210,4 +212,31 @@ export class ScriptedNode {
     queueMicrotask(() => emit("hello", helloOf(storeId, revision)));
     return socket.client;
   }
+}
+
+/**
+ * Collects what `observe` yields. Its watch gets the first snapshot of locks at
+ * revision 1, and each list of events at the next revision. After a compaction it gets the second
+ * snapshot at revision 50, and is then denied.
+ */
+export async function observeLocks(
+  observe: (client: KeyholdClient) => AsyncIterable<object>,
+  snapshots: readonly [object[], object[]],
+  revisions: readonly object[][],
+) {
+  const node = await startFakeWatchNode((watch, count) => {
+    const revision = count === 1 ? 1 : 50;
+    watch.accept(revision + 1);
+    watch.snapshot(revision, [], snapshots[count - 1]);
+    watch.synced(revision);
+    if (count > 1) return watch.fail("permission_denied");
+    watch.events(revisions.map((events, at) => ({ revision: at + 2, wallTimeMs: 0, events })));
+    watch.progress(40);
+    watch.fail("compacted");
+  });
+  const client = createClient(node.url);
+  onTestFinished(() => client.close());
+  const items = [];
+  for await (const item of observe(client)) items.push(item);
+  return items;
 }

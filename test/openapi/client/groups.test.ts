@@ -1,5 +1,8 @@
 import { expect, test } from "vitest";
 import type { GroupMember, KeyholdClient } from "../../../openapi/client/index.ts";
+import { json, problem } from "./fake-node.ts";
+import { observeLocks } from "./fake-watch-node.ts";
+import { withScript } from "./lock-script.ts";
 import { waitersOf, withTestCluster } from "./test-cluster-clients.ts";
 
 const connect = withTestCluster();
@@ -25,7 +28,7 @@ function joined(client: KeyholdClient, group: string, options: Member) {
 
 const namesOf = (members: readonly GroupMember[]) => members.map(({ member }) => member).join();
 
-test("members see each other in name order, until they leave or crash", async () => {
+test("members see each other in name order, until they leave or their client closes", async () => {
   const seen: string[] = [];
   const observing = new AbortController();
   const observer = (async () => {
@@ -46,7 +49,6 @@ test("members see each other in name order, until they leave or crash", async ()
       { member: "bob", about: "http://bob" },
     ],
   });
-  // It releases nothing, like a killed process.
   doomed.close();
   await expect.poll(() => seen.at(-1)).toBe("ada");
   expect(await bob.membership).toMatchObject({ ok: false, error: { code: "aborted" } });
@@ -75,4 +77,52 @@ test("a joiner waits for a name that is in use, and is not a member while it wai
   await expect.poll(async () => (await fences())[0]).toBeGreaterThan(before);
   second.leave();
   await second.membership;
+});
+
+const holder = { owner: "old", fence: 1 };
+const lockOf = (member: string, holders = [holder]) => ({ name: `g/${member}`, holders });
+
+test("an observer sees each change of the members and no other event, also after a compaction", async () => {
+  const event = (kind, member) => ({ kind, name: `g/${member}`, owner: "new", fence: 2 });
+  const items = await observeLocks(
+    ({ groups }) => groups.observe("g"),
+    [[lockOf("b"), lockOf("d"), lockOf("waiting", [])], [lockOf("z")]],
+    [
+      [event("lockQueued", "b"), event("lockReleased", "stranger")],
+      ["c", "a", "e"].map((member) => event("lockGranted", member)),
+      ["a", "c", "e", "stranger"].map((member) => event("lockReleased", member)),
+      [event("lockUpdated", "d")],
+    ],
+  );
+  expect(items.pop()).toMatchObject({ kind: "failed", error: { code: "permission_denied" } });
+  expect(items.map(({ revision, members }) => `${revision} ${namesOf(members)}`)).toEqual([
+    "1 b,d",
+    "3 a,b,c,d,e",
+    "4 b,d",
+    "5 b,d",
+    "50 z",
+  ]);
+  expect(items[3].members[1]).toEqual({ member: "d", about: "new", fence: 2 });
+});
+
+const pages = [
+  json(200, { items: [lockOf("a", [holder, holder])], cursor: "one" }),
+  json(200, { items: [lockOf("b", [])], cursor: "two" }),
+  json(200, { items: [lockOf("c")], cursor: null }),
+];
+
+test("the members are the held locks of all pages, each once", async () => {
+  const { client, finish, requests } = withScript({ locks: pages });
+  const { value } = await finish(client.groups.members("g", { consistency: "stale" }));
+  expect([namesOf(value), requests[2].query]).toEqual([
+    "a,c",
+    { prefix: "g/", consistency: "stale", cursor: "two" },
+  ]);
+});
+
+test.each([0, 1, 2])("the list of members fails if its page %i does", async (index) => {
+  const { client, finish } = withScript({
+    locks: pages.with(index, problem(403, "permission_denied")),
+  });
+  expect((await finish(client.groups.members("g"))).error.code).toBe("permission_denied");
 });

@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { type HoldToken, LockLostError } from "../../../openapi/client/index.ts";
 import { connectToFakeNode, type FakeNode, type FakeResponse, json, problem } from "./fake-node.ts";
+import { afterSuspend, delayed, silence, withScript } from "./lock-script.ts";
 
 const token: HoldToken = { name: "a", fence: 44, storeId: "s1", leaseId: "l44", ttlMs: 15_000 };
 const granted = json(200, { ...token, ticket: null });
@@ -134,13 +135,36 @@ describe("a hold that is resumed", () => {
     });
   }
 
-  test("can be retried after a network failure", async () => {
-    const { locks } = await connect({ verify: verified, keepalive: problem(503, "no_leader") });
-    const failed = await locks.resume(token, { timeoutMs: 0 });
-    expect(failed).toMatchObject({
-      ok: false,
-      error: { code: expect.not.stringMatching("lock_lost") },
+  const denied = problem(403, "permission_denied");
+  test.each([
+    ["its check is denied", { verify: [denied] }, "permission_denied", 0],
+    ["its check gets no response", { verify: [silence] }, "unreachable", 2_000],
+    ["its renewal is denied", { keepalive: [denied] }, "permission_denied", 500],
+    ["its renewal gets no response", { keepalive: [silence] }, "outcome_unknown", 2_000],
+    [
+      "a suspend outlasts its renewal",
+      { keepalive: [afterSuspend(13_500, renewed)] },
+      "outcome_unknown",
+      500,
+    ],
+  ])("is neither lost nor renewed further if %s", async (_, script, code, endMs) => {
+    const { locks, finish, run, nowMs, requests } = withScript({
+      verify: [delayed(500, verified)],
+      ...script,
     });
+    const { error } = await finish(locks.resume(token, { timeoutMs: 2_000 }));
+    expect([error.code, nowMs()]).toEqual([code, endMs]);
+    requests.length = 0;
+    await run(6_000);
+    expect(requests).toEqual([]);
+  });
+
+  test("is not renewed if its caller aborts right after the check", async () => {
+    const caller = new AbortController();
+    const hooks = { call: () => () => caller.abort() };
+    const { locks, finish, actions } = withScript({ verify: [verified] }, { hooks });
+    const { error } = await finish(locks.resume(token, { signal: caller.signal }));
+    expect([error.code, actions()]).toEqual(["aborted", "verify"]);
   });
 });
 

@@ -54,6 +54,18 @@ export class ManualClock implements Clock {
     await nextIteration();
   };
 
+  /** Advances time from timer to timer, and lets responses in memory arrive before each. */
+  readonly run = async (forMs: number, isDone = () => false): Promise<void> => {
+    for (const endMs = this.#nowMs + forMs; ; ) {
+      for (let round = 0; round < 4; round++) await nextIteration();
+      const leftMs = endMs - this.#nowMs;
+      if (leftMs <= 0 || isDone()) return;
+      const dueInMs = this.dueInMs()[0] ?? leftMs;
+      // A delay that is left over from rounding would never move the clock.
+      this.advance(dueInMs <= 0 ? 0 : Math.max(0.01, Math.min(leftMs, dueInMs)));
+    }
+  };
+
   /** Moves only the wall clock, as in a suspend or a clock adjustment. */
   moveWall(byMs: number): void {
     this.#wallAheadMs += byMs;

@@ -3,6 +3,8 @@ import { createClient } from "../../../openapi/client/index.ts";
 import { send, startApi, type TestApi } from "../../kit/api/harness.ts";
 import { sized } from "../../kit/size.ts";
 import { awkwardNames, expectExactName } from "./awkward-names.ts";
+import { json, problem } from "./fake-node.ts";
+import { success, withScript } from "./lock-script.ts";
 import { must } from "./test-cluster-clients.ts";
 
 let api: TestApi;
@@ -104,3 +106,67 @@ test("groups and elections take their name from the query too", async () => {
     "g//1/m",
   ]);
 });
+
+test.each([
+  ...["a", "ab/c.d/~:@-", ".a"].map((name) => [name, "path"]),
+  ...["a./b/c", "a/b./c", "a/b/c.", ";ab", "a;b", "ab;"].map((name) => [name, "query"]),
+])("the name %j is sent in the %s", async (name, where) => {
+  const { locks, finish, requests } = withScript();
+  await finish(locks.inspect(name, { consistency: "stale" }));
+  expect(requests[0].query).toEqual({ consistency: "stale", ...(where === "query" && { name }) });
+});
+
+test.each([
+  ...["", ".", ".."].map((name) => ["name", name]),
+  ...["", "/l7", "l/7", "l7/", ".l7"].map((id) => ["id", id]),
+])("the %s %j is never sent", async (parameter, value) => {
+  const { client, finish, requests } = withScript();
+  const call = parameter === "id" ? client.leases.get(value) : client.locks.inspect(value);
+  expect((await finish(call)).error).toMatchObject({
+    code: "invalid_request",
+    detail: expect.stringContaining(`the ${parameter} cannot be "${value}"`),
+  });
+  expect(requests).toEqual([]);
+});
+
+test("an id stays in the path even if a name like it would not", async () => {
+  const { client, finish, requests } = withScript();
+  await finish(client.leases.get("a+b"));
+  expect(requests).toMatchObject([{ path: "/v1/leases/a%2Bb" }]);
+});
+
+test.each([
+  ["echoes the name", json(200, { name: "a;/x" }), undefined],
+  ["is denied with the name", problem(403, "permission_denied", { name: "a;/x" }), undefined],
+  ["echoes another name", json(200, { name: "a/x" }), "invalid_request"],
+  [
+    "is denied with another name",
+    problem(403, "permission_denied", { name: "a/x" }),
+    "invalid_request",
+  ],
+  ["has no body", json(404, null), "invalid_request"],
+  ["finds no route", problem(404, "not_found"), "invalid_request"],
+  ["fails", problem(401, "unauthenticated"), "unauthenticated"],
+])(
+  "an older node gets a name in the path only if that is safe: its probe %s",
+  async (_, probe, code) => {
+    const unknown = problem(400, "invalid_request", { errors: [{ path: "query/name" }] });
+    const { locks, finish, requests } = withScript({
+      holder: [unknown, success()],
+      "a%3B%2Fx": [probe],
+    });
+    const { error } = await finish(locks.break("a;"));
+    expect([error?.code, requests.length]).toEqual([code, code === undefined ? 3 : 2]);
+    expect(requests[1].query).toEqual({ consistency: "stale" });
+  },
+);
+
+test.each([[[]], [[{ path: "query/reason" }]]])(
+  "the errors %j do not mark a node as older",
+  async (errors) => {
+    const { locks, finish, actions } = withScript({
+      holder: [problem(400, "invalid_request", { errors })],
+    });
+    expect([(await finish(locks.break("a;"))).error.errors, actions()]).toEqual([errors, "holder"]);
+  },
+);

@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { expect, onTestFinished, test } from "vitest";
+import { NameTree } from "../../../openapi/client/connection/name-tree.ts";
 import { WriteOrder } from "../../../openapi/client/connection/order.ts";
 import { createClient } from "../../../openapi/client/index.ts";
 import { sized } from "../../kit/size.ts";
@@ -100,6 +101,117 @@ test("a prefix delete follows the one before it, and not again the writes that t
   expect(first.follows).toEqual(["a/1", "a/2"]);
   first.sent(["first"]);
   expect(order.enter({ prefix: "a/" }).follows).toEqual(["first"]);
+});
+
+/** Three writes to different keys, and a prefix delete behind them. */
+function threeAhead() {
+  const order = new WriteOrder();
+  const ahead = ["a", "b", "c"].map((key) => order.enter({ keys: [key] }));
+  return { order, ahead, turn: order.enter({ prefix: "" }) };
+}
+
+test.each([0, 1, 2])("a call waits while write %i of the three ahead is not in flight", (index) => {
+  const { order, ahead, turn } = threeAhead();
+  for (const [at, other] of ahead.entries()) if (at !== index) other.sent([`r${at}`]);
+  expect(turn.follows).toBeUndefined();
+
+  const told = [];
+  turn.onChange = () => told.push(turn.follows);
+  ahead[index].sent([`r${index}`]);
+  expect(told).toEqual([["r0", "r1", "r2"]]);
+
+  turn.sent(["delete"]);
+  const last = order.enter({ keys: ["z"] });
+  expect(last.follows).toEqual(["delete"]);
+  ahead[index].failed();
+  expect([turn.follows, last.follows]).toEqual([undefined, undefined]);
+});
+
+test.each(["before", "after"])(
+  "a call that gives up %s those ahead are sent passes on their requests",
+  (when) => {
+    const { order, ahead, turn } = threeAhead();
+    const [last, told] = [order.enter({ keys: ["z"] }), []];
+    last.onChange = () => told.push(last.follows);
+    if (when === "before") turn.leave();
+    for (const [at, other] of ahead.entries()) other.sent([`r${at}`]);
+    turn.leave();
+    expect(told.at(-1)).toEqual(["r0", "r1", "r2"]);
+  },
+);
+
+test("a call that has ended before those ahead is still followed by its own request", () => {
+  const { order, ahead, turn } = threeAhead();
+  for (const other of ahead) other.sent(["batch"]);
+  turn.sent(["delete"]);
+  turn.leave();
+  expect(order.enter({ keys: ["z"] }).follows).toEqual(["delete"]);
+});
+
+test.each([
+  [16, 1, 16],
+  [17, 1, undefined],
+  [1, 16, 16],
+  [1, 17, undefined],
+])("behind %i calls that stand for %i requests each, a request names %s", (calls, each, named) => {
+  const order = new WriteOrder();
+  for (let call = 0; call < calls; call++)
+    order.enter({ counter: "n" }).sent(Array.from({ length: each }, (_, at) => `${call}.${at}`));
+  expect(order.enter({ keys: ["n"] }).follows?.length).toBe(named);
+});
+
+test("a write follows the put before it, and not again the additions that this one follows", () => {
+  const order = new WriteOrder();
+  order.enter({ counter: "n" }).sent(["add"]);
+  order.enter({ keys: ["n"] }).sent(["put"]);
+  expect(order.enter({ keys: ["n"] }).follows).toEqual(["put"]);
+});
+
+test.each([
+  ["hold", true],
+  ["lease", true],
+  ["other", false],
+])(
+  "an update whose function ends %j stops delaying the end of its hold: %s",
+  async (ended, isReady) => {
+    const order = new WriteOrder();
+    const needs = ["hold", "lease"];
+    await order.updates.run({ needs, turn: order.enter({ needs }) }, () =>
+      order.enter({ ends: [ended] }),
+    );
+    expect(order.enter({ ends: ["hold"] }).isReady).toBe(isReady);
+  },
+);
+
+test("a tree of names finds the prefixes and extensions of each, and keeps no needless node", () => {
+  const name = fc.string({ unit: fc.constantFrom("a", "b"), maxLength: 4 });
+  const step = fc.tuple(fc.constantFrom("add", "add", "add", "clear", "clear", "take"), name);
+  fc.assert(
+    fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
+      const root = new NameTree<string>();
+      const nodes = new Map<string, NameTree<string>>();
+      const under = (prefix) => [...nodes.keys()].filter((one) => one.startsWith(prefix)).sort();
+      for (const [kind, text] of steps) {
+        const node = Object.assign(root.nodeOf(text), { value: text });
+        nodes.set(text, node);
+        const removed = { add: [], clear: [text], take: under(text).slice(1) }[kind];
+        if (kind === "take") expect(node.takeBelow().sort()).toEqual(removed);
+        for (const one of removed) {
+          nodes.get(one).clear();
+          nodes.delete(one);
+        }
+      }
+
+      const pathTo = (node) => (node === undefined ? [] : [...pathTo(node.parent), node.value]);
+      const isFork = (text) => under(`${text}a`).length > 0 && under(`${text}b`).length > 0;
+      for (const [text, node] of nodes) {
+        const prefixes = Array.from({ length: text.length + 1 }, (_, end) => text.slice(0, end));
+        const needed = prefixes.filter((one) => one === "" || nodes.has(one) || isFork(one));
+        expect(pathTo(node)).toEqual(needed.map((one) => (nodes.has(one) ? one : undefined)));
+      }
+    }),
+    runs,
+  );
 });
 
 test("a long chain of calls that have given up ends without deep recursion", () => {

@@ -1,9 +1,11 @@
 // Holds against scripted nodes in virtual time: slow responses, silent nodes, a second store, and
 // shutdown.
 import { afterEach, describe, expect, test } from "vitest";
-import { createClient, type Hold } from "../../../openapi/client/index.ts";
+import { createClient, type Hold, unwrap } from "../../../openapi/client/index.ts";
+import { problem } from "./fake-node.ts";
+import { delayed, grant, silence, success, terms, withScript } from "./lock-script.ts";
 import { ManualClock } from "./manual-clock.ts";
-import { must } from "./test-cluster-clients.ts";
+import { startSocketNodes } from "./socket-nodes.ts";
 
 const clients = [];
 afterEach(() => {
@@ -60,16 +62,7 @@ function connect(ttlMs: number, nodes: Record<string, Node> = { a: {} }) {
     },
   });
   clients.push(client);
-  /** Lets every response that is due reach the client before the next timer runs. */
-  const run = async (forMs: number) => {
-    for (const endMs = clock.monotonicMs() + forMs; ; ) {
-      for (let round = 0; round < 4; round++) await new Promise((resolve) => setImmediate(resolve));
-      const leftMs = endMs - clock.monotonicMs();
-      if (leftMs <= 0) return;
-      clock.advance(Math.max(0.01, Math.min(leftMs, clock.dueInMs()[0] ?? leftMs)));
-    }
-  };
-  return { client, run, nodes, executed, warnings };
+  return { client, run: clock.run, nodes, executed, warnings };
 }
 
 describe("a hold is kept", () => {
@@ -77,7 +70,7 @@ describe("a hold is kept", () => {
     "when each renewal takes half of a TTL of %i ms",
     async (ttlMs) => {
       const { client, run, nodes } = connect(ttlMs);
-      const hold = await must(client.locks.acquire("x", { ttlMs }));
+      const hold = await unwrap(client.locks.acquire("x", { ttlMs }));
       nodes.a.delayMs = ttlMs / 2;
       await run(4 * ttlMs);
       expect(hold.signal.aborted).toBe(false);
@@ -86,7 +79,7 @@ describe("a hold is kept", () => {
 
   test("when its grant was as slow as its renewals", async () => {
     const { client, run } = connect(4_000, { a: { delayMs: 2_000 } });
-    const acquired = must(client.locks.acquire("x", { ttlMs: 4_000 }));
+    const acquired = unwrap(client.locks.acquire("x", { ttlMs: 4_000 }));
     await run(16_000);
     expect((await acquired).signal.aborted).toBe(false);
   });
@@ -95,7 +88,7 @@ describe("a hold is kept", () => {
     const { client, run, nodes } = connect(10_000);
     const holds: Hold[] = [];
     for (let index = 0; index < 30; index++) {
-      holds.push(await must(client.locks.acquire(`x${index}`, { ttlMs: 10_000 })));
+      holds.push(await unwrap(client.locks.acquire(`x${index}`, { ttlMs: 10_000 })));
       await run(7);
     }
     nodes.a.delayMs = 5_000;
@@ -105,7 +98,7 @@ describe("a hold is kept", () => {
 
   test("when two of five nodes are silent", async () => {
     const { client, run, nodes } = connect(2_000, { a: {}, b: {}, c: {}, d: {}, e: {} });
-    const hold = await must(client.locks.acquire("x", { ttlMs: 2_000 }));
+    const hold = await unwrap(client.locks.acquire("x", { ttlMs: 2_000 }));
     nodes.a.delayMs = nodes.b.delayMs = Number.POSITIVE_INFINITY;
     await run(6_000);
     expect(hold.signal.aborted).toBe(false);
@@ -113,7 +106,7 @@ describe("a hold is kept", () => {
 
   test("through an election that takes nearly half of the TTL, however far the backoff has grown", async () => {
     const { client, run, nodes } = connect(2_000);
-    const hold = await must(client.locks.acquire("x", { ttlMs: 2_000 }));
+    const hold = await unwrap(client.locks.acquire("x", { ttlMs: 2_000 }));
     nodes.a.isDown = true;
     await run(1_350);
     nodes.a.isDown = false;
@@ -124,7 +117,7 @@ describe("a hold is kept", () => {
 
 test("a hold is lost when renewals take longer than the time that is left", async () => {
   const { client, run, nodes } = connect(10_000);
-  const hold = await must(client.locks.acquire("x", { ttlMs: 10_000 }));
+  const hold = await unwrap(client.locks.acquire("x", { ttlMs: 10_000 }));
   nodes.a.delayMs = 6_000;
   await run(8_999);
   expect(hold.signal.aborted).toBe(false);
@@ -138,7 +131,7 @@ describe("a client that fails over to another store", () => {
       a: {},
       b: { storeId: "s2" },
     });
-    const hold = await must(client.locks.acquire("x", { ttlMs: 60_000 }));
+    const hold = await unwrap(client.locks.acquire("x", { ttlMs: 60_000 }));
     nodes.a.isDown = true;
     const written = client.config.put("key", 1);
     await run(1_000);
@@ -151,7 +144,7 @@ describe("a client that fails over to another store", () => {
 
   test("without a lock continues there, as after a restore", async () => {
     const { client, run, nodes, warnings } = connect(60_000, { a: {}, b: { storeId: "s2" } });
-    await (await must(client.locks.acquire("x", { ttlMs: 60_000 }))).release();
+    await (await unwrap(client.locks.acquire("x", { ttlMs: 60_000 }))).release();
     nodes.a.isDown = true;
     const written = client.config.put("key", 1);
     await run(1_000);
@@ -235,11 +228,147 @@ describe("shutdown", () => {
     const { client, run, executed } = connect(6_000);
     const done = client.locks.using("x", { ttlMs: 6_000 }, async ({ signal }) => {
       await new Promise((resolve) => signal.addEventListener("abort", resolve));
-      await must(client.config.put("progress", 1));
+      await unwrap(client.config.put("progress", 1));
     });
     await run(0);
     await client.shutdown();
     expect(await done).toMatchObject({ error: { code: "lock_lost" } });
     expect(executed).toEqual(["acquire", "progress", "release"]);
+  });
+});
+
+describe("renewals", () => {
+  const denied = problem(403, "permission_denied");
+
+  test.each([
+    [15_000, [4_900, 9_900]],
+    [6_000, [1_900, 3_900]],
+    [5_700, [1_900, 3_800]],
+    [2_200, [500, 1_000]],
+  ])(
+    "of a TTL of %i ms are sent at %j if the wall clock is 100 ms past a second",
+    async (ttlMs, times) => {
+      const { acquire, clock, run, timesOf } = withScript({ acquire: [grant({ ttlMs })] });
+      clock.moveWall(100);
+      await acquire({ ttlMs });
+      await run(ttlMs);
+      expect(timesOf("keepalive").slice(0, 2)).toEqual(times);
+    },
+  );
+
+  test.each([
+    [10_000, [5_000]],
+    [10_001, [5_000, 10_000]],
+  ])("end %i ms after the acquire was sent, if that is renewForMs", async (renewForMs, times) => {
+    const { acquire, run, timesOf } = withScript({ acquire: [delayed(1_000, grant())] });
+    const hold = await acquire({ renewForMs });
+    await run(30_000);
+    expect(timesOf("keepalive")).toEqual(times);
+    expect(hold.signal.reason.message).toMatch(/because renewForMs has passed$/);
+  });
+
+  test.each([
+    ["succeeds", [delayed(3_000, success()), delayed(1_900, success())]],
+    ["fails", [delayed(3_000, denied), delayed(1_900, success())]],
+    ["is overtaken", [delayed(4_000, success()), success()]],
+  ])("continue from the second attempt if the slow first one %s", async (_, keepalive) => {
+    const { acquire, run, timesOf } = withScript(
+      { keepalive: [...keepalive, silence] },
+      { attemptTimeoutMs: 2_000 },
+    );
+    const hold = await acquire();
+    await run(12_100);
+    expect([timesOf("keepalive"), hold.remainingMs()]).toEqual([[5_000, 7_000, 12_000], 8_400]);
+  });
+
+  test("in flight are given up when a later one succeeds, and when the hold ends", async () => {
+    const keepalive = [silence, delayed(3_000, success()), silence];
+    const { acquire, run, sent } = withScript({ keepalive });
+    const givenUp = () => sent("keepalive").map(({ request }) => request.signal.aborted);
+    const hold = await acquire();
+    await run(11_000);
+    expect(givenUp()).toEqual([true, false, false]);
+    hold.handOver();
+    expect(givenUp()).toEqual([true, false, true]);
+  });
+
+  test("name their last failure only until one succeeds", async () => {
+    const { acquire, run } = withScript({ keepalive: [denied, success()] });
+    const hold = await acquire();
+    await run(5_001);
+    expect(hold.whyNotRenewed()).toMatch(/last error: permission_denied$/);
+    await run(1_000);
+    expect(hold.whyNotRenewed()).toMatch(/although none has failed/);
+  });
+
+  test("bring every listener a request for another lock of the lease, whatever its fence", async () => {
+    const releaseAsked = { name: "y", fence: 6, revision: 9 };
+    const { acquire, run } = withScript({ keepalive: [success({ releaseAsked })] });
+    const [hold, seen] = [await acquire(), []];
+    for (const who of ["first", "second"]) {
+      hold.onReleaseAsked(({ name }) => seen.push(`${who} ${name}`));
+      hold.onState((state) => seen.push(`${who} ${state}`));
+    }
+    await run(6_000);
+    hold.handOver();
+    expect(seen).toEqual(["first y", "second y", "first released", "second released"]);
+  });
+
+  test("that go unanswered change the state on time, without a read of the hold", async () => {
+    const { acquire, run, nowMs } = withScript({
+      acquire: [grant({ ttlMs: 14_000 })],
+      keepalive: [silence],
+    });
+    const seen = [];
+    (await acquire()).onState((state) => seen.push(`${nowMs()} ${state}`));
+    await run(20_000);
+    expect(seen).toEqual(["7000 jeopardy", "12600 lost"]);
+  });
+});
+
+describe("on a socket", () => {
+  async function start() {
+    const world = startSocketNodes({ a: {} });
+    world.client.config.live("");
+    await world.pass(200);
+    world.grant.ttlMs = 600_000;
+    await unwrap(world.finish(world.client.locks.acquire("x", terms)));
+    return {
+      ...world,
+      renewals: () => world.calls.filter(({ operation }) => /keepalive/i.test(operation)).length,
+      notify: () => world.sockets[0].send("lock:asked", { leaseId: "l1" }),
+    };
+  }
+
+  test("a lease needs no renewal to subscribe to notices, and each notice causes one", async () => {
+    const { pass, renewals, notify } = await start();
+    for (const count of [0, 1, 2]) {
+      await pass(3_000);
+      expect(renewals()).toBe(count);
+      notify();
+    }
+  });
+
+  test("notices during a renewal cause one more, after it", async () => {
+    const { pass, renewals, notify, nodes } = await start();
+    nodes.a.commitMs = 800;
+    for (let notice = 0; notice < 3; notice++) {
+      notify();
+      await pass(200);
+    }
+    expect(renewals()).toBe(1);
+    await pass(5_000);
+    expect(renewals()).toBe(2);
+  });
+
+  test("a renewal that was repeated over HTTP is followed by one that subscribes again", async () => {
+    const { pass, notify, nodes, calls } = await start();
+    calls.length = 0;
+    nodes.a.rejects = "no_leader";
+    notify();
+    await pass(200);
+    nodes.a.rejects = undefined;
+    await pass(5_000);
+    expect(calls.map(({ via }) => via).join(" ")).toMatch(/^a( rest)+ a$/);
   });
 });

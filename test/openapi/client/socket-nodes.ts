@@ -108,7 +108,7 @@ export function startSocketNodes(
           });
           const scripted = operation.operation === "acquireLock" && node.nextAcquire;
           if (scripted) node.nextAcquire = undefined;
-          const answers = [{ id, notifies: true, ...(scripted || answerOf(node)) }];
+          const answers = [{ id, notifies: !node.rejects, ...(scripted || answerOf(node)) }];
           node.timeoutsMs?.push(timeoutMs);
           if (node.losesAnswers) continue;
           later(

@@ -1,4 +1,4 @@
-import { existsSync } from "node:fs";
+import { existsSync, statfsSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { afterAll, beforeAll } from "vitest";
 import {
@@ -10,7 +10,14 @@ import {
 import { createTestCluster, type TestCluster } from "../../../src/server/test-cluster.ts";
 
 /** In memory if possible, because these tests make thousands of writes, and none is about syncs. */
-export const parentFolder = existsSync("/dev/shm") ? "/dev/shm" : tmpdir();
+export const parentFolder = canUse("/dev/shm") ? "/dev/shm" : tmpdir();
+
+/** A container's /dev/shm is too small, and the files of a stopped mutant would stay in it. */
+function canUse(path: string): boolean {
+  if (!existsSync(path) || process.env["STRYKER_MUTATOR_WORKER"] !== undefined) return false;
+  const { bavail, bsize } = statfsSync(path);
+  return bavail * bsize >= 512 * 1024 * 1024;
+}
 
 /**
  * Starts a node for the calling test file, and returns a factory for clients that are closed

@@ -1,11 +1,10 @@
 // Watches and holds against scripted nodes that confirm, in virtual time.
 
 import { describe, expect, onTestFinished, test } from "vitest";
-import { createClient } from "../../../openapi/client/index.ts";
+import { createClient, unwrap } from "../../../openapi/client/index.ts";
 import { putAt } from "./fake-watch-node.ts";
 import { ManualClock } from "./manual-clock.ts";
 import { socketInMemory } from "./socket-nodes.ts";
-import { must } from "./test-cluster-clients.ts";
 
 /** A node responds after `delayMs`, and catches a watch up unless `syncs` is false. */
 type Node = {
@@ -92,7 +91,7 @@ function start(nodes: Record<string, Node> = { a: {}, b: {} }) {
       for await (const item of client.watch({ prefix: "", onStatus: (it) => states.push(it) }))
         if (item.kind === "events") revisions.push(item.revision);
     },
-    acquire: (more = {}) => must(client.locks.acquire("x", { ttlMs: lease.ttlMs, ...more })),
+    acquire: (more = {}) => unwrap(client.locks.acquire("x", { ttlMs: lease.ttlMs, ...more })),
     pass: clock.pass,
   };
 }
@@ -237,6 +236,44 @@ describe("a renewal over a watch", () => {
     void follow();
     await pass(15_000);
     expect(restRenewals[1] - restRenewals[0]).toBeLessThanOrEqual(5_000);
+  });
+
+  test.each([
+    [6_000, true],
+    [5_900, false],
+  ])("is used for a TTL of %i ms: %s", async (ttlMs, isUsed) => {
+    const { follow, acquire, pass, lease, asked } = start();
+    lease.ttlMs = ttlMs;
+    await acquire();
+    void follow();
+    await pass(7_000);
+    expect(asked.some(({ leaseIds }) => leaseIds !== undefined)).toBe(isUsed);
+  });
+
+  test("is not sent after renewForMs", async () => {
+    const { follow, acquire, pass, asked } = start();
+    await acquire({ renewForMs: 4_000 });
+    void follow();
+    await pass(10_000);
+    expect(asked.map(({ leaseIds }) => leaseIds)).toEqual([["l1"], undefined, undefined]);
+  });
+
+  test("brings a request for the release", async () => {
+    const { follow, acquire, pass, lease, restRenewals } = start();
+    const revisions = [];
+    (await acquire()).onReleaseAsked(({ revision }) => revisions.push(revision));
+    lease.releaseAsked = { fence: 7, revision: 8 };
+    void follow();
+    await pass(3_500);
+    expect([revisions, restRenewals]).toEqual([[8], []]);
+  });
+
+  test("whose response is late does not shorten a hold that was renewed since", async () => {
+    const { follow, acquire, pass, clock, restRenewals } = start({ a: { commitMs: 3_500 } });
+    const hold = await acquire();
+    void follow();
+    await pass(7_000);
+    expect(hold.remainingMs()).toBe(restRenewals[0] + 13_500 - clock.monotonicMs());
   });
 
   test("is not sent to another store", async () => {
