@@ -228,12 +228,14 @@ describe("agreeIndex finds the last index within the given index and term", () =
   }
 
   test("matches a linear search in any log, compacted or not, durable or not", () => {
+    // fc.double draws evenly from the representable numbers, and nearly all of those are tiny.
+    const share = fc.nat(10).map((tenths) => tenths / 10);
     const arbitrary = fc.record({
       terms: fc
         .array(fc.integer({ min: 1, max: 9 }), { maxLength: 40 })
         .map((terms) => terms.sort((a, b) => a - b)),
-      cutShare: fc.double({ min: 0, max: 1, noNaN: true }),
-      durableShare: fc.double({ min: 0, max: 1, noNaN: true }),
+      cutShare: share,
+      durableShare: share,
       at: fc.integer({ min: 0, max: 45 }),
       upTo: fc.integer({ min: 0, max: 10 }),
     });

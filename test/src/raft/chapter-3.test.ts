@@ -3,8 +3,10 @@ import { describe, expect, test } from "vitest";
 import type { Input, NodeId } from "../../../src/raft/types.ts";
 import { formatEffect } from "./format.ts";
 import {
+  acceptedTo,
   createFixture,
   entry,
+  heartbeatAt,
   index,
   lead,
   messageFrom,
@@ -15,6 +17,7 @@ import {
   stepNode,
   term,
   termsOnDisk,
+  ticks,
 } from "./node-fixture.ts";
 import {
   crash,
@@ -28,10 +31,6 @@ import {
 } from "./scripted-cluster.ts";
 
 const tick: Input = { kind: "tick" };
-
-function ticks(count: number): Input[] {
-  return Array.from({ length: count }, () => tick);
-}
 
 describe("§3.4 leader election", () => {
   test("a follower without a leader campaigns after a random 10 to 19 ticks", () => {
@@ -81,6 +80,40 @@ describe("§3.4 leader election", () => {
     expect(fixture.raft.role.kind).toBe("preCandidate");
   });
 
+  test("a voter's first response stands", () => {
+    const fixture = createFixture();
+    stepDurably(fixture, messageFrom(n2, 0, { kind: "timeoutNow" }));
+    for (const voteGranted of [false, true])
+      stepDurably(fixture, messageFrom(n2, 1, { kind: "voteResponse", voteGranted }));
+    expect(fixture.raft.role.kind).toBe("candidate");
+  });
+
+  test("a PreVote does not count as a vote, nor a vote as a PreVote", () => {
+    const fixture = createFixture();
+    stepDurably(fixture, messageFrom(n2, 0, { kind: "timeoutNow" }));
+    stepDurably(fixture, messageFrom(n2, 2, { kind: "preVoteResponse", voteGranted: true }));
+    expect(fixture.raft.role.kind).toBe("candidate");
+    stepDurably(fixture, { kind: "campaignWanted" });
+    stepDurably(fixture, messageFrom(n2, 1, { kind: "voteResponse", voteGranted: true }));
+    expect(fixture.raft.role.kind).toBe("preCandidate");
+  });
+
+  test("a candidate that finds a leader before its own vote is durable stays its follower", () => {
+    const fixture = createFixture();
+    stepDurably(
+      fixture,
+      messageFrom(n2, 0, { kind: "timeoutNow" }),
+      messageFrom(n3, 1, heartbeatAt(0)),
+    );
+    expect([fixture.raft.role.kind, fixture.raft.leaderId]).toEqual(["follower", "n3"]);
+  });
+
+  test("a leader does not campaign", () => {
+    const fixture = createFixture();
+    lead(fixture);
+    expect(stepDurably(fixture, { kind: "campaignWanted" })).toEqual([]);
+  });
+
   test("responses to a finished election are ignored", () => {
     const fixture = createFixture();
     lead(fixture);
@@ -107,6 +140,8 @@ describe("§3.4 leader election", () => {
     ],
     ["heartbeatResponse", { kind: "heartbeatResponse", round: 0, promiseMs: 0 }],
     ["voteResponse", { kind: "voteResponse", voteGranted: false }],
+    ["granted voteResponse", { kind: "voteResponse", voteGranted: true }],
+    ["response beyond its log", acceptedTo(99)],
     ["preVoteResponse", { kind: "preVoteResponse", voteGranted: false }],
     ["readIndexResponse", { kind: "readIndexResponse", readId: 1, index: null }],
   ] as const)("a leader steps down for a later term in a %s", (_, body) => {
@@ -164,6 +199,25 @@ describe("§3.5 log replication", () => {
       "to n2: term 2 heartbeat commit 3 round 0",
       "to n3: term 2 heartbeat commit 0 round 0",
     ]);
+  });
+
+  test.each([
+    [79, 0],
+    [80, 2],
+  ])("a single tick that comes %i ms after the last heartbeat sends %i", (ms, count) => {
+    const fixture = createFixture();
+    lead(fixture);
+    const effects = stepNode(fixture, { kind: "clock", monotonicMs: ms, wallTimeMs: 0 }, tick);
+    expect(effects.map(formatEffect).filter((line) => line.includes("heartbeat"))).toHaveLength(
+      count,
+    );
+  });
+
+  test("a leader appends a proposed cluster version", () => {
+    const fixture = createFixture();
+    lead(fixture);
+    stepDurably(fixture, { kind: "clusterVersionProposed", version: 7 });
+    expect(fixture.disk.entries[1].payload).toEqual({ kind: "clusterVersion", version: 7 });
   });
 
   test("entries are applied in batches, one batch at a time", () => {
@@ -395,13 +449,39 @@ describe("§3.8 persisted state", () => {
     expect(
       stepDurably(
         fixture,
-        messageFrom(n2, 4, { kind: "heartbeat", leaderCommit: index(0), round: 3 }),
+        messageFrom(n2, 4, { kind: "heartbeat", leaderCommit: index(9), round: 3 }),
       ),
     ).toEqual(["to n2: term 5 heartbeatResponse round 0"]);
   });
 });
 
 describe("§3.10 leadership transfer", () => {
+  test("the target is told to campaign only once it has the whole log", () => {
+    const fixture = createFixture({ log: [1] });
+    lead(fixture);
+    const order = "to n3: term 2 timeoutNow";
+    expect(stepDurably(fixture, { kind: "transferWanted", to: n3 })).toEqual([]);
+    expect(stepDurably(fixture, messageFrom(n3, 2, acceptedTo(1)))).not.toContain(order);
+    expect(stepDurably(fixture, messageFrom(n3, 2, acceptedTo(2)))).toContain(order);
+  });
+
+  test("a follower ignores a request, and a leader ignores one that names itself", () => {
+    const fixture = createFixture();
+    expect(stepDurably(fixture, { kind: "transferWanted", to: n2 })).toEqual([]);
+    lead(fixture);
+    expect(stepDurably(fixture, { kind: "transferWanted", to: n1 })).toEqual([]);
+  });
+
+  test("the target campaigns even if it still follows the leader of an earlier term", () => {
+    const fixture = createFixture();
+    stepDurably(
+      fixture,
+      messageFrom(n2, 1, heartbeatAt(0)),
+      messageFrom(n3, 2, { kind: "timeoutNow" }),
+    );
+    expect([fixture.raft.role.kind, fixture.raft.currentTerm]).toEqual(["candidate", 3]);
+  });
+
   test("a second request for the same target does not extend the timeout", () => {
     const fixture = createFixture();
     lead(fixture);

@@ -26,6 +26,7 @@ import {
 } from "./node-fixture.ts";
 import {
   type Cluster,
+  compactTo,
   crash,
   createCluster,
   endsOf,
@@ -108,14 +109,18 @@ describe("§4.1 safety", () => {
     expect(formatMembership(membershipOf(fixture.raft))).toBe("n1 n2 n3");
   });
 
-  test("a restarted node finds the membership in its log", () => {
-    const cluster = elected({ voters: ["n1", "n2", "n3"] });
-    stepNode(cluster, n1, [wants({ kind: "addLearner", id: x1, address })]);
-    settle(cluster, { isCut: (flight) => endsOf(flight).to === x1 });
-    crash(cluster, n2);
-    restart(cluster, n2);
-    expect(formatMembership(membershipOf(raftOf(cluster, n2)))).toBe("n1 n2 n3 learning x1");
-  });
+  test.each([0, 1])(
+    "a restarted node finds the membership in a log that begins after %i",
+    (base) => {
+      const cluster = elected({ voters: ["n1", "n2", "n3"] });
+      stepNode(cluster, n1, [wants({ kind: "addLearner", id: x1, address })]);
+      compactTo(cluster, n2, index(base));
+      settle(cluster, { isCut: (flight) => endsOf(flight).to === x1 });
+      crash(cluster, n2);
+      restart(cluster, n2);
+      expect(formatMembership(membershipOf(raftOf(cluster, n2)))).toBe("n1 n2 n3 learning x1");
+    },
+  );
 
   test("a cluster of fifteen rejects another member", () => {
     const crowd = Array.from({ length: 12 }, (_, i) => toNodeId(`l${i}`));
@@ -268,11 +273,12 @@ describe("§4.1 safety", () => {
   });
 
   test("without a quorum, confirmations of no-op changes respect the uncommitted limit", () => {
-    const fixture = electedFixture({ options: { uncommittedBytesMax: 200 } });
+    const fixture = electedFixture({ options: { uncommittedBytesMax: 192 } });
     holds(fixture, 1);
-    const output = Array.from({ length: 9 }, () =>
+    const output = Array.from({ length: 5 }, () =>
       stepDurably(fixture, wants({ kind: "promote", id: n2 })),
     );
+    expect(output.at(-2)).toContain("membership is so already, confirmed at 5/1");
     expect(output.at(-1)).toEqual(["membership change refused: changeInProgress"]);
   });
 

@@ -10,10 +10,13 @@ import {
 } from "../../../src/raft/types.ts";
 import { formatEffect } from "./format.ts";
 import {
+  appendAfter,
   createFixture,
   entry,
+  heartbeatAt,
   index,
   lead,
+  membershipEntry,
   membershipWith,
   messageFrom,
   n1,
@@ -85,6 +88,30 @@ describe("installing a snapshot", () => {
     expect(termsOnDisk(fixture)).toEqual([1, 1, 1]);
   });
 
+  test("changes nothing if it is behind the compacted log", () => {
+    const fixture = createFixture({ term: 3 });
+    stepDurably(fixture, receives(snapshot(9, 2), 3));
+    expect(stepDurably(fixture, receives(snapshot(5, 2), 3))).toEqual([
+      "to n2: term 3 appendEntriesAccepted to 9",
+    ]);
+  });
+
+  test("succeeds at the highest term and index", () => {
+    const fixture = createFixture({ term: 2 ** 48 });
+    stepDurably(fixture, receives(snapshot(2 ** 49, 2), 2 ** 48));
+    expect(fixture.disk.base.lastIncludedIndex).toBe(2 ** 49);
+  });
+
+  test("that contradicts a committed entry stops the node", () => {
+    const fixture = createFixture({ log: [1], committed: 1 });
+    stepDurably(fixture, messageFrom(n2, 3, heartbeatAt(1)));
+    expect(stepDurably(fixture, receives(snapshot(1, 2), 3))).toEqual([
+      "CONFLICT at 1: own term 1, n2 says 2",
+      "does not hear snapshot of n2: logConflict",
+      "is follower in term 3, leader unknown",
+    ]);
+  });
+
   test("is ignored by a node in another term", () => {
     const fixture = createFixture({ log: [1], term: 3 });
     stepDurably(fixture, receives(snapshot(9, 2), 2));
@@ -108,8 +135,19 @@ describe("installing a snapshot", () => {
     { name: "of entries later than its term", from: n2, meta: snapshot(9, 4), reason: "malformed" },
     { name: "far beyond any log", from: n2, meta: snapshot(2 ** 50, 2), reason: "malformed" },
     { name: "without voters", from: n2, meta: snapshot(9, 2, []), reason: "malformed" },
+    { name: "in the node's own name", from: n1, meta: snapshot(9, 2), reason: "notForThisNode" },
+    {
+      name: "of a removed member",
+      from: toNodeId("gone"),
+      meta: snapshot(9, 2),
+      reason: "removed",
+    },
   ])("$name is rejected", ({ from, meta, reason }) => {
-    const fixture = createFixture({ log: [1], term: 3 });
+    const fixture = createFixture({
+      log: [1],
+      term: 3,
+      membership: { removed: [toNodeId("gone")] },
+    });
     stepDurably(
       fixture,
       messageFrom(n2, 3, { kind: "heartbeat", leaderCommit: index(0), round: 0 }),
@@ -232,6 +270,33 @@ describe("log compaction", () => {
     );
     expect(membershipOf(fixture.raft).voters).toEqual(["n1", "n2"]);
     expect(snapshotMetaAt(fixture.raft, index(2)).membership.voters).toEqual(["n1", "n2", "n3"]);
+  });
+
+  test.each([
+    [1, [1, 2, 3]],
+    [2, [2, 3]],
+    [3, [3]],
+  ])("up to %i keeps the memberships of the entries %j", (at, kept) => {
+    const fixture = createFixture();
+    const entries = [1, 2, 3].map((i) =>
+      membershipEntry(i, 1, { voters: [n1, n2], learners: [toNodeId(`l${i}`)] }),
+    );
+    stepDurably(fixture, messageFrom(n2, 1, appendAfter(0, 0, entries, 3)));
+    stepDurably(fixture, { kind: "compacted", base: snapshotMetaAt(fixture.raft, index(at)) });
+    expect(fixture.raft.memberships).toMatchObject(
+      kept.map((i) => ({ index: i, membership: { learners: [`l${i}`] } })),
+    );
+  });
+
+  test("a node that no longer leads ignores the end of its transfer", () => {
+    expect(
+      stepDurably(createFixture(), {
+        kind: "snapshotSent",
+        to: n2,
+        index: index(3),
+        delivered: true,
+      }),
+    ).toEqual([]);
   });
 
   test("throws beyond the applied index", () => {

@@ -5,6 +5,7 @@
 import { describe, expect, test } from "vitest";
 import type { Input, Proposal } from "../../../src/raft/types.ts";
 import {
+  acceptedTo,
   createFixture,
   type Fixture,
   index,
@@ -13,6 +14,7 @@ import {
   n2,
   n3,
   stepDurably,
+  stepNode,
 } from "./node-fixture.ts";
 
 function proposal(sequence: number, bytes = 10): Proposal {
@@ -59,6 +61,21 @@ describe("§6.2 routing requests to the leader", () => {
     expect(fixture.disk.entries.length).toBe(before + 1);
   });
 
+  test("a request without proposals is ignored", () => {
+    const request = messageFrom(n2, 0, { kind: "proposeRequest", epoch: 0, proposals: [] });
+    expect(stepDurably(createFixture(), request)).toEqual([]);
+  });
+
+  test.each([
+    [2, "proposals 9 are placed in term 1"],
+    [1, "proposals 9 are refused: applyLag"],
+  ])("with 2 unapplied entries and a limit of %i, %s", (applyLagEntriesMax, outcome) => {
+    const fixture = leader({ options: { applyLagEntriesMax } });
+    stepDurably(fixture, proposes(proposal(1), proposal(2)));
+    stepNode(fixture, messageFrom(n2, 1, acceptedTo(3)));
+    expect(outcomes(stepDurably(fixture, proposes(proposal(9))))).toEqual([outcome]);
+  });
+
   test("a rejection addressed to an earlier incarnation is ignored", () => {
     const refused = { kind: "proposeRefused", sequences: [1], reason: "noLeader" } as const;
     const fixture = createFixture({ term: 1 });
@@ -77,6 +94,15 @@ describe("a leader's uncommitted limit", () => {
     expect(
       outcomes(stepDurably(fixture, proposes(proposal(1, 100), proposal(2, 100), proposal(3, 1)))),
     ).toEqual(["proposals 1 are placed in term 1", "proposals 2 3 are refused: uncommittedLimit"]);
+  });
+
+  test.each([
+    [15, "proposals 2 are placed in term 1"],
+    [16, "proposals 2 are refused: uncommittedLimit"],
+  ])("with 15 bytes left and a command of %i, %s", (bytes, outcome) => {
+    const fixture = leader({ options: { uncommittedBytesMax: 200 } });
+    stepDurably(fixture, proposes(proposal(1, 100)));
+    expect(outcomes(stepDurably(fixture, proposes(proposal(2, bytes))))).toEqual([outcome]);
   });
 
   test("always accepts a first proposal, however large", () => {
@@ -187,6 +213,22 @@ describe("§6.4 reads", () => {
     expect(answers(2)).toContain("read 2 is ready at 1");
   });
 
+  test.each(["before", "after"])(
+    "a leader queues 10,000 reads %s its first commit, and rejects the next",
+    (when) => {
+      const fixture = createFixture();
+      lead(fixture);
+      if (when === "after") stepDurably(fixture, messageFrom(n2, 1, acceptedTo(1)));
+      const requests = Array.from({ length: 10_001 }, (_, i) =>
+        messageFrom(n2, 1, { kind: "readIndexRequest", readId: i + 1 }),
+      );
+      const responses = stepDurably(fixture, ...requests).filter((line) =>
+        line.includes("readIndex"),
+      );
+      expect(responses).toEqual(["to n2: term 1 readIndexResponse 10001 cannot"]);
+    },
+  );
+
   test("a leader that steps down drops its reads", () => {
     const fixture = createFixture();
     lead(fixture);
@@ -199,10 +241,13 @@ describe("§6.4 reads", () => {
     ).toContain("read 1 is dropped");
   });
 
-  test("a read request from a stale term is rejected with the current term", () => {
-    const fixture = createFixture({ term: 4 });
-    expect(
-      stepDurably(fixture, messageFrom(n2, 3, { kind: "readIndexRequest", readId: 1 })),
-    ).toEqual(["to n2: term 4 readIndexResponse 1 cannot"]);
-  });
+  test.each([3, 4])(
+    "a follower in term 4 rejects a read request of term %i with its own term",
+    (inTerm) => {
+      const fixture = createFixture({ term: 4 });
+      expect(
+        stepDurably(fixture, messageFrom(n2, inTerm, { kind: "readIndexRequest", readId: 1 })),
+      ).toEqual(["to n2: term 4 readIndexResponse 1 cannot"]);
+    },
+  );
 });

@@ -4,6 +4,7 @@ import { type Input, toClusterTimeMs } from "../../../src/raft/types.ts";
 import {
   createFixture,
   type Given,
+  heartbeatAt,
   index,
   lead,
   membershipWith,
@@ -12,6 +13,7 @@ import {
   n2,
   n3,
   stepDurably,
+  stepNode,
   term,
   termsOnDisk,
 } from "./node-fixture.ts";
@@ -40,6 +42,7 @@ test.each([
   ["that its log contains, and keeps the entries after it", snapshotAt(3, 2), 3, [2, 3]],
   ["at its applied index", snapshotAt(2, 1), 2, [2, 2, 3]],
   ["that conflicts with its log, and drops the log", snapshotAt(3, 3), 3, []],
+  ["at the end of its log", snapshotAt(5, 3), 5, []],
   ["beyond its log", snapshotAt(9, 3), 9, []],
 ])("a diverged node installs a snapshot %s", (_name, snapshot, base, terms) => {
   const fixture = diverged();
@@ -102,3 +105,28 @@ test.each([
     expect(effects.filter((effect) => effect.includes("snapshot"))).toHaveLength(count);
   },
 );
+
+test("a diverged node declines a leadership transfer", () => {
+  expect(stepDurably(diverged(), messageFrom(n2, 3, { kind: "timeoutNow" }))).toEqual([]);
+});
+
+test.each([
+  [2, 3],
+  [4, 4],
+])("a repair at index 3 takes the commit index from %i to %i", (before, after) => {
+  const fixture = diverged();
+  stepNode(fixture, messageFrom(n2, 3, heartbeatAt(before)), snapshotAt(3, 2));
+  expect(fixture.raft.commitIndex).toBe(after);
+});
+
+test.each([
+  [256, false],
+  [257, true],
+])("with %i MiB of entries after a snapshot, diverged becomes %s", (count, stays) => {
+  const fixture = diverged({ log: Array(2 + count).fill(1), term: 3 });
+  const id = { incarnationId: "run-1", sequence: 1 };
+  const payload = { kind: "command", id, command: new Uint8Array(1024 * 1024) } as const;
+  fixture.disk.entries = fixture.disk.entries.map((held) => ({ ...held, payload }));
+  stepNode(fixture, snapshotAt(2, 1));
+  expect([fixture.raft.diverged, fixture.raft.log.lastIndex]).toEqual([stays, 2 + count]);
+});

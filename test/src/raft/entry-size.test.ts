@@ -28,6 +28,7 @@ import {
   toTerm,
 } from "../../../src/raft/types.ts";
 import { encodeMessage, frameBytesMax } from "../../../src/transport/frame.ts";
+import { sized } from "../../kit/size.ts";
 import { createMemoryDisk, executeWrite, readerOf } from "./memory-disk.ts";
 import {
   createFixture,
@@ -73,15 +74,20 @@ function frameOf(entries: readonly Entry[]): number {
   }).byteLength;
 }
 
-const nodeId = fc.stringMatching(/^[a-z0-9][a-z0-9._-]{0,63}$/).map(toNodeId);
-const url = fc.stringMatching(/^[!-~]{0,80}$/);
-const incarnationId = fc.stringMatching(/^[a-z0-9-]{0,100}$/);
+// These are ASCII, so only their lengths matter.
+const nodeId = fc
+  .tuple(fc.nat(99), fc.nat(64))
+  .map(([number, length]) => toNodeId(String(number).padEnd(length, "x")));
+const url = fc.nat(addressLengthMax - 1).map((length) => "u".repeat(length));
+const incarnationId = fc.nat(100).map((length) => "i".repeat(length));
+const rows = fc.uint8Array({ maxLength: 300 });
 const payload: fc.Arbitrary<Payload> = fc.oneof(
   fc.constantFrom<Payload>(
     { kind: "noop" },
     { kind: "clock" },
     { kind: "clusterVersion", version: 2 ** 31 },
   ),
+  rows.map((migrated): Payload => ({ kind: "noop", migrated })),
   fc.tuple(incarnationId, fc.maxSafeNat(), fc.uint8Array({ maxLength: 300 })).map(
     ([run, sequence, command]): Payload => ({
       kind: "command",
@@ -90,13 +96,19 @@ const payload: fc.Arbitrary<Payload> = fc.oneof(
     }),
   ),
   fc
-    .tuple(fc.uniqueArray(nodeId, { minLength: 1, maxLength: 60 }), url, fc.nat(15))
-    .map(([ids, peerUrl, addressed]): Payload => {
+    .tuple(
+      fc.uniqueArray(nodeId, { minLength: 1, maxLength: 60 }),
+      url,
+      fc.nat(15),
+      fc.option(rows, { freq: 2 }),
+    )
+    .map(([ids, peerUrl, addressed, migrated]): Payload => {
       const addresses = Object.fromEntries(
         ids.slice(0, addressed).map((id) => [id, { peerUrl, apiUrl: `${peerUrl}/` }]),
       );
       const lists = { voters: ids.slice(0, 7), learners: ids.slice(7, 15), removed: ids.slice(15) };
-      return { kind: "membership", membership: membershipWith({ ...lists, addresses }) };
+      const membership = membershipWith({ ...lists, addresses });
+      return { kind: "membership", membership, ...(migrated && { migrated }) };
     }),
 );
 
@@ -129,8 +141,11 @@ describe("an entry", () => {
 
 test("the entries from hundreds of learner changes are sent in batches that fit in a frame", () => {
   const disk = createMemoryDisk(membershipWith({ voters: [n1, n2] }));
-  const entries = Array.from({ length: 1300 }, (_, i): Entry => {
-    const membership = membershipWith({ voters: [n1, n2], removed: longIds(Math.floor(i / 2)) });
+  const entries = Array.from({ length: sized(600, 1300) }, (_, i): Entry => {
+    const membership = membershipWith({
+      voters: [n1, n2],
+      removed: removedIds.slice(0, Math.floor(i / 2)),
+    });
     return { ...largest({ kind: "membership", membership }, i + 1), term: toTerm(1) };
   });
   executeWrite(disk, {
@@ -214,11 +229,14 @@ describe("a leader", () => {
   test("never creates an invalid membership, for any change", () => {
     const ids = ["n1", "n2", "n3", "x1", "x2", "x3"].map(toNodeId);
     const id = fc.constantFrom(...ids);
+    // Without `force`, most changes of voters would fail for lack of a live majority.
     const change: fc.Arbitrary<MembershipChange> = fc.oneof(
       id.map((made): MembershipChange => ({ kind: "addLearner", id: made, address })),
-      id.map((made): MembershipChange => ({ kind: "promote", id: made })),
-      id.map((made): MembershipChange => ({ kind: "remove", id: made })),
-      fc.tuple(id, id).map(([made, by]): MembershipChange => ({ kind: "replace", id: made, by })),
+      id.map((made): MembershipChange => ({ kind: "promote", id: made, force: true })),
+      id.map((made): MembershipChange => ({ kind: "remove", id: made, force: true })),
+      fc
+        .tuple(id, id)
+        .map(([made, by]): MembershipChange => ({ kind: "replace", id: made, by, force: true })),
     );
     const lists = fc.record({
       learners: fc.uniqueArray(fc.constantFrom(...ids.slice(3))),
@@ -246,8 +264,9 @@ describe("a leader", () => {
         }
         const next = membershipAfter(raft, raft.role, wanted);
         if (next.ok) expect(validateMembership(next.value)).toBeNull();
+        else expect(next.error.kind).not.toBe("impossible");
       }),
-      { numRuns: 50 },
+      { numRuns: sized(100, 500) },
     );
   });
 });

@@ -1,11 +1,11 @@
 /**
  * Sends arbitrary decodable messages, from members and non-members and in any order, to nodes in
  * reachable states. No assertion may fail, no term may get a second leader, and cluster time may
- * not decrease. HOSTILE_RUNS sets the number of runs (default 1500), and SEED changes the seed.
+ * not decrease. HOSTILE_RUNS sets the least number of runs, and SEED changes the seed.
  */
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { describe, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { MalformedBytes } from "../../../src/bytes/cursor.ts";
 import { decodeMessage, messageKinds } from "../../../src/codec/message-codec.ts";
 import { logIndexMax, receivedIndexMax, termMax } from "../../../src/raft/limits.ts";
@@ -23,13 +23,20 @@ import {
 } from "../../../src/raft/types.ts";
 import { encodeMessage, frameHeaderBytes } from "../../../src/transport/frame.ts";
 import { complete } from "../../kit/complete.ts";
-import { transcript } from "../../kit/transcript.ts";
+import { seed } from "../../kit/replay.ts";
+import { sized } from "../../kit/size.ts";
 import { executeWrite, type MemoryDisk } from "./memory-disk.ts";
-import { createFixture, membershipWith, n1, stepNode } from "./node-fixture.ts";
+import {
+  appendAfter,
+  createFixture,
+  entry,
+  membershipWith,
+  messageFrom,
+  n1,
+  stepNode,
+} from "./node-fixture.ts";
 
-const runs = Number(process.env["HOSTILE_RUNS"] ?? 1500);
-/** Fixed, so that CI is reproducible and the last test reaches every case that it lists. */
-const seed = Number(process.env["SEED"] ?? 2);
+const runs = Number(process.env["HOSTILE_RUNS"] ?? sized(300, 6000));
 
 const id = fc.constantFrom("n1", "n2", "n2", "n3", "n3", "x1", "x9").map(toNodeId);
 /** Mostly small values that a short run can reach, and sometimes the upper limit. */
@@ -219,7 +226,7 @@ const act: fc.Arbitrary<Act> = fc.oneof(
   },
 );
 
-const seen = new Map<string, number>();
+const seen = new Set<string>();
 
 /** Checks that each term has one leader and that cluster time never decreases. */
 class Invariants {
@@ -257,10 +264,9 @@ function runNode(acts: readonly Act[], given: Parameters<typeof createFixture>[0
     for (const effect of stepNode(fixture, ...inputs)) {
       if (effect.kind === "persist" || effect.kind === "apply") writes.push(effect);
       const what = effect.kind === "messageRefused" ? effect.reason : effect.kind;
-      seen.set(what, (seen.get(what) ?? 0) + 1);
+      seen.add(what);
     }
-    const role = `as ${raft.role.kind}`;
-    seen.set(role, (seen.get(role) ?? 0) + 1);
+    seen.add(`as ${raft.role.kind}`);
     invariants.check(raft);
   };
   const n2: NodeId = toNodeId("n2");
@@ -317,41 +323,51 @@ const givens: readonly NonNullable<Parameters<typeof createFixture>[0]>[] = [
   { voters: [] },
 ];
 
-describe("random runs", transcript, () => {
-  test("no message in any state makes a node fail an assertion", { timeout: 600_000 }, () => {
-    fc.assert(
-      fc.property(
-        fc.nat(givens.length - 1),
-        fc.array(act, { minLength: 5, maxLength: 80, size: "max" }),
-        (which, acts) => {
-          runNode(acts, givens[which]);
-        },
-      ),
-      { numRuns: runs, seed },
-    );
-  });
+const actsOf = (...kinds: Act["kind"][]) => kinds.map((kind) => ({ kind }) as Act);
+const election = actsOf("campaignWanted", "grant", "write", "grant", "write");
+const lateEntry = messageFrom(
+  toNodeId("n2"),
+  0,
+  appendAfter(0, 0, [{ ...entry(1, 0), clusterTimeMs: toClusterTimeMs(3) }]),
+);
+/** Random acts rarely elect the node, compact its log as the leader, or advance its log's time. */
+const opening = fc.constantFrom<Act[]>(
+  [],
+  election,
+  [...election, ...actsOf("acknowledge", "write", "compact")],
+  [{ ...lateEntry, kind: "aimed" } as Act],
+);
 
-  test("the runs cover every role and the expected rejections", () => {
-    const wanted = [
-      "as leader",
-      "as candidate",
-      "as follower",
-      "persist",
-      "apply",
-      "notMember",
-      "secondLeader",
-      "beyondOwnLog",
-    ];
-    for (const what of [
-      ...wanted,
-      "logConflict",
-      "fallingTime",
-      "notLeader",
-      "malformed",
-      "ceilingReached",
-      "sendSnapshot",
-    ]) {
-      expect.soft(seen.get(what) ?? 0, what).toBeGreaterThan(0);
-    }
-  });
+const wanted = [
+  "as leader",
+  "as candidate",
+  "as follower",
+  "persist",
+  "apply",
+  "notMember",
+  "secondLeader",
+  "beyondOwnLog",
+  "logConflict",
+  "fallingTime",
+  "notLeader",
+  "malformed",
+  "ceilingReached",
+  "sendSnapshot",
+];
+
+test("no message makes a node fail an assertion, in runs that reach every role and rejection", {
+  timeout: 600_000,
+}, () => {
+  const property = fc.property(
+    fc.constantFrom(...givens),
+    opening,
+    fc.array(act, { minLength: 5, maxLength: 80 }),
+    (given, first, acts) => runNode([...first, ...acts], given),
+  );
+  const missing = () => wanted.filter((what) => !seen.has(what));
+  fc.assert(property, { numRuns: runs });
+  // Some cases take hundreds of runs on average, so the search continues until it has met them.
+  for (let batch = 1; batch <= 200 && missing().length > 0; batch++)
+    fc.assert(property, { numRuns: 50, seed: seed * 1000 + batch });
+  expect(missing()).toEqual([]);
 });

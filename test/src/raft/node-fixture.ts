@@ -34,6 +34,7 @@ export type Given = {
   /** The terms of the entries from index 1 on. */
   readonly log?: readonly number[];
   readonly committed?: number;
+  readonly seed?: number;
   readonly options?: Partial<Cluster["options"]>;
 };
 
@@ -112,7 +113,7 @@ function settingOf(given: Given) {
     ...given.options,
     id: toNodeId(given.id ?? "n1"),
     incarnationId: "run-1",
-    seed: 1,
+    seed: given.seed ?? 1,
   };
   return {
     options,
@@ -151,6 +152,47 @@ type Without<M> = M extends Message ? Omit<M, "from" | "to" | "term"> : never;
 export function messageFrom(from: NodeId, term: number, body: Without<Message>): Input {
   const message = { from, to: n1, term: toTerm(term), ...body } as Message;
   return { kind: "messageReceived", message };
+}
+
+export function appendAfter(at: number, inTerm: number, entries: readonly Entry[], commit = 0) {
+  const position = { prevLogIndex: index(at), prevLogTerm: term(inTerm) };
+  return { kind: "appendEntries", ...position, entries, leaderCommit: index(commit) } as const;
+}
+
+export function acceptedTo(at: number) {
+  return { kind: "appendEntriesAccepted", matchIndex: index(at) } as const;
+}
+
+export function heartbeatAt(commit: number) {
+  return { kind: "heartbeat", leaderCommit: index(commit), round: 0 } as const;
+}
+
+export function membershipEntry(at: number, inTerm: number, given: Partial<Membership>): Entry {
+  return {
+    ...entry(at, inTerm),
+    payload: { kind: "membership", membership: membershipWith(given) },
+  };
+}
+
+export function ticks(count: number): Input[] {
+  return Array.from({ length: count }, () => ({ kind: "tick" }));
+}
+
+/** Ticks until the node requests PreVotes, and returns how often. Null if it does not. */
+export function ticksToCampaign(fixture: Fixture): number | null {
+  for (let count = 1; count <= 100; count++)
+    if (stepDurably(fixture, { kind: "tick" }).join().includes("preVoteRequest")) return count;
+  return null;
+}
+
+/** The least and the most ticks until a campaign, over many draws of the random timeout. */
+export function campaignRange(given: Given, prepare: (fixture: Fixture) => void): number[] {
+  const counts = Array.from({ length: 60 }, (_, seed) => {
+    const fixture = createFixture({ ...given, seed });
+    prepare(fixture);
+    return ticksToCampaign(fixture) ?? Number.POSITIVE_INFINITY;
+  });
+  return [Math.min(...counts), Math.max(...counts)];
 }
 
 /** Elects the fixture in its next term with n2's vote, and makes its no-op durable locally. */

@@ -76,3 +76,25 @@ describe("a leader", () => {
     expect(node.promotionError(n1)).toMatchObject({ kind: "alreadyMember", as: "voter" });
   });
 });
+
+test("a view shows the log and the cluster time of a leader that was elected at 500 ms", () => {
+  const { node, stepNode } = createNodeFixture({ voters: ["n1"] });
+  stepNode(500, { kind: "campaignWanted" });
+  stepNode(530, { kind: "clockEntryWanted" });
+  expect([node.lastClusterTimeMs(), node.clusterTimeMs(600)]).toEqual([30, 100]);
+  expect(node.entries({ from: index(1), to: index(2), bytesMax: 1000 })).toMatchObject([
+    { clusterTimeMs: 0 },
+    { clusterTimeMs: 30 },
+  ]);
+  expect(node.snapshotMetaAt(index(2))).toMatchObject({ lastIncludedIndex: 2, clusterTimeMs: 30 });
+  expect(node.voteWithheld()).toBeNull();
+});
+
+test("a status names the target of a leadership transfer", () => {
+  const { node, stepNode } = createNodeFixture();
+  expect(node.status.transferTo).toBeNull();
+  stepNode(0, messageFrom(n2, 0, { kind: "timeoutNow" }));
+  stepNode(0, messageFrom(n2, 1, { kind: "voteResponse", voteGranted: true }));
+  stepNode(0, { kind: "transferWanted", to: n2 });
+  expect(node.status.transferTo).toBe("n2");
+});

@@ -84,3 +84,20 @@ test("the limits are inclusive: a promise may equal the election timeout or just
     expect(validateOptions(valid)).toEqual({ ok: true, value: valid });
   }
 });
+
+test("an election timeout may be three heartbeats, and the window one message", () => {
+  const least = { electionTicks: 6, heartbeatTicks: 2, messageBytesMax: 9, inFlightBytesMax: 9 };
+  expect(validateOptions({ ...options, ...least }).ok).toBe(true);
+});
+
+test.each([
+  "messageBytesMax",
+  "inFlightMessagesMax",
+  "inFlightBytesMax",
+  "uncommittedBytesMax",
+  "applyBytesMax",
+  "applyLagEntriesMax",
+  "promoteLagEntriesMax",
+])("%s cannot be 0", (option) => {
+  expect(validateOptions({ ...options, [option]: 0 })).toMatchObject({ error: { option } });
+});

@@ -6,6 +6,7 @@ import {
   newProgress,
   noteAccepted,
   noteHeartbeat,
+  noteLogLost,
   noteRejected,
   noteSent,
   noteSnapshotSent,
@@ -170,6 +171,48 @@ const cases: readonly {
     to: "snapshot 29 30",
   },
   {
+    name: "a response for the next index moves past it",
+    from: replicating,
+    act: (p) => noteAccepted(p, { matchIndex: index(5), baseIndex: index(0) }),
+    to: "replicate 0 5 6",
+  },
+  {
+    name: "an old response does not end a probe",
+    from: replicating,
+    act: (p) => {
+      becomeProbe(p);
+      noteAccepted(p, { matchIndex: index(3), baseIndex: index(0) });
+    },
+    to: "probe 4 5",
+  },
+  {
+    name: "a lost log is probed from what is left",
+    from: pipelining,
+    act: (p) => noteLogLost(p, index(1)),
+    to: "probe 1 2",
+  },
+  {
+    name: "a lost log does not interrupt a snapshot",
+    from: snapshotting,
+    act: (p) => noteLogLost(p, index(1)),
+    to: "snapshot 1 5",
+  },
+  {
+    name: "a snapshot behind the match resumes after the match",
+    from: snapshotting,
+    act: (p) => noteSnapshotSent(p, { index: index(2), delivered: true }),
+    to: "probe paused 4 5",
+  },
+  {
+    name: "a lost snapshot falls back to the match",
+    from: pipelining,
+    act: (p) => {
+      becomeSnapshot(p);
+      noteSnapshotSent(p, { index: index(40), delivered: false });
+    },
+    to: "probe paused 4 5",
+  },
+  {
     name: "a snapshot ignores rejections",
     from: snapshotting,
     act: (p) => noteRejected(p, { prevLogIndex: index(9), agreeIndex: index(2) }),
@@ -201,6 +244,16 @@ describe("flow control", () => {
     { name: "an empty pipeline may", progress: replicating, open: true },
     { name: "a pipeline full of messages may not", progress: pipelining, open: false },
     { name: "entries may not during a snapshot", progress: snapshotting, open: false },
+    {
+      name: "a pipeline that a response leaves full of bytes may not",
+      progress: () => {
+        const progress = pipelining();
+        noteSent(progress, { lastIndex: index(9), bytes: 100 });
+        noteAccepted(progress, { matchIndex: index(8), baseIndex: index(0) });
+        return progress;
+      },
+      open: false,
+    },
     {
       name: "a pipeline full of bytes may not",
       progress: () => {

@@ -1,5 +1,13 @@
 import { expect, test } from "vitest";
-import { createFixture, lead, messageFrom, n2, stepNode } from "./node-fixture.ts";
+import {
+  createFixture,
+  index,
+  lead,
+  messageFrom,
+  n2,
+  stepDurably,
+  stepNode,
+} from "./node-fixture.ts";
 
 test("a request from a flushed epoch is neither appended nor rejected, while the current epoch is appended", () => {
   const fixture = createFixture();
@@ -25,4 +33,42 @@ test("a request from a flushed epoch is neither appended nor rejected, while the
   request("run", 2);
   request("another run", 0);
   expect(raft.log.lastIndex).toBe(end + 2);
+});
+
+test("only a follower with a leader requests a flush", () => {
+  const fixture = createFixture();
+  expect(stepNode(fixture, { kind: "flushWanted", epoch: 1 })).toEqual([]);
+  lead(fixture);
+  expect(stepNode(fixture, { kind: "flushWanted", epoch: 1 })).toEqual([]);
+});
+
+test("a response for an earlier incarnation is ignored", () => {
+  const response = {
+    kind: "flushResponse",
+    incarnationId: "run-0",
+    epoch: 1,
+    index: index(0),
+  } as const;
+  expect(stepNode(createFixture(), messageFrom(n2, 0, response))).toEqual([]);
+});
+
+test("a leader responds to the first 1,000 incarnations of its term, and to no others", () => {
+  const fixture = createFixture();
+  lead(fixture);
+  const request = (run: number) =>
+    messageFrom(n2, 1, { kind: "flushRequest", incarnationId: `run-${run}`, epoch: 1 });
+  expect(stepNode(fixture, ...Array.from({ length: 1001 }, (_, i) => request(i)))).toHaveLength(
+    1000,
+  );
+  expect(stepNode(fixture, request(0))).toHaveLength(1);
+});
+
+test("a request of an earlier term is rejected even if its epoch is flushed", () => {
+  const fixture = createFixture();
+  lead(fixture);
+  stepNode(fixture, messageFrom(n2, 1, { kind: "flushRequest", incarnationId: "run", epoch: 1 }));
+  const proposals = [{ id: { incarnationId: "run", sequence: 1 }, command: Uint8Array.of(1) }];
+  expect(
+    stepDurably(fixture, messageFrom(n2, 0, { kind: "proposeRequest", epoch: 0, proposals })),
+  ).toEqual(["to n2: term 1 proposeRefused 1 noLeader"]);
 });

@@ -3,6 +3,15 @@ import { expect, test } from "vitest";
 import { type LogIndex, type NodeId, toLogIndex, toNodeId } from "../../../src/raft/types.ts";
 import { createMemoryDisk, lastIndexOf } from "./memory-disk.ts";
 import {
+  appendAfter,
+  createFixture,
+  entry,
+  type Fixture,
+  heartbeatAt,
+  messageFrom,
+  stepDurably,
+} from "./node-fixture.ts";
+import {
   type Cluster,
   compactTo,
   crash,
@@ -25,7 +34,7 @@ function loseLog(cluster: Cluster, id: NodeId): LogIndex {
   const { disk, raft } = nodeOf(cluster, id);
   if (raft !== null) crash(cluster, id);
   const { hardState } = disk;
-  const lastIndex = toLogIndex(Math.max(lastIndexOf(disk), hardState.lostLog?.lastIndex ?? 0));
+  const lastIndex = lastIndexOf(disk);
   const addresses = Object.fromEntries(
     [n1, n2, n3].map((voter) => [voter, { peerUrl: `http://${voter}:1`, apiUrl: "" }]),
   );
@@ -204,12 +213,6 @@ test("quarantine survives a restart", () => {
   expect(raftOf(cluster, n3).role.kind).toBe("follower");
 });
 
-test("a second loss does not shorten the quarantine", () => {
-  const cluster = clusterWith(5);
-  loseLog(cluster, n3);
-  expect(loseLog(cluster, n3)).toBe(6);
-});
-
 /**
  * n3 led and wrote `count` entries that no other node received. n1 leads the next term, and
  * `knowsNextTerm` says whether n3 has learned that term.
@@ -334,3 +337,40 @@ for (const candidate of [n2, n3]) {
     expect(raftOf(cluster, candidate).role.kind).toBe("leader");
   });
 }
+
+/** Has one committed entry, and lost nine in `lostTerm`. */
+function quarantined(lostTerm: number): Fixture {
+  const fixture = createFixture({ log: [1], committed: 1, term: lostTerm });
+  fixture.raft.lostLog = { lastIndex: toLogIndex(9), term: fixture.raft.currentTerm };
+  return fixture;
+}
+
+test("a quarantined node does not reject a heartbeat that its log covers", () => {
+  expect(stepDurably(quarantined(1), messageFrom(n2, 1, heartbeatAt(1)))).toEqual([
+    "to n2: term 1 heartbeatResponse round 0",
+    "is follower in term 1, leader n2",
+  ]);
+});
+
+const caughtUp = appendAfter(1, 1, [], 1);
+test.each([
+  { state: "is caught up", raise: 1 },
+  {
+    state: "knows of a higher commit index",
+    appends: [appendAfter(5, 1, [], 5), caughtUp],
+    raise: 0,
+  },
+  { state: "has an uncommitted entry", appends: [appendAfter(1, 1, [entry(2, 1)], 1)], raise: 0 },
+  { state: "has lost its leader", isLeaderSilent: true, raise: 0 },
+  { state: "follows a later leader", inTerm: 2, raise: 0 },
+  { state: "is in the highest term", lostTerm: 2 ** 48, inTerm: 2 ** 48, raise: 0 },
+])("after two idle election timeouts, a node that $state raises its term by $raise", (given) => {
+  const { lostTerm = 1, inTerm = 1, appends = [caughtUp], isLeaderSilent, raise } = given;
+  const fixture = quarantined(lostTerm);
+  for (const append of appends) stepDurably(fixture, messageFrom(n2, inTerm, append));
+  for (let i = 0; i < 20; i++) {
+    if (!isLeaderSilent) stepDurably(fixture, messageFrom(n2, inTerm, heartbeatAt(1)));
+    stepDurably(fixture, { kind: "tick" });
+  }
+  expect(fixture.raft.currentTerm).toBe(inTerm + raise);
+});

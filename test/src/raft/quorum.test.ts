@@ -191,7 +191,7 @@ test("quorumValue is the highest value that a quorum has reached, for any member
       );
       expect(quorumValue(membership, value)).toBe(Math.max(...candidates));
     }),
-    { seed: 1, numRuns: 1000 },
+    { numRuns: 1000 },
   );
 });
 
@@ -214,6 +214,6 @@ test("voteResult agrees with every outcome of the missing votes, for any members
       else expect(result).toBe(isQuorum(membership, notNo) ? "pending" : "lost");
       expect(hasQuorum(membership, (id) => yes.includes(id))).toBe(isQuorum(membership, yes));
     }),
-    { seed: 1, numRuns: 1000 },
+    { numRuns: 1000 },
   );
 });

@@ -1,17 +1,21 @@
 /**
- * Short randomized runs of a cluster. Replay a failing seed by its test name: `npm test --
- * test/src/raft/random-cluster.test.ts -t "seed 17"`.
+ * Short randomized runs of a cluster. Replay a failing seed by its test name, with the same SEED
+ * and SIZE: `npm test -- test/src/raft/random-cluster.test.ts -t "seed 17"`.
  */
 import { describe, expect, test } from "vitest";
+import { seed as suiteSeed } from "../../kit/replay.ts";
+import { sized } from "../../kit/size.ts";
 import { transcript } from "../../kit/transcript.ts";
 import { runRandomCluster } from "./random-cluster.ts";
 
-describe("a hundred runs", transcript, () => {
+describe("random runs", transcript, () => {
   const seen = new Map<string, number>();
 
-  for (let seed = 0; seed < 100; seed++) {
+  // These seeds are fixed, so that the last test holds for every SEED.
+  for (let seed = 0; seed < sized(20, 200); seed++) {
+    const aimsAtLeader = seed >= sized(5, 100);
     test(`seed ${seed}: invariants hold, and the cluster makes progress once healed`, () => {
-      for (const [what, count] of runRandomCluster(seed, 1000).seen)
+      for (const [what, count] of runRandomCluster(seed, 1000, { aimsAtLeader }).seen)
         seen.set(what, (seen.get(what) ?? 0) + count);
     });
   }
@@ -46,7 +50,8 @@ for (const seed of [1320, 1410, 1741]) {
   });
 }
 
-for (let seed = 5000; seed < 5030; seed++) {
+const first = 5000 * suiteSeed;
+for (let seed = first; seed < first + sized(5, 30); seed++) {
   test(`seed ${seed}: forged messages from non-members break neither safety nor progress`, () => {
     runRandomCluster(seed, 1000, { nonMembers: true });
   });

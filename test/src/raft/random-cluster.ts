@@ -51,6 +51,8 @@ type Run = {
   /** The blocked links, as directed `from>to` pairs. */
   readonly cut: Set<string>;
   readonly slow: Set<NodeId>;
+  /** Transfers and compactions go to the leader. At a random node, they seldom have an effect. */
+  readonly aimsAtLeader: boolean;
   sequence: number;
   readId: number;
 };
@@ -62,7 +64,7 @@ type Run = {
 export function runRandomCluster(
   seed: number,
   steps: number,
-  mode: { readonly nonMembers: boolean } = { nonMembers: false },
+  mode: { readonly nonMembers?: boolean; readonly aimsAtLeader?: boolean } = {},
 ): Checks {
   const streams = randomStreams(seed);
   const random = streams.workload;
@@ -83,6 +85,7 @@ export function runRandomCluster(
     rates,
     cut: new Set(),
     slow: new Set(),
+    aimsAtLeader: mode.aimsAtLeader === true,
     sequence: 0,
     readId: 0,
   };
@@ -211,7 +214,8 @@ function injectFault(
 ): void {
   const { cluster, random, cut } = run;
   const ids = [...cluster.nodes.keys()];
-  const node = random.pick([...cluster.nodes.values()]);
+  const isAimed = run.aimsAtLeader && (what === "transfer" || what === "compact");
+  const node = (isAimed && leaderOf(cluster)) || random.pick([...cluster.nodes.values()]);
   switch (what) {
     case "crash":
       if (node.raft === null) restart(cluster, node.id);

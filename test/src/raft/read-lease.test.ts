@@ -103,6 +103,26 @@ describe("§6.4.1 a leader with a lease", () => {
     expect(at(fixture, 32, read(2))).toContain("read 2 is ready at 1");
   });
 
+  test("does not rebuild it from promises that precede a membership change", () => {
+    const fixture = leader({ options: leases, membership: { learners: [toNodeId("n4")] } });
+    at(fixture, 20, response(sendHeartbeat(fixture, 10), 125));
+    at(fixture, 21, {
+      kind: "membershipProposed",
+      changeId: 1,
+      change: { kind: "remove", id: toNodeId("n4") },
+    });
+    at(fixture, 31, response(sendHeartbeat(fixture, 30), 5, n3));
+    expect(at(fixture, 40, read(1))).not.toContain("read 1 is ready at 1");
+  });
+
+  test("keeps the newest round's lease through a late response and an ordinary entry", () => {
+    const fixture = leader();
+    const first = sendHeartbeat(fixture, 10);
+    at(fixture, 95, response(sendHeartbeat(fixture, 90), 125), response(first, 125, n3));
+    at(fixture, 96, { kind: "clockEntryWanted" });
+    expect(at(fixture, 189, read(1))).toEqual(["read 1 is ready at 1"]);
+  });
+
   test("does not extend it on a response to an old round", () => {
     const fixture = leader();
     const first = sendHeartbeat(fixture, 10);
@@ -262,6 +282,12 @@ describe("§6.4.1 a node that has made a promise", () => {
     expect(fixture.raft.role.kind).toBe("follower");
     at(fixture, 150, { kind: "campaignWanted" });
     expect(fixture.raft.role.kind).toBe("leader");
+  });
+
+  test("still campaigns in a leadership transfer", () => {
+    expect(at(follower(), 1, messageFrom(n2, 1, { kind: "timeoutNow" }))).toContain(
+      "is candidate in term 2, leader unknown",
+    );
   });
 
   test("still votes in a leadership transfer", () => {

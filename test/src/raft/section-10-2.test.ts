@@ -122,6 +122,40 @@ describe("§10.2.2 pipelining", () => {
     ).toHaveLength(2);
   });
 
+  test("a probe is repeated once in each heartbeat interval", () => {
+    const fixture = createFixture({ options: { heartbeatTicks: 3 } });
+    lead(fixture);
+    const response = messageFrom(n2, 1, { kind: "heartbeatResponse", round: 0, promiseMs: 0 });
+    const probedAt = [1, 2, 3, 4, 5, 6].filter(() =>
+      effectsOf(fixture, tick, response).join().includes("appendEntries"),
+    );
+    expect(probedAt).toEqual([1, 3, 6]);
+  });
+
+  test.each([
+    { quarantined: false, hint: 0, matchIndex: 1, flow: "replicate" },
+    { quarantined: true, hint: 0, matchIndex: 0, flow: "probe" },
+    { quarantined: true, hint: 1, matchIndex: 1, flow: "replicate" },
+    { quarantined: true, hint: 2, matchIndex: 1, flow: "replicate" },
+  ])(
+    "a late rejection with hint $hint and quarantined $quarantined leaves the match at $matchIndex",
+    ({ quarantined, hint, matchIndex, flow }) => {
+      const fixture = leader();
+      stepDurably(fixture, proposes(1), tick);
+      const position = { prevLogIndex: index(1), hintIndex: index(hint), hintTerm: term(1) };
+      stepDurably(
+        fixture,
+        messageFrom(n2, 1, { kind: "appendEntriesRejected", ...position, quarantined }),
+      );
+      const { role } = fixture.raft;
+      expect(role.kind === "leader" && role.progress.get(n2)).toMatchObject({
+        matchIndex,
+        silentTicks: 0,
+        flow: { kind: flow },
+      });
+    },
+  );
+
   test("a broken connection triggers one probe, which starts at matchIndex", () => {
     const fixture = leader();
     stepNode(fixture, proposes(1));
@@ -175,7 +209,9 @@ describe("responses and the disk", () => {
       "persist #1: term 2 vote nobody",
       "is follower in term 2, leader n2",
     ]);
+    expect(effectsOf(fixture, beat)).toEqual([]);
     expect(effectsOf(fixture, { kind: "persisted", sequence: 1 })).toEqual([
+      "to n2: term 2 heartbeatResponse round 4",
       "to n2: term 2 heartbeatResponse round 4",
     ]);
     const entries = [entry(1, 2)];
@@ -223,6 +259,12 @@ describe("a disk that hangs", () => {
       settle(cluster, { hung: new Set([n1]) });
     }
     expect(raftOf(cluster, n2).currentTerm).toBe(currentTerm);
+  });
+
+  test("is noticed although new writes keep starting", () => {
+    const fixture = leader();
+    for (let sequence = 1; sequence <= 11; sequence++) stepNode(fixture, tick, proposes(sequence));
+    expect(fixture.raft.role.kind).toBe("follower");
   });
 
   test("is not confused with a slow one: each completed write resets the timeout", () => {

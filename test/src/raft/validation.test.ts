@@ -6,11 +6,15 @@ import { type Input, type Message, toNodeId } from "../../../src/raft/types.ts";
 import { complete } from "../../kit/complete.ts";
 import { formatEffect } from "./format.ts";
 import {
+  acceptedTo,
+  appendAfter,
+  campaignRange,
   createFixture,
   entry,
   type Fixture,
   index,
   lead,
+  membershipEntry,
   messageFrom,
   n1,
   n2,
@@ -18,6 +22,8 @@ import {
   stepDurably,
   stepNode,
   term,
+  ticks,
+  ticksToCampaign,
 } from "./node-fixture.ts";
 
 const nonMember = toNodeId("x9");
@@ -49,6 +55,16 @@ describe("a follower whose committed entries contradict its leader's log", () =>
       name: "in the message's entries",
       message: append(1, 1, [entry(2, 3)]),
       at: "2: own term 1, n2 says 3",
+    },
+    {
+      name: "in a middle entry",
+      message: append(0, 0, [entry(1, 1), entry(2, 2), entry(3, 2)]),
+      at: "2: own term 1, n2 says 2",
+    },
+    {
+      name: "in the last entry",
+      message: append(0, 0, [entry(1, 1), entry(2, 1), entry(3, 3)]),
+      at: "3: own term 2, n2 says 3",
     },
     {
       name: "by relying on missing entries",
@@ -91,6 +107,7 @@ describe("a follower whose committed entries contradict its leader's log", () =>
     stepNode(fixture, messageFrom(n2, 3, append(1, 1, [entry(2, 3)])));
     stepNode(fixture, messageFrom(n2, 3, append(1, 2)));
     expect(stepNode(fixture, { kind: "persisted", sequence: 1 })).toEqual([]);
+    expect(fixture.raft.log.durableIndex).toBe(2);
   });
 
   test("stops leading an older term", () => {
@@ -164,6 +181,12 @@ describe("a message that no correct node sends is rejected with no other effect"
       output: "does not hear appendEntriesAccepted of n1: notForThisNode",
     },
     {
+      name: "a message for another node",
+      make: () => createFixture({ id: "n3" }),
+      message: messageFrom(n2, 2, heartbeat(0)),
+      output: "does not hear heartbeat of n2: notForThisNode",
+    },
+    {
       name: "an entry whose time is before that of the one before it",
       make: () => {
         const fixture = following();
@@ -194,6 +217,36 @@ describe("a message that no correct node sends is rejected with no other effect"
     });
   }
 });
+
+test("the time of a new entry is checked even if the message begins with a known one", () => {
+  const fixture = createFixture();
+  effectsOf(
+    fixture,
+    messageFrom(n2, 1, append(0, 0, [{ ...entry(1, 1), clusterTimeMs: 50 as never }])),
+  );
+  expect(effectsOf(fixture, messageFrom(n2, 1, append(0, 0, [entry(1, 1), entry(2, 1)])))).toEqual([
+    "does not hear appendEntries of n2: fallingTime",
+  ]);
+});
+
+test("a follower ignores an acknowledgement, whatever its index", () => {
+  expect(effectsOf(createFixture(), messageFrom(n2, 0, acceptedTo(9)))).toEqual([]);
+});
+
+test.each([
+  [0, "to n3: term 1 readIndexResponse 1 cannot"],
+  [1, "does not hear readIndexRequest of n3: notMember"],
+])(
+  "if entry 1 leaves out n3 and the commit index is %i, its request gives: %s",
+  (commit, output) => {
+    const fixture = createFixture();
+    const entries = [membershipEntry(1, 1, { voters: [n1, n2] })];
+    effectsOf(fixture, messageFrom(n2, 1, appendAfter(0, 0, entries, commit)));
+    expect(effectsOf(fixture, messageFrom(n3, 1, { kind: "readIndexRequest", readId: 1 }))).toEqual(
+      [output],
+    );
+  },
+);
 
 describe("§4.2.2 a non-member", () => {
   const open: readonly Message["kind"][] = [
@@ -282,6 +335,26 @@ describe("a learner whose vote a lagging candidate requested", () => {
     expect(fixture.raft.role.kind).toBe("preCandidate");
   });
 
+  test("campaigns if the request came between the least election timeout and its own", () => {
+    const given = { voters: ["n2", "n3"], membership: { learners: [n1] }, log: [1] };
+    const range = campaignRange(given, (fixture) =>
+      effectsOf(fixture, messageFrom(n3, 3, heartbeat(1)), ...ticks(10), preVoteIn(4)),
+    );
+    expect(range).toEqual([1, 9]);
+  });
+
+  test("leads only until it has committed an entry", () => {
+    const fixture = learner();
+    effectsOf(fixture, preVoteIn(4), { kind: "campaignWanted" });
+    const fromVoters = (body: Parameters<typeof messageFrom>[2]) =>
+      effectsOf(fixture, messageFrom(n2, 4, body), messageFrom(n3, 4, body));
+    fromVoters({ kind: "preVoteResponse", voteGranted: true });
+    fromVoters({ kind: "voteResponse", voteGranted: true });
+    expect(fixture.raft.role.kind).toBe("leader");
+    expect(fromVoters(acceptedTo(3))).toContain("is follower in term 4, leader unknown");
+    expect(ticksToCampaign(fixture)).toBeNull();
+  });
+
   test("does not campaign after contact from a leader, even the previous one", () => {
     const fixture = learner();
     effectsOf(fixture, messageFrom(n3, 3, heartbeat(1)));
@@ -319,6 +392,22 @@ describe("at a numeric limit a node reports it and does not campaign", () => {
     expect(effectsOf(fixture, messageFrom(n2, termMax, heartbeat(1)))).toContain(
       `to n2: term ${termMax} heartbeatResponse round 1`,
     );
+  });
+
+  test("the report is not repeated within an election timeout", () => {
+    const fixture = createFixture({ term: termMax });
+    expect(effectsOf(fixture, ...ticks(9), { kind: "campaignWanted" }, ...ticks(9))).toHaveLength(
+      1,
+    );
+  });
+
+  test("a leader whose log reaches the limit steps down", () => {
+    const fixture = createFixture();
+    const snapshot = { ...fixture.disk.base, lastIncludedIndex: index(logIndexMax - 2) };
+    effectsOf(fixture, { kind: "snapshotReceived", from: n2, term: term(0), snapshot });
+    lead(fixture);
+    stepNode(fixture, { kind: "clockEntryWanted" });
+    expect(fixture.raft.role.kind).toBe("follower");
   });
 
   test("the log index limit", () => {

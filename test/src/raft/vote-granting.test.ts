@@ -139,6 +139,12 @@ const cases: readonly Case[] = [
     answer: ["to n2: term 3 preVoteResponse granted"],
   },
   {
+    name: "§9.6 PreVote for a term in which the vote is given",
+    given: { log, term: 3, votedFor: "n3" },
+    ask: ["preVoteRequest", 3, 3, 2],
+    answer: ["to n2: term 3 preVoteResponse refused"],
+  },
+  {
     name: "§9.6 PreVote with a log that lags",
     given: { log, term: 2 },
     ask: ["preVoteRequest", 3, 2, 2],

@@ -1,6 +1,14 @@
 import { expect, test } from "vitest";
 import { voteWithheld } from "../../../src/raft/tick.ts";
-import { createFixture, index, messageFrom, n2, stepNode, term } from "./node-fixture.ts";
+import {
+  createFixture,
+  heartbeatAt,
+  index,
+  messageFrom,
+  n2,
+  stepNode,
+  term,
+} from "./node-fixture.ts";
 
 const voteRequest = messageFrom(n2, 1, {
   kind: "voteRequest",
@@ -30,4 +38,17 @@ test("a quarantine is reported", () => {
   const { raft } = createFixture();
   raft.lostLog = { lastIndex: index(5), term: term(1) };
   expect(voteWithheld(raft)).toBe("quarantined");
+});
+
+test("a promise is not reported once a leader has made contact", () => {
+  const fixture = createFixture({ options: { earlierPromiseMs: 500 } });
+  stepNode(fixture, messageFrom(n2, 1, heartbeatAt(0)));
+  expect(voteWithheld(fixture.raft)).toBeNull();
+});
+
+test("before the first step, a promise is reported only if there may have been one", () => {
+  expect(voteWithheld(createFixture().raft)).toBeNull();
+  expect(voteWithheld(createFixture({ options: { earlierPromiseMs: 1 } }).raft)).toBe(
+    "leasePromise",
+  );
 });
