@@ -1,8 +1,10 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { StagedTables } from "../../../src/machine/state/staged-tables.ts";
 import { Checkpointer, checkpointLimits } from "../../../src/replica/checkpointer.ts";
-import { baseAt } from "../../contracts/entries.ts";
+import { baseAt, membership } from "../../contracts/entries.ts";
+import { emptyImage, MemoryStorage } from "../../contracts/memory-storage.ts";
 import { MemoryTables } from "../../contracts/memory-tables.ts";
+import { sized } from "../../kit/size.ts";
 import { MachineFixture, make } from "../machine/machine-fixture.ts";
 
 /**
@@ -44,10 +46,34 @@ test("1,000 idle leases are rewritten once in 48 seconds, however often they are
   expect(nextCheckpoint(1_000, 2_500)).toEqual({ nowMs: 48_000, rows: 3_001 });
 });
 
-test("beside a change that has a revision, 5,000 leases are rewritten after 15 seconds", () => {
-  expect(nextCheckpoint(5_000, 2_500, make.put("a", "1")).nowMs).toBe(15_000);
-});
+test.each(sized([[1_250, 3_800]], [[5_000, 15_000]]))(
+  "beside a change that has a revision, %i leases are rewritten after %i ms",
+  (count, afterMs) => {
+    expect(nextCheckpoint(count, 2_500, make.put("a", "1")).nowMs).toBe(afterMs);
+  },
+);
 
-test("a flood of renewals brings the checkpoint forward, which limits the replay", () => {
-  expect(nextCheckpoint(5_000, 500)).toEqual({ nowMs: 13_300, rows: 15_001 });
+test.each(sized([], [5_000]))(
+  "a flood of renewals of %i leases brings the checkpoint forward, which limits the replay",
+  (count) => {
+    expect(nextCheckpoint(count, 500)).toEqual({ nowMs: 13_300, rows: 15_001 });
+  },
+);
+
+test.each([
+  ["accumulatedWrites", 400_000],
+  ["accumulatedRows", 12_000],
+  ["accumulatedBytes", 8 * 1024 * 1024],
+] as const)("changes are checkpointed at once when %s reaches %i", (measure, limit) => {
+  const disk = new MemoryStorage({ image: emptyImage(membership), schedule: () => undefined });
+  const tables = new StagedTables(disk.tables);
+  const writer = new Checkpointer({ disk, tables }, { ...checkpointLimits, entriesMax: 50_000 });
+  tables.put("requestOrder", "a", "1");
+  const isWritingAt = (value: number) => {
+    vi.spyOn(tables, measure, "get").mockReturnValue(value);
+    writer.tick(0);
+    writer.write(() => undefined);
+    return writer.isWriting;
+  };
+  expect([isWritingAt(limit - 1), isWritingAt(limit)]).toEqual([false, true]);
 });

@@ -118,6 +118,22 @@ describe("compaction with lagging followers", () => {
     test(name, () => expect(cut(core({ followers: [follower] }), { durable: 400 })).toBe(index));
   }
 
+  test.each([0, 1, 2])("keeps what item %i of three followers or snapshots needs", (position) => {
+    const needed = [300, 300, 300].with(position, 95);
+    const followers = needed.map((matchIndex) => ({ matchIndex, nextIndex: 401 }));
+    expect(cut(core({ followers }), { durable: 400 })).toBe(95);
+    expect(cut(core({}), { durable: 400, sending: needed })).toBe(95);
+  });
+
+  test.each([
+    [60, undefined],
+    [139, undefined],
+    [140, 140],
+  ])("frees at least a quarter of 60 to 380: a follower at %i gives %s", (matchIndex, index) => {
+    const raft = core({ base: 60, followers: [{ matchIndex, nextIndex: 401 }] });
+    expect(cut(raft, { durable: 400 })).toBe(index);
+  });
+
   test("ignores a follower whose entries are already compacted", () => {
     expect(
       cut(core({ base: 60, followers: [{ matchIndex: 50, nextIndex: 51 }] }), { durable: 400 }),
@@ -139,8 +155,9 @@ describe("compaction by size", () => {
   const MIB = 1024 * 1024;
   /** The size of an entry without its command: the header, the proposal ID and the run ID. */
   const aroundCommand = 64 + 16 + 5;
+  const oneMib = command(1, 1, MIB - aroundCommand);
   const large = (from: number, to: number) =>
-    Array.from({ length: to - from + 1 }, (_, i) => command(from + i, 1, MIB - aroundCommand));
+    Array.from({ length: to - from + 1 }, (_, i) => ({ ...oneMib, index: toLogIndex(from + i) }));
 
   test("compacts a few large entries to half the limit", () => {
     const size = new LogSize();
@@ -148,6 +165,41 @@ describe("compaction by size", () => {
     expect(cut(core({ applied: 8 }), { durable: 8, size })).toBe(undefined);
     size.add(large(9, 9));
     expect(cut(core({ applied: 9 }), { durable: 9, size })).toBe(5);
+  });
+
+  test.each([
+    [80, 100, undefined],
+    [81, 100, 77],
+    [20, 20, undefined],
+    [21, 20, 17],
+  ])(
+    "with a snapshot in flight, %i MiB and a ceiling of %i MiB compacts to %s",
+    (count, ceiling, index) => {
+      const size = new LogSize();
+      size.add(large(1, count));
+      const state = { compactableIndex: toLogIndex(count), sending: [toLogIndex(0)], size };
+      expect(compactionIndex(core({}), { ...limits, logBytesCeiling: ceiling * MIB }, state)).toBe(
+        index,
+      );
+    },
+  );
+
+  test.each([
+    ["size", 1, 9, 100, 5],
+    ["entry count", 94, 101, 101, 81],
+  ])(
+    "frees no more than the %s requires if only that is too high",
+    (_, from, to, durable, index) => {
+      const size = new LogSize();
+      size.add(large(from, to));
+      expect(cut(core({}), { durable, size })).toBe(index);
+    },
+  );
+
+  test("counts the log from before a restart until all of it is compacted", () => {
+    const size = new LogSize({ index: toLogIndex(10), bytes: 500 });
+    size.add([command(11, 1, 100 - aroundCommand)]);
+    expect([9, 10].map((base) => size.bytesAfter(toLogIndex(base)))).toEqual([600, 100]);
   });
 
   test("no longer counts compacted entries", () => {

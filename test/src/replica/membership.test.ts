@@ -97,6 +97,27 @@ describe("a membership change", () => {
     expect(overwritten.ends).toEqual([{ kind: "lost" }]);
   });
 
+  test("that the core has not seen yet is not settled by an entry or a snapshot", () => {
+    const { changes, ends } = begin({ accepted: false });
+    changes.applied({ ...at(5, 2), payload: holding(settled) });
+    changes.replaced(toLogIndex(9));
+    expect(ends).toEqual([]);
+  });
+
+  test("that timed out before the core decided it settles only once", () => {
+    const { changes, ends, id } = begin({ accepted: false });
+    changes.expire(100);
+    changes.decided({ kind: "membershipAccepted", changeId: id, ...at(5, 2), changed: true });
+    changes.decided({ kind: "membershipRefused", changeId: id, refusal: { kind: "notMember" } });
+    expect(ends).toEqual([{ kind: "outcomeUnknown" }]);
+  });
+
+  test("is lost when an earlier term's entry that is no membership takes its index", () => {
+    const { changes, ends } = begin();
+    changes.applied({ ...at(5, 1), payload: noop });
+    expect(ends).toEqual([{ kind: "lost" }]);
+  });
+
   test("fails with the core's reason", () => {
     const { changes, ends, id } = begin({ accepted: false });
     changes.decided({
@@ -240,6 +261,10 @@ describe("in a cluster of drivers", () => {
     const hasty = transfer(cluster.n1, n3, 20);
     cluster.tick(3);
     expect(hasty).toEqual([{ kind: "outcomeUnknown" }]);
+    cluster.n3.away = false;
+    cluster.n1.driver.unreachable(n3);
+    cluster.tick(3);
+    expect([cluster.n3.driver.raft.status.role, hasty.length]).toEqual(["leader", 1]);
   });
 
   test("a voter that was silent for an election timeout is not selected, even with the longest log", () => {

@@ -8,18 +8,23 @@ const outcome = ok({ revision: 7 as never });
 function setUp() {
   const proposals = new Proposals("run-1");
   const ends: string[] = [];
+  const released: string[] = [];
   const add = (name: string, options: { bytes?: number; deadlineMs?: number } = {}) =>
-    proposals.add({
-      command: new Uint8Array(options.bytes ?? 10),
-      deadlineMs: options.deadlineMs ?? 1000,
-      settle: (end) => ends.push(`${name}: ${end.kind}`),
-    });
+    proposals.add(
+      {
+        command: new Uint8Array(options.bytes ?? 10),
+        isUrgent: false,
+        deadlineMs: options.deadlineMs ?? 1000,
+        settle: (end) => ends.push(`${name}: ${end.kind}`),
+      },
+      () => released.push(name),
+    );
   const take = () =>
     proposals
       .take(1_000_000)
       .flat()
       .map((proposal) => proposal.id.sequence);
-  return { proposals, ends, add, take };
+  return { proposals, ends, released, add, take };
 }
 
 describe("a proposal", () => {
@@ -141,6 +146,61 @@ describe("a proposal", () => {
     expect(ends).toEqual(["b: shuttingDown", "a: outcomeUnknown"]);
   });
 
+  test("that is in no log, or in that of a later term, outlasts a snapshot and an applied term", () => {
+    const { proposals, ends, add, take } = setUp();
+    for (const name of "abc") add(name);
+    take();
+    proposals.placed([2], toTerm(3));
+    proposals.placed([3], toTerm(1));
+    proposals.stateReplaced(toTerm(2));
+    proposals.termApplied(toTerm(3));
+    expect([ends, take(), proposals.count]).toEqual([["c: outcomeUnknown"], [], 2]);
+  });
+
+  test("that this node itself rejects is not retried before the next tick", () => {
+    const { proposals, add, take } = setUp();
+    proposals.roleChanged({ term: toTerm(2), leaderId: toNodeId("n1") });
+    add("a");
+    proposals.refused(take(), { reason: "leadershipTransfer", max: 0 });
+    expect(take()).toEqual([]);
+  });
+
+  describe.each(["waiting", "rejected", "taken"])("among three that are %s", (state) => {
+    test.each([..."abc"])("times out alone, and the others settle once at shutdown: %s", (due) => {
+      const { proposals, ends, released, add, take } = setUp();
+      for (const name of "abc") add(name, { deadlineMs: name === due ? 50 : 51 });
+      if (state !== "waiting") take();
+      if (state === "rejected") proposals.refused([1, 2, 3], { reason: "noLeader", max: 0 });
+      proposals.expire(50);
+      expect([ends, released, proposals.count]).toEqual([[`${due}: noLeader`], [due], 2]);
+      proposals.close();
+      expect([ends.length, proposals.count]).toEqual([3, 0]);
+    });
+  });
+
+  test.each<[string, (proposals: Proposals<unknown>) => void]>([
+    ["it is applied", (proposals) => proposals.applied(1, outcome)],
+    ["a later term is applied", (proposals) => proposals.termApplied(toTerm(3))],
+    ["2 s have passed", (proposals) => proposals.expire(3000)],
+  ])("that timed out on its way to the log is released once, when %s", (_, end) => {
+    const { proposals, released, add, take } = setUp();
+    add("a");
+    proposals.placed(take(), toTerm(2));
+    proposals.expire(1000);
+    proposals.expire(2999);
+    expect(released).toEqual([]);
+    end(proposals);
+    expect(released).toEqual(["a"]);
+    proposals.expire(9000);
+    expect(released).toEqual(["a"]);
+  });
+
+  test("shares a message with at most 4,095 others", () => {
+    const { proposals, add } = setUp();
+    for (let i = 0; i < 4097; i++) add("a");
+    expect(proposals.take(1_000_000).map((chunk) => chunk.length)).toEqual([4096, 1]);
+  });
+
   test("is taken in order, a few size-limited chunks per step", () => {
     const { proposals, add } = setUp();
     for (const name of ["a", "b", "c", "d", "e"]) add(name);
@@ -162,7 +222,7 @@ describe("a proposal that may have been lost on the way to the leader", () => {
   const at = (index: number) => toLogIndex(index);
   /** Ticks, and returns the epochs of the flushes that were requested. */
   function ask(
-    proposals: Proposals,
+    proposals: Proposals<unknown>,
     count: number,
     inTerm: ReturnType<typeof toTerm> | null = term,
   ): number[] {
@@ -207,6 +267,43 @@ describe("a proposal that may have been lost on the way to the leader", () => {
     proposals.placed([2], term);
     proposals.applied(2, outcome);
     expect(ends).toEqual(["a: applied"]);
+  });
+
+  test("triggers no flush in another term, and counts its timeout from when it was sent", () => {
+    const { proposals, add, take } = placed();
+    const next = toTerm(3);
+    proposals.suspectLoss();
+    expect(ask(proposals, 20, next)).toEqual([]);
+    add("b");
+    proposals.placed(take(), next);
+    expect([ask(proposals, 9, next), ask(proposals, 1, next)]).toEqual([[], [1]]);
+  });
+
+  test.each([
+    [0, 2],
+    [1, 1],
+  ])("is flushed again after a response for epoch %i of term %i", (epoch, inTerm) => {
+    const { proposals } = placed();
+    ask(proposals, 10);
+    proposals.flushConfirmed({ epoch, term: toTerm(inTerm), index: at(9) }, at(3));
+    expect(ask(proposals, 3)).toEqual([1]);
+    proposals.flushConfirmed({ epoch: 1, term, index: at(9) }, at(3));
+    expect(ask(proposals, 3)).toEqual([]);
+  });
+
+  test.each([
+    [15, true],
+    [16, false],
+  ])("is retried after a response that %i others followed: %s", (others, isRetried) => {
+    const { proposals } = placed();
+    ask(proposals, 10);
+    proposals.flushConfirmed({ epoch: 1, term, index: at(9) }, at(3));
+    // This one is applied at once, so it does not count toward the limit.
+    proposals.flushConfirmed({ epoch: 0, term, index: at(3) }, at(3));
+    for (let i = 0; i < others; i++)
+      proposals.flushConfirmed({ epoch: 0, term, index: at(9) }, at(3));
+    proposals.appliedTo(at(9));
+    expect([proposals.waiting, proposals.count]).toEqual([isRetried, 1]);
   });
 
   test("is not retried for an unsolicited flush response", () => {
@@ -315,6 +412,29 @@ describe("a batch", () => {
     proposals.applied(6, "second");
     proposals.applied(5, "first");
     expect(ends).toEqual(["a: outcomeUnknown", "c: second", "b: first"]);
+  });
+
+  test("that skips commands gives each of them its own entry", () => {
+    const { proposals, ends, take } = batchOf("abc");
+    take();
+    for (const [i, result] of [undefined, "done", undefined].entries())
+      proposals.applied(1 + i, result);
+    expect([ends, take()]).toEqual([["b: done"], ["4 a", "5 c"]]);
+  });
+
+  test("is not formed by default, or for a single command", () => {
+    const { proposals, add } = setUp();
+    add("a");
+    add("b");
+    const [chunk] = proposals.take(1000, { lengthMax: 3, join: () => Buffer.from("joined") });
+    expect(chunk.map(({ command }) => command.byteLength)).toEqual([10, 10]);
+  });
+
+  test("is not rejected together with the entry before it", () => {
+    const { proposals, ends, take } = batchOf("Abcd");
+    take();
+    proposals.refused([1], { reason: "applyLag", max: 1 });
+    expect(ends).toEqual(["A: overloaded"]);
   });
 
   test("that was placed has an unknown outcome for each command", () => {

@@ -99,3 +99,29 @@ describe("a linearizable read", () => {
     expect(reads.count).toBe(0);
   });
 });
+
+describe.each(["a request", "a response", "apply"])("of three reads that wait for %s", (stage) => {
+  test.each([..."abc"])("%s times out alone, and the others settle once at shutdown", (due) => {
+    const { reads, ends, add } = setUp();
+    for (const name of "abc") add(name, name === due ? 50 : 51);
+    if (stage !== "a request") reads.nextRequest();
+    if (stage === "apply") reads.ready(100, toLogIndex(9), toLogIndex(1));
+    reads.expire(50);
+    expect([ends, reads.count]).toEqual([[`${due}: noLeader`], 2]);
+    reads.close();
+    expect([ends.length, reads.count]).toEqual([3, 0]);
+  });
+});
+
+test("the late end of a request that has timed out changes nothing", () => {
+  const { reads, ends, add } = setUp(1);
+  add("a");
+  reads.nextRequest();
+  reads.expire(0);
+  reads.ready(100, toLogIndex(1), toLogIndex(1));
+  reads.dropped(100);
+  expect([ends, reads.nextRequest()]).toEqual([[], 101]);
+  reads.dropped(100);
+  reads.ready(101, toLogIndex(1), toLogIndex(1));
+  expect(ends).toEqual(["a: ready"]);
+});

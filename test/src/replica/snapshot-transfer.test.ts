@@ -388,6 +388,8 @@ describe("a failing transfer", () => {
   });
 
   test("times out even while the receiver accepts chunks", async () => {
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
     const slow: SnapshotChannel["sendChunk"] = async (_, { sequence }) => {
       await new Promise((resolve) => setTimeout(resolve, 15));
       return { kind: "next", sequence: sequence + 1, complete: false };
@@ -396,7 +398,9 @@ describe("a failing transfer", () => {
       chunks: Array.from({ length: 1000 }, () => 1),
       transferMsMax: 60,
     });
-    expect(await sender.send()).toBe(false);
+    const sent = sender.send();
+    await vi.advanceTimersByTimeAsync(100);
+    expect([await sent, sender.sequences]).toEqual([false, [0, 1, 2, 3, 4]]);
     expect(sender.events.at(-1)).toMatchObject({
       kind: "sendingEnded",
       reason: "timed out after 60 ms",
