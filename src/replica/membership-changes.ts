@@ -75,10 +75,11 @@ export class MembershipChanges {
         // entry was overwritten.
         this.#settle(changeId, { kind: "lost" });
       } else if (accepted.index === index) {
-        if (!accepted.changed) this.#settle(changeId, { kind: "unchanged" });
+        // A later leader can also overwrite it with an entry of an earlier term (§3.6.2).
+        if (term !== accepted.term) this.#settle(changeId, { kind: "lost" });
+        else if (!accepted.changed) this.#settle(changeId, { kind: "unchanged" });
         else if (payload.kind === "membership")
           this.#membershipApplied(changeId, payload.membership);
-        else this.#settle(changeId, { kind: "lost" });
       }
     }
   }

@@ -3,7 +3,7 @@ import { readMeta } from "../../../src/machine/state/meta.ts";
 import { termMax } from "../../../src/raft/limits.ts";
 import { type Membership, type Payload, toNodeId } from "../../../src/raft/types.ts";
 import { emptyImage } from "../../contracts/memory-storage.ts";
-import { index, n1, n2, n3 } from "../raft/node-fixture.ts";
+import { appendAfter, entry, index, n1, n2, n3 } from "../raft/node-fixture.ts";
 import { ScriptedDriver, votersWithAddresses } from "./scripted-driver.ts";
 
 const MIB = 1024 * 1024;
@@ -428,6 +428,19 @@ describe("members", () => {
     expect(node.events).toEqual(["follower in 1"]);
     node.append([]);
     expect(node.events).toEqual(["follower in 1", "removed"]);
+  });
+
+  test("are not reported as unchanged if entries of an earlier term overwrite the confirmation", () => {
+    const node = ScriptedDriver.leader();
+    const change = { kind: "addLearner", id: n4, address: { peerUrl: "n4", apiUrl: "" } } as const;
+    node.driver.changeMembership({ ...node.request, change });
+    // As in figure 8 of the paper, n2 leads term 2 and n1 term 3, and neither replicates an entry.
+    node.heartbeat(2);
+    node.elect();
+    node.driver.changeMembership({ ...node.request, change });
+    node.receive(n2, appendAfter(1, 1, [entry(2, 2), entry(3, 2), entry(4, 2), entry(5, 4)], 5), 4);
+    expect(node.status.membership.learners).toEqual([]);
+    expect(node.results).toEqual([{ kind: "lost" }, { kind: "lost" }]);
   });
 
   test("may or may not have changed if a snapshot covers the entry of the change", () => {
