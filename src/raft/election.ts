@@ -133,7 +133,6 @@ export function countVote(raft: Raft, message: VoteResponse): void {
     return;
   }
   // Only a voter's first response is counted.
-  if (role.kind !== "candidate" && role.kind !== "preCandidate") return;
   if (!role.votes.has(message.from)) role.votes.set(message.from, message.voteGranted);
   if (role.kind === "candidate" && !message.voteGranted) campaignEarlyOnce(raft);
   decide(raft, role.kind, role.votes);

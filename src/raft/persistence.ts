@@ -32,7 +32,7 @@ export function persistStep(raft: Raft, snapshot: SnapshotMeta | undefined): voi
       selfVote: raft.selfVote,
     });
     log.unsentFrom = undefined;
-  } else if (raft.held.length > 0) {
+  } else {
     holdForLast(raft);
   }
   raft.hardStateChanged = false;

@@ -198,10 +198,10 @@ function handle(raft: Raft, message: Message): void {
       if (leader !== null) onHeartbeatResponse(raft, leader, message);
       return;
     case "appendEntries":
-      if (leader === null) onAppendEntries(raft, message);
+      onAppendEntries(raft, message);
       return;
     case "heartbeat":
-      if (leader === null) onHeartbeat(raft, message);
+      onHeartbeat(raft, message);
       return;
     case "preVoteResponse":
     case "voteResponse":
