@@ -240,9 +240,8 @@ export class SnapshotTransfer implements Snapshots {
     return reason === null;
   }
 
-  /** Resolves after `delayMs`, or as soon as `signal` is aborted. */
+  /** Resolves after `delayMs`, or as soon as `signal` is aborted. It must not be aborted yet. */
   #delay(delayMs: number, signal: AbortSignal): Promise<void> {
-    if (signal.aborted) return Promise.resolve();
     return new Promise((resolve) => {
       const end = (): void => {
         cancel();
