@@ -223,6 +223,13 @@ describe("installing a snapshot", () => {
     });
   });
 
+  test("is not undone by a late report of applied entries", () => {
+    const fixture = createFixture({ log: [1], term: 3 });
+    stepNode(fixture, messageFrom(n2, 3, heartbeatAt(1)));
+    stepNode(fixture, receives(snapshot(9, 2), 3), { kind: "applied", index: index(1) });
+    expect(fixture.raft.appliedIndex).toBe(9);
+  });
+
   test("is not undone by an older write that completes later", () => {
     const fixture = createFixture({ term: 2 });
     const append = {

@@ -3,6 +3,7 @@ import { describe, expect, test } from "vitest";
 import type { Input } from "../../../src/raft/types.ts";
 import {
   campaignRange,
+  createFixture,
   heartbeatAt,
   index,
   messageFrom,
@@ -12,6 +13,7 @@ import {
   stepDurably,
   term,
   ticks,
+  ticksToCampaign,
 } from "./node-fixture.ts";
 
 const last = (at: number, inTerm: number) => ({
@@ -91,4 +93,10 @@ describe("a node campaigns", () => {
     const membership = { voters: [voter], votersOutgoing: [outgoing] };
     expect(campaignRange({ membership }, () => {})).toEqual([10, 19]);
   });
+});
+
+test("the timeouts vary even for the one seed that would start the generator at 0", () => {
+  const fixture = createFixture({ seed: 442224535 });
+  const timeouts = Array.from({ length: 10 }, () => ticksToCampaign(fixture));
+  expect(new Set(timeouts).size).toBeGreaterThan(1);
 });

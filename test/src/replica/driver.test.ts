@@ -59,6 +59,13 @@ describe("proposals", () => {
     expect([node.machine.applied, node.results]).toEqual([["old"], []]);
   });
 
+  test("are not repeated if their own entry gives no outcome", () => {
+    const node = ScriptedDriver.alone();
+    vi.spyOn(node.machine, "apply").mockReturnValueOnce([{ outcome: undefined }]);
+    node.propose("a");
+    expect([node.status.lastIndex, node.results]).toEqual([2, []]);
+  });
+
   test("in the state machine's buffer are taken once an applied entry makes them ready", () => {
     const node = ScriptedDriver.alone();
     const { buffer } = node.machine;

@@ -352,3 +352,18 @@ describe("a pending write", () => {
     expect(pending.write.hardState).toEqual({ currentTerm: 3, votedFor: "n2", lostLog: null });
   });
 });
+
+test.each([
+  ["entries", { entries: [noop(1, 1)] }],
+  ["a snapshot", { snapshot: baseAt(7, 3) }],
+])("a writer that stops during a write of %s acknowledges and starts nothing", (_, parts) => {
+  const { writer, storage, persisted, underWay, complete, pass } = setUp();
+  storage.receiveSnapshot({ meta: baseAt(7, 3), tables: new MemoryTables() });
+  writer.enqueue(order(1, parts));
+  startWrites(writer);
+  writer.enqueue(order(2, { hardState: vote(4, null) }));
+  writer.stop();
+  complete("log");
+  pass(500);
+  expect([persisted, underWay]).toEqual([[], { log: [], tables: [] }]);
+});

@@ -1,4 +1,4 @@
-import { expect, test, vi } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { toTerm } from "../../../src/raft/types.ts";
 import type { ChunkHeader } from "../../../src/replica/snapshots/snapshot-transfer.ts";
 import { n1, n2, n3, Peer } from "./snapshot-peers.ts";
@@ -149,4 +149,32 @@ test("a chunk written during shutdown leaves no timer behind", async () => {
   } finally {
     vi.useRealTimers();
   }
+});
+
+test.each(["the idle timeout", "a shutdown"])(
+  "a last chunk that is being written during %s completes the snapshot",
+  async (event) => {
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
+    const { transfer, store, pendingTimers } = new Peer(n2, none, { idleMsMax: 100 });
+    await transfer.receiveChunk(n1, header("a", 0), one);
+    store.gate = new Promise((resolve) => setTimeout(resolve, 150));
+    const response = transfer.receiveChunk(n1, header("a", 1), Uint8Array.of(0));
+    await vi.advanceTimersByTimeAsync(0);
+    if (event === "a shutdown") void transfer.close();
+    await vi.advanceTimersByTimeAsync(200);
+    expect(await response).toEqual({ kind: "next", sequence: 2, complete: true });
+    expect([store.received, pendingTimers.size]).toEqual([[1, 0], 0]);
+  },
+);
+
+test("the idle timeout of a transfer does not end the one that replaces it", async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const { transfer, store } = new Peer(n2, none, { idleMsMax: 100 });
+  store.gate = new Promise((resolve) => setTimeout(resolve, 150));
+  void transfer.receiveChunk(n1, header("a", 0), one);
+  void transfer.receiveChunk(n1, header("b", 0), Uint8Array.of(7));
+  await vi.advanceTimersByTimeAsync(200);
+  expect(store.received).toEqual([7]);
 });

@@ -70,7 +70,22 @@ describe("a transfer", () => {
     });
     expect(await sender.send()).toBe(true);
     expect(sender.sequences).toEqual([0, 1, 2, 0, 1, 2, 3]);
+    expect(sender.events.at(-1)).toMatchObject({ peer: n2, chunks: 4, bytes: 4 });
     expect(receiver.store.received).toEqual([1, 2, 3, 0]);
+  });
+
+  test("repeats a chunk that the receiver requests again, and counts it once", async () => {
+    const { sender } = pair([1, 2, 0], {
+      1: async () => ({ kind: "next", sequence: 1, complete: false }),
+    });
+    expect([await sender.send(), sender.sequences]).toEqual([true, [0, 1, 1, 2]]);
+    expect(sender.events.at(-1)).toMatchObject({ chunks: 3, bytes: 3 });
+  });
+
+  test("fails if the receiver requests the same chunk three times", async () => {
+    const again: Step = async () => ({ kind: "next", sequence: 1, complete: false });
+    const { sender } = pair([1, 2, 0], { 1: again, 2: again, 3: again });
+    expect([await sender.send(), sender.sequences]).toEqual([false, [0, 1, 1, 1]]);
   });
 
   test("fails after three restarts", async () => {
