@@ -196,7 +196,11 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("with PostgreSQL", () => {
     await unwrap(db.transaction(old, pay("old")));
     const rejected = await db.transaction(recreated, pay("new"));
     expect(rejected).toMatchObject(failure("store_changed", { name: "a", seen: "s1" }));
+    await unwrap(db.transaction({ ...recreated, name: "b", fence: 2 }, pay("other")));
     await admin.query(/UPDATE.*/.exec(rejected.error.detail)[0]);
+    expect(await db.transaction({ ...recreated, name: "b" }, pay("stale"))).toMatchObject(
+      failure("stale_fence"),
+    );
     expect(await db.transaction(old, pay("old"))).toMatchObject(failure("store_changed"));
     expect(await db.transaction(recreated, pay("new"))).toMatchObject({ ok: true });
   });
@@ -257,8 +261,9 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("with PostgreSQL", () => {
       "INSERT INTO keyhold_fences SELECT unnest('{a,b}'::text[]), 's1', 1, now() - interval '31 days'",
     );
     await unwrap(fencedPostgres(pool).transaction(holdOf(1), pay("a")));
+    await unwrap(fencedPostgres(pool).transaction(holdOf(1, { name: "c" }), pay("c")));
     await admin.query(blockOf("docs/reference/locks.md", "Deleting rows", "sql"));
-    expect(await rows("SELECT name FROM keyhold_fences")).toEqual([["a"]]);
+    expect(await rows("SELECT name FROM keyhold_fences ORDER BY 1")).toEqual([["a"], ["c"]]);
   });
 
   test("the holds of a lock, a set, an election and a job are fenced, and a shared one is refused", async () => {
@@ -298,15 +303,21 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("with PostgreSQL", () => {
   test("wrong arguments are a TypeError before anything is sent", async () => {
     const { pool, address } = await createDatabase();
     const db = fencedPostgres(pool);
-    expect(() => fencedPostgres(new Client(address))).toThrow("needs a pg Pool");
-    await expect(db.transaction({ ok: true, value: holdOf(1) }, pay("a"))).rejects.toThrow(
-      "expected a hold",
-    );
+    for (const other of [new Client(address), undefined])
+      expect(() => fencedPostgres(other)).toThrow("needs a pg Pool");
+    for (const hold of [
+      undefined,
+      { ok: true, value: holdOf(1) },
+      ...["name", "fence", "storeId", "ttlMs"].map((field) => holdOf(1, { [field]: undefined })),
+      ...[0, -1, 1.5, "1", 2 ** 53].flatMap((bad) => [holdOf(bad), holdOf(1, { ttlMs: bad })]),
+    ])
+      await expect(db.transaction(hold, pay("a"))).rejects.toThrow("expected a hold");
     await expect(db.transaction(holdOf(1, { fences: {} }), pay("a"))).rejects.toThrow("a Map");
     await expect(db.transaction(holdOf(1), pay("a"), { isolation: "; --" })).rejects.toThrow(
       "isolation must be",
     );
-    await expect(claimFence(holdOf(1), {})).rejects.toThrow("needs a pg client");
+    for (const other of [{}, undefined])
+      await expect(claimFence(holdOf(1), other)).rejects.toThrow("needs a pg client");
     expect(pool.totalCount).toBe(0);
   });
 

@@ -85,6 +85,9 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("a fenced transaction", () => {
       new Promise((callback) => tx.query(text, [], callback)),
       new Promise((callback) => tx.query({ text, callback })),
       new Promise((callback) => tx.query(new Query(text), callback)),
+      new Promise((callback) => tx.query(new Query(text, callback))),
+      tx.query(text, []).catch((error) => error),
+      tx.query().catch((error) => error),
     ]);
     for (const error of errors) expect(error.message).toContain("has ended");
     await expect(once(tx.query(new Query(text)), "end")).rejects.toThrow("has ended");
@@ -95,6 +98,10 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("a fenced transaction", () => {
     const { db, pool, payments } = await setUp();
     const done = await db.transaction(holdOf(1), async (tx) => {
       expect(tx).toBeInstanceOf(Client);
+      expect(tx.constructor).toBe(Client);
+      tx.helper = nap;
+      expect(tx.helper).toBe(nap);
+      expect(tx.missing).toBeUndefined();
       expect(() => tx.release()).toThrow("do not release");
       expect(() => tx.end()).toThrow("do not release");
       tx.query = vi.fn(tx.query);

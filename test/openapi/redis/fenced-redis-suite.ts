@@ -1,9 +1,20 @@
 import type { Redis } from "ioredis";
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { fencedRedis } from "../../../openapi/redis/fenced-redis.ts";
+import { neighbouringFences } from "../fences.ts";
 
 export const first = { name: "stock/17", fence: 3, storeId: "store-a" };
 const later = { ...first, fence: 4_294_967_296 };
+
+/** Sends each call twice, as after a lost reply, and runs `between` before the second attempt. */
+export const resending = (redis: Redis, between: () => unknown = () => {}) =>
+  fencedRedis({
+    eval: (...args) =>
+      redis
+        .eval(...args)
+        .then(between, between)
+        .then(() => redis.eval(...args)),
+  });
 
 /** The tests that must pass both on a real Redis and on ioredis-mock. */
 export function fencedRedisSuite(
@@ -23,6 +34,15 @@ export function fencedRedisSuite(
     expect(await guarded.set(first, "stock:17", "12 left")).toEqual({ ok: true, value: undefined });
     expect(await guarded.set(later, "stock:17", 11)).toEqual({ ok: true, value: undefined });
     expect(await redis.get("stock:17")).toBe("11");
+  });
+
+  test.each(neighbouringFences)("fence %d writes until %d has", async (earlier, seen) => {
+    const set = (fence, value) => fencedRedis(redis).set({ ...first, fence }, "key", value);
+    for (const [index, fence] of [earlier, earlier, seen, seen].entries())
+      expect(await set(fence, index)).toEqual({ ok: true, value: undefined });
+    expect(await set(earlier, "stale")).toMatchObject({ error: { code: "stale_fence", seen } });
+    expect(await redis.get("key")).toBe("3");
+    expect(await redis.hget("keyhold:fence:stock/17", "fence")).toBe(`${seen}`);
   });
 
   test("a paused holder's late write is rejected, whatever its key", async () => {
@@ -87,8 +107,11 @@ export function fencedRedisSuite(
     expect(await guarded.hset(first, "hash", { b: "three", c: 4 })).toEqual({ ok: true, value: 1 });
     expect(await redis.hgetall("hash")).toEqual({ a: "1", b: "three", c: "4" });
     expect(await guarded.del(first, "hash", "missing")).toEqual({ ok: true, value: 1 });
+    expect(await redis.exists("hash")).toBe(0);
     await guarded.set(first, "brief", "x", { ttlMs: 60_000 });
     expect(await redis.pttl("brief")).toBeGreaterThan(50_000);
+    expect(await redis.pttl("brief")).toBeLessThanOrEqual(60_000);
+    expect(await redis.get("brief")).toBe("x");
     expect(await redis.pttl("keyhold:fence:stock/17")).toBe(-1);
   });
 
@@ -112,6 +135,18 @@ export function fencedRedisSuite(
     });
   });
 
+  test.each([[null], ["QUEUED"], [["other", 1]]])("the reply %j is no success", async (cause) => {
+    expect(await fencedRedis({ eval: async () => cause }).claim(first)).toMatchObject({
+      error: { code: "redis_failed", cause },
+    });
+  });
+
+  test("set rejects a condition or an expiry that it would ignore", async () => {
+    for (const options of [{ ttl: 5 }, { ttlMs: 5, ifAbsent: true }])
+      await expect(fencedRedis(redis).set(first, "key", 1, options)).rejects.toThrow(TypeError);
+    expect(await redis.dbsize()).toBe(0);
+  });
+
   const setOf = (fence, other) => ({ ...first, fence, fences: new Map([["other", other]]) });
 
   test("a set claims all of its locks, or none if one is stale", async () => {
@@ -133,17 +168,9 @@ export function fencedRedisSuite(
   });
 
   const increment = 'return redis.call("INCRBY", KEYS[1], 3)';
-  const resending = (between = async () => {}) =>
-    fencedRedis({
-      eval: (...args) =>
-        redis
-          .eval(...args)
-          .then(between, between)
-          .then(() => redis.eval(...args)),
-    });
 
   test("a resent call runs once, and has its result or an unknown outcome", async () => {
-    const twice = resending(() => fencedRedis(redis).claim(later));
+    const twice = resending(redis, () => fencedRedis(redis).claim(later));
     expect(await twice.eval(first, increment, ["n"])).toEqual({ ok: true, value: 3 });
     expect(await twice.set(later, "key", 1)).toEqual({ ok: true, value: undefined });
     for (const end of ['return "text"', 'error("midway")'])
@@ -155,7 +182,7 @@ export function fencedRedisSuite(
 
   test("a later holder deletes old receipts, and a call that is resent after that is unknown", async () => {
     onTestFinished(() => void vi.useRealTimers());
-    const twice = resending(() => {
+    const twice = resending(redis, () => {
       vi.setSystemTime(Date.now() + 11 * 60_000);
       return fencedRedis(redis).claim(later);
     });

@@ -81,6 +81,8 @@ describe.skipIf(!hasRedisServer)("with a server of its own,", () => {
     onTestFinished(() => warn.mockRestore());
     const hold = await unwrap(client.locks.acquire("a", { ttlMs: 60_000, limit: 2 }));
     await unwrap(fencedRedis(redis, { fenceKeys: String }).set(hold, "key", "held"));
+    await unwrap(guarded.claim(hold, { adoptStores: true }));
+    await unwrap(guarded.set(hold, "key", "held", { tlMs: 5 }));
     await cluster.breakLock("a");
     expect(await guarded.set(hold, "key", "lost")).toMatchObject(
       failure("stale_fence", { seen: hold.fence }),
@@ -89,6 +91,8 @@ describe.skipIf(!hasRedisServer)("with a server of its own,", () => {
     expect(warn.mock.calls.flat()).toEqual([
       expect.stringContaining('Use "fenceKey"'),
       expect.stringContaining("shared lock"),
+      expect.stringContaining('Use "adoptStore"'),
+      expect.stringContaining('Use "ttlMs"'),
     ]);
   });
 
@@ -99,6 +103,10 @@ describe.skipIf(!hasRedisServer)("with a server of its own,", () => {
       guarded.eval({ ...first, fence: 4 }, `#!lua flags=no-writes\n${body}`, ["n"]);
     expect(await reading('return redis.call("GET", KEYS[1])')).toEqual({ ok: true, value: "1" });
     expect(await reading(increment)).toMatchObject(failed("read-only"));
+    expect(await guarded.claim(first)).toMatchObject(failure("stale_fence", { seen: 4 }));
+    expect(await guarded.eval(first, "#!lua flags=no-writes\nreturn 1", [])).toMatchObject(
+      failure("stale_fence", { seen: 4 }),
+    );
     const wrong = await guarded.hset({ ...first, fence: 4 }, "n", { a: 1 });
     expect(wrong.error.cause.message).toMatch(/^WRONGTYPE/);
   });
@@ -111,6 +119,9 @@ describe.skipIf(!hasRedisServer)("with a server of its own,", () => {
     for (const hold of [first, next])
       expect(await guarded.set(hold, "more", 1)).toMatchObject(failed("OOM"));
     expect(await guarded.eval(first, "return 7", [])).toEqual({ ok: true, value: 7 });
+    expect(await guarded.eval(next, "#!lua flags=no-writes\nreturn 7", [])).toMatchObject(
+      failed("OOM"),
+    );
     expect(await guarded.del(next, "key")).toEqual({ ok: true, value: 1 });
     expect(await guarded.del(first, "key")).toMatchObject(failure("stale_fence"));
     expect(await guarded.eval(next, `#!lua flags=allow-oom\n${increment}`, ["n"])).toEqual({
@@ -127,6 +138,7 @@ describe.skipIf(!hasRedisServer)("with a server of its own,", () => {
     await expect.poll(() => redis.cluster("INFO")).toContain("cluster_state:ok");
     const set = { ...first, fences: new Map([["it's a b", 4]]) };
     expect(await guarded.set(set, "{a}", 1)).toMatchObject(failed("the option fenceKey"));
+    expect(await guarded.claim(set)).toMatchObject(failed("keyhold:fence:it's a b"));
     const tagged = fencedRedis(redis, { fenceKey: (name) => `keyhold:fence:{a}${name}` });
     await unwrap(tagged.set(set, "{a}", 1));
 
