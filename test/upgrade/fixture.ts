@@ -42,12 +42,16 @@ export function saveFixture(name: string, fixture: Fixture): void {
 /** Unpacks the data directories into `root`, one for each node id, with their original modes. */
 export function unpackFixture(name: string, root: string): Fixture {
   const fixture: Fixture = unpack(brotliDecompressSync(readFileSync(fileOf(name))));
-  for (const { path, mode, bytes } of fixture.items) {
+  writeItems(root, fixture.items);
+  return fixture;
+}
+
+export function writeItems(root: string, items: readonly Item[]): void {
+  for (const { path, mode, bytes } of items) {
     if (bytes === null) mkdirSync(join(root, path));
     else writeFileSync(join(root, path), bytes);
     chmodSync(join(root, path), mode);
   }
-  return fixture;
 }
 
 /**

@@ -31,17 +31,23 @@ import { readIdentity } from "../../src/storage/identity-file.ts";
 import { LmdbStorage } from "../../src/storage/lmdb-storage.ts";
 import { takeOwnership } from "../../src/storage/ownership.ts";
 import { MemoryTables, writeAll } from "../contracts/memory-tables.ts";
+import { seed } from "../kit/replay.ts";
+import { sized } from "../kit/size.ts";
 import { memoryDirectory } from "../kit/temporary-directory.ts";
 import { stateHash } from "../src/machine/state-hash.ts";
 import { optionsFor } from "../src/storage/storage-options.ts";
-import { itemsIn, masterKey, unpackFixture } from "./fixture.ts";
+import { itemsIn, masterKey, unpackFixture, writeItems } from "./fixture.ts";
 
 const masterKeys = keyringOf([Buffer.from(masterKey, "hex")]);
 const encrypting = { unlock: async (directory: string) => openDataKeys(directory, masterKeys) };
 
-function unpacked(name: string, id = "n1") {
+/** The small size tries every fifth entry and step. The seed decides which. */
+const stride = sized(5, 1);
+const offset = Math.abs(seed) % stride;
+
+function unpacked(name: string) {
   const root = memoryDirectory();
-  return { root, directory: join(root, id), ...unpackFixture(name, root) };
+  return { root, directory: join(root, "n1"), ...unpackFixture(name, root) };
 }
 
 function migrate(directory: string, options: Partial<MigrationOptions> = {}) {
@@ -154,6 +160,7 @@ describe.each(["af68e87-single", "af68e87-dev"])("the log of %s", (name) => {
     }
     const hashes = log.map(() => new Set<string>());
     for (let applied = 0; applied < log.length; applied++) {
+      if (applied > 0 && applied % stride !== offset) continue;
       const { rows, initial } = initialStateOf(directory, source);
       const state = new MemoryTables();
       const converter = new Converter(rows, state);
@@ -294,12 +301,15 @@ test("after a crash at any step the old files are intact or the migration is com
     };
   };
   const oldFile = (directory: string) => readFileSync(join(directory, "state-00000001/data.mdb"));
+  const items = itemsIn(root, roles.leader);
   const original = oldFile(join(root, roles.leader));
   await migrate(join(root, roles.leader), encrypting);
   const expected = await summaryOf(join(root, roles.leader));
   const crashes = { beforeCommit: 0, afterCommit: 0 };
-  for (let step = 1; ; step++) {
-    const { directory, root } = unpacked("af68e87-killed", roles.leader);
+  for (let step = 1 + offset; ; step += stride) {
+    const root = memoryDirectory();
+    const directory = join(root, roles.leader);
+    writeItems(root, items);
     if (!(await crashing(step, () => migrate(directory, encrypting)))) break;
     const isCommitted = existsSync(join(directory, "state-00000002"));
     crashes[isCommitted ? "afterCommit" : "beforeCommit"] += 1;
@@ -311,8 +321,8 @@ test("after a crash at any step the old files are intact or the migration is com
     expect(await summaryOf(directory), `crash at step ${step}`).toEqual(expected);
     rmSync(root, { recursive: true });
   }
-  expect(crashes.beforeCommit).toBeGreaterThan(20);
-  expect(crashes.afterCommit).toBeGreaterThan(5);
+  expect(crashes.beforeCommit).toBeGreaterThan(sized(3, 20));
+  expect(crashes.afterCommit).toBeGreaterThan(sized(0, 5));
 }, 180_000);
 
 describe("a directory that cannot be migrated keeps its data", () => {
