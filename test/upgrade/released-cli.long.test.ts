@@ -1,11 +1,11 @@
-/** The releases before the latest one, which `released-cli.integration.test.ts` has. */
+/** The releases before the last two, which `released-cli.integration.test.ts` has. */
 import { beforeAll, describe, test } from "vitest";
 import { hasRedisServer } from "../kit/redis-server.ts";
 import { runEveryCommand } from "./released-cli.ts";
 import { builtRelease, releases } from "./releases.ts";
 
 // The first release had no commands for clients.
-describe.skipIf(!hasRedisServer).each(releases.slice(1, -1))("the CLI of %s", (commit) => {
+describe.skipIf(!hasRedisServer).each(releases.slice(1, -2))("the CLI of %s", (commit) => {
   beforeAll(() => void builtRelease(commit), 900_000);
 
   test("runs every command beside the newest cluster", () => runEveryCommand(commit), 600_000);

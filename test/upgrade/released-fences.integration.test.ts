@@ -1,4 +1,4 @@
-/** During a deploy, processes with the SDK of 0.6.0 and with this one write to the same stores. */
+/** During a deploy, processes with a released SDK and with this one write to the same stores. */
 import { join } from "node:path";
 import { Redis } from "ioredis";
 import { describe, expect, onTestFinished, test } from "vitest";
@@ -7,12 +7,15 @@ import { fencedRedis } from "../../openapi/redis/fenced-redis.ts";
 import { startRedisServer } from "../kit/redis-server.ts";
 import { failure, holdOf, keepOpen, pay, useDatabases } from "../openapi/postgres/database.ts";
 import { lacks } from "../programs.ts";
-import { builtRelease } from "./releases.ts";
+import { builtRelease, releases } from "./releases.ts";
 
-const released = (store: string) =>
-  import(join(builtRelease("a1f7e72d").root, `openapi/dist/${store}/fenced-${store}.js`));
+// 0.6.0 is the first release that fences both stores.
+const commits = releases.slice(releases.indexOf("a1f7e72d"));
+const lacksServers = lacks("postgres", "pgbouncer", "redis-server");
 
-describe.skipIf(lacks("postgres", "pgbouncer", "redis-server"))("0.6.0 and this SDK", () => {
+describe.skipIf(lacksServers).each(commits)("the SDK of %s and this one", (commit) => {
+  const released = (store: string) =>
+    import(join(builtRelease(commit).root, `openapi/dist/${store}/fenced-${store}.js`));
   const createDatabase = useDatabases();
 
   test("wait for each other and fence each other in PostgreSQL", async () => {

@@ -53,7 +53,7 @@ test.for(releases.slice(1))(
           watched.push(...item.events.flatMap((event) => ("key" in event ? [event.key] : [])));
       }
     })();
-    const longHold = await client.locks.acquire("throughout", { ttlMs: 60_000, timeoutMs: 60_000 });
+    const longHold = await client.locks.acquire("throughout", { ttlMs: 60_000 });
     if (!longHold.ok) expect.unreachable(longHold.error.detail);
     const load = [
       ...["a", "b", "c", "d"].map((writer) =>
