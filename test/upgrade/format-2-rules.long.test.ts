@@ -9,6 +9,7 @@ import { type LogEntry, type RowChange, tables } from "../../src/migration/forma
 import { createRandom, nextBelow } from "../../src/raft/random.ts";
 import { membership } from "../contracts/entries.ts";
 import { MemoryTables, writeAll } from "../contracts/memory-tables.ts";
+import { seed } from "../kit/replay.ts";
 import { stateHash } from "../src/machine/state-hash.ts";
 import { builtRelease } from "./releases.ts";
 
@@ -37,7 +38,7 @@ test("the frozen rules agree with release af68e87 on a long random log, and so d
   const stepwise = new MemoryTables();
   const converter = new Converter(rows, stepwise);
 
-  const random = createRandom(1);
+  const random = createRandom(seed);
   const below = (bound: number) => nextBelow(random, bound);
   const pick = <Item>(...items: Item[]) => items[below(items.length)] as Item;
   const anyKey = (table: "leases" | "waiters") => pick(undefined, ...rows.keys(table, everything));

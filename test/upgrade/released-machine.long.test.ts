@@ -79,8 +79,11 @@ test.each(releases)(
     const kind = fc.constantFrom("put", "put", "put", "leased", "remove", "remove", "week");
     const key = fc.constantFrom("a/1", "a/2", "a/b/1", "ruled/1", "c");
     const churn = fc.array(fc.record({ kind, key }), { minLength: 100, maxLength: 200 });
+    const quota = fc.constantFrom(16_000, 30_000, 1e9);
+    // These reach each expected case. The other runs follow SEED.
+    const examples = fc.sample(fc.tuple(churn, quota), { numRuns: 12, seed: 1 });
     fc.assert(
-      fc.property(churn, fc.constantFrom(16_000, 30_000, 1e9), (plans, quotaBytes) => {
+      fc.property(churn, quota, (plans, quotaBytes) => {
         const [ours, theirs] = [new MachineFixture(), new MemoryTables()];
         for (const tables of [ours.tables, theirs])
           tables.put("meta", "state", {
@@ -112,7 +115,7 @@ test.each(releases)(
           if (share.deletionsFrom !== undefined) seen.add("eviction from a folder");
         if (readMeta(ours.tables).horizonCount > 0) seen.add("horizon of a folder");
       }),
-      { numRuns: 12, seed: 1, endOnFailure: true },
+      { examples, numRuns: 24, endOnFailure: true },
     );
     const expected =
       clusterVersion === 6
