@@ -67,7 +67,12 @@ export default defineConfig({
       provider: "custom",
       customProviderModule: "test/tools/node_modules/@vitest/coverage-v8/dist/index.js",
       include: ["{api,openapi,src}/**/*.ts"],
-      exclude: ["**/dist/**", "api/ui/**", "openapi/{examples,generated}/**"],
+      exclude: [
+        "test/{api,openapi,src}/**",
+        "**/dist/**",
+        "api/ui/**",
+        "openapi/{examples,generated}/**",
+      ],
       reporter: ["html", "json", "text-summary"],
       reportsDirectory: "dist/coverage",
       reportOnFailure: true,
