@@ -56,7 +56,7 @@ export type StateDirectory = { readonly number: number; readonly path: string };
 export function ensureDirectory(directory: string): void {
   try {
     const path = resolve(directory);
-    if (makeDirectories(path)) syncDirectory(dirname(path));
+    makeDirectories(path);
     // Some file systems allow creating a directory but no file in it. Detect that here rather than
     // halfway through startup.
     const probe = join(path, "PROBE");
@@ -84,8 +84,8 @@ export function ensureDirectory(directory: string): void {
  * One level at a time: with `recursive`, Node.js retries forever where no directory can be created,
  * as below /proc.
  */
-function makeDirectories(path: string): boolean {
-  if (statSync(path, { throwIfNoEntry: false })?.isDirectory() === true) return false;
+function makeDirectories(path: string): void {
+  if (statSync(path, { throwIfNoEntry: false })?.isDirectory() === true) return;
   const parent = dirname(path);
   if (parent !== path) makeDirectories(parent);
   try {
@@ -94,7 +94,7 @@ function makeDirectories(path: string): boolean {
     // Nodes that start together may create a common parent at the same time.
     if (statSync(path, { throwIfNoEntry: false })?.isDirectory() !== true) throw error;
   }
-  return true;
+  syncDirectory(parent);
 }
 
 /** The current state, which has the highest number, or undefined if there has never been one. */
