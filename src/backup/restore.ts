@@ -11,6 +11,7 @@ import { options } from "../settings/options.ts";
 import type { Member } from "../settings/settings.ts";
 import { openDataKeys } from "../storage/data-keys.ts";
 import { ensureDirectory } from "../storage/directory.ts";
+import { syncDirectory } from "../storage/durable-writes.ts";
 import { type IdentityRecord, writeIdentity } from "../storage/identity-file.ts";
 import { emptyHistory } from "../storage/incarnation-history.ts";
 import { type CheckedSnapshot, loadSnapshot } from "./load-snapshot.ts";
@@ -122,6 +123,7 @@ export async function restoreCluster(
         cipher,
       });
     }
+    syncDirectory(plan.directory);
     await loadSnapshot(state, snapshot, { ...plan, ...cluster });
     await state.finish();
     for (const [i, directory] of directories.entries())
