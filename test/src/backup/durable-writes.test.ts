@@ -1,0 +1,94 @@
+import { join } from "node:path";
+import { describe, expect, test } from "vitest";
+import { directoryLocation } from "../../../src/backup/directory-location.ts";
+import { recoverCluster } from "../../../src/backup/recover-cluster.ts";
+import { restoreCluster } from "../../../src/backup/restore.ts";
+import { checkSnapshot } from "../../../src/backup/snapshot-reader.ts";
+import { writePeersFile } from "../../../src/storage/peers-file.ts";
+import { inProcess } from "../../../src/system/files.ts";
+import { canTrace, replacing, traceFiles } from "../../kit/file-calls.ts";
+import { memoryDirectory } from "../../kit/temporary-directory.ts";
+import { newStore, snapshotOf } from "./saved-store.ts";
+
+/** The tests of `src/storage` check the steps within a state. */
+const outsideStates = (steps: string[]) => steps.filter((step) => !step.includes(".new/"));
+
+async function restore(directory: string, ids: readonly string[]) {
+  const file = {
+    masterKeys: undefined,
+    async *read() {
+      yield Buffer.from(snapshotOf(newStore()).join(""));
+    },
+  };
+  const members = ids.map((id) => ({
+    id,
+    peerUrl: "http://127.0.0.1:1",
+    apiUrl: "http://127.0.0.1:2",
+  }));
+  await restoreCluster(
+    { ...file, ...(await checkSnapshot(file)) },
+    { directory, clusterName: "c", members, revision: 1_000, wallTimeMs: 9, delaysLocks: true },
+  );
+}
+
+describe.runIf(canTrace)("when the call resolves", () => {
+  test("a backup, its name and a new directory are durable, and a large one was synced in parts", async () => {
+    const root = memoryDirectory();
+    const location = directoryLocation(join(root, "to"), () => inProcess);
+    const write = (name: string, sizes: number[]) =>
+      traceFiles(root, () =>
+        location.write(
+          name,
+          sizes.map((size) => Buffer.alloc(size)),
+        ),
+      );
+    expect(await write("a", [1, 1])).toEqual([
+      "mkdir to",
+      "sync .",
+      "write to/a",
+      "sync to/a",
+      "sync to",
+    ]);
+    expect(await write("b", [16 * 1024 * 1024, 1, 1])).toEqual([
+      "write to/b",
+      "sync to/b",
+      "write to/b",
+      "sync to/b",
+      "sync to",
+    ]);
+  });
+
+  test("each restored data directory is durable, with its state before its identity", async () => {
+    const root = memoryDirectory();
+    const steps = outsideStates(await traceFiles(root, () => restore(root, ["m1", "m2", "m3"])));
+    for (const id of ["m1", "m2", "m3"]) {
+      const state = `${id}/state-00000001`;
+      expect(steps.filter((step) => step.includes(id))).toEqual([
+        `mkdir ${id}`,
+        `mkdir ${state}.new`,
+        `sync ${state}.new`,
+        `rename ${state}.new ${state}`,
+        `sync ${id}`,
+        ...replacing(`${id}/IDENTITY`),
+      ]);
+      expect(steps.slice(steps.indexOf(`mkdir ${id}`))).toContain("sync .");
+    }
+  });
+
+  test("a recovered cluster is durable, with its state before its identity", async () => {
+    const parent = memoryDirectory();
+    await restore(parent, ["m1"]);
+    const root = join(parent, "m1");
+    writePeersFile(root, new Map());
+    const steps = outsideStates(
+      await traceFiles(root, () => recoverCluster(root, { clusterName: "c", delaysLocks: true })),
+    );
+    expect(steps.slice(steps.indexOf("mkdir state-00000002.new") + 1)).toEqual([
+      "sync state-00000002.new",
+      "rename state-00000002.new state-00000002",
+      "sync .",
+      "remove PEERS",
+      ...replacing("IDENTITY"),
+    ]);
+  });
+});
