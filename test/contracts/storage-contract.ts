@@ -150,6 +150,9 @@ export function describeStorage(
       expect(() =>
         disk.writeLog(logWrite({ entries: [noop(3, 1), noop(5, 1)] }), () => undefined),
       ).toThrow("entry 5 where 4 belongs");
+      expect(() =>
+        disk.writeLog(logWrite({ entries: [noop(3, 1), noop(3, 1), noop(5, 1)] }), () => undefined),
+      ).toThrow("entry 3 where 4 belongs");
       expect(() => disk.writeLog(logWrite({ compactTo: baseAt(2, 9) }), () => undefined)).toThrow(
         "cut at 2 says term 9, the log 1",
       );
@@ -330,9 +333,13 @@ export function describeStorage(
 
     test("an unstorable key is rejected before anything is written, and is never found", async () => {
       for (const key of ["", "\ud800", "x".repeat(1979), "é".repeat(990)]) {
-        expect(() => disk.writeTables([put("k", "v"), put(key, "v")], () => undefined)).toThrow(
-          "cannot be a key",
-        );
+        for (const position of [0, 1, 2])
+          expect(() =>
+            disk.writeTables(
+              [put("k", "v"), put("l", "v")].toSpliced(position, 0, put(key, "v")),
+              () => undefined,
+            ),
+          ).toThrow("cannot be a key");
         expect(disk.tables.get("requestOrder", "k")).toBe(undefined);
         expect(disk.tables.get("requestOrder", key)).toBe(undefined);
       }

@@ -2,28 +2,37 @@
  * Protection of a data directory at rest: file modes, and encryption across rotations, wrong keys
  * and snapshots.
  */
-import {
+
+/**
+ * Protection of a data directory at rest: file modes, and encryption across rotations, wrong keys
+ * and snapshots.
+ */
+import fs, {
   chmodSync,
   mkdirSync,
   readdirSync,
   readFileSync,
   rmSync,
   statSync,
+  symlinkSync,
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { type Entry, toLogIndex } from "../../../src/raft/types.ts";
 import { type Keyring, keyringOf, newKey } from "../../../src/security/encryption.ts";
+import { writeChecksummed } from "../../../src/storage/checksummed-file.ts";
 import { openDataKeys } from "../../../src/storage/data-keys.ts";
 import { LmdbStorage } from "../../../src/storage/lmdb-storage.ts";
-import { ensurePrivate } from "../../../src/storage/private-directory.ts";
+import { ensurePrivate, makePrivate } from "../../../src/storage/private-directory.ts";
 import { decodeChecked, encodedIn, RecordEncoder } from "../../../src/storage/records.ts";
 import { appliedAt, baseAt, noop } from "../../contracts/entries.ts";
 import { written } from "../../contracts/storage-contract.ts";
+import { intercept } from "../../kit/file-calls.ts";
 import { privateValue } from "../../kit/logged-secrets.ts";
 import { memoryDirectory } from "../../kit/temporary-directory.ts";
 import { filesWith } from "./files-with.ts";
+import { withEachPartWrong } from "./fixtures.ts";
 import { optionsFor } from "./storage-options.ts";
 
 const [oldKey, nextKey] = [newKey(), newKey()];
@@ -211,4 +220,74 @@ test("an empty volume is made private", () => {
   chmodSync(folder, 0o755);
   ensurePrivate(folder);
   expect(statSync(folder).mode & 0o777).toBe(0o700);
+});
+
+test("only a node that may rotate, and has a new master key, changes KEYS", async () => {
+  const folder = memoryDirectory();
+  const encrypted = openDataKeys(folder, old).encrypt(Buffer.from("v"), "here");
+  const before = readFileSync(join(folder, "KEYS"), "utf8");
+  await openDataKeys(folder, old).rotate(old);
+  const cipher = openDataKeys(folder, both, { rotates: false });
+  expect(readFileSync(join(folder, "KEYS"), "utf8")).toBe(before);
+  expect(cipher.decrypt(encrypted, "here")).toEqual({ ok: true, value: Buffer.from("v") });
+  expect(cipher.decrypt(encrypted, "there")).toEqual({ ok: false, error: { kind: "altered" } });
+});
+
+test("a KEYS file that is invalid, altered or damaged is rejected, and the error says which", () => {
+  const folder = memoryDirectory();
+  const path = join(folder, "KEYS");
+  for (const body of [{}, ...withEachPartWrong({ keys: "" })]) {
+    writeChecksummed(path, body);
+    expect(() => openDataKeys(folder, old)).toThrow("it holds no keys");
+  }
+  writeChecksummed(path, { keys: old.encrypt(newKey(), "other data").toString("base64") });
+  expect(() => openDataKeys(folder, old)).toThrow("was altered");
+  writeFileSync(path, "{}");
+  expect(() => openDataKeys(folder, old)).toThrow("its checksum is wrong");
+});
+
+test("an unencrypted directory with the KEYS file of another is rejected", async () => {
+  const options = { ...optionsFor(await filledFolder()), cipher: old };
+  await expect(LmdbStorage.open(options)).rejects.toThrow("is not encrypted");
+});
+
+test("a directory is made private, except for other users' files and the targets of links", () => {
+  const folder = memoryDirectory();
+  const paths = [folder, join(folder, "a"), join(folder, "z"), join(memoryDirectory(), "target")];
+  for (const path of paths.slice(1)) writeFileSync(path, "");
+  for (const path of paths) chmodSync(path, 0o755);
+  symlinkSync(paths[3], join(folder, "link"));
+  const modes = () => paths.map((path) => statSync(path).mode & 0o777);
+  {
+    using _ = vi.spyOn(process, "geteuid").mockReturnValue(statSync(folder).uid + 1);
+    makePrivate(folder);
+  }
+  expect(modes()).toEqual([0o755, 0o755, 0o755, 0o755]);
+  makePrivate(folder);
+  expect(modes()).toEqual([0o700, 0o700, 0o700, 0o755]);
+  ensurePrivate(folder);
+});
+
+test("an empty volume of another user and group is rejected, except on Windows", () => {
+  const volume = memoryDirectory();
+  chmodSync(volume, 0o2770);
+  using _user = vi.spyOn(process, "geteuid").mockReturnValue(statSync(volume).uid + 1);
+  using _groups = vi.spyOn(process, "getgroups").mockReturnValue([]);
+  expect(() => ensurePrivate(volume)).toThrow("has mode 770");
+  using _platform = vi.spyOn(process, "platform", "get").mockReturnValue("win32");
+  ensurePrivate(volume);
+});
+
+test("a file of another group in an fsGroup volume is rejected, and one that has just gone is skipped", () => {
+  const volume = memoryDirectory();
+  for (const name of ["gone", "other"]) writeFileSync(join(volume, name), "");
+  chmodSync(join(volume, "other"), 0o660);
+  chmodSync(volume, 0o2770);
+  intercept(fs, "lstatSync", (real, path, options) => {
+    if (path.endsWith("/gone")) fs.unlinkSync(path);
+    const found = real(path, options);
+    if (path.endsWith("/other")) found.gid += 1;
+    return found;
+  });
+  expect(() => ensurePrivate(volume)).toThrow("other has mode 660");
 });

@@ -18,10 +18,14 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { toNodeId } from "../../../src/raft/types.ts";
 import { LmdbStorage } from "../../../src/storage/lmdb-storage.ts";
+import { createLog } from "../../../src/storage/log/segmented-log.ts";
 import type { LmdbStorageOptions, StorageEvent } from "../../../src/storage/options.ts";
-import { noop } from "../../contracts/entries.ts";
+import { takeOwnership } from "../../../src/storage/ownership.ts";
+import { baseAt, noop } from "../../contracts/entries.ts";
 import { written } from "../../contracts/storage-contract.ts";
+import { openFilesIn } from "../../kit/file-calls.ts";
 import { memoryDirectory } from "../../kit/temporary-directory.ts";
+import { identity, segmentBytes, vote } from "./log/log-rig.ts";
 import { waitForOwnerGreeting } from "./owner-greeting.ts";
 import { optionsFor } from "./storage-options.ts";
 
@@ -59,6 +63,12 @@ test("a directory of another node is rejected, and the error names that node", a
     code: "foreignNode",
     message: expect.stringContaining("belongs to node a, this is node b"),
   });
+  expect(openFilesIn(directory)).toEqual([]);
+  writeFileSync(join(directory, "DAMAGED"), "");
+  expect(await refusal({ ...optionsFor(directory), nodeId: toNodeId("b") })).toMatchObject({
+    code: "foreignNode",
+  });
+  expect(openFilesIn(directory)).toEqual([]);
 });
 
 test("a directory in use is rejected, and is free again after close", async () => {
@@ -90,6 +100,7 @@ test("a path too long for a socket address works", async () => {
   const first = await LmdbStorage.open(optionsFor(directory));
   expect(await refusal(optionsFor(directory))).toMatchObject({ code: "inUse" });
   await first.close();
+  expect(openFilesIn(directory)).toEqual([]);
 });
 
 test("only the owner can access the directory", async () => {
@@ -242,4 +253,47 @@ test("a state without a log directory is rejected with advice, and left unchange
     ),
   });
   expect(readdirSync(directory)).toEqual(["state-00000001"]);
+});
+
+test("a log of a later format is rejected, and not taken for damaged", async () => {
+  const directory = memoryDirectory();
+  mkdirSync(join(directory, "state-00000001"));
+  await createLog(join(directory, "state-00000001", "log"), {
+    identity: { ...identity, formatVersion: 10 },
+    segmentBytes,
+    hardState: vote(1),
+    base: baseAt(0, 0),
+    entries: [],
+  });
+  expect(await refusal(optionsFor(directory))).toMatchObject({
+    code: "unknownFormat",
+    message: expect.stringContaining("has format 10"),
+  });
+});
+
+test("an operator's copies of states are neither used nor removed", async () => {
+  const directory = memoryDirectory();
+  const copies = ["state-00000009", "state-00000009.new", "damaged-00000009"].flatMap((name) => [
+    `old-${name}`,
+    `${name}.old`,
+  ]);
+  for (const name of copies) mkdirSync(join(directory, name));
+  await create(directory);
+  writeFileSync(join(directory, "DAMAGED"), "");
+  await beginsAnew(directory);
+  expect(readdirSync(directory).sort()).toEqual(
+    [...copies, "HIGH-WATER", "damaged-00000001", "state-00000002"].sort(),
+  );
+});
+
+test("a lock that the caller already holds is used, and released once", async () => {
+  const directory = memoryDirectory();
+  const storage = await LmdbStorage.open({
+    ...optionsFor(directory),
+    ownership: await takeOwnership(directory),
+  });
+  await storage.close();
+  await using _next = await LmdbStorage.open(optionsFor(directory));
+  await storage.close();
+  expect(await refusal(optionsFor(directory))).toMatchObject({ code: "inUse" });
 });

@@ -2,16 +2,20 @@
  * Abandoned iterations and oversized snapshots must release disk space, and reported usage must be
  * accurate. The tests in `log/` cover the space of compacted entries.
  */
-import { describe, expect, test } from "vitest";
+
+import { readdirSync } from "node:fs";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { StagedTables } from "../../../src/machine/state/staged-tables.ts";
 import { toRevision } from "../../../src/machine/types.ts";
 import { LmdbStorage } from "../../../src/storage/lmdb-storage.ts";
 import type { StorageEvent } from "../../../src/storage/options.ts";
 import { baseAt } from "../../contracts/entries.ts";
 import { written } from "../../contracts/storage-contract.ts";
+import { openFilesIn } from "../../kit/file-calls.ts";
 import { memoryDirectory } from "../../kit/temporary-directory.ts";
 import { MachineFixture, make } from "../machine/machine-fixture.ts";
 import { answer } from "../machine/questions.ts";
+import { receiveOwnSnapshot } from "./fixtures.ts";
 import { optionsFor } from "./storage-options.ts";
 
 const MIB = 1024 * 1024;
@@ -44,6 +48,9 @@ describe("an iteration", () => {
       const list = { kind: "configList", prefix: "", after: null, limit: 1, bytesMax: 1 } as const;
       expect(answer(staged, { ...list, revision: toRevision(200) }).ok).toBe(true);
     }
+    const [[firstKey]] = storage.tables.range("config", {});
+    expect(firstKey).toBe("k0");
+    storage.tables.range("config", { limit: 2 })[Symbol.iterator]().next();
     const sizes: number[] = [];
     for (let i = 0; i < 30; i++) {
       await written(storage, { tableWrites: [row("large", String(i % 10).repeat(MIB))] });
@@ -65,6 +72,61 @@ describe("an iteration", () => {
     expect(found({ from: "k000100", below: "k000900", reverse: true })).toEqual(
       keys.slice(100, 900).reverse(),
     );
+    expect(found({ isKeysOnly: true })).toEqual(keys);
+    expect(found({ isKeysOnly: true, from: "k000100", limit: 200 })).toEqual(keys.slice(100, 300));
+    expect(found({ isKeysOnly: true, below: "k000002", reverse: true, limit: 9 })).toEqual([
+      "k000001",
+      "k000000",
+    ]);
+    expect([storage.rowCount("requestOrder"), storage.rowCount("config")]).toEqual([1000, 0]);
+  });
+
+  test("returns large rows up to any limit", async () => {
+    await using storage = await LmdbStorage.open(optionsFor(memoryDirectory()));
+    await written(storage, { tableWrites: rows(5, 40_000) });
+    const bytesUpTo = (limit) =>
+      [...storage.tables.range("requestOrder", { limit })].reduce(
+        (sum, [, record]) => sum + record.length,
+        0,
+      );
+    expect([1, 2, 3, 4, 9].map(bytesUpTo)).toEqual([40_000, 80_000, 120_000, 160_000, 200_000]);
+  });
+
+  test("over many pages keeps its state across writes for 5 s, and then fails", async () => {
+    await using storage = await LmdbStorage.open(optionsFor(memoryDirectory()));
+    await written(storage, { tableWrites: rows(3, 70_000) });
+    using now = vi.spyOn(performance, "now").mockReturnValue(1000);
+    const iteration = storage.tables.range("requestOrder", {})[Symbol.iterator]();
+    iteration.next();
+    now.mockReturnValue(6000);
+    await written(storage, { tableWrites: rows(3, 1) });
+    expect(iteration.next().value[1]).toHaveLength(70_000);
+    now.mockReturnValue(6001);
+    await written(storage, { tableWrites: [] });
+    expect(() => iteration.next()).toThrow("exceeded its time limit");
+  });
+
+  test("over many pages outlasts an installed snapshot by 5 s, and then lets the old state go", async () => {
+    const directory = memoryDirectory();
+    await using storage = await LmdbStorage.open(optionsFor(directory));
+    await receiveOwnSnapshot(storage);
+    await written(storage, { tableWrites: rows(3, 70_000) });
+    const iteration = storage.tables.range("requestOrder", {})[Symbol.iterator]();
+    iteration.next();
+    vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+    onTestFinished(() => void vi.useRealTimers());
+    await new Promise((done) =>
+      storage.installSnapshot({ hardState: undefined, entries: [] }, done),
+    );
+    await vi.advanceTimersByTimeAsync(4999);
+    expect(iteration.next().value[0]).toBe("k000001");
+    await vi.advanceTimersByTimeAsync(1);
+    expect(() => iteration.next()).toThrow("exceeded its time limit");
+    await storage.close();
+    expect([readdirSync(directory), openFilesIn(directory)]).toEqual([
+      ["HIGH-WATER", "state-00000002"],
+      [],
+    ]);
   });
 });
 
@@ -126,6 +188,30 @@ describe("a snapshot that is open", () => {
     expect(storage.usage().usedBytes).toBeGreaterThan(28 * MIB);
   });
 
+  test("in a file beyond its plan is aborted only when the file grows, and counted only if it was open", async () => {
+    const events: StorageEvent[] = [];
+    await using storage = await LmdbStorage.open({
+      ...optionsFor(memoryDirectory()),
+      pinnedFileBytesMax: 0,
+      onEvent: (event) => events.push(event),
+    });
+    await written(storage, { tableWrites: [] });
+    const [first, closed, last] = [1, 2, 3].map(() =>
+      storage.openSnapshot({ meta: baseAt(0, 0), chunkBytesMax: 1000 }),
+    );
+    closed.close();
+    await written(storage, { tableWrites: rows(1, 100_000) });
+    expect(events).toEqual([]);
+    await written(storage, { tableWrites: [] });
+    expect(events).toEqual([
+      { kind: "snapshotsGivenUp", snapshots: 2, fileBytes: storage.usage().bytes },
+    ]);
+    expect(() => first.read(0)).toThrow("was aborted");
+    expect(() => last.tables.get("requestOrder", "k")).toThrow("was aborted");
+    closed.abort("too late");
+    expect(() => closed.tables.get("requestOrder", "k")).toThrow("closed or replaced");
+  });
+
   test("is not aborted while there is space", async () => {
     await using storage = await LmdbStorage.open(optionsFor(memoryDirectory()));
     await written(storage, { tableWrites: rows(8, MIB) });
@@ -148,4 +234,12 @@ test("what is in use falls when data is deleted, and the file keeps its size", a
   const after = storage.usage();
   expect(after.usedBytes).toBeLessThan(6 * MIB);
   expect(after.bytes).toBeGreaterThanOrEqual(full.bytes);
+});
+
+test("the pages of small rows and of their index count as used", async () => {
+  await using storage = await LmdbStorage.open(optionsFor(memoryDirectory()));
+  await written(storage, { tableWrites: rows(500, 1, "k".repeat(900)) });
+  const { bytes, usedBytes } = storage.usage();
+  expect(usedBytes / bytes).toBeGreaterThan(0.9);
+  expect(usedBytes).toBeLessThan(bytes);
 });

@@ -1,31 +1,14 @@
-import { mkdirSync, readdirSync, renameSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, renameSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { finishSettingStoreAside, setStoreAside } from "../../../src/storage/former-member.ts";
+import {
+  finishSettingStoreAside,
+  setMemberAside,
+  setStoreAside,
+} from "../../../src/storage/former-member.ts";
 import { readIdentity, writeIdentity } from "../../../src/storage/identity-file.ts";
-import { emptyHistory } from "../../../src/storage/incarnation-history.ts";
 import { memoryDirectory } from "../../kit/temporary-directory.ts";
-
-const genesis = {
-  voters: ["a"],
-  votersOutgoing: [],
-  learners: [],
-  learnersNext: [],
-  addresses: {},
-  removed: [],
-};
-const next = {
-  nodeId: "a",
-  instanceId: "next",
-  history: emptyHistory,
-  leasePromiseMs: 0,
-  standing: { kind: "new" },
-};
-const former = {
-  ...next,
-  instanceId: "former",
-  standing: { kind: "established", clusterId: "c", genesis, first: {} },
-};
+import { member as former, newcomer as next } from "./fixtures.ts";
 
 function member(directory = memoryDirectory()) {
   mkdirSync(join(directory, "state-00000001"));
@@ -63,15 +46,42 @@ test("the next start completes a move that a crash interrupted", () => {
   expect(readIdentity(join(directory, "store-s"))).toEqual(former);
 });
 
-test("leaving one store twice keeps both sets of files", () => {
+test.each([
+  {
+    what: "a store",
+    leave: (directory, record) => setStoreAside(directory, "s", { former: record, next }),
+    kept: ["store-s.1", "store-s.2", "store-s"],
+  },
+  { what: "a cluster", leave: setMemberAside, kept: ["removed-a", "removed-a-2", "removed-a-3"] },
+])(
+  "leaving $what three times keeps each set of files, and moves none of the operator's",
+  ({ leave, kept }) => {
+    const directory = memoryDirectory();
+    const records = ["DAMAGED", "HIGH-WATER", "KEYS", "LINEAGE", "PEERS", "RECOVERY"];
+    const others = ["admin-token", "notes.moving"];
+    for (const instanceId of ["1", "2", "3"]) {
+      for (const name of [...records, ...others]) writeFileSync(join(directory, name), "");
+      const path = leave(member(directory), { ...former, instanceId });
+      expect(readdirSync(path).sort()).toEqual([...records, "IDENTITY", "state-00000001"].sort());
+      expect(statSync(path).mode & 0o777).toBe(0o700);
+      finishSettingStoreAside(directory);
+    }
+    expect(readdirSync(directory).sort()).toEqual(["IDENTITY", ...others, ...kept].sort());
+    expect(kept.map((name) => readIdentity(join(directory, name)).instanceId)).toEqual([
+      "1",
+      "2",
+      "3",
+    ]);
+  },
+);
+
+test("the interrupted move of a removed member continues in the same directory", () => {
   const directory = member();
-  setStoreAside(directory, "s", { former, next });
-  const path = setStoreAside(member(directory), "s", {
-    former: { ...former, instanceId: "again" },
-    next,
-  });
-  expect([path, `${path}.1`].map((each) => readIdentity(each).instanceId)).toEqual([
-    "again",
-    "former",
+  mkdirSync(join(directory, "removed-a"));
+  renameSync(join(directory, "KEYS"), join(directory, "removed-a/KEYS"));
+  expect(readdirSync(setMemberAside(directory, former)).sort()).toEqual([
+    "IDENTITY",
+    "KEYS",
+    "state-00000001",
   ]);
 });

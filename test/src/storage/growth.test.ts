@@ -35,6 +35,7 @@ const write = fc.record({
 /** Readers pin every page, so each write grows the file by all that it touches. */
 const pinnedRewrites = [
   { count: 20, bytes: 40_000 },
+  { count: 200, bytes: 4_081, table: "requestOrder" },
   { count: 1_000, bytes: 900 },
   { count: 1_000, bytes: 0 },
   { count: 400, bytes: 2_000 },

@@ -9,6 +9,7 @@ import { LmdbStorage } from "../../../src/storage/lmdb-storage.ts";
 import { command } from "../../contracts/entries.ts";
 import { written } from "../../contracts/storage-contract.ts";
 import { memoryDirectory } from "../../kit/temporary-directory.ts";
+import { receiveOwnSnapshot } from "./fixtures.ts";
 import { optionsFor } from "./storage-options.ts";
 
 const state = "state-00000001";
@@ -131,4 +132,19 @@ test.each([
   }
   putBack(state, { from: before, into: killed });
   expect(await startIn(killed)).toBe("beyondRepair");
+});
+
+test("a state from before an installed snapshot is rejected, even if its log is longer", async () => {
+  const directory = memoryDirectory();
+  await using storage = await open(directory);
+  await append(storage);
+  const older = copyOf(directory);
+  for (const _ of [1, 2]) {
+    await receiveOwnSnapshot(storage);
+    await new Promise((done) =>
+      storage.installSnapshot({ hardState: undefined, entries: [] }, done),
+    );
+  }
+  putBack(mark, { from: directory, into: older });
+  await expect(open(older)).rejects.toThrow("but had reached state 3, segment 0, sector 0");
 });

@@ -21,7 +21,9 @@ import {
   writeIdentity,
 } from "../../../src/storage/identity-file.ts";
 import { type PeerRecord, readPeersFile, writePeersFile } from "../../../src/storage/peers-file.ts";
+import { readRecovery, removeRecovery, writeRecovery } from "../../../src/storage/recovery-file.ts";
 import { memoryDirectory } from "../../kit/temporary-directory.ts";
+import { atEachPosition, withEachPartWrong } from "./fixtures.ts";
 
 const n1 = toNodeId("n1");
 // A name that every plain object seems to have.
@@ -81,6 +83,20 @@ const incarnations = new Map<NodeId, PeerRecord>([
   ],
 ]);
 
+const discovered: IdentityRecord = {
+  ...fresh,
+  standing: {
+    kind: "locked",
+    set: { n1: "one" },
+    members: ["a", "b", "c"].map((id) => ({ id: toNodeId(id), peerUrl: "p", apiUrl: "q" })),
+  },
+};
+const withStarts = (count: number): IdentityRecord => ({
+  ...established,
+  history: { incarnations: Array(count).fill(established.history.incarnations[0]), forgotten: 0 },
+});
+const bodyOf = (path: string) => JSON.parse(readFileSync(path, "utf8")).body;
+
 /** `sha256sum` of `[3,{"a":1}]`. */
 const checksumOfFormatThree = "9c6cb7fc2b842a98ada02f589f9805f5361ba3b95d9ebc2663cd8cf9ae93bbfe";
 
@@ -138,6 +154,34 @@ describe("the IDENTITY file", () => {
     }
   });
 
+  test.each([
+    ["authentication", { ...established, hadAuthentication: true }],
+    ["a cluster that it has seen", { ...fresh, standing: { kind: "new", hasSeenCluster: true } }],
+    ["discovered members", discovered],
+    [
+      "the backups of its peers",
+      {
+        ...locked,
+        standing: { ...locked.standing, peerBackups: [{ node: "a", url: "u", isSource: true }] },
+      },
+    ],
+    ["a full history", withStarts(32)],
+  ])("remembers %s", (_, record) => {
+    expect(readIdentity(memberFolder(record))).toEqual(record);
+  });
+
+  test.each([withStarts(3), discovered, refused])(
+    "with any field of a wrong type is rejected ($standing.kind)",
+    (record) => {
+      const folder = memberFolder(record);
+      const path = join(folder, "IDENTITY");
+      for (const body of withEachPartWrong(bodyOf(path))) {
+        writeChecksummed(path, body);
+        expect(() => readIdentity(folder), JSON.stringify(body)).toThrow("has invalid content");
+      }
+    },
+  );
+
   test("truncated at any length is rejected, even if empty", () => {
     const folder = memberFolder();
     const path = join(folder, "IDENTITY");
@@ -160,7 +204,8 @@ describe("the IDENTITY file", () => {
       { ...stored, line: { runs: [{ runId: "r", start: "12", isMet: true }], forgotten: 0 } },
       { ...stored, line: { runs: [{ runId: "r", start: 12 }], forgotten: 0 } },
       { ...stored, leasePromiseMs: null },
-      { ...stored, standing: { kind: "opened" } },
+      { ...stored, standing: { ...stored.standing, kind: "opened" } },
+      { ...stored, line: { runs: Array(33).fill(stored.line.runs[0]), forgotten: 0 } },
       { ...stored, standing: { kind: "locked" } },
       { ...stored, standing: { ...established.standing, genesis: { voters: "n1" } } },
     ]) {
@@ -232,7 +277,8 @@ describe("the IDENTITY file", () => {
   test("an empty directory, and one that only a starting process has touched, are new", () => {
     const folder = memoryDirectory();
     expect(readIdentity(folder)).toBeUndefined();
-    writeFileSync(join(folder, "LOCK"), "");
+    for (const name of ["LOCK", "old-DAMAGED", "DAMAGED.new", "old-state-00000001", "state-1"])
+      writeFileSync(join(folder, name), "");
     writeFileSync(join(folder, "IDENTITY.new"), '{"format":2');
     expect(readIdentity(folder)).toBeUndefined();
   });
@@ -323,6 +369,40 @@ describe("the PEERS file", () => {
     }
   });
 
+  test("with an invalid record in any position is reported as lost", () => {
+    const folder = memoryDirectory();
+    const good = {
+      instanceId: "i",
+      start: 3,
+      runId: "r",
+      ancestors: ["o", "p", "q"],
+      forgotten: 0,
+      vouched: true,
+    };
+    const bodies = [...withEachPartWrong(good)]
+      .flatMap((bad) => atEachPosition(bad, good))
+      .map(([a, b, c]) => ({ a, b, c }));
+    for (const body of [...bodies, { "No Id": good }]) {
+      writeChecksummed(join(folder, "PEERS"), body);
+      expect(readPeersFile(folder), JSON.stringify(body)).toEqual({
+        incarnations: new Map(),
+        damaged: expect.stringContaining("makes no sense"),
+      });
+    }
+  });
+
+  test("of another format is reported as lost", () => {
+    const folder = memoryDirectory();
+    writeFileSync(
+      join(folder, "PEERS"),
+      `{"format":3,"sha256":"${checksumOfFormatThree}","body":{"a":1}}`,
+    );
+    expect(readPeersFile(folder)).toEqual({
+      incarnations: new Map(),
+      damaged: "its format is 3, not 2",
+    });
+  });
+
   test("that cannot be read is rejected", () => {
     const folder = memoryDirectory();
     mkdirSync(join(folder, "PEERS"));
@@ -345,4 +425,19 @@ test("a checksummed file that is not a record is damaged", () => {
     writeFileSync(path, text);
     expect(readChecksummed(path).kind, text).toBe("damaged");
   }
+});
+
+test("the RECOVERY file comes back as it was written, and any other content is damage", async () => {
+  const folder = memoryDirectory();
+  const wanted = { principal: "ann", id: "t1", digest: "d" };
+  await removeRecovery(folder);
+  expect(readRecovery(folder)).toBe(undefined);
+  writeRecovery(folder, wanted);
+  expect(readRecovery(folder)).toEqual(wanted);
+  for (const body of withEachPartWrong(wanted)) {
+    writeRecovery(folder, body);
+    expect(readRecovery(folder), JSON.stringify(body)).toBe("damaged");
+  }
+  writeFileSync(join(folder, "RECOVERY"), "{");
+  expect(readRecovery(folder)).toBe("damaged");
 });

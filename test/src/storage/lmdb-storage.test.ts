@@ -6,7 +6,7 @@ import { toLogIndex } from "../../../src/raft/types.ts";
 import { keyringOf, newKey } from "../../../src/security/encryption.ts";
 import { Environment } from "../../../src/storage/environment.ts";
 import { LmdbStorage } from "../../../src/storage/lmdb-storage.ts";
-import { appliedAt, baseAt, command } from "../../contracts/entries.ts";
+import { appliedAt, baseAt, command, noop } from "../../contracts/entries.ts";
 import { describeStorage, written } from "../../contracts/storage-contract.ts";
 import { sized } from "../../kit/size.ts";
 import { memoryDirectory } from "../../kit/temporary-directory.ts";
@@ -114,3 +114,47 @@ test("usage says how many bytes the file of the tables holds and grows with it",
   });
   expect(storage.usage().bytes).toBeGreaterThan(1_000_000);
 });
+
+test("a start counts the bytes of the entries that were neither replaced nor compacted", async () => {
+  const options = optionsFor(memoryDirectory());
+  {
+    await using storage = await LmdbStorage.open(options);
+    await written(storage, { entries: [1, 2, 3, 4].map((index) => command(index, 1, 15)) });
+    await written(storage, { entries: [noop(3, 2)] });
+    await written(storage, { compactTo: baseAt(1, 1) });
+  }
+  await using storage = await LmdbStorage.open(options);
+  expect(storage.logBytes).toBe(164);
+});
+
+test("the duration of a log write is recorded in seconds", async () => {
+  await using storage = await LmdbStorage.open(optionsFor(memoryDirectory()));
+  using observe = vi.spyOn(storage.logWriteSeconds, "observe");
+  using now = vi.spyOn(performance, "now").mockReturnValue(1000);
+  const writing = written(storage, { entries: [noop(1, 1)] });
+  now.mockReturnValue(1250);
+  await writing;
+  expect(observe.mock.calls).toEqual([[0.25]]);
+});
+
+test.each([
+  { count: 400, bytes: 1, iterations: 0 },
+  { count: 1200, bytes: 1, iterations: 2 },
+  { count: 6, bytes: 600_000, iterations: 2 },
+])(
+  "encoding $count rows of $bytes bytes lets the event loop run $iterations times",
+  async ({ count, bytes, iterations }) => {
+    await using storage = await LmdbStorage.open(optionsFor(memoryDirectory()));
+    using commit = vi.spyOn(Environment.prototype, "commit");
+    const tableWrites = Array.from({ length: count }, (_, i) => ({
+      table: "requestOrder",
+      key: `k${i}`,
+      record: "x".repeat(bytes),
+    }));
+    const writing = written(storage, { tableWrites });
+    let seen = 0;
+    for (; commit.mock.calls.length === 0 && seen < 10; seen++) await new Promise(setImmediate);
+    await writing;
+    expect([seen, storage.rowCount("requestOrder")]).toEqual([iterations, count]);
+  },
+);

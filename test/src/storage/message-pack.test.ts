@@ -1,6 +1,6 @@
 import { deepStrictEqual } from "node:assert";
 import { isNativeAccelerationEnabled, Packr } from "msgpackr";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { unpackExactly } from "../../../src/storage/message-pack.ts";
 import { decodeChecked, RecordEncoder } from "../../../src/storage/records.ts";
 
@@ -10,6 +10,18 @@ test.runIf(process.env["MSGPACKR_NATIVE_ACCELERATION_DISABLED"] === "true")(
   "the run without the native addon does not load it",
   () => expect(isNativeAccelerationEnabled).toBe(false),
 );
+
+/**
+ * The module, as it loads where msgpackr drops the mark, and an unpacker that does. With the addon,
+ * that path would otherwise never run.
+ */
+async function withoutAddon() {
+  const plain = await import("msgpackr/index-no-eval");
+  vi.doMock("msgpackr", () => plain);
+  onTestFinished(() => vi.doUnmock("msgpackr"));
+  const module = await import("../../../src/storage/message-pack.ts?without-addon");
+  return { ...module, Packr: plain.Packr };
+}
 
 test.each([3, 31, 32, 64, 65, 253, 255, 256, 65_535, 65_536])(
   "a stored string of %i bytes keeps its leading U+FEFF",
@@ -21,7 +33,11 @@ test.each([3, 31, 32, 64, 65, 253, 255, 256, 65_535, 65_536])(
   },
 );
 
-test("no other type hides a string or is taken for one", () => {
+test.each([
+  ["as installed", async () => ({ Packr, unpackExactly })],
+  ["without the addon", withoutAddon],
+])("no other type hides a string or is taken for one, %s", async (_, load) => {
+  const { Packr, unpackExactly } = await load();
   const packr = new Packr({ useRecords: false, copyBuffers: true });
   const lookalike = [...packr.pack(marked(70))];
   const binary = (size: number) =>
@@ -33,6 +49,14 @@ test("no other type hides a string or is taken for one", () => {
   for (const value of [
     ...numbers,
     ...others,
+    ...[
+      -32,
+      -(2n ** 60n) + 0xd9n,
+      "\u0640".repeat(15),
+      Object.fromEntries(Array(0xd9).fill(0).entries()),
+    ],
+    ...[3, 31, 64, 65, 256, 65_536].map(marked),
+    new Uint8Array(Buffer.from(marked(70))),
     ...dates,
     ...lists,
     ...[72, 300, 70_000].map(binary),

@@ -2,13 +2,14 @@
 import { spawnSync } from "node:child_process";
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { once } from "node:events";
-import { readdirSync, symlinkSync } from "node:fs";
+import fs, { mkdirSync, readdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { createServer, type Socket } from "node:net";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { takeOwnership } from "../../../src/storage/ownership.ts";
 import { block } from "../../kit/block.ts";
-import { temporaryDirectory } from "../../kit/temporary-directory.ts";
+import { failCalls, intercept, systemError } from "../../kit/file-calls.ts";
+import { memoryDirectory, temporaryDirectory } from "../../kit/temporary-directory.ts";
 
 function abandonedDirectory(): string {
   const directory = temporaryDirectory();
@@ -85,4 +86,50 @@ test("a lock that cannot be checked is left alone, and the error says why", asyn
   const directory = temporaryDirectory();
   symlinkSync("LOCK", join(directory, "LOCK"));
   expect(await contend(directory)).toMatch(/may be in use.*ELOOP/);
+});
+
+test("a new owner removes the names that dead processes left, and no other file", async () => {
+  const directory = temporaryDirectory();
+  for (const name of ["LOCK", "LOCK.dead", "LOCKS"]) writeFileSync(join(directory, name), "");
+  await (await takeOwnership(directory)).release();
+  expect(readdirSync(directory)).toEqual(["LOCKS"]);
+});
+
+test.each([
+  ["EEXIST", "is being locked by several processes"],
+  ["ENOENT", "is being locked by several processes"],
+  ["EPERM", "EPERM"],
+])(
+  "a process whose every link fails with %s gives up, and leaves nothing behind",
+  async (code, says) => {
+    const directory = temporaryDirectory();
+    failCalls(fs, "linkSync", code);
+    expect(await contend(directory)).toContain(says);
+    expect(readdirSync(directory)).toEqual([]);
+  },
+);
+
+test("a directory in which no socket can be created is rejected with the system's reason", async () => {
+  expect(await contend(join(temporaryDirectory(), "missing"))).toMatch(/^listen E/);
+});
+
+test("without /proc, a directory's path may have 85 bytes", async () => {
+  const [longest, tooLong] = [85, 86].map((bytes) => `${memoryDirectory()}/`.padEnd(bytes, "x"));
+  mkdirSync(longest);
+  intercept(fs, "existsSync", (real, path) => path !== "/proc/self/fd" && real(path));
+  expect(await contend(longest)).toBe("owner");
+  expect(await contend(tooLong)).toContain("is longer than 85 bytes");
+});
+
+test.each([
+  ["has a full backlog", (socket) => process.nextTick(() => socket.destroy(systemError("EAGAIN")))],
+  [
+    "resets the connection",
+    (socket) => socket.on("ready", () => socket.destroy(systemError("ECONNRESET"))),
+  ],
+])("an owner that %s keeps the directory", async (_, disturb) => {
+  const directory = temporaryDirectory();
+  expect(await contend(directory)).toBe("owner");
+  onConnect(disturb);
+  expect(await contend(directory)).toContain("is in use by another process");
 });

@@ -5,6 +5,7 @@
 import {
   closeSync,
   existsSync,
+  mkdirSync,
   openSync,
   readdirSync,
   readFileSync,
@@ -16,12 +17,17 @@ import {
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { type HardState, toNodeId, toTerm } from "../../../src/raft/types.ts";
+import { readMarker, writeMarker } from "../../../src/storage/damage.ts";
+import { Environment } from "../../../src/storage/environment.ts";
 import type { StorageFailure } from "../../../src/storage/errors.ts";
 import { LmdbStorage } from "../../../src/storage/lmdb-storage.ts";
 import type { StorageEvent } from "../../../src/storage/options.ts";
+import { RecordEncoder } from "../../../src/storage/records.ts";
 import { appliedAt, baseAt, command, membership, noop } from "../../contracts/entries.ts";
 import { written } from "../../contracts/storage-contract.ts";
+import { openFilesIn } from "../../kit/file-calls.ts";
 import { memoryDirectory } from "../../kit/temporary-directory.ts";
+import { receiveOwnSnapshot } from "./fixtures.ts";
 import { optionsFor } from "./storage-options.ts";
 
 const vote: HardState = { currentTerm: toTerm(7), votedFor: toNodeId("b"), lostLog: null };
@@ -129,6 +135,7 @@ for (const { what, bytes } of [
     expect(events).toMatchObject([{ kind: "quarantineBegan", lostLog }]);
     expect(storage.hardState).toEqual({ ...vote, lostLog });
     await storage.close();
+    expect(openFilesIn(directory)).toEqual([]);
   });
 }
 
@@ -259,6 +266,7 @@ test.each(reads)(
           ),
         ],
       ]);
+      expect(failures[0]).toMatchObject({ atOnce: false, cause: { name: "CorruptRecord" } });
       let acknowledged = false;
       storage.writeLog(
         { hardState: undefined, entries: [noop(4, 7)], compactTo: undefined },
@@ -367,7 +375,8 @@ test("the quarantine lasts over restarts and snapshots, and ends in the write th
   {
     const { storage, events } = await open(directory);
     expect(events).toEqual([{ kind: "quarantineGoesOn", lostLog: { lastIndex: 3, term: 7 } }]);
-    await written(storage, { entries: [noop(3, 7)], hardState: vote });
+    await written(storage, { entries: [noop(3, 7)] });
+    await written(storage, { hardState: vote });
     expect(events.slice(1)).toEqual([
       { kind: "quarantineEnded", lostLog: { lastIndex: 3, term: 7 } },
     ]);
@@ -442,4 +451,79 @@ test("an unreadable marker counts as damage", async () => {
     { kind: "quarantineBegan", lostLog: { lastIndex: 3, term: 7 }, damage: { table: "unknown" } },
   ]);
   await storage.close();
+});
+
+test("a marker with an invalid field counts as damage of the current state", () => {
+  const directory = memoryDirectory();
+  const marker = { state: 1, table: "log", key: 7, why: "sum" };
+  writeMarker(directory, marker);
+  expect(readMarker(directory, 2)).toEqual(marker);
+  for (const invalid of [
+    null,
+    7,
+    ...Object.keys(marker).map((key) => ({ ...marker, [key]: null })),
+  ]) {
+    writeMarker(directory, invalid);
+    expect(readMarker(directory, 2)).toMatchObject({ state: 2, table: "unknown" });
+  }
+});
+
+test("a corrupt record stops the node even if the marker cannot be written", async () => {
+  const directory = memoryDirectory();
+  await create(directory);
+  const { storage, failures } = await open(directory);
+  damage(dataFile(directory), "row".repeat(50), 10);
+  mkdirSync(join(directory, "DAMAGED.new"));
+  expect(() => storage.tables.get("requestOrder", "k")).toThrow("corrupt record");
+  expect(failures.map(({ message }) => message)).toEqual([
+    expect.stringMatching(/is damaged: .*could not be recorded for the next start/),
+  ]);
+  await storage.close();
+});
+
+test.each([
+  ["config", "first"],
+  ["requestOrder", "middle"],
+  ["reviews", "zenith"],
+])("a damaged row in %s, at the key %s, is found at the start", async (table, key) => {
+  const directory = memoryDirectory();
+  await create(directory);
+  const environment = await Environment.open(
+    join(directory, "state-00000001"),
+    optionsFor(directory),
+  );
+  const plan = environment.plan();
+  for (const each of ["first", "middle", "zenith"])
+    plan.table(table).put(each, new RecordEncoder().encode(`row ${each}`, table, each));
+  await environment.commit(plan);
+  await environment.close();
+  damage(dataFile(directory), `row ${key}`);
+  const { storage, events } = await open(directory);
+  await storage.close();
+  expect(events).toMatchObject([{ kind: "quarantineBegan", damage: { table, key } }]);
+});
+
+test("a table that has fewer rows than LMDB has counted is found at the start", async () => {
+  const directory = memoryDirectory();
+  await create(directory);
+  // The name of a table is followed by a zero and its statistics, which have the count at byte 32.
+  damage(dataFile(directory), "table.requestOrder", 19 + 32);
+  const { storage, events } = await open(directory);
+  await storage.close();
+  expect(events).toMatchObject([
+    { damage: { table: "requestOrder", why: "found 1 rows, expected 5" } },
+  ]);
+});
+
+test("a snapshot can end the quarantine", async () => {
+  const directory = memoryDirectory();
+  await create(directory);
+  writeFileSync(join(directory, "DAMAGED"), "");
+  const { storage, events } = await open(directory);
+  await receiveOwnSnapshot(storage);
+  storage.installSnapshot({ hardState: vote, entries: [] }, () => undefined);
+  await storage.close();
+  expect(events.slice(1)).toEqual([
+    { kind: "quarantineEnded", lostLog: { lastIndex: 3, term: 7 } },
+  ]);
 });

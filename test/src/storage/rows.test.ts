@@ -9,6 +9,7 @@ import { written } from "../../contracts/storage-contract.ts";
 import { memoryDirectory } from "../../kit/temporary-directory.ts";
 import { MachineFixture, make } from "../machine/machine-fixture.ts";
 import { stateHash } from "../machine/state-hash.ts";
+import { atEachPosition } from "./fixtures.ts";
 import { optionsFor } from "./storage-options.ts";
 
 /** Sends a snapshot. Returns its format, and for each table the formats of its rows. */
@@ -76,4 +77,18 @@ test("rows have format 9 below cluster version 6, and take format 10 when they a
   });
   expect(await run(7, ["b"])).toMatchObject({ head: 11, config: [10, 10], history: [9] });
   expect(stateHash(receiver.tables)).toBe(stateHash(inMemory.tables));
+});
+
+test("a checkpoint has the format of its counters, wherever they are in it, and format 9 without them", async () => {
+  await using storage = await LmdbStorage.open(optionsFor(memoryDirectory()));
+  const machine = MachineFixture.at(6);
+  machine.do(make.put("k", "v"));
+  const row = { table: "config", key: "k", record: machine.tables.get("config", "k") };
+  const counters = { table: "meta", key: "state", record: readMeta(machine.tables) };
+  const formats = [];
+  for (const tableWrites of [...atEachPosition(counters, row), [row]]) {
+    await written(storage, { tableWrites });
+    formats.push(...(await transfer(storage, storage)).config);
+  }
+  expect(formats).toEqual([10, 10, 10, 9]);
 });

@@ -6,11 +6,15 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { toLogIndex, toNodeId, toTerm } from "../../../src/raft/types.ts";
 import { LmdbStorage } from "../../../src/storage/lmdb-storage.ts";
+import { RecordEncoder } from "../../../src/storage/records.ts";
+import { snapshotChunk } from "../../../src/storage/snapshot-format.ts";
 import type { SnapshotSink } from "../../../src/storage/snapshot-sink.ts";
 import type { SnapshotSource } from "../../../src/storage/snapshot-source.ts";
-import { appliedAt, baseAt, command, noop } from "../../contracts/entries.ts";
+import { appliedAt, baseAt, command, membership, noop } from "../../contracts/entries.ts";
 import { written } from "../../contracts/storage-contract.ts";
+import { openFilesIn } from "../../kit/file-calls.ts";
 import { memoryDirectory } from "../../kit/temporary-directory.ts";
+import { atEachPosition, withEachPartWrong } from "./fixtures.ts";
 import { optionsFor } from "./storage-options.ts";
 
 const rowsOf = (storage: LmdbStorage) => [...storage.tables.range("requestOrder", {})];
@@ -113,6 +117,9 @@ test("a chunk can be read again, so that a transfer resumes after an interruptio
   const first = [0, 1, 2, 3].map((sequence) => source.read(sequence));
   expect([0, 1, 2, 3].map((sequence) => source.read(sequence))).toEqual(first);
   expect(() => source.read(6)).toThrow("chunk 6 before 5");
+  const sink = sender.beginSnapshot();
+  await copy(source, sink);
+  expect([sink.complete, source.meta]).toEqual([true, baseAt(2, 3)]);
 });
 
 test("chunks that are damaged, out of order, incomplete or foreign are rejected", async () => {
@@ -231,3 +238,73 @@ test("many snapshots can be received one after the other", async () => {
     expect(receiver.log.lastIndex).toBe(3 + i);
   }
 });
+
+test("the tables of a snapshot show its moment until an installed snapshot closes it", async () => {
+  await using storage = await filled();
+  const source = storage.openSnapshot({ meta: baseAt(2, 3), chunkBytesMax: 100_000 });
+  const { tables } = source;
+  await written(storage, { tableWrites: [row("later", "x")] });
+  expect([tables.get("requestOrder", "later"), tables.get("deadlines", "lease")]).toEqual([
+    undefined,
+    true,
+  ]);
+  expect([...tables.range("requestOrder", {})]).toHaveLength(100);
+  await copy(source, storage.beginSnapshot());
+  await installed(storage, { hardState: undefined, entries: [] });
+  expect(() => tables.get("deadlines", "lease")).toThrow("closed or replaced");
+  expect(() => [...tables.range("requestOrder", {})]).toThrow("closed or replaced");
+});
+
+const checksummed = (key: string) => new RecordEncoder().encode(true, "deadlines", key);
+const headChunk = { kind: "head", formatVersion: 11, clusterId: "cluster-1", meta: baseAt(2, 3) };
+const rowsChunk = {
+  kind: "rows",
+  table: "deadlines",
+  rows: ["a", "b", "c"].map((key) => [key, checksummed(key)]),
+};
+const endChunk = { kind: "end", rows: 0 };
+const headWith = (parts: object) => ({
+  ...headChunk,
+  meta: { ...headChunk.meta, membership: { ...membership, ...parts } },
+});
+
+test("a chunk with any invalid field is rejected", () => {
+  const valid = [headChunk, rowsChunk, endChunk];
+  expect(valid.map(snapshotChunk)).toEqual(valid);
+  for (const chunk of [
+    ...valid.flatMap((each) => [...withEachPartWrong(each)]),
+    ...atEachPosition("No Id", "a").map((voters) => headWith({ voters })),
+    headWith({ addresses: [] }),
+    headWith({ addresses: { "No Id": membership.addresses["a"] } }),
+    { kind: "end", rows: -1 },
+  ])
+    expect(() => snapshotChunk(chunk), JSON.stringify(chunk)).toThrow(
+      /is not (a list|a record|a count|a node id|text|bytes)$/,
+    );
+});
+
+test.each([
+  ["it has format 8", [{ ...headChunk, formatVersion: 8 }]],
+  ["it has format 12", [{ ...headChunk, formatVersion: 12 }]],
+  ["unknown chunk other", [{ kind: "other" }]],
+  ["a head chunk is out of order", [headChunk, headChunk]],
+  ["there is no table other", [headChunk, { ...rowsChunk, table: "other" }]],
+  ["it comes after the end", [headChunk, endChunk, rowsChunk]],
+  ...atEachPosition(["moved", checksummed("a")], ["a", checksummed("a")]).map((rows) => [
+    'corrupt record in deadlines at "moved"',
+    [headChunk, { ...rowsChunk, rows }],
+  ]),
+])(
+  "a snapshot is rejected, and its files go when the storage closes: %s (%#)",
+  async (why, chunks) => {
+    const directory = memoryDirectory();
+    await using receiver = await LmdbStorage.open(optionsFor(directory));
+    const sink = receiver.beginSnapshot();
+    const send = (chunk) =>
+      sink.write(new RecordEncoder().encode(chunk, "snapshot", sink.nextSequence));
+    for (const chunk of chunks.slice(0, -1)) await send(chunk);
+    await expect(send(chunks.at(-1))).rejects.toThrow(why);
+    await receiver.close();
+    expect([states(directory), openFilesIn(directory)]).toEqual([["state-00000001"], []]);
+  },
+);

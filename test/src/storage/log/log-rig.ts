@@ -42,10 +42,7 @@ export async function newLog(): Promise<string> {
 }
 
 /** The log in `folder`, caching almost nothing. */
-export function openLog(
-  folder: string,
-  options: { readonly segmentBytes?: number } = {},
-): SegmentedLog {
+export function openLog(folder: string, options: Partial<LogOptions> = {}): SegmentedLog {
   const fixed = { cacheBytesMax: 100, accept: () => undefined, onFailedRead: () => undefined };
   return new SegmentedLog(folder, { segmentBytes, ...fixed, ...options });
 }

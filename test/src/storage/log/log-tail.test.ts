@@ -3,6 +3,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { type Entry, toClusterTimeMs, toLogIndex, toTerm } from "../../../../src/raft/types.ts";
 import { LogTail, tailEntriesMax } from "../../../../src/storage/log/log-tail.ts";
+import { command } from "../../../contracts/entries.ts";
 
 const poolBytes = 8 * 1024;
 
@@ -50,15 +51,16 @@ test("the capacity is unchanged, whatever was appended, replaced and compacted b
   const memories = [undefined, new ArrayBuffer(poolBytes), new ArrayBuffer(poolBytes)];
   const step = fc.record({
     back: fc.nat(3),
-    cut: fc.nat(8),
-    views: fc.array(fc.constantFrom(...memories), { minLength: 1 }),
+    // The second kind keeps enough entries to reach the limit.
+    cut: fc.oneof(fc.nat(8), fc.nat(100)),
+    views: fc.array(fc.constantFrom(...memories)),
   });
   fc.assert(
-    fc.property(fc.array(step), (steps) => {
+    fc.property(fc.array(step, { maxLength: 20 }), (steps) => {
       const tail = new LogTail({ bytesMax: 10.5 * poolBytes });
       let last = 0;
       for (const { back, cut, views } of steps) {
-        last = Math.max(0, last - back);
+        if (views.length > 0) last = Math.max(0, last - back);
         tail.append(views.map((memory) => entryIn(memory, ++last)));
         tail.dropTo(last - cut);
       }
@@ -67,4 +69,12 @@ test("the capacity is unchanged, whatever was appended, replaced and compacted b
       expect(last - (tail.firstIndex ?? 0)).toBe(9);
     }),
   );
+});
+
+test("a command that has its memory to itself counts once, and the cache may be exactly full", () => {
+  const tail = new LogTail({ bytesMax: 3000 });
+  tail.append([1, 2, 3, 4].map((index) => command(index, 1, 915)));
+  expect(tail.firstIndex).toBe(2);
+  tail.dropTo(3);
+  expect([3, 4, 5].map((index) => tail.at(index)?.index)).toEqual([undefined, 4, undefined]);
 });

@@ -1,12 +1,29 @@
-import { readdirSync, statSync, truncateSync, writeFileSync } from "node:fs";
+import { deepStrictEqual } from "node:assert";
+import fs, { readdirSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { type Entry, toLogIndex } from "../../../../src/raft/types.ts";
+import { keyringOf, newKey } from "../../../../src/security/encryption.ts";
 import { CorruptRecord } from "../../../../src/storage/errors.ts";
+import { IndexedLog } from "../../../../src/storage/log/indexed-log.ts";
+import { encodeRecord, readContent, readHead } from "../../../../src/storage/log/record.ts";
+import { segmentNumber } from "../../../../src/storage/log/segment.ts";
+import { createLog } from "../../../../src/storage/log/segmented-log.ts";
 import { salvageLog } from "../../../../src/storage/quarantine.ts";
-import { baseAt, command, noop } from "../../../contracts/entries.ts";
-import { contentIn, contentOf, newLog, openLog, segmentBytes, vote, write } from "./log-rig.ts";
+import { baseAt, command, membership, noop } from "../../../contracts/entries.ts";
+import { failCalls, intercept, openFilesIn } from "../../../kit/file-calls.ts";
+import { memoryDirectory } from "../../../kit/temporary-directory.ts";
+import {
+  contentIn,
+  contentOf,
+  identity,
+  newLog,
+  openLog,
+  segmentBytes,
+  vote,
+  write,
+} from "./log-rig.ts";
 
 const MIB = 1024 * 1024;
 const numbers = (from: number, to: number) =>
@@ -54,7 +71,7 @@ test("a write that is larger than a segment gets one of its own size", async () 
   await write(log, { entries: [large] });
   await write(log, { entries: [noop(2, 1)] });
   await log.close();
-  expect((await contentIn(folder)).entries).toEqual([large, noop(2, 1)]);
+  deepStrictEqual((await contentIn(folder)).entries, [large, noop(2, 1)]);
 });
 
 test("a write that comes before the next segment is ready waits for a part of it only", async () => {
@@ -99,7 +116,7 @@ test("a segment has all its bytes before the first write, and no write changes i
   await log.close();
 });
 
-test("a segment that was not finished is removed, and one that is empty is used", async () => {
+test("a segment that was not finished is removed", async () => {
   const folder = await newLog();
   const log = openLog(folder);
   await write(log, { entries: [command(1, 1, segmentBytes / 2)] });
@@ -122,3 +139,122 @@ test("a segment that is truncated at any point is damaged, and no older vote is 
     expect(() => salvageLog(folder, () => undefined), `${sectors} sectors`).toThrow(CorruptRecord);
   }
 });
+
+test("each compaction removes exactly the segments whose entries are all compacted", async () => {
+  const folder = await newLog();
+  const log = openLog(folder);
+  for (const index of [1, 3, 5])
+    await write(log, { entries: [noop(index, 1), command(index + 1, 1, 5000)] });
+  const removed = [];
+  intercept(fs.promises, "unlink", async (_, path) => removed.push(Number(path.slice(-5, -4))));
+  for (const [index, segments] of [
+    [1, []],
+    [2, [1]],
+    [3, [1]],
+    [4, [1, 2]],
+  ]) {
+    await write(log, { compactTo: baseAt(index, 1) });
+    await new Promise(setImmediate);
+    expect([removed, contentOf(log).entries.length]).toEqual([segments, 6 - index]);
+  }
+  await log.close();
+  expect(openFilesIn(folder)).toEqual([]);
+});
+
+test.each([1, 2, 3])(
+  "if segment %i of 3 cannot be removed, it and the later ones stay",
+  async (number) => {
+    const folder = await newLog();
+    const log = openLog(folder);
+    for (const index of numbers(1, 3)) await write(log, { entries: [command(index, 1, 5000)] });
+    while (log.end.segment < 4) await write(log, { hardState: vote(1) });
+    failCalls(fs.promises, "unlink", "EIO", new RegExp(`${number}\\.log$`));
+    await write(log, { compactTo: baseAt(3, 1) });
+    await log.close();
+    expect(
+      readdirSync(folder)
+        .flatMap((name) => segmentNumber(name) ?? [])
+        .filter((found) => found < 4),
+    ).toEqual(numbers(number, 3));
+  },
+);
+
+test("records fill a segment to its last sector", async () => {
+  const folder = await newLog();
+  const log = openLog(folder);
+  for (const index of numbers(1, 14)) await write(log, { entries: [noop(index, 1)] });
+  await log.close();
+  expect(salvageLog(folder, () => undefined).end).toEqual({ segment: 1, sector: 16 });
+  expect((await contentIn(folder)).entries).toHaveLength(14);
+});
+
+test("a short write is continued", async () => {
+  const folder = await newLog();
+  const log = openLog(folder);
+  intercept(fs, "write", (real, fd, bytes, offset, length, ...rest) =>
+    real(fd, bytes, offset, Math.min(length, 300), ...rest),
+  );
+  await write(log, { entries: [command(1, 1, 1000)] });
+  await log.close();
+  expect((await contentIn(folder)).entries).toEqual([command(1, 1, 1000)]);
+});
+
+test("a new log holds more entries than a segment or a list on the wire does", async () => {
+  const folder = join(memoryDirectory(), "log");
+  const entries = numbers(1, 65_538).map((index) => noop(index, index < 65_537 ? 1 : 2));
+  await createLog(folder, {
+    identity,
+    segmentBytes,
+    hardState: vote(2),
+    base: baseAt(0, 0),
+    entries,
+  });
+  const log = openLog(folder, { cacheBytesMax: MIB });
+  expect(log.entries({ from: 65_535, to: log.lastIndex, bytesMax: MIB })).toEqual(
+    entries.slice(-4),
+  );
+  await log.close();
+});
+
+test("a record with the longest header fits its buffer, however its content ends in a sector", () => {
+  const cipher = keyringOf([newKey()]);
+  const hardState = {
+    currentTerm: 2 ** 50,
+    votedFor: "n".repeat(63),
+    lostLog: { lastIndex: 2 ** 50, term: 2 ** 50 },
+  };
+  const context = { seed: 7, sector: 3, previous: 0, prevLogTerm: 1, cipher };
+  const large = {
+    ...baseAt(0, 0),
+    membership: { ...membership, removed: numbers(1, 20).map((n) => `${n}`.padStart(60, "n")) },
+  };
+  for (const base of [undefined, large])
+    for (let size = 0; size < 512; size += 16) {
+      const entries = [command(1, 1, size)];
+      const { bytes } = encodeRecord({ hardState, lastIndex: 1, base, entries }, context, cipher);
+      deepStrictEqual(readContent(bytes, readHead(bytes, context), context), {
+        base,
+        entries,
+        prevLogTerm: 1,
+      });
+    }
+});
+
+test.each([0, MIB])(
+  "entries are found after thousands of records were compacted, with %i bytes of cache",
+  (cacheBytesMax) => {
+    const readRecord = vi.fn(({ sector }) => [noop(sector, 1)]);
+    const log = new IndexedLog({ base: baseAt(0, 0), lastIndex: 0, cacheBytesMax, readRecord });
+    for (const index of numbers(1, 3000))
+      log.written({ entries: [noop(index, 1)], position: { segment: index, sector: index } });
+    for (const index of [1100, 1600, 2990]) {
+      log.written({ entries: [], base: baseAt(index, 1) });
+      expect(log.oldestSegment).toBe(index + 1);
+      expect(log.entries({ from: index + 1, to: 3000, bytesMax: 128 })).toEqual([
+        noop(index + 1, 1),
+        noop(index + 2, 1),
+      ]);
+    }
+    expect(readRecord).toHaveBeenCalledTimes(cacheBytesMax === 0 ? 6 : 0);
+  },
+);
