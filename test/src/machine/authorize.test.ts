@@ -38,7 +38,7 @@ describe("a caller", () => {
       tables.put("principals", `group:${role}`, { roles: [role] });
     }
     tables.put("principals", "ann", { roles: names });
-    tables.put("principals", "bob", { roles: ["b"] });
+    tables.put("principals", "bob", { roles: ["b", "unknown"] });
     tables.put("tokens", "t", { principal: "ann", expiresAtMs: 100 });
     return authorize(tables, {
       caller: { kind: "principal", name, credential },

@@ -2,6 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { decodeCommand, encodeCommand } from "../../../src/codec/command-codec.ts";
 import { itemBytes } from "../../../src/machine/commands/definition.ts";
+import { MalformedCommand } from "../../../src/machine/commands/fields.ts";
 import { commandSize, contentSinceVersion } from "../../../src/machine/commands/table.ts";
 import { make } from "./machine-fixture.ts";
 
@@ -63,4 +64,10 @@ test("a waiting command counts for each lock and lease that it names", () => {
     2 * itemBytes,
     itemBytes + 128,
   ]);
+});
+
+test("an acquire that is cut off at any byte is malformed", () => {
+  const bytes = encodeCommand({ caller: null, request: null, body: make.acquire("a") });
+  for (let length = 0; length < bytes.length; length++)
+    expect(() => decodeCommand(bytes.subarray(0, length))).toThrow(MalformedCommand);
 });

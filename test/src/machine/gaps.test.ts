@@ -115,3 +115,15 @@ test("rows that come and go in order behind a deleted one cost one seek together
   expect(base.touched).toBe(1);
   expect([...staged.range(table, {})]).toEqual([["2000", "row"]]);
 });
+
+test("a row that is written again stays next to the smallest key above it", () => {
+  const base = new MemoryTables();
+  for (const name of ["a", "a\u0000", "b"]) base.put(table, name, "old");
+  const staged = new StagedTables(base);
+  staged.delete(table, "a");
+  staged.insert(table, "a", "new");
+  expect([...staged.range(table, { limit: 2 })]).toEqual([
+    ["a", "new"],
+    ["a\u0000", "old"],
+  ]);
+});

@@ -270,7 +270,7 @@ export class NaiveModel extends NaiveLocks {
           ticket !== null &&
           !this.#isSet(leaseId) &&
           limit === 1 &&
-          ![null, name].includes((this.lease(leaseId) as Lease).ownedByLock),
+          ![null, name].includes(this.usable(leaseId)?.ownedByLock ?? null),
       );
     // Expiry may hand a later lock to a set, which then takes an earlier one.
     for (const name of [...names, ...names]) {

@@ -11,6 +11,7 @@ import {
   takeVersion,
   withOwnBytes,
 } from "../../../src/machine/state/layouts.ts";
+import { RequestIds } from "../../../src/machine/state/request-ids.ts";
 import { rememberedRequest } from "../../../src/machine/state/requests.ts";
 import { MachineFixture, make } from "./machine-fixture.ts";
 import { expectSame } from "./same.ts";
@@ -156,4 +157,26 @@ test("the head of a revision counts the values and the rows that its changes end
     valueBytes: 111,
     rows: 2,
   });
+});
+
+test("the index is rebuilt when the table has returned to an earlier position", () => {
+  const index = new RequestIds();
+  const [first, second] = ["abc", "xy"].map((ids) => {
+    const machine = new MachineFixture();
+    for (const id of ids) machine.request(id, make.remove("k"));
+    return machine.tables;
+  });
+  expect(index.find(first, "c")?.order).toBe(2);
+  index.add("y", 1, 0);
+  expect([..."xyc"].map((id) => index.find(second, id)?.order)).toEqual([0, 1, undefined]);
+});
+
+test("the index never returns the outcome of another id at the same position", () => {
+  const [first, second] = ["a", "b"].map((id) => {
+    const machine = new MachineFixture();
+    machine.request(id, make.remove("k"));
+    return machine.tables;
+  });
+  // To the index, this looks like two ids with the same hash.
+  expect(first.requestIds.find(second, "a")).toBeUndefined();
 });

@@ -295,3 +295,19 @@ test("each request is forgotten a day after its own use", () => {
   expect(left).toEqual(["abc", "bc", "c", ""]);
   expect(fixture.tables.get("meta", "state")).toMatchObject({ requestFirst: 3, usedBytes: 0 });
 });
+
+test.each([false, true])(
+  "a grant amends nothing if its request is gone, with the id in new use: %s",
+  (isReused) => {
+    const fixture = new MachineFixture();
+    fixture.do(make.acquire("a"));
+    fixture.request("r", make.acquire("a", { waitMs: 1_000 }));
+    for (const [key] of fixture.tables.range("requests", {}))
+      fixture.tables.delete("requests", key);
+    if (isReused) fixture.request("r", make.remove("k"));
+    fixture.do(make.release("a", "l1", 1));
+    expect(requestOutcome(fixture.tables, "r")).toEqual(
+      isReused ? { ok: false, error: { kind: "keyNotFound" } } : undefined,
+    );
+  },
+);
