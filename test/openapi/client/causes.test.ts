@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vit
 import { createClient } from "../../../openapi/client/index.ts";
 import { createTestCluster, type TestCluster } from "../../../src/server/test-cluster.ts";
 import { startSocketNodes } from "./socket-nodes.ts";
-import { must } from "./test-cluster-clients.ts";
+import { must, parentFolder } from "./test-cluster-clients.ts";
 
 const terms = { ttlMs: 15_000 };
 const untilAborted = (signal) => new Promise((done) => signal.addEventListener("abort", done));
@@ -100,7 +100,7 @@ test("a live config says that its node is behind its cache", async () => {
 describe("on a real node", () => {
   let cluster: TestCluster;
   beforeAll(async () => {
-    cluster = await createTestCluster();
+    cluster = await createTestCluster({ parentFolder });
   });
   afterAll(() => cluster.stop());
 

@@ -327,14 +327,15 @@ describe("renewals", () => {
 });
 
 describe("on a socket", () => {
-  async function start() {
+  async function start(ttlMs = 600_000) {
     const world = startSocketNodes({ a: {} });
     world.client.config.live("");
     await world.pass(200);
-    world.grant.ttlMs = 600_000;
-    await unwrap(world.finish(world.client.locks.acquire("x", terms)));
+    world.grant.ttlMs = ttlMs;
+    const hold = await unwrap(world.finish(world.client.locks.acquire("x", terms)));
     return {
       ...world,
+      hold,
       renewals: () => world.calls.filter(({ operation }) => /keepalive/i.test(operation)).length,
       notify: () => world.sockets[0].send("lock:asked", { leaseId: "l1" }),
     };
@@ -359,6 +360,21 @@ describe("on a socket", () => {
     expect(renewals()).toBe(1);
     await pass(5_000);
     expect(renewals()).toBe(2);
+  });
+
+  test("the renewal for a notice is not given up for one that a watch sent earlier", async () => {
+    const { pass, notify, nodes, grant, hold } = await start(15_000);
+    const revisions = [];
+    hold.onReleaseAsked(({ revision }) => revisions.push(revision));
+    Object.assign(nodes.a, { lagMs: 900, commitMs: 900 });
+    await pass(3_100);
+    expect(hold.remainingMs(), "the watch's renewal is in flight").toBeLessThan(11_000);
+    grant.releaseAsked = { fence: 7, revision: 8 };
+    notify();
+    await pass(750);
+    expect([hold.remainingMs() > 12_000, revisions]).toEqual([true, []]);
+    await pass(500);
+    expect(revisions).toEqual([8]);
   });
 
   test("a renewal that was repeated over HTTP is followed by one that subscribes again", async () => {
