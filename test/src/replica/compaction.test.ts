@@ -134,6 +134,12 @@ describe("compaction with lagging followers", () => {
     expect(cut(raft, { durable: 400 })).toBe(index);
   });
 
+  test("ignores the leader's own progress", () => {
+    const raft = core({ followers: [{ matchIndex: 100, nextIndex: 101 }] });
+    const status = { ...raft.status, id: toNodeId("f0") };
+    expect(cut({ ...raft, status }, { durable: 400 })).toBe(380);
+  });
+
   test("ignores a follower whose entries are already compacted", () => {
     expect(
       cut(core({ base: 60, followers: [{ matchIndex: 50, nextIndex: 51 }] }), { durable: 400 }),

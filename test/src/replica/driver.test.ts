@@ -121,6 +121,25 @@ describe("a forwarded proposal", () => {
     expect(node.sent("proposeRequest").slice(1)).toEqual(["to n2: term 2 proposeRequest 2=a"]);
   });
 
+  test("is sent again as soon as a snapshot of an earlier term reaches a flush's index", () => {
+    const node = forwarded();
+    tickWithLeader(node, 10);
+    node.receive(n2, { kind: "flushResponse", incarnationId, epoch: 1, index: index(5) });
+    node.offerSnapshot(5, 0);
+    expect(node.sent("proposeRequest")).toHaveLength(2);
+  });
+
+  test("that timed out is not released by other entries of its term", () => {
+    const node = ScriptedDriver.follower();
+    node.append([noop]);
+    const release = vi.fn();
+    node.driver.propose({ ...node.proposal("a"), deadlineMs: 10 }, release);
+    node.run();
+    node.tick();
+    node.append([noop]);
+    expect([node.results, release.mock.calls]).toEqual([[{ kind: "outcomeUnknown" }], []]);
+  });
+
   test("is flushed after an election timeout, and again while the leader does not respond", () => {
     const node = forwarded();
     const flushes = [9, 1, 4, 1].map((ticks) => {
@@ -327,12 +346,12 @@ describe("the log on disk", () => {
   }
 
   test.each([
-    [250_000, 2],
+    [250_000, 3],
     [350_000, 0],
   ])("with 300 kB and a limit of %i bytes is compacted up to %i", (logBytesMax, base) => {
-    const node = ScriptedDriver.alone({ logBytesMax, raft: { applyBytesMax: MIB } });
+    const node = ScriptedDriver.alone({ logBytesMax });
     node.machine.entriesPerStep = 1;
-    node.propose("x".repeat(300_000));
+    node.propose("small", "x".repeat(300_000));
     expect(baseAfterCheckpoints(node)).toBe(base);
   });
 
@@ -353,6 +372,30 @@ describe("a diverged node", () => {
     node.run();
     return node;
   }
+
+  test("hands over at the first tick of each leadership", () => {
+    const node = ScriptedDriver.leader();
+    node.driver.diverge();
+    node.tick();
+    node.heartbeat(2);
+    node.driver.tick(30);
+    for (const kind of ["preVoteResponse", "voteResponse"] as const)
+      node.receive(n2, { kind, voteGranted: true }, 3);
+    node.acknowledge(n2, n3);
+    node.tick();
+    expect(node.sent("timeoutNow")).toEqual([
+      "to n2: term 1 timeoutNow",
+      "to n2: term 3 timeoutNow",
+    ]);
+  });
+
+  test("needs no disk that can record it", () => {
+    const node = ScriptedDriver.follower();
+    node.storage.markDiverged = undefined;
+    node.driver.diverge();
+    node.run();
+    expect(node.status.diverged).toBe(true);
+  });
 
   test("saves its state for inspection", () => {
     expect(indexOnDisk(diverged())).toBe(1);

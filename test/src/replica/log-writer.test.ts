@@ -12,9 +12,9 @@ import {
 } from "../../../src/raft/types.ts";
 import { LogWriter, PendingWrite } from "../../../src/replica/log-writer.ts";
 import type { Disk, LogWrite } from "../../../src/replica/ports.ts";
-import { baseAt, command, membership, noop } from "../../contracts/entries.ts";
+import { appliedAt, baseAt, command, membership, noop } from "../../contracts/entries.ts";
 import { emptyImage, MemoryStorage } from "../../contracts/memory-storage.ts";
-import { MemoryTables } from "../../contracts/memory-tables.ts";
+import { MemoryTables, writeAll } from "../../contracts/memory-tables.ts";
 
 type Persist = Extract<Effect, { readonly kind: "persist" }>;
 
@@ -159,6 +159,17 @@ test("a group commit is limited to a few megabytes, however long the queue is", 
   expect(persisted).toEqual([2, 4, 6, 7]);
 });
 
+test("a group commit may fill its limit exactly, and a larger entry is written alone", () => {
+  const { writer, persisted, complete } = setUp();
+  // A command's entry has 85 bytes more, and a no-op has 64.
+  const entries = [command(1, 1, 2 * 1024 * 1024 - 85 - 64), noop(2, 1), command(3, 1, 2_200_000)];
+  for (const entry of entries) writer.enqueue(order(entry.index, { entries: [entry] }));
+  startWrites(writer);
+  complete("log");
+  complete("log");
+  expect(persisted).toEqual([2, 3]);
+});
+
 test("a snapshot supersedes everything queued before it, regardless of size", () => {
   const { writer, storage, logWrites, persisted, complete } = setUp();
   writer.enqueue(order(1, { entries: [noop(1, 1)] }));
@@ -235,6 +246,44 @@ describe("a checkpoint", () => {
       "3",
       3,
     ]);
+  });
+
+  test("that is due waits for the one in flight", () => {
+    const world = setUp();
+    const { writer, apply, pass, complete } = world;
+    logged(world, 2);
+    for (const index of [1, 2]) {
+      apply(index, 1);
+      pass(250);
+    }
+    expect(writer.checkpointInFlight).toBe(1);
+    complete("tables");
+    expect(writer.checkpointInFlight).toBe(2);
+  });
+
+  test("does not start while a snapshot is queued or being installed, and writes resume after it", () => {
+    const { writer, storage, apply, pass, underWay, persisted, complete } = setUp();
+    writer.enqueue(order(1, { entries: [noop(1, 1)] }));
+    startWrites(writer);
+    const tables = new MemoryTables();
+    writeAll(tables, [appliedAt(baseAt(7, 3))]);
+    storage.receiveSnapshot({ meta: baseAt(7, 3), tables });
+    writer.enqueue(order(2, { snapshot: baseAt(7, 3) }));
+    writer.enqueue(order(3, { entries: [noop(8, 3)] }));
+    pass(500);
+    complete("log");
+    pass(500);
+    expect(underWay.tables).toHaveLength(0);
+
+    writer.enqueue(order(4, { entries: [noop(9, 3)] }));
+    complete("log");
+    complete("log");
+    expect(persisted).toEqual([1, 3, 4]);
+    complete("tables");
+    apply(9, 3);
+    pass(250);
+    complete("tables");
+    expect(writer.durableAppliedIndex).toBe(9);
   });
 
   test("permits compaction only up to the previous checkpoint, because the disk may lose the newest", () => {

@@ -202,10 +202,10 @@ export class ScriptedDriver {
     });
   }
 
-  /** n2 delivers a snapshot that ends in the current term. */
-  offerSnapshot(lastIndex: number): void {
+  /** n2 delivers a snapshot that ends in the current term by default. */
+  offerSnapshot(lastIndex: number, lastTerm: number = this.status.currentTerm): void {
     const { currentTerm, membership } = this.status;
-    const meta = { ...baseAt(0, currentTerm), lastIncludedIndex: index(lastIndex), membership };
+    const meta = { ...baseAt(0, lastTerm), lastIncludedIndex: index(lastIndex), membership };
     const tables = new MemoryTables();
     writeAll(tables, [appliedAt(meta)]);
     this.storage.receiveSnapshot({ meta, tables });

@@ -63,7 +63,7 @@ test("a snapshot that exceeds the size limit is discarded", async () => {
 test("a transfer that repeats a chunk or never finishes times out", async () => {
   vi.useFakeTimers();
   try {
-    const { transfer, store, events } = new Peer(n2, none, { idleMsMax: 100, transferMsMax: 1000 });
+    const { transfer, store, events } = new Peer(n2, none, { idleMsMax: 100, transferMsMax: 960 });
     await transfer.receiveChunk(n1, header("a", 0), one);
     await vi.advanceTimersByTimeAsync(60);
     await transfer.receiveChunk(n1, header("a", 0), one);
@@ -77,7 +77,7 @@ test("a transfer that repeats a chunk or never finishes times out", async () => 
     }
     expect(taken).toBe(17);
     expect(store.received).toBe(undefined);
-    expect(events.at(-1)).toMatchObject({ reason: "timed out after 1000 ms" });
+    expect(events.at(-1)).toMatchObject({ reason: "timed out after 960 ms" });
   } finally {
     vi.useRealTimers();
   }

@@ -15,6 +15,7 @@ import {
   type SnapshotChannel,
   type SnapshotStore,
   SnapshotTransfer,
+  type SnapshotTransferEvents,
   type SnapshotTransferOptions,
   type TransferEvent,
 } from "../../../src/replica/snapshots/snapshot-transfer.ts";
@@ -157,16 +158,16 @@ export class Peer {
   }
 
   /** A restart loses the partial snapshot. */
-  restart(): void {
+  restart(events?: Partial<SnapshotTransferEvents>): void {
     this.store.received = undefined;
-    this.transfer = this.#open();
+    this.transfer = this.#open(events);
   }
 
   send(to: NodeId = n2): Promise<boolean> {
     return new Promise((resolve) => this.transfer.send({ to, term: this.term, meta }, resolve));
   }
 
-  #open(): SnapshotTransfer {
+  #open(events?: Partial<SnapshotTransferEvents>): SnapshotTransfer {
     const after = (delayMs: number, run: () => void) => {
       const cancel = realTime.timers.after(delayMs, () => {
         this.pendingTimers.delete(cancel);
@@ -187,6 +188,7 @@ export class Peer {
         leaderId: () => this.leaderId,
         onReceived: (received) => this.received.push(received),
         onEvent: (event) => this.events.push(event),
+        ...events,
       },
     );
   }

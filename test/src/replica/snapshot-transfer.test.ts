@@ -20,11 +20,21 @@ import {
 describe("a transfer", () => {
   test("delivers all chunks in order, and offers the snapshot once it is complete", async () => {
     const { sender, receiver } = pair([1, 2, 3, 0]);
+    receiver.leaderId = n1;
+    const open = vi.spyOn(sender.store, "openSnapshot");
     expect(await sender.send()).toBe(true);
+    expect(open.mock.calls).toEqual([[{ meta, chunkBytesMax: 1 }]]);
+    expect(receiver.pendingTimers.size).toBe(0);
     expect(receiver.store.received).toEqual([1, 2, 3, 0]);
     expect(receiver.received).toEqual([{ from: n1, term: 5, snapshot: meta }]);
     expect(sender.sequences).toEqual([0, 1, 2, 3]);
     expect(sender.store.openSources.size).toBe(0);
+  });
+
+  test("needs no listener for its events", async () => {
+    const { sender, receiver } = pair([1, 0]);
+    for (const peer of [sender, receiver]) peer.restart({ onEvent: undefined });
+    expect([await sender.send(), receiver.store.received]).toEqual([true, [1, 0]]);
   });
 
   test("resends a lost chunk and continues from there", async () => {
@@ -175,6 +185,7 @@ describe("a transfer", () => {
       0: async () => ({ kind: "next", sequence: 1, complete: false }),
     });
     expect(await sender.send()).toBe(false);
+    expect(sender.sequences).toEqual([0]);
   });
 });
 
@@ -267,9 +278,20 @@ describe("the receiver", () => {
     const { sender, receiver } = pair([1, 0]);
     await sender.send();
     receiver.transfer.settle(false);
+    await new Promise(setImmediate);
+    expect(receiver.store.received).toBe(undefined);
     expect(await sender.send()).toBe(true);
     expect(receiver.received).toHaveLength(2);
     expect(receiver.store.received).toEqual([1, 0]);
+  });
+
+  test("ignores a verdict before the snapshot is complete, and confirms its last chunk again", async () => {
+    const { transfer } = new Peer(n2, none);
+    await transfer.receiveChunk(n1, header("a", 0), Uint8Array.of(1));
+    transfer.settle(false);
+    const last = () => transfer.receiveChunk(n1, header("a", 1), Uint8Array.of(0));
+    const complete = { kind: "next", sequence: 2, complete: true };
+    expect([await last(), await last()]).toEqual([complete, complete]);
   });
 
   test("continues after the store fails to discard a snapshot", async () => {
@@ -359,20 +381,19 @@ describe("the sender", () => {
   });
 
   test("reports the progress of each transfer", async () => {
+    // The sender would take an assertion that fails in a step for a lost chunk, and retry.
+    const midway: unknown[] = [];
     const { sender, receiver } = pair([1, 2, 3, 0], {
       2: async (deliver) => {
-        expect(sender.transfer.progress()).toEqual({
-          sending: [{ peer: n2, chunks: 2, bytes: 2 }],
-          receiving: null,
-        });
-        expect(receiver.transfer.progress()).toEqual({
-          sending: [],
-          receiving: { peer: n1, chunks: 2, bytes: 2 },
-        });
+        midway.push(sender.transfer.progress(), receiver.transfer.progress());
         return deliver();
       },
     });
     expect(await sender.send()).toBe(true);
+    expect(midway).toEqual([
+      { sending: [{ peer: n2, chunks: 2, bytes: 2 }], receiving: null },
+      { sending: [], receiving: { peer: n1, chunks: 2, bytes: 2 } },
+    ]);
     expect(sender.transfer.progress()).toEqual({ sending: [], receiving: null });
     expect(receiver.transfer.progress()).toEqual({ sending: [], receiving: null });
     expect(sender.events).toEqual([
@@ -387,19 +408,21 @@ describe("the sender", () => {
 });
 
 describe("a failing transfer", () => {
-  test("is reported with exponential backoff, which delays the next one", async () => {
+  test("is reported with exponential backoff, which a success resets", async () => {
     vi.useFakeTimers();
     onTestFinished(() => void vi.useRealTimers());
     const options = { chunks: [1, 0], attemptsMax: 1, retryDelayMs: 20, failureDelayMsMax: 80 };
-    const sender = new Peer(n1, () => Promise.reject(new Error("down")), options);
+    const channel = vi.fn().mockRejectedValue(new Error("down"));
+    const sender = new Peer(n1, channel, options);
     const delays: number[] = [];
-    for (let i = 0; i < 4; i++) {
+    for (const succeeds of [false, false, false, false, true, false]) {
+      if (succeeds) channel.mockResolvedValueOnce({ kind: "next", sequence: 1, complete: true });
       const startedAt = performance.now();
       const sent = sender.send().finally(() => delays.push(performance.now() - startedAt));
       await vi.advanceTimersByTimeAsync(1_000);
-      expect(await sent).toBe(false);
+      expect(await sent).toBe(succeeds);
     }
-    expect(delays).toEqual([20, 40, 80, 80]);
+    expect(delays).toEqual([20, 40, 80, 80, 0, 20]);
   });
 
   test("times out even while the receiver accepts chunks", async () => {
@@ -478,6 +501,14 @@ describe("closing", () => {
     expect(await first).toMatchObject({ kind: "next", sequence: 1 });
     expect(await second).toEqual({ kind: "refused", reason: "shutting down" });
     expect(receiver.store.received).toEqual([1]);
+  });
+
+  test("cancels the idle timeout of a partial snapshot", async () => {
+    const { receiver } = pair([]);
+    const header = { transferId: "a", sequence: 0, term: receiver.term };
+    await receiver.transfer.receiveChunk(n1, header, Uint8Array.of(1));
+    await receiver.transfer.close();
+    expect(receiver.pendingTimers.size).toBe(0);
   });
 
   test("fails a transfer that starts afterwards", async () => {
