@@ -1,6 +1,8 @@
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import timers from "node:timers/promises";
+import { beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { backupName } from "../../../src/backup/catalog.ts";
 import { directoryLocation } from "../../../src/backup/directory-location.ts";
 import { ScheduledBackups } from "../../../src/backup/scheduled-backups.ts";
@@ -12,6 +14,19 @@ import { make } from "../machine/machine-fixture.ts";
 import { newStore, snapshotOf } from "./saved-store.ts";
 
 const hourMs = 3_600_000;
+
+// Shortens the pause between two rounds of a schedule, which is its only delay with a signal.
+beforeAll(() => {
+  const delay = timers.setTimeout;
+  const spy = vi
+    .spyOn(timers, "setTimeout")
+    .mockImplementation((ms, value, options) => delay(options?.signal ? 5 : ms, value, options));
+  syncBuiltinESMExports();
+  return () => {
+    spy.mockRestore();
+    syncBuiltinESMExports();
+  };
+});
 
 function schedule(directory, options = {}) {
   const machine = newStore();

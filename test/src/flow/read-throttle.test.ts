@@ -6,6 +6,7 @@ import { type AppResponse, createNativeClasses } from "../../../api/http/native-
 import { ReadThrottle } from "../../../src/flow/net/read-throttle.ts";
 import { Scheduler } from "../../../src/flow/scheduler.ts";
 import { realTime } from "../../../src/server/real-ports.ts";
+import { sized } from "../../kit/size.ts";
 
 const limits = { heldBytesMax: 64 * 1024 * 1024 };
 const servers: Server[] = [];
@@ -75,8 +76,9 @@ test("2,000 pipelined requests are parsed in slices, and all get a response", as
 
 test("a connection has one request in flight at a time", async () => {
   const { seen, port } = await sliced((answer) => setTimeout(answer, 1));
-  await pipelined(port, 1_000);
-  expect(seen.total).toBe(1_000);
+  const count = sized(200, 1_000);
+  await pipelined(port, count);
+  expect(seen.total).toBe(count);
   expect(seen.openMost).toBe(1);
 });
 

@@ -5,6 +5,7 @@ import { streamPath } from "../../../src/transport/handshake.ts";
 import { HttpTransport } from "../../../src/transport/transport.ts";
 import { until } from "../../kit/until.ts";
 import { connect, openRecorded, type Recorded, testAccess, testClaim } from "./http-harness.ts";
+import { manualBeats } from "./manual-beats.ts";
 import { deafServer, rawAnswer, rawHeaders, rawRequest } from "./raw-peer.ts";
 
 const [n1, n2] = [toNodeId("n1"), toNodeId("n2")];
@@ -53,8 +54,9 @@ describe("handshake", () => {
   });
 
   test("when a node calls one of another cluster, both report the other until the calls stop", async () => {
-    const a = await open("n1", { peerTimeoutMs: 300, ownUrl: () => "http://a:1" });
-    const b = await open("n2", { clusterId: "other", peerTimeoutMs: 300 });
+    const { peerTimeoutMs, pass } = manualBeats();
+    const a = await open("n1", { peerTimeoutMs, ownUrl: () => "http://a:1" });
+    const b = await open("n2", { clusterId: "other", peerTimeoutMs });
     a.transport.setPeers(new Map([[n2, b.address]]));
     const reports = () => [a, b].flatMap(({ transport }) => transport.foreignPeers());
     await until(() => reports().length === 2);
@@ -63,7 +65,13 @@ describe("handshake", () => {
       { id: "n1", clusterId: "test", peerUrl: "http://a:1" },
     ]);
     a.transport.setPeers(new Map());
-    await until(() => reports().length === 0);
+    pass(10);
+    expect(reports()).toHaveLength(2);
+    // A last call may still be on its way.
+    await until(() => {
+      pass(1);
+      return reports().length === 0;
+    });
   });
 
   test("a node that is still forming is not reported as one of another cluster", async () => {

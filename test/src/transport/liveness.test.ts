@@ -10,6 +10,7 @@ import { Liveness } from "../../../src/transport/liveness.ts";
 import { until } from "../../kit/until.ts";
 import { credentialsOf } from "../security/tls/lab.ts";
 import { connect, numbered, openRecorded, testAccess, testClaim } from "./http-harness.ts";
+import { manualBeats } from "./manual-beats.ts";
 
 const [n1, n2] = [toNodeId("n1"), toNodeId("n2")];
 const closers = [];
@@ -55,13 +56,14 @@ function client(identity = {}) {
     intervalMs: 125,
     onEvent: (event) => events.push(event),
   });
-  const timer = setInterval(() => liveness.tick(), 125);
-  closers.push(() => {
-    clearInterval(timer);
-    return liveness.close();
-  });
+  closers.push(() => liveness.close());
   const failsWith = async (reason) => {
-    await until(() => events.some((event) => event.reason === reason));
+    // Failures are reported on ticks. Those slow down with the polling, so that the handshake gets
+    // the time that it needs on a busy machine.
+    await until(async () => {
+      liveness.tick();
+      return events.some((event) => event.reason === reason);
+    });
     expect(count({ events }, "livenessOpened")).toBe(0);
   };
   return { liveness, failsWith };
@@ -91,10 +93,13 @@ test.each([
 
 test("a worker that dies is reported and replaced", async () => {
   const posted = vi.spyOn(Worker.prototype, "postMessage");
-  const [sender, receiver] = [await open("n1"), await open("n2", { onStalled: undefined })];
+  const { peerTimeoutMs, pass } = manualBeats();
+  const sender = await open("n1", { peerTimeoutMs });
+  const receiver = await open("n2", { peerTimeoutMs, onStalled: undefined });
   await connect(sender, "n2", receiver.address.peerUrl);
   await until(() => count(sender, "livenessOpened") === 1);
   await posted.mock.contexts[0].terminate();
+  pass(1);
   await until(() => count(sender, "livenessOpened") === 2);
   expect(sender.events).toContainEqual({
     kind: "livenessWorkerFailed",

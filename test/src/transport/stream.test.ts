@@ -8,6 +8,7 @@ import { type Message, toNodeId, toTerm } from "../../../src/raft/types.ts";
 import { encodeMessage } from "../../../src/transport/frame.ts";
 import { streamPath } from "../../../src/transport/handshake.ts";
 import { oneScript } from "../../kit/one-script.ts";
+import { sized } from "../../kit/size.ts";
 import { until } from "../../kit/until.ts";
 import { connect, numbered, openRecorded, type Recorded } from "./http-harness.ts";
 import { manualBeats } from "./manual-beats.ts";
@@ -41,10 +42,8 @@ async function use<Made extends Closable>(made: Promise<Made>): Promise<Made> {
 const rounds = (received: readonly Message[]) =>
   received.flatMap((message) => (message.kind === "heartbeatResponse" ? [message.round] : []));
 
-function large(bytes: number): Message {
-  const proposals = [
-    { id: { incarnationId: "n1-1", sequence: 1 }, command: new Uint8Array(bytes) },
-  ];
+function large(bytes: number, incarnationId = "n1-1"): Message {
+  const proposals = [{ id: { incarnationId, sequence: 1 }, command: new Uint8Array(bytes) }];
   return { kind: "proposeRequest", epoch: 0, from: n1, to: n2, term: toTerm(1), proposals };
 }
 
@@ -54,17 +53,18 @@ afterEach(async () => {
 });
 
 describe("under load", () => {
-  test("50,000 small messages arrive in order, none dropped", async () => {
+  test("thousands of small messages arrive in order, none dropped", async () => {
+    const count = sized(5_000, 50_000);
     const [a, b] = [await open("n1"), await open("n2")];
     await connect(a, "n2", b.address.peerUrl);
-    for (let round = 0; round < 50_000; ) {
+    for (let round = 0; round < count; ) {
       for (const end = round + 500; round < end; round += 1)
         a.transport.send(numbered("n1", "n2", round));
       await nextTurn();
     }
-    await until(() => b.received.length === 50_000);
+    await until(() => b.received.length === count);
     expect(rounds(b.received).every((round, position) => round === position)).toBe(true);
-    expect(a.transport.stats().get(n2)).toMatchObject({ sentFrames: 50_000, droppedFrames: 0 });
+    expect(a.transport.stats().get(n2)).toMatchObject({ sentFrames: count, droppedFrames: 0 });
     expect(a.unreachable).toEqual([]);
   });
 
@@ -194,6 +194,11 @@ describe("when the other side misbehaves", () => {
         name: "a message to another node",
         bytes: encodeMessage(numbered("n1", "n3", 1)),
         reason: "message to n3 at n2",
+      },
+      {
+        name: "a proposal of another incarnation",
+        bytes: encodeMessage(large(1, "n1-2")),
+        reason: "a proposal from another incarnation on the stream of n1",
       },
     ];
   for (const { name, bytes, reason } of bad) {

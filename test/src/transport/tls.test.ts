@@ -303,8 +303,9 @@ const strangers = [
   { name: "begins a handshake that it never ends", bytes: "\x16\x03\x01\x02\x00\x01" },
   { name: "sends noise as a handshake", bytes: `\x16\x03\x01\x00\x40${"x".repeat(64)}` },
 ];
-for (const { name, bytes } of strangers) {
-  test(`an unauthenticated client that ${name} is disconnected, and does not crowd out a node`, async () => {
+test("unauthenticated clients are disconnected whatever they send, and do not crowd out a node", async () => {
+  // Each kind has its own node. They run at once, because two of them wait for a timeout.
+  const runs = strangers.map(async ({ name, bytes }) => {
     const receiver = await open("n2", { peerTimeoutMs: 1000 });
     const sockets = Array.from({ length: 60 }, () => {
       const socket = connectPlain(receiver.transport.address.port, "127.0.0.1", () =>
@@ -315,10 +316,13 @@ for (const { name, bytes } of strangers) {
     });
     const caller = await open("n1");
     await connect(caller, "n2", receiver.address.peerUrl);
-    await until(() => sockets.every((socket) => socket.destroyed || socket.readableEnded));
-    expect(caller.transport.stats().get(n2)?.connected).toBe(true);
+    await until(`a client that ${name} is disconnected`, () =>
+      sockets.every((socket) => socket.destroyed || socket.readableEnded),
+    );
+    expect(caller.transport.stats().get(n2)?.connected, name).toBe(true);
   });
-}
+  await Promise.all(runs);
+});
 
 const bothCas = `${lab.cert}\n${foreign.cert}`;
 

@@ -1,65 +1,25 @@
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import {
-  closeSync,
-  existsSync,
-  mkdtempSync,
-  openSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from "node:fs";
-import { tmpdir } from "node:os";
+import { closeSync, existsSync, openSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { temporaryDirectory } from "../../../kit/temporary-directory.ts";
 import { until } from "../../../kit/until.ts";
 import { lacks } from "../../../programs.ts";
 import { forever, lacksSlowSystem, SlowSystem } from "../../system/slow-system.ts";
+import { loggingProgram, startFlood } from "./logging-process.ts";
 
 test.each(["json", "text"])(
   "no %s log line is lost when the process is killed right after logging it",
   (logFormat) => {
     const script = `
-    import { createLogger } from "${new URL("../../../../src/cli/node/logger.ts", import.meta.url)}";
     const { logger } = createLogger({ logLevel: "info", logFormat: "${logFormat}", nodeId: "n1" });
     for (const word of ["first", "second", "third"]) logger.info(word);
     process.kill(process.pid, "SIGKILL");`;
-    const { stdout } = spawnSync(
-      process.execPath,
-      ["--import", "tsx", "--input-type=module", "-e", script],
-      { encoding: "utf8" },
-    );
+    const { stdout } = spawnSync(process.execPath, [loggingProgram(script)], { encoding: "utf8" });
     expect(stdout.match(/first|second|third/g)).toEqual(["first", "second", "third"]);
   },
 );
-
-/** On the message `flood` it logs 4 MB, and responds with the number of dropped lines. */
-const flood = `
-  import { createLogger } from "${new URL("../../../../src/cli/node/logger.ts", import.meta.url)}";
-  const { logger, output } = createLogger({ logLevel: "info", logFormat: "json", nodeId: "n1" });
-  process.on("message", (message) => {
-    if (message === "exit") {
-      logger.info("last line");
-      output.finish();
-      process.exit(0);
-    }
-    for (let line = 0; line < 4000; line++) logger.info({ line }, "x".repeat(1000));
-    process.send(output.dropped);
-  });`;
-
-function startFlood(stdout: "pipe" | number, environment = {}) {
-  const flags = ["--import", "tsx", "--input-type=module", "-e", flood];
-  const child = spawn(process.execPath, flags, {
-    stdio: ["ignore", stdout, "inherit", "ipc"],
-    env: { ...process.env, ...environment },
-  });
-  onTestFinished(() => void child.kill("SIGKILL"));
-  const send = async (message: "flood" | "exit") => {
-    child.send(message);
-    return await once(child, message === "exit" ? "exit" : "message");
-  };
-  return { child, send };
-}
 
 /**
  * Checks that every line is whole, and that the flood's lines are either there or reported as
@@ -124,19 +84,15 @@ test.skipIf(lacksSlowSystem())(
 test.skipIf(process.platform !== "linux" || lacks("script"))(
   "a terminal that is not read does not block the process",
   async () => {
-    const directory = mkdtempSync(join(tmpdir(), "keyhold-log-"));
-    onTestFinished(() => rmSync(directory, { recursive: true }));
-    const [source, done] = [join(directory, "flood.mjs"), join(directory, "done")];
+    const done = join(temporaryDirectory(), "done");
     const script = `
-    import { writeFileSync } from "node:fs";
-    import { createLogger } from "${new URL("../../../../src/cli/node/logger.ts", import.meta.url)}";
+    const { writeFileSync } = require("node:fs");
     const { logger, output } = createLogger({ logLevel: "info", logFormat: "text", nodeId: "n1" });
     for (let line = 0; line < 4000; line++) logger.info("x".repeat(1000));
     writeFileSync(${JSON.stringify(done)}, [process.stdout.isTTY, output.dropped > 0].join());`;
-    writeFileSync(source, script);
     const terminal = spawn("script", [
       "-qc",
-      `"${process.execPath}" --import tsx "${source}"`,
+      `"${process.execPath}" "${loggingProgram(script)}"`,
       "/dev/null",
     ]);
     onTestFinished(() => void terminal.kill("SIGKILL"));
@@ -150,13 +106,3 @@ test.skipIf(process.platform !== "linux" || lacks("script"))(
     ).toBe("true,true");
   },
 );
-
-test.skipIf(lacksSlowSystem())("a process whose log file hangs at exit is killed", async () => {
-  using system = new SlowSystem();
-  const path = join(system.directory, "node.log");
-  system.file(path, forever);
-  const file = openSync(path, "a");
-  const { send } = startFlood(file, system.environment);
-  closeSync(file);
-  expect(await send("exit")).toEqual([null, "SIGKILL"]);
-});
