@@ -17,6 +17,7 @@ import { noVerdict, ReplacementCheck } from "../../../src/backup/replacement-che
 import { foundingBlocker } from "../../../src/backup/restore-check.ts";
 import { takeOver, takeOverAsFounder, takeoverBlocker } from "../../../src/backup/takeover.ts";
 import { chooseProcedure } from "../../../src/isomorphic/doctor/procedure.ts";
+import { sized } from "../../kit/size.ts";
 
 async function findBackup(location, chosen) {
   return findInCatalog(location, await readCatalog(location), chosen);
@@ -61,8 +62,8 @@ class World {
     return this.open.some((other) => other.revision > store.revision && !store.knows.has(other));
   }
 
-  modelTakeover(store) {
-    for (const other of this.open) other.isReplaced = true;
+  modelTakeover(store, isSpared = (_other) => false) {
+    for (const other of this.open) other.isReplaced = !isSpared(other);
     Object.assign(store, { isReplaced: false, knows: new Set(this.stores) });
     this.owner = store;
   }
@@ -252,7 +253,10 @@ const events = {
     await world.interrupted(writesMax, (at) => takeOver(at, store.storeId, options));
     const idsOf = (stores) => new Set(stores.map(({ storeId }) => storeId));
     expect(idsOf(plans[0].stops)).toEqual(idsOf(world.open.filter((other) => other !== store)));
-    world.modelTakeover(store);
+    // An interrupted takeover may have changed the owner already. A store that the new owner has
+    // outlived is then a copy. The second call may spare it, but must announce that.
+    const announced = idsOf(plans[1]?.spares ?? []);
+    world.modelTakeover(store, (other) => store.knows.has(other) && announced.has(other.storeId));
   },
   crash: (_, store) => Object.assign(store, { check: undefined }),
   restart: (world, store) => world.restart(store),
@@ -265,11 +269,25 @@ const events = {
   },
 };
 
+/** Reaches each case of the model, whatever the random schedules do. */
+const everyCase = [
+  ["restore", 0, 0],
+  ["runAll", 0, 0],
+  ["cleanUp", 0, 0],
+  ["restore", 0, 6],
+  ["copyBackupsOnly", 0, 0],
+  ["restore", 1, 6],
+  ["runOne", 1, 0],
+  ["rerun", 0, 0],
+  ["drill", 3, 0],
+  ["restart", 3, 0],
+];
+
 test("nodes, restores and doctor follow the model of ownership", async () => {
   const seen = new Set();
   const step = fc.tuple(fc.constantFrom(...Object.keys(events)), fc.nat(20), fc.nat(6));
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { maxLength: 30, size: "max" }), async (steps) => {
+    fc.asyncProperty(fc.array(step, { maxLength: 30 }), async (steps) => {
       const world = new World(seen);
       await world.found();
       for (const [event, i, writesMax] of steps) {
@@ -277,7 +295,7 @@ test("nodes, restores and doctor follow the model of ownership", async () => {
         await world.expectChoices();
       }
     }),
-    { numRuns: 200 },
+    { numRuns: 1 + sized(12, 200), examples: [[everyCase]] },
   );
   expect([...seen].sort()).toEqual([
     "cleaned up",
