@@ -1,7 +1,6 @@
 import { expect, test } from "vitest";
 import { anyone } from "../../../src/machine/caller.ts";
 import { StagedTables } from "../../../src/machine/state/staged-tables.ts";
-import { toLogIndex } from "../../../src/raft/types.ts";
 import { Authorizer } from "../../../src/service/authorization.ts";
 import { StateReader } from "../../../src/service/reads/state-reader.ts";
 import { MemoryTables } from "../../contracts/memory-tables.ts";
@@ -28,7 +27,7 @@ test("a cached entry does not retain the request that its key was sliced from", 
   const access = new Authorizer({ tables, readIndex: () => undefined }, clock);
   const scheduler = { charge: () => undefined };
   const present = new StateReader(
-    { tables, appliedIndex: toLogIndex(1), appliedAtMs: 0 },
+    { tables, appliedAtMs: 0 },
     { clock, scheduler, authorizer: access },
   );
   const read = (key: string) =>

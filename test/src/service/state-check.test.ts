@@ -183,7 +183,7 @@ describe("a replica that a majority contradicts", () => {
       expect(await node.execute(make.put("b", "v"), call)).toEqual(recovering);
       expect(node.openSnapshot([], call)).toEqual(recovering);
       expect(
-        node.openWatch({ ...call, targets: [], afterRevision: null, onReady: () => undefined }),
+        node.openWatch({ ...call, targets: [], from: null, onReady: () => undefined }),
       ).toEqual(recovering);
       await test.cluster.tick(30);
       const checks = readinessOf(node.status(), {

@@ -1,7 +1,6 @@
 import { expect, test } from "vitest";
 import type { Caller } from "../../../src/machine/caller.ts";
 import { StagedTables } from "../../../src/machine/state/staged-tables.ts";
-import { toLogIndex } from "../../../src/raft/types.ts";
 import { Authorizer } from "../../../src/service/authorization.ts";
 import { StateReader } from "../../../src/service/reads/state-reader.ts";
 import { MemoryTables } from "../../contracts/memory-tables.ts";
@@ -30,7 +29,7 @@ test("a cached entry is shared by all callers for as long as they may read it", 
   const looks: unknown[] = [];
   const scheduler = { charge: (cost: unknown) => void looks.push(cost) };
   const present = new StateReader(
-    { tables, appliedIndex: toLogIndex(1), appliedAtMs: 0 },
+    { tables, appliedAtMs: 0 },
     { clock, scheduler, authorizer: access },
   );
   const read = (caller: Caller) =>
