@@ -6,6 +6,7 @@ import {
   jsonAsWritten,
   spelledValues,
 } from "../../../src/base/exact-json.ts";
+import { sized } from "../../kit/size.ts";
 
 const inexact = [
   "12345678901234567890",
@@ -109,7 +110,7 @@ test("a value is found exactly if JavaScript would respell its number", () => {
     const stored = spelledValues(body, 1, 1)[0]?.text ?? exactJson.stringify(exactJson.parse(text));
     expect([stored, jsonAsWritten.stringify(jsonAsWritten.parse(text))]).toEqual([text, text]);
   };
-  fc.assert(fc.property(number, isFound), { numRuns: 2_000, seed: 1 });
+  fc.assert(fc.property(number, isFound), { numRuns: sized(500, 2_000) });
 });
 
 test("spelled values are found by their path, and the last of two members with one name wins", () => {

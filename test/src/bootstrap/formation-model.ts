@@ -252,12 +252,14 @@ function afterResponse(
   return { responses: withResponse(formationOf(world, who), idAt(whom), response).responses };
 }
 
+const allMembers = Array.from({ length: 9 }, (_, index) => ({
+  id: toNodeId(`n${index}`),
+  peerUrl: `p${index}`,
+  apiUrl: `a${index}`,
+}));
+
 function planOf(size: number, who: number, instanceId: string): FormationPlan {
-  const members = Array.from({ length: size }, (_, index) => ({
-    id: idAt(index),
-    peerUrl: `p${index}`,
-    apiUrl: `a${index}`,
-  }));
+  const members = allMembers.slice(0, size);
   return { self: idAt(who), instanceId, clusterName: "c", members };
 }
 
@@ -293,7 +295,7 @@ function speaks(node: Node): boolean {
 }
 
 function idAt(index: number): NodeId {
-  return toNodeId(`n${index}`);
+  return allMembers[index].id;
 }
 
 function byId([a]: readonly [string, unknown], [b]: readonly [string, unknown]): number {

@@ -7,6 +7,7 @@ import { describe, expect, test } from "vitest";
 import {
   admissionError,
   beginFormation,
+  clusterIdOf,
   clusterInfoResponseOf,
   decide,
   type Formation,
@@ -17,6 +18,7 @@ import {
   withResponse,
 } from "../../../src/bootstrap/formation.ts";
 import { toNodeId } from "../../../src/raft/types.ts";
+import { sized } from "../../kit/size.ts";
 import {
   type Action,
   firstWorld,
@@ -32,6 +34,8 @@ import {
 type Bounds = {
   readonly size: number;
   readonly wipes: number;
+  /** The only node that may be wiped. Default: any. */
+  readonly wiped?: number;
   readonly restores: number;
   readonly crashes: number;
   /**
@@ -39,9 +43,6 @@ type Bounds = {
    */
   readonly late: boolean;
 };
-
-/** SEED replays the random schedules. */
-const seed = process.env["SEED"] === undefined ? {} : { seed: Number(process.env["SEED"]) };
 
 type Visit = { readonly world: World; readonly left: Bounds };
 
@@ -78,7 +79,8 @@ function nextVisits({ world, left }: Visit, rules: Rules): readonly Visit[] {
   for (const who of ids) {
     add({ kind: "act", who });
     if (left.crashes > 0) add({ kind: "crash", who }, { ...left, crashes: left.crashes - 1 });
-    if (left.wipes > 0) add({ kind: "wipe", who }, { ...left, wipes: left.wipes - 1 });
+    if (left.wipes > 0 && who === (left.wiped ?? who))
+      add({ kind: "wipe", who }, { ...left, wipes: left.wipes - 1 });
     if (left.restores > 0) add({ kind: "restore", who }, { ...left, restores: left.restores - 1 });
     for (const whom of ids) {
       if (who === whom) continue;
@@ -98,7 +100,11 @@ function nextVisits({ world, left }: Visit, rules: Rules): readonly Visit[] {
 }
 
 function dropInFlight(world: World): World {
-  return { ...world, nodes: world.nodes.map((node) => ({ ...node, inFlight: new Map() })) };
+  // An unchanged node keeps its identity, by which `textOf` caches.
+  const nodes = world.nodes.map((node) =>
+    node.inFlight.size === 0 ? node : { ...node, inFlight: new Map() },
+  );
+  return { ...world, nodes };
 }
 
 const actions = (size: number): fc.Arbitrary<readonly Action[]> => {
@@ -107,15 +113,26 @@ const actions = (size: number): fc.Arbitrary<readonly Action[]> => {
     fc.record({ kind: fc.constantFrom(...kinds), who });
   const between = fc.record({ kind: fc.constantFrom("ask", "deliver", "lose"), who, whom: who });
   const talk = fc.record({ kind: fc.constantFrom("ask", "deliver"), who, whom: who });
-  return fc.array(
-    fc.oneof(
-      { weight: 30, arbitrary: talk as fc.Arbitrary<Action> },
-      { weight: 3, arbitrary: between as fc.Arbitrary<Action> },
-      { weight: 15, arbitrary: alone("act") as fc.Arbitrary<Action> },
-      { weight: 2, arbitrary: alone("crash", "wipe", "restore") as fc.Arbitrary<Action> },
-    ),
-    { minLength: 20, maxLength: 200 },
-  );
+  // Single messages alone almost never take five nodes as far as opening.
+  const round = who.map((asker): Action[] => [
+    ...[...Array(size).keys()].flatMap((whom): Action[] => [
+      { kind: "ask", who: asker, whom },
+      { kind: "deliver", who: asker, whom },
+    ]),
+    { kind: "act", who: asker },
+  ]);
+  const schedule = (roundWeight: number) =>
+    fc.array(
+      fc.oneof(
+        { weight: 30, arbitrary: talk },
+        { weight: 3, arbitrary: between },
+        { weight: 15, arbitrary: alone("act") },
+        { weight: 2, arbitrary: alone("crash", "wipe", "restore") },
+        { weight: roundWeight, arbitrary: round },
+      ),
+      { minLength: 20, maxLength: 200 },
+    );
+  return fc.oneof(schedule(0), schedule(30)).map((drawn) => drawn.flat());
 };
 
 const everyOpen = ({ nodes }: World) => nodes.every(({ open }) => open !== null);
@@ -126,13 +143,16 @@ describe("every schedule", () => {
       explore({ size: 2, wipes: 1, restores: 1, crashes: 1, late: true }, realRules),
     ).toBeGreaterThan(1000);
     expect(
-      explore({ size: 2, wipes: 3, restores: 1, crashes: 0, late: false }, realRules),
+      explore({ size: 2, wipes: sized(2, 3), restores: 1, crashes: 0, late: false }, realRules),
     ).toBeGreaterThan(1000);
   });
 
   test("of three nodes is safe with a wiped data directory", () => {
     expect(
-      explore({ size: 3, wipes: 1, restores: 0, crashes: 0, late: false }, realRules),
+      explore(
+        { size: 3, wipes: 1, wiped: sized(1, undefined), restores: 0, crashes: 0, late: false },
+        realRules,
+      ),
     ).toBeGreaterThan(1000);
   });
 
@@ -162,7 +182,7 @@ describe("random schedules", () => {
           for (const action of schedule) world = step(world, action, realRules);
           settle(world, realRules);
         }),
-        { numRuns: 500, ...seed },
+        { numRuns: sized(40, 1000) },
       );
     });
   }
@@ -346,6 +366,30 @@ describe("the message for the operator", () => {
     );
     expect(message).toContain(
       'n2: "d" of n1=http://n1:7101|http://n1:7001,n2=http://n2:7101|http://n2:7001. Give',
+    );
+  });
+
+  test.each(members)("reports a formed cluster that differs only in $id", (member) => {
+    const set = { n1: "a", n2: "b", n3: "c" };
+    const textFor = (address: object, first = set) => {
+      const addresses = Object.fromEntries(
+        members.map((one) => [one.id, one === member ? { ...one, ...address } : one]),
+      );
+      const cluster = {
+        kind: "established",
+        clusterId: clusterIdOf("c", first),
+        membership: { addresses, removed: [] },
+        first,
+        instances: first,
+        removed: [],
+      };
+      return textOfOrder(withResponse(lockedOn(begin, set), n2, cluster));
+    };
+    expect(textFor({})).toBe("open");
+    expect(textFor({ peerUrl: "http://other:7101" })).toContain("addresses differ");
+    expect(textFor({ apiUrl: "http://other:7001" })).toContain("addresses differ");
+    expect(textFor({}, { ...set, [member.id]: "other" })).toContain(
+      member.id === n1 ? "a different data directory" : "it is an old copy",
     );
   });
 

@@ -9,6 +9,7 @@ import { IncarnationRegister, type PeerContext } from "../../../src/bootstrap/in
 import { type NodeId, toNodeId } from "../../../src/raft/types.ts";
 import { historyLengthMax, withIncarnation } from "../../../src/storage/incarnation-history.ts";
 import type { Incarnation, PeerIncarnation } from "../../../src/transport/incarnation.ts";
+import { sized } from "../../kit/size.ts";
 import { DirectoryHistory } from "./incarnation-history.ts";
 
 const n2 = toNodeId("n2");
@@ -102,7 +103,7 @@ describe("an incarnation", () => {
         }
       },
     );
-    fc.assert(property, { numRuns: 30 });
+    fc.assert(property, { numRuns: sized(10, 30) });
   });
 
   test("is accepted by its number by a peer that missed more incarnations than the history holds", () => {
@@ -213,7 +214,7 @@ test("no peer accepts two incarnations of one directory at once, or one that doe
       const world = new CopyWorld();
       for (const [activeMs, played] of schedule.entries()) world.play(played, activeMs);
     }),
-    { numRuns: 2000 },
+    { numRuns: sized(300, 2000) },
   );
 });
 
@@ -226,14 +227,11 @@ test("a directory that runs alone is never rejected permanently, whenever it sto
     "restartPeer",
   );
   fc.assert(
-    fc.property(
-      fc.array(step(kinds), { maxLength: 10 * historyLengthMax, size: "max" }),
-      (schedule) => {
-        const world = new CopyWorld();
-        for (const played of schedule) world.play({ ...played, copy: 0 }, 0);
-        expect(world.rejectedPermanently).toBe(0);
-      },
-    ),
+    fc.property(fc.array(step(kinds), { maxLength: 10 * historyLengthMax }), (schedule) => {
+      const world = new CopyWorld();
+      for (const played of schedule) world.play({ ...played, copy: 0 }, 0);
+      expect(world.rejectedPermanently).toBe(0);
+    }),
     { numRuns: 50 },
   );
 });

@@ -87,6 +87,21 @@ test("an approval stops at a later change, shows it, and succeeds once that has 
   expect(await valuesUnder("p/hot/")).toEqual({ gone: 2, pool: { size: 40, timeoutMs: 500 } });
 });
 
+test("an approval stops unless the newest change of every key has been seen", async () => {
+  const keys = ["p/each/a", "p/each/b", "p/each/c"];
+  const id = await propose("ann", keys.map((key) => `${key} 1`).join(" "));
+  for (const key of keys) await put(key, 2);
+  let shown = await outputOf("bob", `request show ${id}`);
+  for (const key of keys) {
+    await put(key, 3);
+    const { status, stderr } = await run("bob", commandIn(shown, "approve"));
+    expect(status, key).toBe(4);
+    shown = stderr;
+  }
+  await outputOf("bob", commandIn(shown, "approve"));
+  expect(await valuesUnder("p/each/")).toEqual({ a: 1, b: 1, c: 1 });
+});
+
 test("the proposer brings a request up to date with the command that show prints", async () => {
   const key = "p/fresh/a\u200b";
   const id = await propose("ann", `${key} 2`);

@@ -1,4 +1,5 @@
 import fc from "fast-check";
+import { protections } from "../../../src/base/protections.ts";
 import type { Origin } from "../../../src/machine/audit.ts";
 import {
   type Grant,
@@ -140,10 +141,7 @@ const rows: Rows = {
     },
     { noNullPrototype: true },
   ),
-  configDelete: fc.record(
-    { key: name, precondition, guard },
-    { requiredKeys: ["key", "precondition"] },
-  ),
+  configDelete: fc.record({ key: name, precondition }),
   configDeleteRange: fc.record({
     prefix: text,
     from: text,
@@ -197,17 +195,13 @@ const rows: Rows = {
       ),
     ),
   }),
-  reviewDecide: fc.record(
-    {
-      seen: byKey({ revision: fc.option(count.map(toRevision)) }),
-      state: fc.constantFrom("approved", "rejected", "withdrawn"),
-      revision: count.map(toRevision),
-      size: fc.integer({ min: 1, max: 64 }),
-      reason: textOrNull,
-      changes: byKey({ value: fc.option(fc.uint8Array()) }),
-    },
-    { requiredKeys: ["state", "revision", "size", "reason", "changes"] },
-  ),
+  reviewDecide: fc.record({
+    state: fc.constantFrom("approved", "rejected", "withdrawn"),
+    revision: count.map(toRevision),
+    size: fc.integer({ min: 1, max: 64 }),
+    reason: textOrNull,
+    changes: byKey({ value: fc.option(fc.uint8Array()) }),
+  }),
   configPurge: fc.record({
     key: name,
     versions: fc.array(
@@ -246,50 +240,33 @@ const rows: Rows = {
     owner: textOrNull,
   }),
   lockProclaim: fc.record({ name, leaseId, fence: count.map(toFence), owner: textOrNull }),
-  configAdd: fc.record(
-    {
-      guard,
-      key: name,
-      by: signed,
-      min: signed,
-      max: signed,
-      precondition,
-      leaseId: fc.option(leaseId),
-      comment: textOrNull,
-    },
-    { requiredKeys: ["key", "by", "min", "max", "precondition", "leaseId", "comment"] },
-  ),
-  transaction: fc.record(
-    {
-      conditions: fc.array(condition, { maxLength: 5 }),
-      writes,
-      otherwise: writes,
-      guard,
-    },
-    { requiredKeys: ["conditions", "writes", "otherwise"] },
-  ),
+  configAdd: fc.record({
+    key: name,
+    by: signed,
+    min: signed,
+    max: signed,
+    precondition,
+    leaseId: fc.option(leaseId),
+    comment: textOrNull,
+  }),
+  transaction: fc.record({
+    conditions: fc.array(condition, { maxLength: 5 }),
+    writes,
+    otherwise: writes,
+  }),
   leaseGrant: fc.record({ ttlMs, owner: textOrNull }),
   leaseRevoke: fc.record({ leaseId }),
   leaseRenew: fc.record({ leaseIds: fc.array(leaseId, { maxLength: 40 }) }),
-  lockAcquire: fc.record(
-    {
-      name,
-      lease,
-      waitMs: fc.nat(86_400_000),
-      owner: textOrNull,
-      limit: fc.oneof(fc.constant(1), fc.integer({ min: 2, max: 100 })),
-      others: fc.array(name, { minLength: 1, maxLength: 31 }),
-      reentryKey: identityName,
-      lockDelayMs: fc.integer({ min: 1, max: 60_000 }),
-    },
-    { requiredKeys: ["name", "lease", "waitMs", "owner", "limit"] },
-  ),
+  lockAcquire: fc.record({
+    name,
+    lease,
+    waitMs: fc.nat(86_400_000),
+    owner: textOrNull,
+    limit: fc.oneof(fc.constant(1), fc.integer({ min: 2, max: 100 })),
+  }),
   lockRelease: fc.record({ name, leaseId, fence: count.map(toFence) }),
   lockCancel: fc.record({ name, ticket: count.map(toTicket) }),
-  lockBreak: fc.record(
-    { name, reason: name, fence: count.map(toFence) },
-    { requiredKeys: ["name"] },
-  ),
+  lockBreak: fc.record({ name }),
   lockAsk: fc.record({ name, by: textOrNull, reason: textOrNull }),
   jobPut: fc.record({ name, schedule }),
   jobStart: fc.record({
@@ -345,13 +322,42 @@ const rows: Rows = {
   }),
 };
 
+const override = name;
+const seen = byKey({ revision: fc.option(count.map(toRevision)) });
+
+/** The fields that a body may lack. */
+const optionalFields: { readonly [Kind in keyof Rows]?: Record<string, fc.Arbitrary<unknown>> } = {
+  configPut: { guard, override },
+  configDelete: { guard, override },
+  configDeleteRange: { inParts: fc.constant(true), override },
+  configAdd: { guard, override },
+  transaction: { guard, override },
+  rolloutStart: { override },
+  rolloutEnd: { override },
+  reviewPropose: { seen },
+  reviewDecide: { seen },
+  lockAcquire: {
+    others: fc.array(name, { minLength: 1, maxLength: 31 }),
+    reentryKey: identityName,
+    lockDelayMs: fc.integer({ min: 1, max: 60_000 }),
+  },
+  lockBreak: { reason: name, fence: count.map(toFence) },
+  memberHello: { protections: fc.subarray([...protections], { minLength: 1 }) },
+};
+
 export const arbitraryKinds = Object.keys(rows);
 
-/** A random body of any kind. */
-export const arbitraryBody: fc.Arbitrary<CommandBody> = fc.oneof(
-  ...Object.entries(rows).map(([kind, row]) =>
-    row.map((fields) => ({ kind, ...fields }) as CommandBody),
-  ),
+/** A random body of `kind`. */
+export function arbitraryBodyOf(kind: CommandBody["kind"]): fc.Arbitrary<CommandBody> {
+  return fc
+    .tuple(rows[kind], fc.record(optionalFields[kind] ?? {}, { requiredKeys: [] }))
+    .map(([required, optional]) => ({ kind, ...required, ...optional }) as CommandBody);
+}
+
+/** The requests that a command must follow. */
+export const arbitraryOrder: fc.Arbitrary<Pick<NewCommand, "follows">> = fc.oneof(
+  fc.constant({}),
+  fc.record({ follows: fc.array(fc.uuid(), { minLength: 1, maxLength: 16 }) }),
 );
 
 /** A command's origin for the audit log. */

@@ -15,13 +15,16 @@ import { isAudited, kindsByTag } from "../../../src/machine/commands/table.ts";
 import { toRevision } from "../../../src/machine/types.ts";
 import { toLogIndex } from "../../../src/raft/types.ts";
 import { seededRandom } from "../../chaos/fuzz/frames.ts";
+import { seed } from "../../kit/replay.ts";
+import { sized } from "../../kit/size.ts";
 import { bytes, make } from "../machine/machine-fixture.ts";
 import {
-  arbitraryBody,
+  arbitraryBodyOf,
   arbitraryCaller,
   arbitraryCheck,
   arbitraryKinds,
   arbitraryName,
+  arbitraryOrder,
   arbitraryOrigin,
 } from "./arbitrary-command.ts";
 
@@ -50,30 +53,32 @@ describe("encoding and decoding", () => {
     expect(arbitraryKinds.toSorted()).toEqual(kindsByTag.toSorted());
   });
 
-  test("every command survives a round trip", () => {
+  test.each(kindsByTag)("every %s survives a round trip", (kind) => {
     fc.assert(
       fc.property(
         fc.option(arbitraryName),
-        arbitraryBody,
+        arbitraryBodyOf(kind),
         arbitraryCaller,
         arbitraryCheck,
+        arbitraryOrder,
         fc.option(arbitraryOrigin),
-        (by, body, caller, check, from) => {
+        (by, body, caller, check, order, from) => {
           const origins = from === null || !isAudited(body) ? {} : { origin: from };
           const { request, ...read } = decodeCommand(
             encodeCommand({
               caller,
               request: by,
               ...check,
+              ...order,
               body,
               ...(from === null ? {} : { origin: from }),
             }),
           );
-          expect(read).toStrictEqual({ body, ...check, caller, ...origins });
+          expect(read).toStrictEqual({ body, ...check, ...order, caller, ...origins });
           expect(request).toStrictEqual(by && { ...by, fingerprint: request?.fingerprint });
         },
       ),
-      { numRuns: 2000 },
+      { numRuns: sized(8, 60) },
     );
   });
 
@@ -129,10 +134,9 @@ describe("encoding and decoding", () => {
       const written = encodeCommand({ caller: null, request: null, body: { ...put, value } });
       value.fill(2);
       encodeCommand({ caller: null, request: null, body: make.put("other", "3") });
-      expect(decodeCommand(written).body).toEqual({
-        ...put,
-        value: new Uint8Array(length).fill(1),
-      });
+      const { body } = decodeCommand(written);
+      expect(body).toEqual({ ...put, value: expect.any(Uint8Array) });
+      expect(Buffer.compare(body.value, new Uint8Array(length).fill(1))).toBe(0);
     }
   });
 
@@ -219,11 +223,11 @@ const wrong: readonly { readonly name: string; readonly body: object; readonly f
     body: { ...make.release("a", "l1", 1), fence: "1" },
     field: "body.fence",
   },
-  {
-    name: "one wrong id among lease ids",
-    body: { kind: "leaseRenew", leaseIds: ["l1", 2] },
+  ...[0, 1, 2].map((at) => ({
+    name: `a wrong lease id at index ${at} of three`,
+    body: { kind: "leaseRenew", leaseIds: ["l1", "l2", "l3"].with(at, 2 as never) },
     field: "body.leaseIds",
-  },
+  })),
   {
     name: "too many renewals",
     body: { kind: "leaseRenew", leaseIds: Array(1001).fill("l1") },
@@ -369,11 +373,11 @@ const hostile: readonly {
     bytes: raw(tokenCreate, "t", "p", "short"),
     message: "body.digest is not a string of 43",
   },
-  {
-    name: "a transaction that writes a key twice",
-    bytes: raw(transaction, 0, 2, 1, "k", 1, "k", 0, 0),
+  ...["kka", "kak", "akk"].map(([first, second, third]) => ({
+    name: `a transaction that writes ${first}, ${second} and ${third}`,
+    bytes: raw(transaction, 0, 3, 1, first, 1, second, 1, third, 0, 0),
     message: "body.writes is not of different keys",
-  },
+  })),
   {
     name: "neither a name nor none",
     bytes: raw(lockBreak, "a", 2),
@@ -395,12 +399,17 @@ describe("the decoder rejects", () => {
   }
 
   test("random bytes that are not a canonical encoding", () => {
+    // Only short runs of small numbers have a chance to decode.
+    const plausible = fc
+      .array(fc.constantFrom(0, 0, 1, 1, 2, 97, 128, 129), { maxLength: 5 })
+      .map((fields) => [...fields, 0]);
+    const content = fc.oneof(fc.uint8Array({ maxLength: 60 }), plausible);
     fc.assert(
-      fc.property(fc.uint8Array({ maxLength: 60 }), fc.nat(9), (random, kind) => {
+      fc.property(content, fc.nat(kindsByTag.length - 1), (random, kind) => {
         const written = Uint8Array.of(2, kind, ...random);
         if (holdsCommand(written)) expectCanonical(written);
       }),
-      { numRuns: 5_000 },
+      { numRuns: sized(2_000, 40_000) },
     );
   });
 
@@ -413,27 +422,26 @@ describe("the decoder rejects", () => {
     onTestFinished(() => {
       Error.stackTraceLimit = stackTraceLimit;
     });
-    const random = seededRandom(1);
+    const random = seededRandom(seed);
     const below = (end: number) => Math.floor(random() * end);
-    const samples = fc.sample(fc.tuple(fc.option(arbitraryName), arbitraryBody), {
-      numRuns: 400,
-      seed: 1,
-    });
-    const originals = samples
-      .map(([by, body]) => encodeCommand({ caller: null, request: by, body }))
-      .filter(({ byteLength }) => byteLength < 400);
+    const originals = kindsByTag.flatMap((kind) =>
+      fc
+        .sample(fc.tuple(fc.option(arbitraryName), arbitraryBodyOf(kind)), sized(3, 12))
+        .map(([by, body]) => encodeCommand({ caller: null, request: by, body })),
+    );
+    const rounds = sized(5_000, 100_000);
     let taken = 0;
-    for (let round = 0; round < 100_000; round += 1) {
+    for (let round = 0; round < rounds; round += 1) {
       const written = Uint8Array.from(originals[round % originals.length] ?? []);
       for (let changes = 1 + below(3); changes > 0; changes -= 1)
         written[1 + below(written.byteLength - 1)] = below(256);
       if (!holdsCommand(written)) continue;
       taken += 1;
-      if (taken % 20 === 0) expectCanonical(written);
+      expectCanonical(written);
     }
     // Both outcomes occur: most mutations of text stay valid, and most mutations of lengths do not.
-    expect(taken).toBeGreaterThan(10_000);
-    expect(taken).toBeLessThan(90_000);
+    expect(taken).toBeGreaterThan(0.1 * rounds);
+    expect(taken).toBeLessThan(0.9 * rounds);
   });
 });
 

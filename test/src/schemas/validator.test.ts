@@ -3,6 +3,7 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { z } from "zod";
 import { compileSchema } from "../../../src/schemas/validator.ts";
+import { sized } from "../../kit/size.ts";
 
 const draft07 = "http://json-schema.org/draft-07/schema#";
 const textOf = (schema: unknown) => (typeof schema === "string" ? schema : JSON.stringify(schema));
@@ -62,7 +63,7 @@ describe("numbers are compared with every digit", () => {
         ]).toEqual([offset <= 0n, offset === 0n, value % step === 0n]);
       },
     );
-    fc.assert(property, { seed: 1, numRuns: 150 });
+    fc.assert(property, { numRuns: 150 });
   });
 });
 
@@ -317,6 +318,6 @@ describe("schemas that earlier releases stored for Ajv keep their meaning", () =
           expect(ours(Buffer.from(JSON.stringify(one))) === null).toBe(theirs(one));
       },
     );
-    fc.assert(property, { seed: 1, numRuns: 200 });
+    fc.assert(property, { numRuns: sized(60, 200) });
   });
 });

@@ -112,11 +112,11 @@ test.each([
     bytes: encodeBatch([put, pair]),
     message: "the layout of a command is not",
   },
-  {
-    name: "a command that is not batchable",
-    bytes: encodeBatch([put, encode(make.breakLock("n"))]),
+  ...[0, 1, 2].map((at) => ({
+    name: `an unbatchable command at index ${at}`,
+    bytes: encodeBatch([put, put, put].with(at, encode(make.breakLock("n")))),
     message: "allowed in a batch",
-  },
+  })),
 ])("a batch with $name is malformed", ({ bytes, message }) => {
   expect(() => decodeCommands(bytes)).toThrow(message);
 });

@@ -6,8 +6,8 @@ import { MachineFixture } from "../machine/machine-fixture.ts";
 
 function start() {
   const predecessors = new Predecessors(new MachineFixture().tables);
-  const follow = (requestId: string, id: string) => {
-    const successor = { requestId, follows: [id], caller: thisNode, proposedAfter: 0 };
+  const follow = (requestId: string, ...follows: string[]) => {
+    const successor = { requestId, follows, caller: thisNode, proposedAfter: 0 };
     const ended = predecessors.wait(successor, 1_000).then((may) => (may ? "goes" : "fails"));
     return Promise.race([ended, setImmediate("waits")]);
   };
@@ -45,3 +45,15 @@ test("only the latest rejections are remembered", async () => {
   for (let i = 0; i < 2_000; i++) predecessors.rejected(`${i}`);
   expect([await follow("a", "0"), await follow("b", "1999")]).toEqual(["waits", "fails"]);
 });
+
+test.each(["a", "b", "c"])(
+  "a write that follows a, b and c waits while only %s is missing",
+  async (missing) => {
+    const { predecessors, follow } = start();
+    for (const id of ["a", "b", "c"]) if (id !== missing) predecessors.proposed(id);
+    expect(await follow("d", "a", "b", "c")).toBe("waits");
+    const next = follow("e", "a", "b", "c");
+    predecessors.proposed(missing);
+    expect(await next).toBe("goes");
+  },
+);

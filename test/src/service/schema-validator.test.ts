@@ -24,6 +24,22 @@ test("each branch of a transaction checks existing values against its own schema
   expect(examined).toMatchObject({ violations: [{ key: "p/a", message: "must be number" }] });
 });
 
+describe.each(["p/a", "p/b", "p/c"])("among three values, a violation in %s", (key) => {
+  const writes = make.transaction([], { "p/a": "1", "p/b": "1", "p/c": "1", [key]: '"text"' });
+  const schema = make.put("_schemas/p/", numbers);
+
+  test.each([
+    ["the values", schema, writes],
+    ["the schema", writes, schema],
+  ])("is found by the write of %s", async (_, earlier, body) => {
+    machine.do(earlier);
+    const validator = new SchemaValidator(machine.tables, checks);
+    expect(await validator.validate(body, { force: false, isWanted: () => true })).toMatchObject({
+      violations: [{ key, message: "must be number" }],
+    });
+  });
+});
+
 test("unchecked values are not violations, and a value that times out is rejected with those after it", async () => {
   machine.do(make.put("_schemas/p/", numbers));
   const slow = '"slow"';

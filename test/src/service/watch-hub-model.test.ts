@@ -8,6 +8,7 @@ import { toRevision } from "../../../src/machine/types.ts";
 import { toNodeId } from "../../../src/raft/types.ts";
 import type { Watch } from "../../../src/service/service.ts";
 import { WatchHub } from "../../../src/service/watches/watch-hub.ts";
+import { sized } from "../../kit/size.ts";
 import { selects } from "../../simulation/checks/watch-checks.ts";
 
 const names = ["", "a", "ab", "ab/c", "b", "b/\u{10000}", "b/\uffff"];
@@ -59,7 +60,8 @@ const action = fc.oneof(
     arbitrary: fc.record({
       kind: fc.constant("open" as const),
       targets: fc.array(target, { minLength: 1, maxLength: 4 }),
-      from: fc.option(fc.nat(30)),
+      /** Wraps around shortly after the current revision, because a later start is rejected. */
+      from: fc.option(fc.nat(200)),
       /** Reuses the targets of an open watch. */
       twinOf: fc.option(fc.nat()),
     }),
@@ -99,7 +101,7 @@ class World {
   #compactRevision = 0;
   readonly hub: WatchHub;
 
-  constructor(recentBatchesMax: number) {
+  constructor(recentBatchesMax: number, recentBytesMax = 1_000_000) {
     this.hub = new WatchHub({
       changeLog: {
         withPrevious: (batch) => ok(batch),
@@ -112,7 +114,7 @@ class World {
         },
       },
       recentBatchesMax,
-      recentBytesMax: 1_000_000,
+      recentBytesMax,
       soon: (task) => this.#tasks.push(task),
     });
   }
@@ -206,10 +208,11 @@ describe("the watch hub", () => {
   test("delivers the same changes as a hub that checks every watch", () => {
     fc.assert(
       fc.property(
-        fc.array(action, { maxLength: 60, size: "max" }),
+        fc.array(action, { maxLength: 60 }),
         fc.integer({ min: 1, max: 6 }),
-        (actions, recentBatchesMax) => {
-          const world = new World(recentBatchesMax);
+        fc.oneof(fc.constant(1_000_000), fc.integer({ min: 1, max: 2_000 })),
+        (actions, recentBatchesMax, recentBytesMax) => {
+          const world = new World(recentBatchesMax, recentBytesMax);
           for (const step of actions) {
             const open =
               "watch" in step && world.watches.length > 0
@@ -217,7 +220,10 @@ describe("the watch hub", () => {
                 : undefined;
             if (step.kind === "publish") world.hub.publish(world.append(step.batches));
             else if (step.kind === "open")
-              world.open(world.twin(step.twinOf) ?? step.targets, step.from);
+              world.open(
+                world.twin(step.twinOf) ?? step.targets,
+                step.from && step.from % (world.log.length + 3),
+              );
             else if (step.kind === "compact") world.compact(step.by);
             else if (step.kind === "run") world.run();
             else if (step.kind === "replace") {
@@ -248,11 +254,11 @@ describe("the watch hub", () => {
           expect(world.hub.watchesVisited).toBe(before);
         },
       ),
-      { numRuns: 200 },
+      { numRuns: sized(100, 400) },
     );
   });
 
-  const sizes = [10, 1_000, 10_000, 20_000];
+  const sizes = sized([10, 1_000], [10, 1_000, 10_000, 20_000]);
   test.each(sizes)("visits one watch for a change that one of %i matches", (count) => {
     const world = new World(10);
     for (let i = 0; i < count; i++) {

@@ -14,6 +14,7 @@ import { StagedTables } from "../../../src/machine/state/staged-tables.ts";
 import type { WatchSnapshot } from "../../../src/service/service.ts";
 import { openSnapshot } from "../../../src/service/watches/watch-snapshot.ts";
 import { MemoryTables } from "../../contracts/memory-tables.ts";
+import { sized } from "../../kit/size.ts";
 import { MachineFixture, make } from "../machine/machine-fixture.ts";
 
 type Content = {
@@ -25,6 +26,8 @@ type Content = {
 const names = ["a", "ab", "ab/c", "b", "b/\u{10000}", "b/\uffff"];
 const name = fc.constantFrom(...names);
 const leaseName = fc.integer({ min: 1, max: 30 }).map((revision) => `l${revision}`);
+/** Picks one of the leases that exist at that moment. */
+const liveLease = fc.nat(30);
 const named = fc.oneof(
   fc.record({ kind: fc.constantFrom("config" as const, "lock" as const), key: name }),
   fc.record({
@@ -34,6 +37,11 @@ const named = fc.oneof(
 );
 const target: fc.Arbitrary<WatchTarget> = fc.oneof(
   { weight: 4, arbitrary: named },
+  // Most other targets match too little to fill a second page.
+  {
+    weight: 3,
+    arbitrary: fc.record({ kind: fc.constantFrom("config", "lock"), prefix: fc.constant("") }),
+  },
   { weight: 1, arbitrary: fc.record({ kind: fc.constant("lease" as const), key: leaseName }) },
   {
     weight: 1,
@@ -50,7 +58,7 @@ const action = fc.oneof(
     arbitrary: fc.record({
       kind: fc.constant("put" as const),
       key: name,
-      lease: fc.option(leaseName, { freq: 2 }),
+      lease: fc.option(liveLease, { freq: 2 }),
     }),
   },
   { weight: 2, arbitrary: fc.record({ kind: fc.constant("remove" as const), key: name }) },
@@ -64,7 +72,7 @@ const action = fc.oneof(
   },
   { weight: 2, arbitrary: fc.record({ kind: fc.constant("break" as const), key: name }) },
   { weight: 1, arbitrary: fc.constant({ kind: "lease" as const }) },
-  { weight: 1, arbitrary: fc.record({ kind: fc.constant("revoke" as const), lease: leaseName }) },
+  { weight: 1, arbitrary: fc.record({ kind: fc.constant("revoke" as const), lease: liveLease }) },
   {
     weight: 1,
     arbitrary: fc.record({
@@ -91,7 +99,7 @@ class World {
           make.put(
             step.key,
             "x".repeat(fixture.revision % 300),
-            step.lease === null ? {} : { lease: step.lease },
+            step.lease === null ? {} : { lease: this.leaseAt(step.lease) },
           ),
         );
         return;
@@ -108,7 +116,7 @@ class World {
         fixture.run(make.lease(3_000));
         return;
       case "revoke":
-        fixture.run(make.revoke(step.lease));
+        fixture.run(make.revoke(this.leaseAt(step.lease)));
         return;
       case "time":
         fixture.advance(step.ms).tick();
@@ -120,6 +128,11 @@ class World {
         this.flush();
         return;
     }
+  }
+
+  leaseAt(position: number): string {
+    const ids = [...this.tables.range("leases", {})].map(([key]) => parseLeaseKey(key));
+    return ids[position % ids.length] ?? "l1";
   }
 
   /** Writes the staged rows to the base tables. */
@@ -209,10 +222,10 @@ describe("a paged snapshot", () => {
   test("returns each item once, as it was at opening, whatever is written meanwhile", () => {
     fc.assert(
       fc.property(
-        fc.array(action, { maxLength: 40, size: "max" }),
+        fc.array(action, { maxLength: 40 }),
         fc.array(target, { minLength: 1, maxLength: 4 }),
-        fc.array(fc.array(action, { maxLength: 4 }), { maxLength: 12, size: "max" }),
-        fc.constantFrom(1, 700, 100_000),
+        fc.array(fc.array(action, { maxLength: 4 }), { maxLength: 12 }),
+        fc.constantFrom(1, 1, 700, 100_000),
         (before, targets, between, bytesMax) => {
           const world = new World();
           for (const step of before) world.act(step);
@@ -233,7 +246,7 @@ describe("a paged snapshot", () => {
           else expect(sorted(found)).toEqual(sorted(expected));
         },
       ),
-      { numRuns: 300 },
+      { numRuns: sized(100, 300) },
     );
   });
 

@@ -172,6 +172,24 @@ const refusals = [
     exitCode: 2,
     message: 'initialCluster: "n1=http://10.0.0.1:7101" is not id=peerUrl|apiUrl',
   },
+  ...[1, 2, 3].flatMap((n) => [
+    {
+      name: `a further member with the id of n${n}`,
+      env: {
+        KEYHOLD_INITIAL_CLUSTER: `${cluster},n${n}=http://10.0.0.4:7101|http://10.0.0.4:7001`,
+      },
+      exitCode: 2,
+      message: `initialCluster: the id n${n} appears twice`,
+    },
+    {
+      name: `a further member with the peer URL of n${n}`,
+      env: {
+        KEYHOLD_INITIAL_CLUSTER: `${cluster},n4=http://10.0.0.${n}:7101|http://10.0.0.4:7001`,
+      },
+      exitCode: 2,
+      message: `initialCluster: the peer URL http://10.0.0.${n}:7101 appears twice`,
+    },
+  ]),
   {
     name: "one port for API and peers",
     env: { KEYHOLD_API_PORT: "7101" },

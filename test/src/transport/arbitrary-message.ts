@@ -57,6 +57,10 @@ const payload: fc.Arbitrary<Payload> = fc.oneof(
   fc.constant<Payload>({ kind: "clock" }),
   proposal.map((made): Payload => ({ kind: "command", ...made })),
   membership.map((made): Payload => ({ kind: "membership", membership: made })),
+  command.map((migrated): Payload => ({ kind: "noop", migrated })),
+  fc
+    .record({ membership, migrated: command })
+    .map((made): Payload => ({ kind: "membership", ...made })),
   fc.nat().map((version): Payload => ({ kind: "clusterVersion", version })),
 );
 

@@ -9,6 +9,7 @@ import {
   pingFrame,
   readFrames,
 } from "../../../src/transport/frame.ts";
+import { sized } from "../../kit/size.ts";
 
 function frame(payload: Uint8Array): Buffer {
   return finishFrame(Buffer.concat([Buffer.alloc(frameHeaderBytes), payload]));
@@ -41,7 +42,7 @@ describe("frames", () => {
           );
         },
       ),
-      { numRuns: 300 },
+      { numRuns: sized(60, 300) },
     );
   });
 
@@ -86,9 +87,12 @@ describe("frames", () => {
   });
 
   test("random streams throw MalformedBytes and nothing else", () => {
+    const noise = fc.uint8Array({ minLength: 1, maxLength: 40 });
+    // Noise alone nearly always announces an oversize frame.
+    const shortLength = fc.nat(60).map((length) => Uint8Array.of(0, 0, 0, length));
     fc.assert(
       fc.property(
-        fc.array(fc.uint8Array({ minLength: 1, maxLength: 40 }), { maxLength: 10 }),
+        fc.array(fc.oneof(noise, shortLength, noise.map(frame)), { maxLength: 10 }),
         (chunks) => {
           try {
             read(chunks.map((chunk) => Buffer.from(chunk)));
@@ -97,7 +101,7 @@ describe("frames", () => {
           }
         },
       ),
-      { numRuns: 1000 },
+      { numRuns: sized(300, 2000) },
     );
   });
 });

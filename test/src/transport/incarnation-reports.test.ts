@@ -193,7 +193,7 @@ test("a report survives encoding, and an invalid incarnation is rejected", () =>
     ),
   ).toThrow("invalid incarnation");
   for (const broken of [
-    { ancestors: ["a b"] },
+    ...[0, 1, 2].map((at) => ({ ancestors: ["p", "q", "r"].with(at, "a b") })),
     { ancestors: Array.from({ length: 65 }, () => "a") },
     { forgotten: 1 },
   ]) {

@@ -22,6 +22,7 @@ import {
   toTerm,
 } from "../../../src/raft/types.ts";
 import { encodeMessage, frameHeaderBytes } from "../../../src/transport/frame.ts";
+import { sized } from "../../kit/size.ts";
 import { arbitraryMessage } from "./arbitrary-message.ts";
 
 const payloadOf = (message: Message) => encodeMessage(message).subarray(frameHeaderBytes);
@@ -71,7 +72,7 @@ describe("what is sent is what arrives", () => {
         fc.property(arbitraryMessage(kind), (message) => {
           expect(decodeMessage(payloadOf(message))).toStrictEqual(message);
         }),
-        { numRuns: 60 },
+        { numRuns: sized(15, 60) },
       );
     });
   }
@@ -106,13 +107,16 @@ describe("what is sent is what arrives", () => {
 
 describe("what is not a message is rejected", () => {
   test("random bytes throw MalformedBytes and nothing else", () => {
-    fc.assert(
-      fc.property(
-        fc.uint8Array({ maxLength: 300 }),
-        (bytes) => void decodeOrRefuse(Buffer.from(bytes)),
-      ),
-      { numRuns: 2000 },
-    );
+    const noise = fc.uint8Array({ maxLength: 300 }).map((bytes) => Buffer.from(bytes));
+    // Noise alone fails at the kind or at the node ids.
+    const afterHeader = fc
+      .tuple(fc.nat(messageKinds.length - 1), noise)
+      .map(([kind, bytes]) => Buffer.concat([written(kind, "n1", "n2", 7), bytes]));
+    for (const payload of [noise, afterHeader])
+      fc.assert(
+        fc.property(payload, (bytes) => void decodeOrRefuse(bytes)),
+        { numRuns: sized(300, 2000) },
+      );
   });
 
   for (const kind of messageKinds) {
@@ -129,7 +133,7 @@ describe("what is not a message is rejected", () => {
             decodeOrRefuse(payload);
           },
         ),
-        { numRuns: 150 },
+        { numRuns: sized(30, 150) },
       );
     });
 
@@ -140,7 +144,7 @@ describe("what is not a message is rejected", () => {
           expect(decodeOrRefuse(payload.subarray(0, at % payload.byteLength))).toBe("refused");
           expect(decodeOrRefuse(Buffer.concat([payload, Buffer.alloc(1)]))).toBe("refused");
         }),
-        { numRuns: 40 },
+        { numRuns: sized(10, 40) },
       );
     });
   }
@@ -192,8 +196,8 @@ describe("what is not a message is rejected", () => {
       make: () => written(0, "n1", "n2", 7, 1, 8),
       message: "an entry of term 8, sent in 7",
     },
-    {
-      name: "proposals of several runs",
+    ...[0, 1, 2].map((at) => ({
+      name: `a proposal of another incarnation at index ${at}`,
       make: () => {
         const proposal = (incarnationId: string) => ({
           id: { incarnationId, sequence: 1 },
@@ -203,11 +207,11 @@ describe("what is not a message is rejected", () => {
           ...header,
           kind: "proposeRequest",
           epoch: 0,
-          proposals: [proposal("n1-1"), proposal("n1-2")],
+          proposals: ["n1-1", "n1-1", "n1-1"].with(at, "n1-2").map(proposal),
         });
       },
       message: "proposals of several runs",
-    },
+    })),
     {
       name: "a time past the ceiling",
       make: () => entryWith({ time: 2 ** 49 }),
@@ -246,6 +250,25 @@ describe("what is not a message is rejected", () => {
     });
   }
 
+  test.each([
+    [{ term: 5 }, "entries: term 5 after"],
+    [{ term: 8 }, "entries: term 8 after"],
+    [{ time: 2 ** 49 }, "entries: cluster time 562949953421312"],
+    [{ wall: 1e300 }, "entries: wall time 1e+300"],
+  ])("an entry with %j is rejected as the first, the middle and the last one", (wrong, message) => {
+    for (const at of [0, 1, 2])
+      expect(() => decodeMessage(entriesWith([{}, {}, {}].with(at, wrong)))).toThrow(message);
+  });
+
+  test.each([
+    [{ term: 6 }, "entries: term 6 after 7"],
+    [{ time: 999 }, "entries: cluster time 999 after 1000"],
+  ])("an entry with %j may precede later ones, but not follow them", (earlier, message) => {
+    expect(decodeOrRefuse(entriesWith([earlier, {}, {}]))).toBe("decoded");
+    expect(() => decodeMessage(entriesWith([{}, earlier, {}]))).toThrow(message);
+    expect(() => decodeMessage(entriesWith([earlier, {}, earlier]))).toThrow(message);
+  });
+
   test("a voter named twice is rejected", () => {
     const n1 = toNodeId("n1");
     const membership = {
@@ -264,7 +287,7 @@ describe("what is not a message is rejected", () => {
 
   const id = (number: number) => toNodeId(`n${number}`);
   const nobody = {
-    voters: [id(1)],
+    voters: [1, 2, 3].map(id),
     votersOutgoing: [],
     learners: [],
     learnersNext: [],
@@ -277,16 +300,18 @@ describe("what is not a message is rejected", () => {
       membership: { ...nobody, voters: [] },
       message: "a membership without voters",
     },
-    {
-      name: "one both votes and learns",
-      membership: { ...nobody, learners: [id(1)] },
-      message: "n1 both votes and learns",
-    },
-    {
-      name: "one is a member and removed",
-      membership: { ...nobody, removed: [id(1)] },
-      message: "n1 is a member and removed",
-    },
+    ...[1, 2, 3].flatMap((number) => [
+      {
+        name: `n${number} both votes and learns`,
+        membership: { ...nobody, learners: [4, 5, 6].with(number - 1, number).map(id) },
+        message: `n${number} both votes and learns`,
+      },
+      {
+        name: `n${number} is a member and removed`,
+        membership: { ...nobody, removed: [4, 5, 6].with(number - 1, number).map(id) },
+        message: `n${number} is a member and removed`,
+      },
+    ]),
     {
       name: "a hundred vote",
       membership: { ...nobody, voters: Array.from({ length: 100 }, (_, i) => id(i)) },
@@ -325,23 +350,20 @@ function heartbeatWith(from: string, term: number | Buffer = 7, leaderCommit = 5
 }
 
 /** A message with one clock entry. */
-function entryWith({ after = 9, term = 7, time = 1000, wall = 1.5 }): Buffer {
-  const wallTime = createWriter(8);
-  // What `putNumber` refuses is written past it.
-  if (Number.isFinite(wall)) putNumber(wallTime, wall);
-  else wallTime.offset = wallTime.bytes.writeDoubleBE(wall);
-  return written(
-    4,
-    "n1",
-    "n2",
-    7,
-    after,
-    6,
-    3,
-    1,
-    term,
-    time,
-    writtenBytes(wallTime),
-    Buffer.from([1]),
-  );
+function entryWith({ after = 9, ...fields }): Buffer {
+  return entriesWith([fields], after);
+}
+
+function entriesWith(
+  entries: readonly { term?: number; time?: number; wall?: number }[],
+  after = 9,
+): Buffer {
+  const values = entries.flatMap(({ term = 7, time = 1000, wall = 1.5 }) => {
+    const wallTime = createWriter(8);
+    // What `putNumber` refuses is written past it.
+    if (Number.isFinite(wall)) putNumber(wallTime, wall);
+    else wallTime.offset = wallTime.bytes.writeDoubleBE(wall);
+    return [term, time, writtenBytes(wallTime), Buffer.from([1])];
+  });
+  return written(4, "n1", "n2", 7, after, 6, 3, entries.length, ...values);
 }

@@ -1,10 +1,7 @@
 /** What goes in comes out the same, or a message names the key. */
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import fc from "fast-check";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import { keyError } from "../../../../api/contract/key-path.ts";
 import type { ConfigItem } from "../../../../openapi/client/index.ts";
 import { exactJson, numberAsWritten } from "../../../../src/base/exact-json.ts";
@@ -19,12 +16,11 @@ import { rawOf } from "../../../../src/cli/terminal/output.ts";
 import { readDocument } from "../../../../src/isomorphic/formats/document.ts";
 import { parseFile } from "../../../../src/isomorphic/formats/parse.ts";
 import { isFields } from "../../../../src/isomorphic/formats/reading.ts";
+import { sized } from "../../../kit/size.ts";
+import { temporaryDirectory } from "../../../kit/temporary-directory.ts";
 import { lacks, program } from "../../../programs.ts";
 
-const runs = {
-  seed: Number(process.env["SEED"] ?? 1),
-  numRuns: Number(process.env["RUNS"] ?? 150),
-};
+const runs = { numRuns: Number(process.env["RUNS"] ?? sized(50, 150)) };
 
 const pieces = [
   ..."'\"`\\$#=:~!*;&|<>{}[],-? \t\n\ré\u00a0\u0085\u2028\ufeff😀a1",
@@ -57,6 +53,15 @@ const itemsOf = fc
   .uniqueArray(fc.tuple(name, stored), { minLength: 1, maxLength: 3, selector: ([key]) => key })
   .map((entries) => entries.map(([key, rest]) => ({ key: `p/${key}`, ...rest }) as ConfigItem));
 
+/** A .env file can hold few of the other items without a warning. */
+const variables = fc
+  .dictionary(fc.constantFrom("A", "B_1", "PORT"), text, { minKeys: 1, maxKeys: 3 })
+  .map((values) =>
+    Object.entries(values).map(
+      ([key, value]) => ({ key: `p/${key}`, value, contentType: "application/json" }) as ConfigItem,
+    ),
+  );
+
 /** The bytes that `keyhold export p/` writes, if any, and its messages. */
 function exported(items: readonly ConfigItem[], form: ExportForm) {
   const named = items.map((item) => ({ ...item, layer: 0, name: item.key.slice(2) }));
@@ -81,31 +86,32 @@ test.each([
   ["env", "flat"],
 ] as const)("an export in %s, %s, is applied as it was stored", (format, layout) => {
   let unchanged = 0;
-  fc.assert(
-    fc.property(itemsOf, (items) => {
-      const { bytes, messages } = exported(items, { format, layout });
-      if (layout === "revisioned") expect(messages).toEqual([]);
-      if (bytes === undefined) return void expect(messages[0]).toMatch(/^p\//);
-      const flatten = layout === "nested";
-      const read = readDocument(bytes, {
-        name: `file.${format}`,
-        flatten,
-        keepNames: true,
-        warn: () => {},
-      });
-      for (const item of items) {
-        if (messages.some((message) => message.split(/,? |\. /).includes(item.key))) continue;
-        if (item.key.includes(" ") && messages.join().includes(item.key)) continue;
-        const back = read.value?.entries.get(
-          layout === "revisioned" ? item.key : item.key.slice(2),
-        );
-        expect(back && comparable(back), item.key).toEqual(comparable(item));
-        unchanged += 1;
-      }
-    }),
-    runs,
-  );
-  expect(unchanged).toBeGreaterThan(0);
+  for (const drawn of format === "env" ? [itemsOf, variables] : [itemsOf])
+    fc.assert(
+      fc.property(drawn, (items) => {
+        const { bytes, messages } = exported(items, { format, layout });
+        if (layout === "revisioned") expect(messages).toEqual([]);
+        if (bytes === undefined) return void expect(messages[0]).toMatch(/^p\//);
+        const flatten = layout === "nested";
+        const read = readDocument(bytes, {
+          name: `file.${format}`,
+          flatten,
+          keepNames: true,
+          warn: () => {},
+        });
+        for (const item of items) {
+          if (messages.some((message) => message.split(/,? |\. /).includes(item.key))) continue;
+          if (item.key.includes(" ") && messages.join().includes(item.key)) continue;
+          const back = read.value?.entries.get(
+            layout === "revisioned" ? item.key : item.key.slice(2),
+          );
+          expect(back && comparable(back), item.key).toEqual(comparable(item));
+          unchanged += 1;
+        }
+      }),
+      runs,
+    );
+  expect(unchanged).toBeGreaterThan(runs.numRuns / 10);
 });
 
 const fieldName = fc.oneof(
@@ -159,7 +165,7 @@ test.each([
         expect(structureOf(back)).toEqual(structureOf(document));
         same += 1;
       }),
-      { ...runs, numRuns: runs.numRuns * 2 },
+      { numRuns: runs.numRuns * 2 },
     );
     expect(same).toBeGreaterThan(runs.numRuns / 2);
   },
@@ -191,7 +197,7 @@ test.skipIf(lacks("bash", "zsh")).each([
 ] as const)("an export with --format %s gives %s the stored values", (format, shell) => {
   const lines: Buffer[] = [];
   const expected: string[] = [];
-  const values = fc.sample(text, { ...runs, numRuns: runs.numRuns * 4 });
+  const values = fc.sample(text, { numRuns: runs.numRuns * 4 });
   for (const value of ["it's $5 off $(echo x)", "it's", ...values]) {
     const item = { key: "p/V", value, contentType: "application/json" } as ConfigItem;
     const { bytes, messages } = exported([item], { format, layout: "flat" });
@@ -204,8 +210,7 @@ test.skipIf(lacks("bash", "zsh")).each([
     expected.push(value);
   }
   // If the quoting is wrong, the values redirect output and run commands.
-  const cwd = mkdtempSync(join(tmpdir(), "keyhold-shell-"));
-  onTestFinished(() => rmSync(cwd, { recursive: true }));
+  const cwd = temporaryDirectory();
   const input = Buffer.concat(lines);
   const printed = execFileSync(program(shell), { input, cwd, env: { HOME: cwd } });
   expect(printed.toString().split("\0").slice(0, -1)).toEqual(expected);
@@ -231,7 +236,7 @@ test("a Redis string is imported with all of its bytes", () => {
       const parsed = JSON.parse(bytes.toString().replace(/^\ufeff+/, ""));
       expect(JSON.parse(exactJson.stringify(value))).toEqual(parsed);
     }),
-    { ...runs, numRuns: runs.numRuns * 4 },
+    { numRuns: runs.numRuns * 4 },
   );
 });
 
@@ -246,7 +251,7 @@ test("put --file keeps the bytes of a file, apart from the line break that get p
         bytes,
       );
     }),
-    { ...runs, numRuns: runs.numRuns * 4 },
+    { numRuns: runs.numRuns * 4 },
   );
 });
 

@@ -52,3 +52,17 @@ const cases: readonly (readonly [string, readonly unknown[], readonly FieldChang
 test.each(cases)("%s", (_, [base, theirs, yours], changes) => {
   expect(threeWay({ base, theirs, yours })).toEqual(changes);
 });
+
+test.each([0, 1, 2])(
+  "a change of item %i alone is found in a list, in bytes and in a map",
+  (at) => {
+    for (const form of [
+      (items) => items,
+      (items) => Uint8Array.from(items),
+      ([a, b, c]) => [{ a, b, c }],
+    ]) {
+      const [base, theirs, yours] = [1, 2, 1].map((item) => form([1, 1, 1].with(at, item)));
+      expect(threeWay({ base, theirs, yours })).toEqual([change("", [base, theirs, yours])]);
+    }
+  },
+);

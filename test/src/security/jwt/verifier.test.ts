@@ -214,3 +214,16 @@ test("a withdrawn key gets 401 even while the provider is silent", async () => {
   state.nowMs = 5_000;
   expect(await verify(provider.tokenOf(), () => vi.advanceTimersByTime(2_001))).toEqual(nobody);
 });
+
+test.each([0, 1, 2])("a set of three keys is rejected if key %i is private or symmetric", (at) => {
+  for (const secret of [
+    { ...provider.jwk, d: "AA" },
+    { kty: "oct", k: "AA" },
+  ]) {
+    const keys = Array(3).fill(provider.jwk).with(at, secret);
+    expect(parseKeySet(JSON.stringify({ keys }))).toEqual({
+      ok: false,
+      error: "it contains a private key: list public keys only",
+    });
+  }
+});
