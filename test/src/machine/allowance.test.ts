@@ -134,3 +134,15 @@ test("a limit counts an older lease from its renewal on, keeps its count when it
     error: { kind: "principalNotFound", principal: "ann" },
   });
 });
+
+test.each([limit(null), { kind: "principalDelete", name: "ann" }])(
+  "a counted lease still expires after $kind has removed its count",
+  (removal) => {
+    const machine = withTwo();
+    machine.do(limit(1));
+    by(machine, "ann", make.lease(1_000));
+    machine.do(removal);
+    expect(machine.advance(1_001).tick()).toMatchObject([{ kind: "leaseEnded" }]);
+    expect(countOf(machine)).toBeUndefined();
+  },
+);

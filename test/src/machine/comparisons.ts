@@ -3,6 +3,7 @@ import { expect } from "vitest";
 import { at } from "../../../src/base/assert.ts";
 import { applyEntries } from "../../../src/machine/apply.ts";
 import { nextDeadline } from "../../../src/machine/reads/lookups.ts";
+import { waiterKey } from "../../../src/machine/state/keys.ts";
 import { readMeta } from "../../../src/machine/state/meta.ts";
 import { type TableReader, tableNames } from "../../../src/machine/state/tables.ts";
 import { type ConfigRecord, type Revision, toRevision } from "../../../src/machine/types.ts";
@@ -13,12 +14,14 @@ import { answer, countState, requestOutcome, storedRequests, storedVersions } fr
 import { expectSame, expectWithin } from "./same.ts";
 import { expectSameFor } from "./seen-by.ts";
 
-/** Compares the outcome and the changes of each step, and the state only at the end. */
+/** Compares the outcome, the changes and the waiting sets of each step, and the rest at the end. */
 export function expectSameRun(model: NaiveModel, plans: readonly Plan[]): void {
   const tables = newestTables();
   for (const [i, plan] of plans.entries()) {
     const { entry, outcome, batches } = stepModel(model, plan, i + 1);
     expectSame(applyEntries(tables, [entry]), [{ outcome, batches }]);
+    for (const { name, ticket, set } of model.waits)
+      if (set !== undefined) expectWithin(tables.get("waiters", waiterKey(name, ticket))?.set, set);
   }
   expectSameState(tables, model, 0);
   expectTidy(tables, model);

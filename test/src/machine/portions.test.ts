@@ -171,3 +171,23 @@ describe("while expiry lags", () => {
     },
   );
 });
+
+test.each([
+  ["expired", (machine) => machine.advance(10_001).tick()],
+  ["revoked", (machine) => machine.do(make.revoke("l1"))],
+  ["holdEnded", (machine) => machine.do(make.release("a", "l1", 1))],
+])("a lease that ends over several entries keeps its reason: %s", (reason, end) => {
+  const machine = new MachineFixture();
+  machine.do(make.acquire("a"));
+  for (const key of ["x", "y"]) machine.do(make.put(key, "", { lease: "l1" }));
+  end(machine);
+  expect(machine.tick()).toEqual([
+    {
+      kind: "configDeleted",
+      key: "y",
+      reason: "leaseEnded",
+      expired: reason === "expired" || undefined,
+    },
+    { kind: "leaseEnded", leaseId: "l1", reason },
+  ]);
+});

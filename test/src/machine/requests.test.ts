@@ -311,3 +311,16 @@ test.each([false, true])(
     );
   },
 );
+
+// Replicas of different releases compare hashes of their state, which includes this counter.
+test("the position that an amended request has left is passed after a day, not before", () => {
+  const fixture = new MachineFixture();
+  fixture.do(make.acquire("a"));
+  fixture.request("r", make.acquire("a", { waitMs: 1_000 }));
+  fixture.advance(10).do(make.cancel("a", 2));
+  const positions = [requestAgeMsMax - 10, 1].map((ms) => {
+    fixture.advance(ms).tick();
+    return fixture.tables.get("meta", "state").requestFirst;
+  });
+  expect(positions).toEqual([0, 1]);
+});

@@ -361,3 +361,17 @@ describe("a lock that a lease has got from its queue", () => {
     expect(join(options).outcome.error).toEqual({ kind: "alreadyHeld", leaseId: "l1" });
   });
 });
+
+test.each([
+  [999, "late late c1"],
+  [1_000, "late - c1"],
+])("a set that joins a queue %i ms after the first set leaves the holders '%s'", (ms, expected) => {
+  const { machine, ask, release, holders } = start();
+  for (const owner of ["A1", "a1", "c1"]) ask(owner, [owner[0]]);
+  ask("first", ["A", "c"]);
+  ask("late", ["a", "b", "c"]);
+  release("A");
+  machine.advance(ms);
+  release("a");
+  expect(holders(["a", "b", "c"])).toBe(expected);
+});
