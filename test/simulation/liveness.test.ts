@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { at } from "../../src/base/assert.ts";
 import { anyone } from "../../src/machine/caller.ts";
+import { sized } from "../kit/size.ts";
 import { drawBasePlan, drawPlan } from "./faults/plan.ts";
 import { simulate } from "./run.ts";
 import { scripted } from "./scripted.ts";
@@ -150,11 +151,15 @@ test.each([1, 2, 3])(
   },
 );
 
-test("seed 1010000225, in which a restarted new voter once stalled a majority, has no findings", {
-  timeout: 120_000,
-}, async () => {
-  const { findings } = await simulate(drawBasePlan(1_010_000_225, { durationMs: 27_000 }), {
-    fullTrace: false,
-  });
-  expect(findings).toEqual([]);
-});
+test.each(sized([], [1_010_000_225]))(
+  "seed %i, in which a restarted new voter once stalled a majority, has no findings",
+  {
+    timeout: 120_000,
+  },
+  async (seed) => {
+    const { findings } = await simulate(drawBasePlan(seed, { durationMs: 27_000 }), {
+      fullTrace: false,
+    });
+    expect(findings).toEqual([]);
+  },
+);

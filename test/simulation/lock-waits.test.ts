@@ -1,6 +1,7 @@
 // Waits for locks through the real API and SDK, in virtual time, while nodes stop or are cut off.
 import { describe, expect, test } from "vitest";
 import { readLock } from "../../src/machine/locks/locks.ts";
+import { sized } from "../kit/size.ts";
 import { SdkMachine } from "./clients/sdk-machine.ts";
 import { SdkNetwork } from "./clients/sdk-network.ts";
 import { SdkProcess } from "./clients/sdk-process.ts";
@@ -287,11 +288,16 @@ describe("after an outage of the whole cluster", () => {
   // The lease of the old leader must run out first. Its last renewal precedes the outage.
   test.each([
     [1, 30_000],
-    [2, 30_000],
-    [3, 30_000],
-    [4, 30_000],
-    [5, 45_000],
-    [6, 120_000],
+    ...sized(
+      [],
+      [
+        [2, 30_000],
+        [3, 30_000],
+        [4, 30_000],
+        [5, 45_000],
+        [6, 120_000],
+      ],
+    ),
   ])("an election has a leader within one TTL (seed %i, %i ms)", async (seed, outageMs) => {
     expect(await leaderlessMs(seed, outageMs)).toBeLessThan(ttlMs + 500);
   });

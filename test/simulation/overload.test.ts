@@ -1,15 +1,24 @@
 import { expect, test } from "vitest";
 import { seed } from "../kit/replay.ts";
-import { exceededBounds, runOverload } from "./overload-run.ts";
+import { sized } from "../kit/size.ts";
+import { exceededBounds, type OverloadFault, runOverload } from "./overload-run.ts";
 
-test.each(["no fault", "a pause of all nodes", "a leader kill", "a tenfold surge"] as const)(
+const faults = sized<OverloadFault[]>(
+  ["a leader kill"],
+  ["no fault", "a pause of all nodes", "a leader kill", "a tenfold surge"],
+);
+
+test.each(faults)(
   "after %s, a fleet has its locks, is served promptly and has opened few connections",
   async (fault) => {
     expect(exceededBounds(await runOverload(fault, seed))).toEqual([]);
   },
 );
 
-test("in a surge, clients leave a crowded node for one that is idle", async () => {
-  // This seed spreads the fleet unevenly.
-  expect(exceededBounds(await runOverload("a tenfold surge", 13))).toEqual([]);
-});
+// This seed spreads the fleet unevenly.
+test.each(sized([], [13]))(
+  "in a surge, clients leave a crowded node for one that is idle",
+  async (uneven) => {
+    expect(exceededBounds(await runOverload("a tenfold surge", uneven))).toEqual([]);
+  },
+);

@@ -1,13 +1,17 @@
 import { basename } from "node:path";
 import { expect, test } from "vitest";
+import { sized } from "../kit/size.ts";
 import { simulate } from "./run.ts";
 import { loadSchedule, recordedSchedules } from "./schedules.ts";
 
-test("every recorded fault schedule passes", { timeout: 120_000 }, async () => {
-  const failing: string[] = [];
-  for (const path of recordedSchedules()) {
+const schedules = recordedSchedules().map((path) => [basename(path, ".json"), path]);
+const short = schedules.filter(([name]) => name === "suspended-while-a-closed-client-releases");
+
+test.each(sized(short, schedules))(
+  "the recorded fault schedule %s passes",
+  { timeout: 120_000 },
+  async (_, path) => {
     const { findings } = await simulate(loadSchedule(path), { fullTrace: false });
-    if (findings.length > 0) failing.push(path);
-  }
-  expect(failing.map((path) => basename(path))).toEqual([]);
-});
+    expect(findings).toEqual([]);
+  },
+);

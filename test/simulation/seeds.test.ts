@@ -1,19 +1,35 @@
 import { expect, test } from "vitest";
 import { kindsByTag } from "../../src/machine/commands/table.ts";
+import { sized } from "../kit/size.ts";
 import { missedGoals, sdkPaths } from "./checks/coverage.ts";
 import { findingText } from "./checks/finding.ts";
 import { runWithWorkers } from "./workers.ts";
 
 // Always the same seeds, so that a failure is caused by the change under test. `make soak` runs
 // fresh ones.
-test("30 simulator seeds have no findings, and four of them replay identically", {
+const { from, seeds, workers, twiceEvery, replays } = sized(
+  { from: 4, seeds: 3, workers: 1, twiceEvery: 3, replays: 1 },
+  { from: 1, seeds: 30, workers: 2, twiceEvery: 7, replays: 4 },
+);
+// A few seeds cannot reach every goal.
+const commands = sized(["configPut", "lockAcquire"], kindsByTag).map((kind) => `command.${kind}`);
+const paths = sized([], sdkPaths);
+
+test(`${seeds} simulator seeds have no findings, and those that run twice replay identically`, {
   timeout: 600_000,
 }, async () => {
   const totals = await runWithWorkers({
-    workers: 2,
-    from: 1,
+    workers,
+    from,
     timeoutMs: 590_000,
-    arguments: ["--seeds", "15", "--virtual-seconds", "10", "--twice-every", "7"],
+    arguments: [
+      "--seeds",
+      String(seeds / workers),
+      "--virtual-seconds",
+      "10",
+      "--twice-every",
+      String(twiceEvery),
+    ],
     progress: () => undefined,
   });
   const failures = totals.failures.map(
@@ -21,8 +37,7 @@ test("30 simulator seeds have no findings, and four of them replay identically",
       `make simulate SEED=${seed} VIRTUAL_SECONDS=10: ${findings.map(findingText).join(" | ")}`,
   );
   expect(failures).toEqual([]);
-  const commands = kindsByTag.map((kind) => `command.${kind}`);
   expect(missedGoals(totals.counts, commands), "commands that never succeeded").toEqual([]);
-  expect(missedGoals(totals.counts, sdkPaths), "paths that no SDK call took").toEqual([]);
-  expect([totals.seeds, totals.playedTwice]).toEqual([30, 4]);
+  expect(missedGoals(totals.counts, paths), "paths that no SDK call took").toEqual([]);
+  expect([totals.seeds, totals.playedTwice]).toEqual([seeds, replays]);
 });

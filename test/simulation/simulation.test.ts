@@ -1,9 +1,10 @@
 import { describe, expect, test } from "vitest";
+import { sized } from "../kit/size.ts";
 import { drawPlan } from "./faults/plan.ts";
 import { simulate } from "./run.ts";
 
 describe("simulated clusters", () => {
-  for (const seed of [2, 3]) {
+  for (const seed of sized([2], [2, 3])) {
     test(`seed ${seed} has no findings, and replays identically`, {
       timeout: 120_000,
     }, async () => {

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { anyone } from "../../src/machine/caller.ts";
+import { sized } from "../kit/size.ts";
 import { ProbeWrites } from "./clients/probe-writes.ts";
 import { runExpiry, supervised } from "./stop-run.ts";
 import { calmDisk } from "./world/disk-model.ts";
@@ -49,7 +50,7 @@ test.each([
 );
 
 test.each(
-  ["n0", "n1", "n2", "n3", "n4"].flatMap((leads) => [
+  sized(["n3"], ["n0", "n1", "n2", "n3", "n4"]).flatMap((leads) => [
     { leads, order: ["n3", "n4"], gap: 0 },
     { leads, order: ["n3", "n4"], gap: 30 },
     { leads, order: ["n4", "n3"], gap: 30 },
@@ -190,6 +191,9 @@ test("a node that is elected while it stops hands the leadership over before it 
   expect(cluster.leader()).not.toBe(null);
 });
 
-test.each([1, 2])("machines that expire together keep a majority with seed %i", async (seed) => {
-  expect(await runExpiry(seed)).toBeGreaterThan(0);
-});
+test.each(sized([2], [1, 2]))(
+  "machines that expire together keep a majority with seed %i",
+  async (seed) => {
+    expect(await runExpiry(seed)).toBeGreaterThan(0);
+  },
+);

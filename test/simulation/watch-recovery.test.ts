@@ -1,9 +1,10 @@
 // A live config finds a current node within the witness's bound. The client picks nodes and backoffs
-// at random, so each test has many clients, and checks the slowest.
+// at random, so each test has several clients, and checks the slowest.
 import { expect, test } from "vitest";
 import { anyone } from "../../src/machine/caller.ts";
 import type { CommandBody } from "../../src/machine/command.ts";
 import { seed } from "../kit/replay.ts";
+import { sized } from "../kit/size.ts";
 import { make } from "../src/machine/machine-fixture.ts";
 import type { SdkProcess } from "./clients/sdk-process.ts";
 import { perBadNodeMs } from "./clients/witness.ts";
@@ -17,7 +18,7 @@ const linkMs = 1572;
 async function startPrograms({ cluster, startProgram, until }: SdkWorld, ttlMs: number) {
   const { scheduler } = cluster;
   const absences: { readonly fromMs: number; untilMs?: number }[] = [];
-  const configs = Array.from({ length: 12 }, () => {
+  const configs = Array.from({ length: sized(3, 12) }, () => {
     const process = startProgram();
     void keepLock(process, ttlMs);
     return process.client.config.live("app/");

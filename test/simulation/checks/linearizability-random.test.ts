@@ -5,6 +5,8 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { at } from "../../../src/base/assert.ts";
+import { seed as firstSeed } from "../../kit/replay.ts";
+import { sized } from "../../kit/size.ts";
 import { describeOperation, type KeyInput, type KeyOperation } from "../clients/history.ts";
 import { type RandomStream, randomStreams } from "../world/random.ts";
 import { type Call, cas, get, mismatch, put, remove, written } from "./history-samples.ts";
@@ -180,6 +182,7 @@ function mutate(history: readonly KeyOperation[], random: RandomStream): KeyOper
 }
 
 describe("random histories", () => {
+  const seeds = Array.from({ length: sized(4, 20) }, (_, index) => firstSeed + index);
   const shapes = [
     { operations: 300, clients: 4, unknownRate: 0, casRate: 0.5 },
     { operations: 300, clients: 12, unknownRate: 0.05, casRate: 0.5 },
@@ -187,7 +190,7 @@ describe("random histories", () => {
   ];
   for (const shape of shapes) {
     test(`${shape.operations} operations of ${shape.clients} clients on a correct register are linearizable`, () => {
-      for (let seed = 1; seed <= 20; seed++) {
+      for (const seed of seeds) {
         const history = makeHistory({ ...shape, random: randomStreams(seed).workload });
         for (const mode of ["values", "revisions"] as const) {
           const verdict = checkLinearizable(history, {
@@ -203,7 +206,7 @@ describe("random histories", () => {
   }
 
   test("a stale read in a long history is detected", () => {
-    for (let seed = 1; seed <= 20; seed++) {
+    for (const seed of seeds) {
       const history = makeHistory({
         random: randomStreams(seed).workload,
         operations: 300,
@@ -256,7 +259,7 @@ describe("random histories", () => {
             seen[legal ? "ok" : "illegal"]++;
           },
         ),
-        { numRuns: 3000, seed: 7 },
+        { numRuns: 3000 },
       );
       expect(seen.ok).toBeGreaterThan(300);
       expect(seen.illegal).toBeGreaterThan(300);

@@ -1,3 +1,4 @@
+import { sized } from "../../kit/size.ts";
 import {
   committedWithoutN3,
   elected,
@@ -7,7 +8,10 @@ import {
   stuckInQuarantine,
 } from "./scenarios.ts";
 
-itHolds("while commit notices overtake two entries", {
+/** For the scenarios with the most states. */
+const itHoldsAtFullSize = sized<typeof itHolds>(() => undefined, itHolds);
+
+itHoldsAtFullSize("while commit notices overtake two entries", {
   start: elected,
   events: [
     ["n1", "appends"],
@@ -25,7 +29,7 @@ itHolds("while a new leader replaces an uncommitted entry", {
   reaches: ["commit learned from a notice", "leader elected"],
 });
 
-itHolds("when a log is lost and a node without its entry campaigns", {
+itHoldsAtFullSize("when a log is lost and a node without its entry campaigns", {
   start: committedWithoutN3,
   options: oneEntryPerMessage,
   events: [

@@ -57,7 +57,8 @@ export class ScratchCopy {
       "--project=unit",
     ];
     const flags = ["--bail=1", "--maxWorkers=1", "--reporter=json", `--outputFile=${report}`];
-    const options = { cwd: this.#directory, stdio: "ignore", timeout: 300_000 } as const;
+    const env = { ...process.env, SIZE: "full" };
+    const options = { cwd: this.#directory, env, stdio: "ignore", timeout: 300_000 } as const;
     await once(spawn(process.execPath, [...vitest, ...flags, ...filters], options), "close");
     const { testResults, numPassedTests } = JSON.parse(readFileSync(report, "utf8"));
     for (const { name, assertionResults } of testResults) {

@@ -1,17 +1,25 @@
 import { expect, test } from "vitest";
 import { unwrap } from "../../../openapi/client/index.ts";
+import { sized } from "../../kit/size.ts";
 import { scriptedWithSdk } from "../scripted-sdk.ts";
 import { type ContendedCall, contend, contendedCalls } from "./contention.ts";
 
 const terms = { ttlMs: 15_000, waitMs: 60_000 };
-const setCalls = Object.keys(contendedCalls).filter((call) => call.startsWith("two"));
+const setCalls = sized(
+  ["two locks beside nesting in reverse"],
+  Object.keys(contendedCalls).filter((call) => call.startsWith("two")),
+);
+const { callers, revisionsMax } = sized(
+  { callers: 8, revisionsMax: 96 },
+  { callers: 20, revisionsMax: 240 },
+);
 
 test.each(Object.keys(contendedCalls) as ContendedCall[])(
-  "20 callers all finish with %s, in a few revisions each",
+  `${callers} callers all finish with %s, in a few revisions each`,
   async (call) => {
-    const { finished, revisions } = await contend(call, 20, 4);
-    expect(finished).toBe(20);
-    expect(revisions).toBeLessThan(240);
+    const { finished, revisions } = await contend(call, callers, 4);
+    expect(finished).toBe(callers);
+    expect(revisions).toBeLessThan(revisionsMax);
   },
 );
 
@@ -53,9 +61,14 @@ async function holdsWaited(call: "set" | "nested", aMs: number, bMs: number): Pr
 
 test.each([
   [300, 330],
-  [5_000, 5_300],
-  [700, 2_500],
-  [20_000, 3_000],
+  ...sized(
+    [],
+    [
+      [5_000, 5_300],
+      [700, 2_500],
+      [20_000, 3_000],
+    ],
+  ),
 ])(
   "beside holds of %i and %i ms, a set waits at most one hold longer than nested locks",
   async (...ms) => {

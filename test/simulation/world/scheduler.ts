@@ -1,4 +1,4 @@
-import { assert } from "../../../src/base/assert.ts";
+import { violated } from "../../../src/base/assert.ts";
 
 /** A scheduled event. `run` is null once it has run or was cancelled. */
 export type Timer = { readonly atMs: number; readonly sequence: number; run: (() => void) | null };
@@ -32,7 +32,7 @@ export class Scheduler {
    * that time.
    */
   after(delayMs: number, run: () => void): Timer {
-    assert(delayMs >= 0 && delayMs < 1e12, `delay ${delayMs} ms`);
+    if (!(delayMs >= 0 && delayMs < 1e12)) violated(`delay ${delayMs} ms`);
     const timer: Timer = { atMs: this.#nowMs + delayMs, sequence: this.#sequence++, run };
     this.#push(timer);
     return timer;

@@ -56,6 +56,8 @@ export class StreamDialer {
 
   /** Dials every peer to which no stream is open. */
   dialFrom(caller: SimNode): void {
+    // Most machines of a StatefulSet are spares that never start.
+    if (caller.process === null) return;
     for (const { id } of this.#world.nodes)
       if (id !== caller.id) this.#call(caller, this.#world.machineOf(id));
   }
