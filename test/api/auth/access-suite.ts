@@ -43,7 +43,8 @@ function allBut({ kind: without, verbs: [verb] }: Grant): readonly Grant[] {
 const operations = Object.keys(samples).map((id) => contract.operation(id as OperationId));
 const closed = operations.filter(({ permission }) => permission !== "open");
 
-export function describeAccess(): void {
+/** Each kind of invalid token is sent with one in `step` operations and messages, in rotation. */
+export function describeAccess(step: number): void {
   let guarded: GuardedApi | undefined;
   const api = (): GuardedApi => guarded ?? expect.unreachable("not started");
   const ask = (token: string | null, id: OperationId) => sendAs(api().on, token, samples[id]);
@@ -88,17 +89,18 @@ export function describeAccess(): void {
   });
 
   describe("an invalid token gets 401 from every operation, and its socket accepts no message", () => {
-    for (const [name, make] of Object.entries(voidTokens)) {
+    for (const [kind, [name, make]] of Object.entries(voidTokens).entries()) {
+      const isSent = (_: unknown, index: number) => (kind + index) % step === 0;
       test(name, async () => {
         const token = await make(api());
         const details = new Set<unknown>();
-        for (const { id } of closed) {
+        for (const { id } of closed.filter(isSent)) {
           const answer = await ask(token, id);
           expect([answer.status, answer.body["code"]], id).toEqual([401, "unauthenticated"]);
           details.add(answer.body["detail"]);
         }
         expect(details.size, "all of them are told the same").toBe(1);
-        await expectNoMessageTaken(api(), token);
+        await expectNoMessageTaken(api(), token, socketSamples.filter(isSent));
       });
     }
   });
@@ -128,9 +130,13 @@ export function describeAccess(): void {
   describe.each(socketSamples)("the message $event", (sample) => describeMessage(sample, api));
 }
 
-async function expectNoMessageTaken({ on }: GuardedApi, token: string | null): Promise<void> {
+async function expectNoMessageTaken(
+  { on }: GuardedApi,
+  token: string | null,
+  messages: readonly SocketSample[],
+): Promise<void> {
   const { revision } = on.service.position();
-  for (const sample of socketSamples) {
+  for (const sample of messages) {
     const heard = await sendAfterHandshake(on, token, sample);
     expect(heard, sample.event).toEqual([
       expect.stringMatching(/^4\/watch,\{"message":"unauthenticated"/),

@@ -1,8 +1,9 @@
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { CallClient, outcomes, ownApi } from "../../kit/api/call-client.ts";
 import { sendAs, startGuardedApi } from "../../kit/api/guarded-api.ts";
 import { type StartOptions, send, type TestApi } from "../../kit/api/harness.ts";
 import { testLimits } from "../../kit/api/limits.ts";
+import { atEachPosition } from "../../kit/api/positions.ts";
 import { until } from "../../kit/until.ts";
 import { certificateOf, lab, replaceable } from "../../src/security/tls/lab.ts";
 import { useWatchApi } from "../watch/watch-fixture.ts";
@@ -152,15 +153,18 @@ describe("calls", () => {
     expect((await send(shared.api, "GET", "/v1/config/beside")).text).toContain("[1.10]");
   });
 
-  test.each([{ calls: [] }, "{", "null", '{"calls":[{}]}'])(
-    "without readable ids close the connection: %j",
-    async (message) => {
-      const client = await CallClient.open(shared.api);
-      client.socket.emit("calls", message);
-      await client.until(() => client.socket.disconnected);
-      expect(shared.api.logged.filter(({ level }) => level === "error")).toEqual([]);
-    },
-  );
+  test.each([
+    { calls: [] },
+    "{",
+    "null",
+    '{"calls":[{}]}',
+    ...atEachPosition({}, [{ id: 1 }, { id: 2 }]).map((calls) => JSON.stringify({ calls })),
+  ])("without readable ids close the connection: %j", async (message) => {
+    const client = await CallClient.open(shared.api);
+    client.socket.emit("calls", message);
+    await client.until(() => client.socket.disconnected);
+    expect(shared.api.logged.filter(({ level }) => level === "error")).toEqual([]);
+  });
 
   test("write config only after the batch route was reached with this connection's id", async () => {
     const client = await CallClient.open(shared.api);
@@ -413,12 +417,19 @@ describe("with authentication", () => {
     const rotated = { token: await principal(grants, "next") };
     const control = await CallClient.open(on, { auth: client.socket.auth });
     await client.call(acquire("own/l"), {}, rotated);
+    const passGrace = () => {
+      // The first check of the connections starts the grace period.
+      on.skip(50);
+      on.skip(1_500);
+    };
     await revoke("app");
+    passGrace();
     await control.until(() => control.socket.disconnected);
     expect((await client.call(get("own/k"))).status).toBe(401);
     await sendAs(on, admin, { method: "DELETE", path: "/v1/locks/own/l/holder" });
     await client.until(() => client.of("lock:lost").length === 1);
     await revoke("next");
+    passGrace();
     await until(() => client.socket.disconnected);
   });
 
@@ -436,8 +447,8 @@ describe("with authentication", () => {
       { caller: { kind: "node" }, requestId: null, timeoutMs: 5_000 },
     );
     const client = await CallClient.open(on, { auth: { token: "a.first.jwt" } });
-    const expiredAtMs = Date.now() + 2_000;
-    await until(() => Date.now() > expiredAtMs);
+    const { now } = Date;
+    using _later = vi.spyOn(Date, "now").mockImplementation(() => now() + 2_001);
     expect((await client.call(get("own/k"))).status).toBe(401);
     expect((await client.call(get("own/k"), {}, { token: "a.second.jwt" })).status).toBe(404);
   });

@@ -9,6 +9,8 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { gatewayCalls } from "../../../api/etcd/gateway.ts";
 import { document } from "../../../openapi/generated/document.ts";
 import { send, startApi, type TestApi } from "../../kit/api/harness.ts";
+import { seed } from "../../kit/replay.ts";
+import { sized } from "../../kit/size.ts";
 import { encoded } from "../etcd/etcd-calls.ts";
 import { cursorOf, jsonText, spoiled, text, withEachText } from "./hostile-values.ts";
 
@@ -27,8 +29,7 @@ type Operation = {
   readonly examples: readonly unknown[];
 };
 
-const cases = Number(process.env["HOSTILE_CASES"] ?? 1_000);
-const seed = Number(process.env["SEED"] ?? 1);
+const cases = Number(process.env["HOSTILE_CASES"] ?? sized(400, 1_000));
 const agent = new Agent({ keepAlive: true, maxSockets: 16 });
 
 let api: TestApi;
@@ -78,7 +79,6 @@ test(`every operation survives ${cases} hostile requests`, { timeout: 600_000 },
     if (answer.status >= 400)
       expect(answer.type, JSON.stringify(one).slice(0, 500)).toBe("application/problem+json");
   });
-  process.stdout.write(`answers: ${JSON.stringify(Object.fromEntries([...codes].sort()))}\n`);
   expect((codes.get("400") ?? 0) / cases).toBeGreaterThan(0.2);
   expect((codes.get("200") ?? 0) / cases).toBeGreaterThan(0.02);
   await servesOn();
@@ -103,8 +103,10 @@ test("every Socket.IO message survives hostile payloads", { timeout: 600_000 }, 
   })) {
     if (!socket.connected) socket = await connected();
     // Written as text, because no serializer produces -0, 1e309 or a duplicate property.
-    const packet = `2/watch,${acknowledged ? "7" : ""}[${JSON.stringify(event)},${body}]`;
+    const packet = `2/watch,${acknowledged ? "999999999" : ""}[${JSON.stringify(event)},${body}]`;
     (socket.io.engine as unknown as { write(packet: string): void }).write(packet);
+    // A node may close the connection for a packet, and would never read those that follow it.
+    await socket.emitWithAck("watch:close", { watchId: "none" }).catch(() => undefined);
   }
   socket.disconnect();
   await servesOn();

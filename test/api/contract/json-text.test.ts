@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import { hasLoneSurrogate } from "../../../api/contract/contract.ts";
 import { checkJsonSyntax } from "../../../api/contract/json-syntax.ts";
 import { checkParsable, jsonDepthMax, parseJson } from "../../../api/contract/json-text.ts";
+import { sized } from "../../kit/size.ts";
 
 /** Also checks that `checkParsable` agrees. */
 function parse(text: string) {
@@ -54,7 +55,7 @@ test("a body is accepted exactly when it has no unpaired surrogate", () => {
         expect(parse(text).ok).toBe(!hasLoneSurrogate(value));
       },
     ),
-    { numRuns: 2_000 },
+    { numRuns: sized(500, 2_000) },
   );
 });
 
@@ -121,7 +122,7 @@ test("the syntax check accepts exactly what JSON.parse accepts", () => {
     if ((checkJsonSyntax(bytes) === null) !== isJson)
       expect.fail(`${JSON.stringify(text)} is ${isJson ? "rejected" : "accepted"}`);
   };
-  fc.assert(fc.property(edited, check), { numRuns: 2_000, seed: 1 });
+  fc.assert(fc.property(edited, check), { numRuns: sized(500, 2_000) });
   for (const last of ["}]", "]}"]) check(`${'[{"a":'.repeat(100)}1${"}]".repeat(99)}${last}`);
   for (const frame of ["$", "1$", "-0.5e$", '"$"', '"\\u00$"', "[1$]", '{"a":1$}', '{"a"$}'])
     for (const first of ["", ...pieces])

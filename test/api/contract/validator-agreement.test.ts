@@ -82,8 +82,9 @@ const cases: readonly (readonly [
     '{"id":"n4","peerUrl":"n4:7101","apiUrl":"http://n4:7001"}',
   ],
   ["POST", "/v1/cluster/members", "refused", '{"id":"n4","peerUrl":"http://n4:7101"}'],
-  ["POST", "/v1/cluster/members/n4/promote", "taken"],
-  ["POST", "/v1/cluster/members/n1/replace", "taken", '{"by":"n4"}'],
+  // Not n4, which may have been added: the leader would wait for it to catch up.
+  ["POST", "/v1/cluster/members/n5/promote", "taken"],
+  ["POST", "/v1/cluster/members/n1/replace", "taken", '{"by":"n5"}'],
   ["POST", "/v1/cluster/members/n1/replace", "refused", "{}"],
   ["DELETE", "/v1/cluster/members/n4", "taken"],
   ["DELETE", "/v1/cluster/members/N4", "refused"],

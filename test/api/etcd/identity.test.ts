@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { type GuardedApi, startGuardedApi } from "../../kit/api/guarded-api.ts";
+import { atEachPosition } from "../../kit/api/positions.ts";
 import { callEtcd } from "./etcd-calls.ts";
 
 describe("with authentication", () => {
@@ -80,6 +81,13 @@ describe("with authentication", () => {
         },
       ],
       ["/kv/txn", { compare: [{ key: mine }], success: [put(mine)], failure: [put(other)] }],
+      ...atEachPosition(other, [mine, "<mine/b>"]).flatMap((keys) =>
+        [
+          { compare: keys.map((key) => ({ key })) },
+          { success: keys.map(put) },
+          { failure: keys.map(put) },
+        ].map((request) => ["/kv/txn", request] as const),
+      ),
       ["/maintenance/status", {}],
     ];
     for (const [path, request] of denied)

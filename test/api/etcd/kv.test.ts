@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { gatewayCalls } from "../../../api/etcd/gateway.ts";
 import { send, startApi, type TestApi } from "../../kit/api/harness.ts";
+import { atEachPosition } from "../../kit/api/positions.ts";
 import { transcript } from "../../kit/transcript.ts";
 import { callEtcd, encoded, startEtcdApi } from "./etcd-calls.ts";
 
@@ -241,6 +242,31 @@ describe("an invalid request gets etcd's error code and message", () => {
     expect(answer).toMatchObject({ status, body: { error, code, message: error } });
   });
 });
+
+test("a transaction succeeds only if each of its comparisons holds", async () => {
+  const version = (version: number) => ({ key: "<never-written>", target: "VERSION", version });
+  const holding = [version(0), version(0)] as const;
+  expect((await callEtcd(api, "/kv/txn", { compare: holding })).body).toHaveProperty("succeeded");
+  for (const compare of atEachPosition(version(1), holding))
+    expect((await callEtcd(api, "/kv/txn", { compare })).body).toEqual({
+      header: expect.anything(),
+    });
+});
+
+test.each(["success", "failure"])(
+  "a duplicate or a nested transaction is found anywhere in %s",
+  async (branch) => {
+    const [a, b] = ["<a>", "<b>"].map((key) => ({ request_put: { key } }));
+    const run = async (list: unknown[]) =>
+      (await callEtcd(api, "/kv/txn", { [branch]: list })).body;
+    for (const list of atEachPosition(b, [a, a]))
+      expect(await run(list)).toMatchObject({
+        error: "etcdserver: duplicate key given in txn request",
+      });
+    for (const list of atEachPosition({ request_txn: {} }, [a, b]))
+      expect(await run(list)).toMatchObject({ code: 12 });
+  },
+);
 
 test("a value keeps its bytes, and its content type is inferred from them", async () => {
   const values = {

@@ -135,7 +135,7 @@ test("a bound of any bytes selects the same keys as the text that replaces it", 
         one.compare(bound) >= 0,
       );
   });
-  fc.assert(check, { seed: 1, numRuns: 3_000 });
+  fc.assert(check, { numRuns: 3_000 });
 });
 
 test("a revoke responds only after the last key of its lease is deleted", async () => {

@@ -130,7 +130,7 @@ test("revokes of one lease at once are charged afterwards, except the one that e
       Array.from({ length: 21 }, () => executeForHolder(make.revoke("l1"), asAnn, context)),
     ),
   );
-  expect(rateLimiter.take(ann, {})).toEqual({
+  expect(rateLimiter.take(ann)).toEqual({
     limit: "requestsPerSecond",
     max: 10,
     retryAfterMs: 1_100,
@@ -139,7 +139,7 @@ test("revokes of one lease at once are charged afterwards, except the one that e
 
 test("a lease that a node has not heard of yet is renewed there without a budget", async () => {
   const { cluster, settled, context, first, rateLimiter, service } = await clusterWithBudget();
-  for (let i = 0; i < 10; i++) rateLimiter.take(ann, {});
+  for (let i = 0; i < 10; i++) rateLimiter.take(ann);
   cluster.member(2).away = true;
   const granted = first.execute(make.lease(60_000), asAnn);
   await cluster.tick(2);

@@ -15,6 +15,7 @@ import {
   responsesSeen,
 } from "../../kit/api/contract-recorder.ts";
 import { startApi, type TestApi } from "../../kit/api/harness.ts";
+import { sized } from "../../kit/size.ts";
 import { transcript } from "../../kit/transcript.ts";
 import { describeAccess } from "../auth/access-suite.ts";
 import { describeHostile } from "../http/hostile-suite.ts";
@@ -121,7 +122,7 @@ function describeSuites(): void {
   suite("coordination", describeCoordination);
   suite("history", describePast);
   suite("rollout", describeRollouts);
-  describe("access", describeAccess);
+  describe("access", () => describeAccess(sized(10, 1)));
   describe("audit", describeAudit);
   suite("sign-on", describeSignOn);
   suite("identity", describeIdentity);

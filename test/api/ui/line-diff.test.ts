@@ -56,8 +56,12 @@ test("a diff holds every line of both texts, and marks every pair that differs",
   const text = fc
     .array(fc.constantFrom("a", "b", "", "a\r"), { size: "medium" })
     .map((all) => `${all.join("\n")}\n`);
+  // Unrelated texts rarely share enough lines in a row for a fold.
+  const edited = fc
+    .tuple(text, text, text, text)
+    .map(([head, old, fresh, tail]) => [head + old + tail, head + fresh + tail]);
   fc.assert(
-    fc.property(text, text, (before, after) => {
+    fc.property(fc.oneof(fc.tuple(text, text), edited), ([before, after]) => {
       const rows = folded(rowsOf(before, after)).flatMap((part) =>
         "rows" in part ? part.rows : part,
       );
@@ -67,7 +71,7 @@ test("a diff holds every line of both texts, and marks every pair that differs",
         [],
       );
     }),
-    { seed: 1 },
+    { numRuns: 200 },
   );
 });
 

@@ -269,6 +269,7 @@ test("a connection ends when the key of its JWT is withdrawn", async () => {
     headers: { authorization: `Bearer ${provider.tokenOf()}` },
   });
   keys.current = newProvider("two").keys;
+  own.on.skip(2_000);
   await expect(stream.text()).rejects.toThrow();
   await client.until(() => client.socket.disconnected);
 });

@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test } from "vitest";
 import { send, startApi, type TestApi } from "../../kit/api/harness.ts";
+import { atEachPosition } from "../../kit/api/positions.ts";
 import { WatchClient } from "../../kit/api/watch-client.ts";
 import { configUnder, useWatchApi } from "./watch-fixture.ts";
 
@@ -151,15 +152,17 @@ test("a watch that is catching up learns only that its node is alive", async () 
   expect(Object.keys(confirmed).sort()).toEqual(["position", "renewals", "roundInMs", "watchId"]);
 });
 
-test.each([[[]], [["x"]], [["l9999999999999999"]]])(
-  "the lease IDs %j fail the watch",
-  async (leaseIds) => {
-    const client = await open();
-    client.socket.emit("watch:confirm", { watchId: "w", leaseIds });
-    await client.until(() => client.of("watch:error").length > 0);
-    expect(client.of("watch:error")).toMatchObject([{ code: "invalid_request" }]);
-  },
-);
+test.each([
+  [[]],
+  [["x"]],
+  [["l9999999999999999"]],
+  ...atEachPosition("l9999999999999999", ["l1", "l2"]).map((ids) => [ids]),
+])("the lease IDs %j fail the watch", async (leaseIds) => {
+  const client = await open();
+  client.socket.emit("watch:confirm", { watchId: "w", leaseIds });
+  await client.until(() => client.of("watch:error").length > 0);
+  expect(client.of("watch:error")).toMatchObject([{ code: "invalid_request" }]);
+});
 
 test("only a client that asks for rare pings gets them", async () => {
   const intervalOf = async (query: object) => {

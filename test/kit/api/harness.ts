@@ -19,6 +19,7 @@ import { type Observed, record } from "./contract-recorder.ts";
 import { FaultyService } from "./faulty-service.ts";
 import { testLimits } from "./limits.ts";
 import { type PendingLimits, type RealNode, startRealNode } from "./real-node.ts";
+import { skippableTime } from "./skippable-time.ts";
 
 /** A node with its API on a free port. */
 export type TestApi = {
@@ -27,6 +28,11 @@ export type TestApi = {
   readonly url: string;
   /** What the API logged, in order. */
   readonly logged: { readonly level: string; readonly message: string; readonly fields: object }[];
+  /**
+   * Moves the API's monotonic clock ahead, and runs once each of its timers that is then due. Its
+   * other timers and the node keep real time.
+   */
+  skip(ms: number): void;
   stop(): Promise<void>;
 };
 
@@ -60,8 +66,9 @@ export async function startApi(options: StartOptions = {}): Promise<TestApi> {
   const logged: { level: string; message: string; fields: object }[] = [];
   const log = (level: string) => (fields: object, message: string) =>
     void logged.push({ level, message, fields });
-  const ports = realApiPorts();
-  const clock = { ...ports.clock, monotonicMs: options.monotonicMs ?? ports.clock.monotonicMs };
+  const { monotonicMs, timers, skip } = skippableTime();
+  const ports = { ...realApiPorts(), timers };
+  const clock = { ...ports.clock, monotonicMs: options.monotonicMs ?? monotonicMs };
   // The text is generated at once, because these tables are not pinned.
   const fullSnapshot = () => [...writeSnapshot(real.node.inside.tables, real.node.status())];
   const backups = {
@@ -90,8 +97,12 @@ export async function startApi(options: StartOptions = {}): Promise<TestApi> {
     service,
     url: api.url,
     logged,
+    skip,
     async stop() {
+      // The connection of a stream that `close` ends would stay open until the deadline.
+      const closing = setInterval(() => api.server.closeIdleConnections(), 20);
       await api.close(1_000);
+      clearInterval(closing);
       await real.stop();
       refuseSecretsIn(
         logged

@@ -1,5 +1,6 @@
 // Starts a node for the API tests, with the production driver, Raft core, state machine and
 // storage.
+import { existsSync, statfsSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -57,7 +58,7 @@ export async function startRealNode(
     ),
     removed: [],
   };
-  const directory = await mkdtemp(join(tmpdir(), "keyhold-api-"));
+  const directory = await mkdtemp(join(parentDirectory(), "keyhold-api-"));
   const onFatal = (error: unknown): void => {
     throw error;
   };
@@ -111,6 +112,16 @@ export async function startRealNode(
       await rm(directory, { recursive: true });
     },
   };
+}
+
+/**
+ * No test restarts these nodes, so their syncs need not wait for a disk. A container's 64 MiB of
+ * shared memory would be too little.
+ */
+function parentDirectory(): string {
+  if (!existsSync("/dev/shm")) return tmpdir();
+  const { bavail, bsize } = statfsSync("/dev/shm");
+  return bavail * bsize >= 1024 * MIB ? "/dev/shm" : tmpdir();
 }
 
 const sizes = {

@@ -1,6 +1,6 @@
 // Membership changes and leadership transfers. A single leader covers real changes, and injected
 // results cover the other outcomes.
-import { afterEach, describe, expect, onTestFinished, test } from "vitest";
+import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { at } from "../../../../src/base/assert.ts";
 import {
   type LeadershipTransferResult,
@@ -42,6 +42,15 @@ const update: Sample = {
 const changes = [add, update, promote, remove, replace];
 const all = [...changes, transfer];
 
+/** A leader waits for a lagging learner for up to half of the timeout. These never catch up. */
+function withoutLearnerWait({ service }: TestApi): Disposable {
+  const { changeMembership } = service;
+  return vi.spyOn(service, "changeMembership").mockImplementation((change, options) => {
+    const promotes = change.kind === "promote" || change.kind === "replace";
+    return changeMembership(change, promotes ? { ...options, timeoutMs: 1 } : options);
+  });
+}
+
 export function describeMembers(api: () => TestApi): void {
   const ask = ({ method, path, body }: Sample, on = api()): Promise<Answer> =>
     send(on, method, path, body === undefined ? {} : { body });
@@ -75,6 +84,7 @@ export function describeMembers(api: () => TestApi): void {
       });
       expect(member["lagEntries"]).toBe(shown.body["lastIndex"]);
 
+      using _ = withoutLearnerWait(api());
       const behind = await ask({ method: "POST", path: "/v1/cluster/members/n4/promote" });
       expect([behind.status, behind.body["code"]]).toEqual([409, "not_caught_up"]);
       expect(behind.body["lagEntries"]).toBeGreaterThan(0);
@@ -379,6 +389,7 @@ export function describeMembers(api: () => TestApi): void {
 
     test("forwards to the leader and relays its response", async () => {
       const leader = await startApi();
+      using _ = withoutLearnerWait(leader);
       // A leader makes no change before it has committed an entry of its own term.
       await until(() => leader.service.status().commitIndex > 0);
       try {
@@ -457,8 +468,7 @@ export function describeMembers(api: () => TestApi): void {
         asking.service.show(leaderAt(leader.url));
         leader.service.changeMembership = () => new Promise(() => undefined);
         leader.service.transferLeadership = () => new Promise(() => undefined);
-        for (const sample of [add, transfer]) {
-          const answer = await ask(sample, asking);
+        for (const answer of await Promise.all([ask(add, asking), ask(transfer, asking)])) {
           expect([answer.status, answer.body["code"]]).toEqual([504, "outcome_unknown"]);
         }
       } finally {

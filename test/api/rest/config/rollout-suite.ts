@@ -2,6 +2,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { callsOf, outcomeOf } from "../../../kit/api/calls.ts";
 import { startGuardedApi } from "../../../kit/api/guarded-api.ts";
 import { send, type TestApi } from "../../../kit/api/harness.ts";
+import { atEachPosition } from "../../../kit/api/positions.ts";
 
 export function describeRollouts(api: () => TestApi): void {
   const { get, post, put, remove, written } = callsOf(api);
@@ -48,6 +49,22 @@ export function describeRollouts(api: () => TestApi): void {
     await put("_policies/rolled/b", { preconditionRequired: true });
     expect(await outcomeOf(start("rolled/b"))).toBe("precondition_required");
     expect(await outcomeOf(post("rollouts/rolled/b/promote"))).toBe("precondition_required");
+  });
+
+  test("only the last step may be endless, and no label may be too long", async () => {
+    await put("rolled/d", 1);
+    const timed = { percent: 5, forMs: 60_000 };
+    const outcomes = [];
+    for (const steps of atEachPosition({ percent: 5 }, [timed, timed]))
+      outcomes.push(await outcomeOf(start("rolled/d", { steps })));
+    expect(outcomes).toEqual(["invalid_request", "invalid_request", 200]);
+    await post("rollouts/rolled/d/abort");
+
+    // It has too many bytes, but not too many characters for the schema.
+    for (const [a, b, c] of atEachPosition("鍵".repeat(100), ["x", "y"]))
+      expect((await start("rolled/d", { labels: { a, b, c } })).body["errors"]).toMatchObject([
+        { path: "body/labels" },
+      ]);
   });
 
   test("a no-op patch ends a rollout", async () => {

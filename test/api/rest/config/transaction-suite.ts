@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { sendAs, startGuardedApi } from "../../../kit/api/guarded-api.ts";
 import { type Answer, send, type TestApi } from "../../../kit/api/harness.ts";
+import { atEachPosition } from "../../../kit/api/positions.ts";
 
 const run = (api: TestApi, body: object): Promise<Answer> => send(api, "POST", "/v1/txn", { body });
 
@@ -120,6 +121,19 @@ export function describeTransactions(api: () => TestApi): void {
     expect((await send(api(), "POST", "/v1/txn", { body: "{}" })).status).toBe(415);
   });
 
+  test.each([
+    ["conditions", (key: string) => ({ key, expect: "absent" }), "/key"],
+    ["writes", (key: string) => ({ key, value: 1 }), "/key"],
+    ["otherwise", (key: string) => ({ key, value: 1 }), "/key"],
+    ["reads", (key: string) => key, ""],
+  ])("is rejected for an invalid key at any position of its %s", async (list, itemOf, field) => {
+    for (const [index, keys] of atEachPosition("é".repeat(300), ["txn/x", "txn/y"]).entries())
+      expect((await run(api(), { [list]: keys.map(itemOf) })).body).toMatchObject({
+        code: "invalid_request",
+        errors: [{ path: `body/${list}/${index}${field}` }],
+      });
+  });
+
   test("requires the permissions of both branches", async () => {
     const guarded = await startGuardedApi();
     try {
@@ -145,6 +159,12 @@ export function describeTransactions(api: () => TestApi): void {
         }),
       ).toBe(403);
       expect(await statusOf({ writes: [{ key: "mine/a", delete: true }] })).toBe(403);
+      for (const keys of atEachPosition("other", ["mine/a", "mine/b"])) {
+        const conditions = keys.map((key) => ({ key, expect: "absent" }));
+        const writes = keys.map((key) => ({ key, value }));
+        for (const body of [{ conditions }, { writes }, { otherwise: writes }])
+          expect(await statusOf(body), JSON.stringify(body)).toBe(403);
+      }
     } finally {
       await guarded.on.stop();
     }
