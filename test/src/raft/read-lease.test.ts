@@ -172,6 +172,14 @@ describe("§6.4.1 a leader with a lease", () => {
     expect(at(fixture, 50, read(3))).not.toContain("read 3 is ready at 1");
   });
 
+  test("does not remember more rounds the longer it leads", () => {
+    const fixture = leader();
+    for (let ms = 20; ms <= 2000; ms += 20)
+      at(fixture, ms, response(sendHeartbeat(fixture, ms), 125));
+    const { role } = fixture.raft;
+    expect(role.kind === "leader" && role.lease.sent.length).toBeLessThan(10);
+  });
+
   test("does not use it before the first commit of its term", () => {
     const fixture = createFixture({ options: leases });
     lead(fixture);
