@@ -68,7 +68,7 @@ export function growthBytes(changes: readonly TreeChange[], free: TreeShape): nu
     // Each changed page may split, and new rows fill pages only half, on every level.
     const added = 2 * Math.ceil(bytesInPages / pageBytes) * (shape.treeDepth + 1);
     pages += 2 * touched + added + ownPages + 1;
-    freed += touched + (scattered > 0 ? shape.overflowPages : 0);
+    freed += touched + shape.overflowPages;
   }
   const listed = pagesOf(free);
   const list = Math.ceil(((freed + listed) * listedBytes) / pageBytes) + listed;
