@@ -64,4 +64,8 @@ test.each([
     const record = { value, key: marked(70) };
     deepStrictEqual(unpackExactly(packr, new Uint8Array(packr.pack(record))), record);
   }
+  for (const key of ["plain", marked(70)]) {
+    const record = { key, bytes: Buffer.of(1) };
+    deepStrictEqual(unpackExactly(packr, packr.pack(record)), record);
+  }
 });

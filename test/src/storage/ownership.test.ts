@@ -133,3 +133,12 @@ test.each([
   onConnect(disturb);
   expect(await contend(directory)).toContain("is in use by another process");
 });
+
+test("an owner survives a contender that resets its connection", async () => {
+  const directory = temporaryDirectory();
+  expect(await contend(directory)).toBe("owner");
+  const reset = ({ socket }) => socket.destroy(systemError("ECONNRESET"));
+  subscribe("net.server.socket", reset);
+  onTestFinished(() => void unsubscribe("net.server.socket", reset));
+  for (const _ of [1, 2]) expect(await contend(directory)).toContain("is in use by");
+});

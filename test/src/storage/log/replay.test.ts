@@ -1,7 +1,7 @@
 /** Logs whose records have the right checksums, but do not belong together. */
 
 import { deepStrictEqual } from "node:assert";
-import fs, { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import fs, { readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { keyringOf, newKey } from "../../../../src/security/encryption.ts";
@@ -90,6 +90,7 @@ test("a log whose directory is missing is corrupt", () => {
 
 describe.each([
   ["is missing", (path) => rmSync(path)],
+  ["lacks its last byte", (path) => truncateSync(path, 8191)],
   ["has lost its header", (path) => writeFileSync(path, readFileSync(path).fill(0, 0, 512))],
 ])("a segment that %s", (_, harm) => {
   test.each([1, 2])("is noticed as number %i of 3, and the vote is still known", async (number) => {
