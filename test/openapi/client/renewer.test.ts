@@ -350,6 +350,14 @@ describe("on a socket", () => {
     }
   });
 
+  test("a node that declines to send notices is not asked again and again", async () => {
+    const { pass, renewals, notify, nodes } = await start();
+    nodes.a.declinesNotices = true;
+    notify();
+    await pass(5_000);
+    expect(renewals()).toBe(1);
+  });
+
   test("notices during a renewal cause one more, after it", async () => {
     const { pass, renewals, notify, nodes } = await start();
     nodes.a.commitMs = 800;

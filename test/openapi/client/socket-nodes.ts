@@ -25,6 +25,8 @@ type Node = {
   window?: number;
   /** Replaces its next answer to an acquire. */
   nextAcquire?: object;
+  /** It subscribes no further lease to notices. */
+  declinesNotices?: boolean;
   /** Its answers get lost. */
   losesAnswers?: boolean;
   /** Collects the timeouts of its calls. */
@@ -108,7 +110,8 @@ export function startSocketNodes(
           });
           const scripted = operation.operation === "acquireLock" && node.nextAcquire;
           if (scripted) node.nextAcquire = undefined;
-          const answers = [{ id, notifies: !node.rejects, ...(scripted || answerOf(node)) }];
+          const notifies = !node.rejects && !node.declinesNotices;
+          const answers = [{ id, notifies, ...(scripted || answerOf(node)) }];
           node.timeoutsMs?.push(timeoutMs);
           if (node.losesAnswers) continue;
           later(

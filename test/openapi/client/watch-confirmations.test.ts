@@ -250,6 +250,14 @@ describe("a renewal over a watch", () => {
     expect(asked.some(({ leaseIds }) => leaseIds !== undefined)).toBe(isUsed);
   });
 
+  test("is not sent for a resumed hold before its first renewal has succeeded", async () => {
+    const { client, follow, pass, asked } = start({ a: { restMs: 2_000 } });
+    void follow();
+    void client.locks.resume({ name: "x", fence: 7, storeId: "s1", leaseId: "l1", ttlMs: 15_000 });
+    await pass(6_500);
+    expect(asked.map(({ leaseIds }) => leaseIds)).toEqual([undefined, ["l1"]]);
+  });
+
   test("is not sent after renewForMs", async () => {
     const { follow, acquire, pass, asked } = start();
     await acquire({ renewForMs: 4_000 });
