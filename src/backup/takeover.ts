@@ -93,7 +93,8 @@ export function planTakeover(
 
 /**
  * Carries out a takeover. `announce` gets the plan before anything is written, and may reject. If
- * the takeover is interrupted, a second call completes it.
+ * the takeover is interrupted, a second call completes it. But if the owner has already changed, a
+ * store that the new owner has outlived is now a copy, and stops only if `from` names it.
  */
 export async function takeOver(
   location: Location,

@@ -360,6 +360,19 @@ test("a trial restore that sees the real one appear does not make it a copy", as
   await world.found(real, { replaces: real });
 });
 
+test("a repeated takeover announces the drill that it now spares, and stops it if it is named", async () => {
+  const [world, , real, drill] = await restoredUnder040(2);
+  world.files.add(`keyhold-store-${real.storeId}-outlives-${drill.storeId}`);
+  const spared = [];
+  const announce = ({ spares }) => void spared.push(spares.map(({ storeId }) => storeId));
+  await world.interrupted(1, (at) => takeOver(at, real.storeId, { wallTimeMs: 0, announce }));
+  expect(spared).toEqual([[], [drill.storeId]]);
+
+  const options = { wallTimeMs: 0, from: drill.storeId };
+  const { stores } = await takeOver(world.location(), real.storeId, options);
+  expect(stores.get(drill.storeId).role).toBe("replaced");
+});
+
 test("a copy does not start empty beside its own backups, or obstruct the owner's empty start", async () => {
   const [world, old, copy] = await restoredUnder040(1);
   await world.run(old);
