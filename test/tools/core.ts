@@ -19,7 +19,7 @@ export const coreModules: readonly Module[] = [
   {
     path: "src/raft",
     tests: ["test/src/raft/*.test.ts"],
-    slow: ["test/src/raft/{random-cluster,hostile-messages,split-votes}.test.ts"],
+    slow: ["test/src/raft/{random-cluster,hostile-messages}.test.ts"],
   },
   {
     path: "src/replica",
