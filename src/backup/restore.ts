@@ -11,7 +11,7 @@ import { options } from "../settings/options.ts";
 import type { Member } from "../settings/settings.ts";
 import { openDataKeys } from "../storage/data-keys.ts";
 import { ensureDirectory } from "../storage/directory.ts";
-import { syncDirectory } from "../storage/durable-writes.ts";
+import { syncParent } from "../storage/durable-writes.ts";
 import { type IdentityRecord, writeIdentity } from "../storage/identity-file.ts";
 import { emptyHistory } from "../storage/incarnation-history.ts";
 import { type CheckedSnapshot, loadSnapshot } from "./load-snapshot.ts";
@@ -114,6 +114,7 @@ export async function restoreCluster(
       // Fails if another process has just created it.
       mkdirSync(directory, { mode: 0o700 });
       created.push(directory);
+      syncParent(directory);
       const cipher = openDataKeys(directory, snapshot.masterKeys);
       await state.begin({
         ...offlineStorage,
@@ -123,7 +124,6 @@ export async function restoreCluster(
         cipher,
       });
     }
-    syncDirectory(plan.directory);
     await loadSnapshot(state, snapshot, { ...plan, ...cluster });
     await state.finish();
     for (const [i, directory] of directories.entries())

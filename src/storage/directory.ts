@@ -38,7 +38,7 @@ import {
 import { mkdir, open, readdir, rename, rm } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { assert, messageOf } from "../base/assert.ts";
-import { syncDirectory, syncPath } from "./durable-writes.ts";
+import { syncDirectory, syncParent, syncPath } from "./durable-writes.ts";
 import { StorageError } from "./errors.ts";
 
 const statePattern = /^state-(\d{8})$/;
@@ -94,7 +94,7 @@ function makeDirectories(path: string): void {
     // Nodes that start together may create a common parent at the same time.
     if (statSync(path, { throwIfNoEntry: false })?.isDirectory() !== true) throw error;
   }
-  syncDirectory(parent);
+  syncParent(path);
 }
 
 /** The current state, which has the highest number, or undefined if there has never been one. */

@@ -8,7 +8,9 @@
  */
 import { closeSync, constants, fdatasync, fdatasyncSync, fsyncSync, openSync } from "node:fs";
 import { open } from "node:fs/promises";
+import { dirname } from "node:path";
 import { promisify } from "node:util";
+import { hasCode } from "./errors.ts";
 
 function writesThrough(): boolean {
   return process.platform === "linux";
@@ -38,6 +40,18 @@ export function syncDirectory(path: string): void {
     fsyncSync(fd);
   } finally {
     closeSync(fd);
+  }
+}
+
+/**
+ * Makes the name of a new directory durable. An operator's directory may be writable but not
+ * readable. It cannot be synced then, which is no reason to reject it.
+ */
+export function syncParent(path: string): void {
+  try {
+    syncDirectory(dirname(path));
+  } catch (error) {
+    if (!hasCode(error, "EACCES")) throw error;
   }
 }
 

@@ -1,3 +1,4 @@
+import fs from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { directoryLocation } from "../../../src/backup/directory-location.ts";
@@ -6,7 +7,7 @@ import { restoreCluster } from "../../../src/backup/restore.ts";
 import { checkSnapshot } from "../../../src/backup/snapshot-reader.ts";
 import { writePeersFile } from "../../../src/storage/peers-file.ts";
 import { inProcess } from "../../../src/system/files.ts";
-import { canTrace, replacing, traceFiles } from "../../kit/file-calls.ts";
+import { canTrace, failCalls, replacing, traceFiles } from "../../kit/file-calls.ts";
 import { memoryDirectory } from "../../kit/temporary-directory.ts";
 import { newStore, snapshotOf } from "./saved-store.ts";
 
@@ -30,6 +31,25 @@ async function restore(directory: string, ids: readonly string[]) {
     { directory, clusterName: "c", members, revision: 1_000, wallTimeMs: 9, delaysLocks: true },
   );
 }
+
+test.each(["", "/a/b", "/missing/../a"])(
+  "a restore to drop%s succeeds although drop cannot be read",
+  async (path) => {
+    const drop = join(memoryDirectory(), "drop");
+    fs.mkdirSync(drop);
+    failCalls(fs, "openSync", "EACCES", /drop$/);
+    await restore(drop + path, ["m1"]);
+    expect(fs.readdirSync(join(drop, path, "m1"))).toContain("IDENTITY");
+  },
+);
+
+test("a restore fails if its parent directory has an I/O error, and leaves nothing", async () => {
+  const parent = join(memoryDirectory(), "parent");
+  fs.mkdirSync(parent);
+  failCalls(fs, "openSync", "EIO", /parent$/);
+  await expect(restore(parent, ["m1"])).rejects.toThrow("EIO");
+  expect(fs.readdirSync(parent)).toEqual([]);
+});
 
 describe.runIf(canTrace)("when the call resolves", () => {
   test("a backup, its name and a new directory are durable, and a large one was synced in parts", async () => {
