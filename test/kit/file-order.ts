@@ -18,6 +18,8 @@ const slow = [
   "test/simulation/programs/contention.test.ts",
   "test/simulation/programs/programs.test.ts",
   "test/openapi/client/contract.test.ts",
+  "test/openapi/client/browser.test.ts",
+  "test/openapi/client/handoffs.test.ts",
   "test/api/rest/rest.test.ts",
   "test/api/etcd/differential.integration.test.ts",
   "test/src/backup/runbooks.integration.test.ts",

@@ -10,11 +10,12 @@ export const seed = Number(process.env.SEED || 1);
 /** Prints, for each file that failed, the command that runs it again with the same seed. */
 export class ReplayReporter implements Reporter {
   onTestRunEnd(modules: readonly TestModule[]): void {
+    const size = process.env.SIZE ? `SIZE=${process.env.SIZE} ` : "";
     for (const module of modules) {
       if (module.state() !== "failed") continue;
       const file = relative(process.cwd(), module.moduleId);
       process.stderr.write(
-        `Replay: SEED=${seed} npx vitest run --config test/vitest.config.ts ${file}\n`,
+        `Replay: ${size}SEED=${seed} npx vitest run --config test/vitest.config.ts ${file}\n`,
       );
     }
   }

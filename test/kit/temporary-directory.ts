@@ -1,7 +1,8 @@
-import { existsSync, mkdtempSync, rmSync, statfsSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
+import { memoryParent } from "./memory-parent.ts";
 
 /** A new directory, removed when the calling test has finished. */
 export function temporaryDirectory(): string {
@@ -13,16 +14,7 @@ export function temporaryDirectory(): string {
  * are not what is tested.
  */
 export function memoryDirectory(): string {
-  // A mutant may write without end, and its files stay behind when it is stopped.
-  const runsMutants = process.env["STRYKER_MUTATOR_WORKER"] !== undefined;
-  return folderIn(!runsMutants && hasSpace("/dev/shm") ? "/dev/shm" : tmpdir());
-}
-
-/** A container's /dev/shm has 64 MiB by default, which tests that run side by side would fill. */
-function hasSpace(path: string): boolean {
-  if (!existsSync(path)) return false;
-  const { bavail, bsize } = statfsSync(path);
-  return bavail * bsize >= 512 * 1024 * 1024;
+  return folderIn(memoryParent());
 }
 
 function folderIn(parent: string): string {

@@ -1,8 +1,6 @@
 // Starts a node for the API tests, with the production driver, Raft core, state machine and
 // storage.
-import { existsSync, statfsSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { at } from "../../../src/base/assert.ts";
 import {
@@ -16,6 +14,7 @@ import { SchemaProcess } from "../../../src/schemas/schema-process.ts";
 import { realTime } from "../../../src/server/real-ports.ts";
 import { KeyholdNode } from "../../../src/service/node.ts";
 import { LmdbStorage } from "../../../src/storage/lmdb-storage.ts";
+import { memoryParent } from "../memory-parent.ts";
 
 /** A production node in its own data directory, which `stop` removes. */
 export type RealNode = {
@@ -58,7 +57,7 @@ export async function startRealNode(
     ),
     removed: [],
   };
-  const directory = await mkdtemp(join(parentDirectory(), "keyhold-api-"));
+  const directory = await mkdtemp(join(memoryParent(), "keyhold-api-"));
   const onFatal = (error: unknown): void => {
     throw error;
   };
@@ -112,16 +111,6 @@ export async function startRealNode(
       await rm(directory, { recursive: true });
     },
   };
-}
-
-/**
- * No test restarts these nodes, so their syncs need not wait for a disk. A container's 64 MiB of
- * shared memory would be too little.
- */
-function parentDirectory(): string {
-  if (!existsSync("/dev/shm")) return tmpdir();
-  const { bavail, bsize } = statfsSync("/dev/shm");
-  return bavail * bsize >= 1024 * MIB ? "/dev/shm" : tmpdir();
 }
 
 const sizes = {

@@ -140,6 +140,7 @@ describe("a hold that is resumed", () => {
     ["its check is denied", { verify: [denied] }, "permission_denied", 0],
     ["its check gets no response", { verify: [silence] }, "unreachable", 2_000],
     ["its renewal is denied", { keepalive: [denied] }, "permission_denied", 500],
+    ["its renewal finds no leader", { keepalive: [problem(503, "no_leader")] }, "no_leader", 1_250],
     ["its renewal gets no response", { keepalive: [silence] }, "outcome_unknown", 2_000],
     [
       "a suspend outlasts its renewal",

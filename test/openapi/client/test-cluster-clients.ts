@@ -1,5 +1,3 @@
-import { existsSync, statfsSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { afterAll, beforeAll } from "vitest";
 import {
   type ClientOptions,
@@ -8,16 +6,10 @@ import {
   type Result,
 } from "../../../openapi/client/index.ts";
 import { createTestCluster, type TestCluster } from "../../../src/server/test-cluster.ts";
+import { memoryParent } from "../../kit/memory-parent.ts";
 
 /** In memory if possible, because these tests make thousands of writes, and none is about syncs. */
-export const parentFolder = canUse("/dev/shm") ? "/dev/shm" : tmpdir();
-
-/** A container's /dev/shm is too small, and the files of a stopped mutant would stay in it. */
-function canUse(path: string): boolean {
-  if (!existsSync(path) || process.env["STRYKER_MUTATOR_WORKER"] !== undefined) return false;
-  const { bavail, bsize } = statfsSync(path);
-  return bavail * bsize >= 512 * 1024 * 1024;
-}
+export const parentFolder = memoryParent();
 
 /**
  * Starts a node for the calling test file, and returns a factory for clients that are closed

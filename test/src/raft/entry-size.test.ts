@@ -230,13 +230,12 @@ describe("a leader", () => {
     const ids = ["n1", "n2", "n3", "x1", "x2", "x3"].map(toNodeId);
     const id = fc.constantFrom(...ids);
     // Without `force`, most changes of voters would fail for lack of a live majority.
+    const force = fc.boolean();
     const change: fc.Arbitrary<MembershipChange> = fc.oneof(
       id.map((made): MembershipChange => ({ kind: "addLearner", id: made, address })),
-      id.map((made): MembershipChange => ({ kind: "promote", id: made, force: true })),
-      id.map((made): MembershipChange => ({ kind: "remove", id: made, force: true })),
-      fc
-        .tuple(id, id)
-        .map(([made, by]): MembershipChange => ({ kind: "replace", id: made, by, force: true })),
+      fc.record({ kind: fc.constant("promote"), id, force }),
+      fc.record({ kind: fc.constant("remove"), id, force }),
+      fc.record({ kind: fc.constant("replace"), id, by: id, force }),
     );
     const lists = fc.record({
       learners: fc.uniqueArray(fc.constantFrom(...ids.slice(3))),
@@ -266,7 +265,7 @@ describe("a leader", () => {
         if (next.ok) expect(validateMembership(next.value)).toBeNull();
         else expect(next.error.kind).not.toBe("impossible");
       }),
-      { numRuns: sized(100, 500) },
+      { numRuns: sized(200, 1_000) },
     );
   });
 });
