@@ -59,11 +59,12 @@ cluster:
 
 test: $(installed) ## Lint, types, contract, unit tests, the simulator, one real cluster (needs only Node.js)
 	@$(MAKE) -j2 unused contract build types lint
-	@$(vitest) --project unit --project alone --project no-addon
+	@$(vitest) --project unit --project alone
 
-test-searches: build ## Run the random and exhaustive searches of `make test` at their full size (SEED=)
+test-searches: build ## Run the searches of `make test` at their full size, and the codecs without msgpackr's addon (SEED=)
 	@files=$$(node --import tsx test/tools/searches.ts) && \
-	  SIZE=full $(vitest) --project unit --project alone --project no-addon $$files
+	  SIZE=full $(vitest) --project unit --project alone $$files
+	@SIZE=full $(vitest) --project no-addon
 
 test-integration: build ## Test real processes with real neighbours (`make packages` installs those)
 	@$(vitest) --project integration --project fences
@@ -85,7 +86,7 @@ test-load: build $(pinned) ## Run every *.long.test.ts: floods, rolling upgrades
 test-power: build-tools ## Cut the power of ext4 and xfs under a writer (Linux, as root; CUTS=)
 	@.ci/power-cuts $(CUTS)
 
-test-mutants: document ## Check that the tests catch each mutant (MUTANTS=name,name)
+test-mutants: document ## Check that the tests catch each named mutant (MUTANTS=name,name)
 	@node --import tsx test/simulation/mutants/main.ts $(if $(MUTANTS),--only $(MUTANTS))
 
 test-soak: ## Simulate fresh seeds for two minutes

@@ -4,6 +4,8 @@ import { expect, test } from "vitest";
 import { clientSignatures } from "../../../openapi/client/arguments/signatures.ts";
 import { unwrap } from "../../../openapi/client/index.ts";
 import { storeIdOf } from "../../../src/bootstrap/formation.ts";
+import { seed } from "../../kit/replay.ts";
+import { sized } from "../../kit/size.ts";
 import { type CommittedFact, replay } from "../checks/committed-log.ts";
 import { checkSdkDeadlines } from "../checks/sdk-deadline-checks.ts";
 import { followHold } from "../clients/sdk-holds.ts";
@@ -124,7 +126,9 @@ async function start(sample: string) {
   return { ...client, resultOf, run, withLostResponses, race };
 }
 
-test.each(Object.keys(samples))(
+const stride = sized(4, 1);
+
+test.each(Object.keys(samples).filter((_, index) => (index + seed) % stride === 0))(
   "%s takes effect once and in order, and a hold ends before its lease",
   async (sample) => {
     const stage = await start(sample);
