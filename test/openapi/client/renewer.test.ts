@@ -316,13 +316,13 @@ describe("renewals", () => {
 
   test("that go unanswered change the state on time, without a read of the hold", async () => {
     const { acquire, run, nowMs } = withScript({
-      acquire: [grant({ ttlMs: 14_000 })],
+      acquire: [grant({ ttlMs: 15_000 })],
       keepalive: [silence],
     });
     const seen = [];
     (await acquire()).onState((state) => seen.push(`${nowMs()} ${state}`));
     await run(20_000);
-    expect(seen).toEqual(["7000 jeopardy", "12600 lost"]);
+    expect(seen).toEqual(["7500 jeopardy", "13500 lost"]);
   });
 });
 

@@ -171,6 +171,14 @@ test("the index is rebuilt when the table has returned to an earlier position", 
   expect([..."xyc"].map((id) => index.find(second, id)?.order)).toEqual([0, 1, undefined]);
 });
 
+test("the index finds a request that was added before its first lookup", () => {
+  const machine = new MachineFixture();
+  machine.request("a", make.remove("k"));
+  const index = new RequestIds();
+  index.add("a", 0, 0);
+  expect(index.find(machine.tables, "a")?.order).toBe(0);
+});
+
 test("the index never returns the outcome of another id at the same position", () => {
   const [first, second] = ["a", "b"].map((id) => {
     const machine = new MachineFixture();

@@ -68,6 +68,8 @@ type Given = Partial<Omit<DriverOptions, "raft">> & {
 
 /** Each method runs the driver until it is idle. A tick takes 10 ms. */
 export class ScriptedDriver {
+  /** The kinds of the messages that were sent before the last flush. */
+  flushed: readonly string[] = [];
   readonly driver: Driver;
   readonly machine: RecordingMachine;
   readonly storage: MemoryStorage;
@@ -126,6 +128,9 @@ export class ScriptedDriver {
       disk: this.storage,
       network: {
         send: (message) => this.#sent.push(message),
+        flush: () => {
+          this.flushed = this.#sent.map(({ kind }) => kind);
+        },
         setPeers: (peers) => {
           this.peers = [...peers.keys()];
         },

@@ -1,5 +1,13 @@
 import { expect, test, vi } from "vitest";
 import { DriverCluster } from "./driver-cluster.ts";
+import { ScriptedDriver } from "./scripted-driver.ts";
+
+test("a step that only responds flushes its response", () => {
+  const node = ScriptedDriver.follower();
+  const before = node.flushed.length;
+  node.heartbeat();
+  expect(node.flushed.slice(before)).toEqual(["heartbeatResponse"]);
+});
 
 test("a step flushes its messages and starts its log write before it applies", () => {
   const cluster = new DriverCluster();

@@ -37,6 +37,20 @@ function contend(directory: string): Promise<string> {
   );
 }
 
+test("an owner whose lock was deleted still releases the directory", async () => {
+  const directory = memoryDirectory();
+  const ownership = await takeOwnership(directory);
+  fs.rmSync(join(directory, "LOCK"));
+  await ownership.release();
+  expect(readdirSync(directory)).toEqual([]);
+});
+
+test("owning a directory does not keep a process running", () => {
+  const owner = `import("./src/storage/ownership.ts").then((module) => module.takeOwnership(process.argv[1]))`;
+  const args = ["--import", "tsx", "--eval", owner, memoryDirectory()];
+  expect(spawnSync(process.execPath, args, { timeout: 45_000 }).status).toBe(0);
+});
+
 test("a process that stalls while it checks a dead owner's lock gets the directory", async () => {
   const directory = abandonedDirectory();
   onConnect(() => process.nextTick(block, 300));
