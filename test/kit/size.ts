@@ -1,3 +1,6 @@
+const size = process.env["SIZE"] || "small";
+if (size !== "small" && size !== "full") throw new Error(`SIZE must be small or full: ${size}`);
+
 /**
  * The size of a long search: `small` in `make test`, and `full` in `make test-searches`, which runs
  * every file that imports this module.
@@ -6,5 +9,5 @@
  * fc.assert(property, { numRuns: sized(20, 500) });
  */
 export function sized<T>(small: T, full: T): T {
-  return process.env["SIZE"] === "full" ? full : small;
+  return size === "full" ? full : small;
 }

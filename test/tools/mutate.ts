@@ -1,5 +1,5 @@
 /** `make mutate`. Exits with 1 if a mutant survives, and with 2 if it could not run. */
-import { existsSync, mkdirSync, writeFileSync } from "node:fs";
+import { existsSync, globSync, mkdirSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { dirname, join, relative } from "node:path";
 import { parseArgs } from "node:util";
@@ -13,7 +13,7 @@ const usage = `Choose the mutants with one or more of these:
   SINCE=main                                       the lines changed since a commit
   SAMPLE=300 SEED=7                                a random sample
   MUTANTS=name,name                                mutants that an earlier run printed
-TESTS= replaces the module's own tests with files or globs. WORKERS= mutants run at a time.`;
+TESTS= replaces the module's own tests with files, directories or globs. WORKERS= mutants run at a time.`;
 
 const resultsFile = join(root, "dist/mutation/results.jsonl");
 const wholeFile: Lines = [1, Number.POSITIVE_INFINITY];
@@ -31,6 +31,8 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: { since: text, sample: text, seed: text, only: text, tests: text, workers: text },
 });
+/** Explains why a change or a name was not found. */
+const scope = `Only ${positionals.join(", ") || "the core"} was searched; FILES= names other code.`;
 
 try {
   await main();
@@ -41,14 +43,18 @@ try {
 
 async function main(): Promise<void> {
   const workers = values.workers ? count("WORKERS", values.workers) : availableParallelism();
+  const tests = values.tests.split(/\s+/).filter(Boolean).flatMap(testsAt);
   const chosen = await choose();
-  if (chosen.length === 0) return print("The chosen lines have no mutants, so nothing ran.");
+  if (chosen.length === 0) {
+    if (!values.since) throw new Error("The chosen lines have no mutants.");
+    return print(`Nothing ran, because no added or changed line has a mutant. ${scope}`);
+  }
 
   mkdirSync(dirname(resultsFile), { recursive: true });
   writeFileSync(resultsFile, "");
   for (const [path, mutants] of Map.groupBy(chosen, ({ fileName }) => moduleOf(fileName).path)) {
     const own = moduleOf(mutants[0].fileName);
-    const module = values.tests ? { ...own, tests: values.tests.split(/\s+/), slow: [] } : own;
+    const module = tests.length > 0 ? { ...own, tests, slow: [] } : own;
     print(`${path}: ${mutants.length} mutants, after one run of its tests without any`);
     await runMutants(module, mutants, Math.min(workers, mutants.length), resultsFile);
   }
@@ -77,7 +83,9 @@ async function choose(): Promise<Mutant[]> {
   const names = values.only ? [...new Set(values.only.split(","))] : [...byName.keys()];
   const unknown = names.filter((name) => !byName.has(name));
   if (unknown.length > 0)
-    throw new Error(`No such mutant: ${unknown.join(", ")}. Its line changed, or is not in FILES.`);
+    throw new Error(
+      `No such mutant: ${unknown.join(", ")}. A name changes with its line. ${scope}`,
+    );
   const mutants = names.map((name) => byName.get(name));
   if (size === undefined) return mutants;
   print(`Drawing from ${mutants.length} mutants with SEED=${values.seed}`);
@@ -90,7 +98,17 @@ function parseTarget(target: string): { file: string; lines: Lines }[] {
   if (!/^(api|openapi|src)(\/[^.]*(\.ts)?)?$/.test(path) || !existsSync(join(root, path)))
     throw new Error(`${given} is not a .ts file or a directory in api, openapi or src.`);
   const lines: Lines = first === undefined ? wholeFile : [Number(first), Number(last)];
+  if (lines[0] > lines[1]) throw new Error(`${target} ends before it starts.`);
   return sourcesAt(path).map((file) => ({ file, lines }));
+}
+
+function testsAt(pattern: string): string[] {
+  const files = globSync([pattern, join(pattern, "**/*.test.ts")]).filter((file) =>
+    /(?<!\.long)\.test\.ts$/.test(file),
+  );
+  if (files.length === 0)
+    throw new Error(`TESTS: ${pattern} matches no test file. Long tests do not count.`);
+  return files.map((file) => relative(root, file));
 }
 
 function changesOf(file: string): Lines[] {

@@ -65,7 +65,11 @@ export async function runMutants(
       stdio: "inherit",
     });
     const [code] = await once(stryker, "close");
-    if (code !== 0) throw new Error(`Stryker did not finish the mutants of ${module.path}.`);
+    if (code !== 0)
+      throw new Error(
+        `Stryker stopped early in ${module.path}. It changed only its copy of the checkout. ` +
+          "If a test failed without a mutant, fix that first: npm test -- -t NAME",
+      );
   } finally {
     process.off("SIGINT", outlive);
     rmSync(copy, { recursive: true, force: true, maxRetries: 3 });

@@ -24,7 +24,9 @@ for (const module of coreModules) {
       untaken.push(`${file}:${line} (${kind}) ${lines[line - 1].trim()}\n`);
   }
   const taken = counts.filter((count) => count !== 0).length;
-  process.stdout.write(`${module.path}: ${taken} of ${counts.length} branches of the core\n`);
+  process.stdout.write(
+    `${module.path}: the tests took ${taken} of ${counts.length} core branches\n`,
+  );
 }
 
 writeFileSync(join(root, "dist/coverage/untaken.txt"), untaken.join(""));
