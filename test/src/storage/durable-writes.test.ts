@@ -3,7 +3,7 @@
  * `durability.integration.test.ts` checks the syncs that LMDB makes itself.
  */
 
-import { rmSync, writeFileSync } from "node:fs";
+import fs, { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { keyringOf, newKey } from "../../../src/security/encryption.ts";
@@ -20,7 +20,7 @@ import { writePeersFile } from "../../../src/storage/peers-file.ts";
 import { removeRecovery } from "../../../src/storage/recovery-file.ts";
 import { appliedAt, baseAt, command, noop } from "../../contracts/entries.ts";
 import { written } from "../../contracts/storage-contract.ts";
-import { canTrace, openFilesIn, replacing, traceFiles } from "../../kit/file-calls.ts";
+import { canTrace, failCalls, openFilesIn, replacing, traceFiles } from "../../kit/file-calls.ts";
 import { memoryDirectory } from "../../kit/temporary-directory.ts";
 import { member, newcomer, receiveOwnSnapshot } from "./fixtures.ts";
 import { newLog, openLog, vote, write } from "./log/log-rig.ts";
@@ -164,7 +164,7 @@ describe.runIf(canTrace)("beside the log and the tables", () => {
     },
     {
       what: "each new parent of a data directory",
-      act: (root) => ensureDirectory(join(root, "a/b/c")),
+      act: (root) => ["a/b", "a/b/c"].map((path) => ensureDirectory(join(root, path))),
       steps: ["mkdir a", "sync .", "mkdir a/b", "sync a", "mkdir a/b/c", "sync a/b"],
     },
     {
@@ -252,4 +252,15 @@ describe.runIf(canTrace)("beside the log and the tables", () => {
       await writer.close();
     },
   );
+});
+
+test("a new data directory may have a parent that cannot be read, but not one that fails", () => {
+  const root = memoryDirectory();
+  const restore = failCalls(fs, "openSync", "EACCES", /unreadable$/);
+  ensureDirectory(join(root, "unreadable/a"));
+  expect(fs.readdirSync(join(root, "unreadable"))).toEqual(["a"]);
+  restore();
+
+  failCalls(fs, "openSync", "EIO", /broken$/);
+  expect(() => ensureDirectory(join(root, "broken/a"))).toThrow("EIO");
 });
