@@ -56,9 +56,8 @@ export type KeyholdClient = {
   readonly close: () => void;
   /**
    * Closes the client gracefully, within `timeoutMs` (default: the client's `requestTimeoutMs`).
-   * Await it before `process.exit()`, so that the next process takes over immediately, but not
-   * inside work that it waits for. Work that may finish can do all that it could before, and work
-   * that must stop is told so.
+   * Await it before `process.exit()`, so that the next process takes over immediately. Work that
+   * may finish can do all that it could before, and work that must stop is told so.
    *
    * Schedules stop, and a running job may finish. If it is still running with a third of the time
    * left, or five seconds if that is less, its signal aborts, and another replica takes the tick
@@ -73,6 +72,10 @@ export type KeyholdClient = {
    * With `interrupt: true`, jobs must stop at once too. With `interrupt: false`, the holds that
    * exist may finish as jobs do, and the call waits for their release. A hold that is acquired
    * later must stop when they have ended.
+   *
+   * If a job, or a function under a lock, awaits this call, it waits only for the other work, for
+   * about half of `timeoutMs` at most. The client closes after that function has returned, so do not
+   * exit inside it. The limits of `schedule.stop` apply.
    *
    * @example
    * ```ts
@@ -110,12 +113,27 @@ export function createClient(given: Partial<ClientOptions> | string = {}): Keyho
   const { controller, unlink } = linkedController([options.signal]);
   const transport = createTransport(settings, controller.signal);
   const { lifecycle } = transport;
+  const { clock } = settings.environment;
   const locks = createLockClient(transport, settings.environment.owner);
   // The owner of an election is the value that observers act on, so it has no default.
   const elections = createElectionClient(transport, createLockClient(transport));
   const close = () => {
     unlink();
     controller.abort(new Error("the client was closed"));
+  };
+  const shutDown: KeyholdClient["shutdown"] = async ({ interrupt, ...callOptions } = {}) => {
+    lifecycle.shutDown(interrupt);
+    let cancelHandOver = () => {};
+    try {
+      const timeoutMs = callTimeoutMs(settings, callOptions.timeoutMs);
+      cancelHandOver = clock.setTimer(timeoutMs - Math.min(timeoutMs / 3, handOverMsMax), () =>
+        lifecycle.handOverJobs(),
+      );
+      await drain(transport, callOptions);
+    } finally {
+      cancelHandOver();
+      close();
+    }
   };
   const client: KeyholdClient = {
     config: createConfigClient(transport),
@@ -133,20 +151,14 @@ export function createClient(given: Partial<ClientOptions> | string = {}): Keyho
     identity: createIdentityClient(transport),
     watch: (watchOptions) => openWatch(transport, watchOptions),
     close,
-    shutdown: async ({ interrupt, ...callOptions } = {}) => {
-      lifecycle.shutDown(interrupt);
-      let cancelHandOver = () => {};
-      try {
-        const timeoutMs = callTimeoutMs(settings, callOptions.timeoutMs);
-        cancelHandOver = settings.environment.clock.setTimer(
-          timeoutMs - Math.min(timeoutMs / 3, handOverMsMax),
-          () => lifecycle.handOverJobs(),
-        );
-        await drain(transport, callOptions);
-      } finally {
-        cancelHandOver();
-        close();
-      }
+    shutdown: async (shutdownOptions = {}) => {
+      const { operations } = lifecycle;
+      const beganMs = clock.monotonicMs();
+      // Other work may in turn wait for the caller, which must return before jobs are handed over.
+      const mayReturn = () =>
+        (operations.areAllWaiting && transport.unfinished.isEmpty) ||
+        clock.monotonicMs() - beganMs >= callTimeoutMs(settings, shutdownOptions.timeoutMs) / 2;
+      await operations.waitFor(clock, shutDown(shutdownOptions), mayReturn);
     },
   };
   return withChecks(client, clientSignatures, warn);
@@ -169,7 +181,9 @@ async function drain(
   );
   const waitForAll = async () => {
     await new Promise<void>((resolve) => onAbort(lifecycle.inJob.closed, resolve));
-    while (!unfinished.isEmpty) await Promise.allSettled(unfinished.toArray());
+    const { operations } = lifecycle;
+    while (!unfinished.isEmpty || !operations.isIdle)
+      await Promise.allSettled([...unfinished.toArray(), operations.idle()]);
     drained.abort();
   };
   void waitForAll();

@@ -13,6 +13,7 @@ import * as postgres from "@keyhold/client/postgres";
 import { fencedRedis } from "@keyhold/client/redis";
 import { OpenFeature } from "@openfeature/server-sdk";
 import { Pool } from "pg";
+import { z } from "zod";
 
 const current = new AsyncLocalStorage();
 /** False in a process that an example has forked. */
@@ -22,6 +23,7 @@ const isHost = process.argv[1] === import.meta.filename;
 Object.assign(globalThis, sdk, postgres, { cacheFile, fencedRedis, KeyholdProvider, OpenFeature });
 globalThis.Redis = class {};
 globalThis.Pool = Pool;
+globalThis.z = z;
 
 const { connect } = Socket.prototype;
 Socket.prototype.connect = function (...args) {

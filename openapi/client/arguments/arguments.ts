@@ -171,6 +171,7 @@ export function having(what: string, ...properties: readonly string[]): Kind {
 /** Never quotes a string, which may be a secret in the wrong position. */
 function describe(value: unknown, severity: Severity): string {
   if (value === undefined) return "missing";
+  if (Number.isNaN(value)) return "NaN";
   // Warnings are not repeated, so they must not differ with each number.
   if (value === null || (typeof value === "number" && severity !== "warn")) return String(value);
   if (typeof value !== "object") return `a ${typeof value}`;

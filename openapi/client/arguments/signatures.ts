@@ -61,6 +61,9 @@ const contentType = strict(text);
 const leaseId = optionalName;
 const onStatus = strict(callback);
 
+/** A limit that NaN would silently lift. */
+const ceiling = kind("a number", (given) => typeof given === "number" && !Number.isNaN(given));
+
 const ttlRange = `a number from 500 to ${timeMsMax}`;
 const leaseTtl = required(kind(ttlRange, number.fits), "invalid");
 /** The node rejects a TTL below its minimum, and programs expect that as an error result. */
@@ -130,7 +133,7 @@ const proposing = { comment, rollout: anything, ...writing };
 const request = required(having("a change request, or { id, revision }", "id", "revision"));
 const decide = write({ request, options: object({ reason: text, ...writing }) });
 
-const holding = { ttlMs: lockTtl, owner: text, renewForMs: number, signal };
+const holding = { ttlMs: lockTtl, owner: text, renewForMs: ceiling, signal };
 const trying = {
   ...holding,
   limit: number,
@@ -159,6 +162,10 @@ const scheduling = {
 };
 const tick = kind("a number or a Date", (given) => /^(number|object)$/.test(typeof given));
 
+const limits = {
+  ...having("an object such as { leasesMax }", "leasesMax"),
+  check: object({ leasesMax: ceiling }).check,
+};
 const forced = object({ force: flag, ...calling });
 const ofNode = read({ options: object({ endpoint: text, ...calling }) });
 const listIdentities = read({ options: object({ ...paging, ...calling }) });
@@ -454,7 +461,7 @@ export const clientSignatures = {
     putPrincipal: write({ name, roles: required(listOf(text)), options: mutation }),
     limitPrincipal: write({
       name,
-      limits: required(having("an object such as { leasesMax }", "leasesMax")),
+      limits: required(limits),
       options: mutation,
     }),
     deletePrincipal: write({ name, options: mutation }),

@@ -7,6 +7,7 @@
  * and a scope stays open for as long as work that may own its calls is allowed to finish.
  */
 import { LinkedList } from "./linked-list.ts";
+import { Operations } from "./operations.ts";
 import { onAbort } from "./signals.ts";
 
 export type Scope = {
@@ -34,6 +35,8 @@ export class Lifecycle {
   readonly handOver: AbortSignal = this.#handOver.signal;
   /** Counts the calls that a shutdown can cut short. Work during which it stood still made none. */
   waits = 0;
+  /** The calls that may run a user's function. A shutdown waits for them. */
+  readonly operations = new Operations();
   readonly #running = new LinkedList<Work>();
   #jobCount = 0;
   /** During a shutdown, the work that may still finish. */

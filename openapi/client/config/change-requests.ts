@@ -5,6 +5,7 @@ import type { Transport } from "../connection/transport.ts";
 import type { ClientError, ProblemOf } from "../errors.ts";
 import { type CallOptions, defined, type WriteOptions } from "../options.ts";
 import { ok, type Result } from "../result.ts";
+import { warnOfLoss } from "./json-loss.ts";
 import { type Expectation, encodeExpectation, encodeWrite } from "./transactions.ts";
 import { type ConfigEntry, decodeEntry, deletionType, stagedRoot } from "./value.ts";
 
@@ -305,6 +306,7 @@ export function createChangeRequests(transport: Transport): ChangeRequestClient 
     };
     // Serialized once, because the caller may modify its objects between retries.
     const text = settings.wireJson.stringify(body);
+    warnOfLoss(settings, body, text);
     return mutate(transport, options, {
       operation: "proposeChanges",
       footprint: footprintOf(request, changes),

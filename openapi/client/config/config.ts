@@ -285,9 +285,14 @@ export type ConfigClient = {
    * the new value must match it, or the call fails with `invalid_value` and writes nothing. An
    * error thrown by `compute` is rethrown.
    *
+   * `compute` gets the schema's output, so the write loses the fields that the schema strips, as
+   * `z.object` does with unknown ones. The client warns once of stripped or converted fields. To keep
+   * them, use a schema such as `z.looseObject` at every level, or use `patch`.
+   *
    * @example
    * ```ts
-   * const changed = await unwrap(client.config.update("payments/pool", (current) => ({ ...(current?.value as object), size: 24 })));
+   * const schema = z.looseObject({ size: z.number() });
+   * const changed = await unwrap(client.config.update("payments/pool", (current) => ({ ...current?.value, size: 24 }), { schema }));
    * console.log(changed.modRevision);
    * ```
    */

@@ -21,6 +21,7 @@ import {
   type WriteOptions,
 } from "../options.ts";
 import { ok, type Result } from "../result.ts";
+import { warnOfLoss } from "./json-loss.ts";
 import { checkValue, type InvalidValue, type OutputOf, type StandardSchema } from "./schema.ts";
 import {
   type Expectation,
@@ -181,6 +182,7 @@ export function createKeys(transport: Transport): Keys {
 
   const put: Put = async (key, value, options = {}) => {
     const { bytes, contentType } = encodeValue(value, options.contentType, settings.json);
+    warnOfLoss(settings, value, bytes, key);
     const { guard, comment } = options;
     const header = defined({
       "Keyhold-Comment": typeof comment === "string" ? encodeComment(comment) : undefined,

@@ -8,6 +8,7 @@ import { type BadResponse, type ClientError, type ProblemOf, storeChanged } from
 import type { Hold } from "../locks/hold.ts";
 import { defined, type OverrideOptions, type WriteOptions } from "../options.ts";
 import { err, ok, type Result } from "../result.ts";
+import { warnOfLoss } from "./json-loss.ts";
 import {
   type ConfigEntry,
   decodeEntry,
@@ -104,6 +105,7 @@ export function createTransact(transport: Transport): Transact {
     };
     // Serialized once, because the caller may modify its objects between retries.
     const text = wireJson.stringify(body);
+    warnOfLoss(transport.settings, body, text);
     const changes = [...writes, ...otherwise];
     const needs = [
       ...[options.guard, ...holds].flatMap((hold) => claimsOf(hold)),

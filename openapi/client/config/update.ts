@@ -1,5 +1,6 @@
 import type * as wire from "../../generated/types.ts";
 import { pause } from "../base/signals.ts";
+import { warnOnce } from "../base/warn-once.ts";
 import type { Unsent } from "../connection/backlog.ts";
 import { mutate, overrideHeader } from "../connection/calls.ts";
 import { claimsOf } from "../connection/order.ts";
@@ -7,6 +8,7 @@ import type { Transport } from "../connection/transport.ts";
 import { type ProblemOf, withCause } from "../errors.ts";
 import { callTimeoutMs, defined } from "../options.ts";
 import { err, ok, type Result } from "../result.ts";
+import { warnOfLoss } from "./json-loss.ts";
 import {
   type GetError,
   type PlainGet,
@@ -17,6 +19,7 @@ import {
 } from "./keys.ts";
 import { RetryQueues } from "./retry-queues.ts";
 import { checkValue, type InvalidValue, type StandardSchema } from "./schema.ts";
+import { schemaEdits } from "./schema-edits.ts";
 import { type Expectation, encodeExpectation, guardQuery } from "./transactions.ts";
 import { type ConfigEntry, encodeComment, encodeValue } from "./value.ts";
 
@@ -43,18 +46,36 @@ export function createUpdate(transport: Transport, get: PlainGet, put: Put) {
         const current = read.ok ? read.value : null;
         const shown = schema === undefined || !read.ok ? read : await typed(read, schema);
         if (!shown.ok && shown.error.code === "invalid_value") return err(shown.error);
+        const { json } = transport.settings;
+        const edits = shown.ok ? schemaEdits(current?.value, shown.value.value, json) : undefined;
         const value = await callUser(() => compute(shown.ok ? shown.value : null));
         const checked = schema === undefined ? undefined : await checkValue(schema, value);
         if (checked?.ok === false) return checked;
-        return put(key, value, {
+        const written = await put(key, value, {
           ...keptOptions(current, value),
           ...defined(rest),
           ...callOptions(),
           expect: toExpectation(current),
         });
+        if (written.ok && edits !== undefined) warnOfEdits(transport, key, edits(value));
+        return written;
       },
     );
   };
+}
+
+const listedMax = 10;
+
+function warnOfEdits({ settings }: Transport, key: string, paths: readonly string[]): void {
+  if (paths.length === 0) return;
+  const names = [...new Set(paths)].map((path) => (path ? JSON.stringify(path) : "the value"));
+  const more = names.length > listedMax ? ` and ${names.length - listedMax} more` : "";
+  const fields = names.slice(0, listedMax).join(", ") + more;
+  warnOnce(
+    settings.environment,
+    fields,
+    `config.update of ${JSON.stringify(String(key))} removed or changed ${fields}, because its function gets the schema's output. Use a schema that keeps unknown fields and converts nothing, such as z.looseObject, or use config.patch.`,
+  );
 }
 
 /** The signature of `config.patch`. */
@@ -86,6 +107,7 @@ export function createPatch(transport: Transport, get: PlainGet): Patch {
       throw new TypeError(
         "a patch must not contain NaN or Infinity: JSON encodes them as null, which would remove the member",
       );
+    warnOfLoss(transport.settings, patch, bytes, key);
     const comment = defined({
       "Keyhold-Comment":
         typeof options.comment === "string" ? encodeComment(options.comment) : undefined,

@@ -1,5 +1,5 @@
 import { type CallResult, mutate, queryOf, read } from "../connection/calls.ts";
-import { scoped, tracked } from "../connection/transport.ts";
+import { scoped } from "../connection/transport.ts";
 import { type CallOptions, defined, type WriteOptions } from "../options.ts";
 import type { Result } from "../result.ts";
 import { withDeadline } from "./deadline.ts";
@@ -125,8 +125,7 @@ export function createJobClient(given: Omit<JobParts, "recorder">): JobClient {
     schedule: (name, options, job) => schedule(parts, name, options, job),
     run: (name, options, job) =>
       withDeadline(transport, { name, signal: options.signal, job }, (watched) =>
-        tracked(
-          transport,
+        transport.lifecycle.operations.add(
           runOnce({ ...parts, transport: scoped(transport) }, name, options, watched),
         ),
       ),

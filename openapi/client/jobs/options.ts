@@ -89,7 +89,12 @@ export type JobRunOptions = JobOptions & {
 
 /** A job that this process keeps on schedule. */
 export type JobSchedule = {
-  /** Starts no more runs here, and resolves when a run in progress has finished. */
+  /**
+   * Starts no more runs here, and resolves when a run in progress has finished. If that run awaits
+   * the call, it resolves at once. The client finds that out from V8's async stack trace, which ends
+   * at a callback, at a promise with two handlers, and in code that is compiled for ES2016 or older.
+   * There, a job must call `stop` without awaiting it.
+   */
   readonly stop: () => Promise<void>;
 };
 

@@ -198,11 +198,11 @@ export class JobRunner<Value> {
         : timetable;
     const body = {
       tick,
-      ttlMs,
+      ttlMs: Math.ceil(ttlMs),
       attemptsMax: this.#attemptsMax(tick, record),
       ...defined({
         owner,
-        timeLimitMs,
+        timeLimitMs: timeLimitMs && Math.ceil(timeLimitMs),
         schedule,
         missed: this.#missedBefore(tick, record, source),
       }),

@@ -5,13 +5,14 @@
 
 import type * as wire from "../../generated/types.ts";
 import { callSafely } from "../base/listeners.ts";
+import { Operations } from "../base/operations.ts";
 import { linkedController, pause } from "../base/signals.ts";
-import { tracked } from "../connection/transport.ts";
 import { momentOf, testedSchedules } from "../environment.ts";
 import { JobFollower, pollPauseMs } from "./follower.ts";
 import type {
   JobError,
   JobFunction,
+  JobOptions,
   JobSchedule,
   JobScheduleOptions,
   JobSuccess,
@@ -34,6 +35,7 @@ const lastFlushMs = 2_000;
  * more. This is less than the minute after which a node reports the job as overdue.
  */
 const abandonedMs = 30_000;
+const ownerBytesMax = 256;
 
 export function schedule<Value>(
   parts: JobParts,
@@ -42,7 +44,7 @@ export function schedule<Value>(
   job: JobFunction<Value>,
 ): JobSchedule {
   const timetable = timetableOf(options.cron, options.timeZone);
-  const runner = new JobRunner(parts, { name, options, timetable, job });
+  const runner = new JobRunner(parts, { name, options: withValidOwner(options), timetable, job });
   const { controller, unlink } = linkedController([parts.transport.closed, options.signal]);
   const follower = new JobFollower(parts.transport, name);
   const scheduler = new Scheduler({
@@ -54,23 +56,35 @@ export function schedule<Value>(
     halt: controller.signal,
   });
   const tested = testedSchedules();
-  const { endpoints } = parts.transport.settings;
+  const { endpoints, environment } = parts.transport.settings;
   const entry = { name, endpoints, addTick: (tick: number) => scheduler.addTick(tick) };
   tested?.add(entry);
-  const ended = tracked(
-    parts.transport,
+  const own = new Operations();
+  const running = own.add(
     scheduler.run().finally(() => {
       tested?.delete(entry);
       follower.close();
       unlink();
     }),
   );
+  const ended = parts.transport.lifecycle.operations.add(running);
   return {
     stop: () => {
       controller.abort();
-      return ended;
+      return own.waitFor(environment.clock, ended);
     },
   };
+}
+
+/** A node would reject an empty or overlong owner, but only at the first tick. */
+function withValidOwner(given: JobOptions): JobOptions {
+  const { owner, ...options } = given;
+  if (owner === undefined) return given;
+  const bytes = new TextEncoder().encode(owner).subarray(0, ownerBytesMax);
+  // As a stream, the decoder leaves out a character that was cut in two.
+  const valid = new TextDecoder().decode(bytes, { stream: true });
+  if (valid === "") return options;
+  return valid === owner ? given : { ...options, owner: valid };
 }
 
 type SchedulerParts<Value> = {
@@ -233,21 +247,22 @@ class Scheduler<Value> {
 
   /**
    * Takes a tick. While it runs, this reports the later ticks that it blocks, because there may be
-   * no other replica to do so.
+   * no other replica to do so. That continues after `stop`, which a run may be stuck in.
    */
   async #take(
     tick: number,
     record: wire.Job | undefined,
     firstOwnTick?: number,
   ): Promise<TickOutcome<Value>> {
-    const { parts, runner, timetable, halt } = this.#given;
+    const { parts, runner, timetable } = this.#given;
+    const { closed } = parts.transport;
     const { clock } = parts.transport.settings.environment;
     const ended = new AbortController();
     const reportOverruns = async () => {
       for (let next = timetable.after(this.#nowMs()); ; ) {
         const leftMs = next + briefHoldMs - this.#nowMs();
-        await pause(clock, Math.max(0, Math.min(idlePauseMs, leftMs)), ended.signal, halt);
-        if (ended.signal.aborted || halt.aborted) return;
+        await pause(clock, Math.max(0, Math.min(idlePauseMs, leftMs)), ended.signal, closed);
+        if (ended.signal.aborted || closed.aborted) return;
         if (this.#nowMs() < next + briefHoldMs) continue;
         this.#report(runner.overrun(next, tick));
         next = timetable.after(this.#nowMs());

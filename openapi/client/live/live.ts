@@ -2,6 +2,7 @@ import type { WatchTarget } from "../../generated/types.ts";
 import { withChecks } from "../arguments/arguments.ts";
 import { liveSignatures } from "../arguments/signatures.ts";
 import { Listeners } from "../base/listeners.ts";
+import { Operations } from "../base/operations.ts";
 import { linkedController, pause } from "../base/signals.ts";
 import { waitAtMost } from "../base/time-limit.ts";
 import { type RolloutSubject, valueFor } from "../config/rollouts.ts";
@@ -21,6 +22,7 @@ import {
   type Position,
   type Prefix,
 } from "./cache.ts";
+import { whyTooDeep } from "./depth.ts";
 import { FailureLog } from "./failure-log.ts";
 import { locate, type MergeRule, mergeRules, missingSlashWarning } from "./layers.ts";
 import { RejectionLog } from "./rejection-log.ts";
@@ -287,7 +289,9 @@ export function openLive<Schema extends StandardSchema>(
     ...{ [findName]: (name: string) => run.find(name) },
     [Symbol.asyncDispose]: async () => {
       run.close();
-      await ended;
+      // The cache's `write` may be the caller.
+      const own = new Operations();
+      await own.waitFor(transport.settings.environment.clock, own.add(ended));
     },
   };
 }
@@ -560,7 +564,8 @@ class LiveConfigRunner<Schema extends StandardSchema> {
     const changes: [string, unknown][] = [];
     const put = (entry: ConfigEntry) => {
       const { key } = entry;
-      const why = this.#transport.settings.json === JSON ? undefined : findUnreadable(entry);
+      const isPlain = this.#transport.settings.json === JSON;
+      const why = (isPlain ? undefined : findUnreadable(entry)) ?? whyTooDeep(entry);
       if (why === undefined) broken.delete(key);
       else broken.set(key, { kind: "unreadable", detail: why });
       // Like a value that fails the schema, it leaves the key's last valid one in use.

@@ -9,6 +9,7 @@ import { type RolloutSubject, valueFor } from "../config/rollouts.ts";
 import type { ConfigEntry } from "../config/value.ts";
 import { findUnreadable } from "../connection/json.ts";
 import type { Watch, WatchItem } from "../watches/watch.ts";
+import { whyTooDeep } from "./depth.ts";
 
 /** The limit on the targets of one watch. */
 const targetsMax = 100;
@@ -237,7 +238,7 @@ function resolveEntry(
   find: (key: string) => ConfigEntry | string,
 ): Resolved {
   const referred = new Set<string>();
-  const detail = findUnreadable(entry);
+  const detail = findUnreadable(entry) ?? whyTooDeep(entry);
   if (detail !== undefined) return { entry, referred, whyBroken: { kind: "unreadable", detail } };
   let whyBroken: Breakage | undefined;
   const resolution = resolveReferences(entry.key, valueFor(entry, subject));
@@ -248,11 +249,14 @@ function resolveEntry(
     let found = blocker ?? find(key);
     if (typeof found !== "string" && found.value instanceof Uint8Array)
       found = "is neither JSON nor text";
-    if (typeof found !== "string" && findUnreadable(found) !== undefined)
+    if (typeof found !== "string" && (findUnreadable(found) ?? whyTooDeep(found)) !== undefined)
       found = "cannot be parsed";
     if (typeof found === "string")
       whyBroken ??= { kind: "reference", detail: `${from} refers to ${key}, which ${found}` };
     step = resolution.next(typeof found === "string" ? undefined : valueFor(found, subject));
   }
-  return { entry: { ...entry, value: step.value }, referred, whyBroken };
+  const resolved = { ...entry, value: step.value };
+  const tooDeep = referred.size === 0 ? undefined : whyTooDeep(resolved);
+  if (tooDeep !== undefined) whyBroken ??= { kind: "reference", detail: tooDeep };
+  return { entry: resolved, referred, whyBroken };
 }

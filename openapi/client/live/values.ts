@@ -1,5 +1,6 @@
 /** Turns the keys of a live config into one valid object. */
 
+import { lossIn } from "../config/json-loss.ts";
 import {
   checkValueNow,
   detailOf,
@@ -392,7 +393,17 @@ export class LiveValues {
   }
 
   #isSame(a: unknown, b: unknown): boolean {
-    return a === undefined || b === undefined ? a === b : isSameValue(a, b, this.#rules.json);
+    if (a === b || a === undefined || b === undefined) return a === b;
+    const { json } = this.#rules;
+    // A default need not be JSON. Infinity has the same text as null, and a bigint has none.
+    try {
+      if (!isSameValue(a, b, json)) return false;
+    } catch {
+      return false;
+    }
+    return (
+      a instanceof Uint8Array || JSON.stringify(lossIn(a, json)) === JSON.stringify(lossIn(b, json))
+    );
   }
 
   /** Returns the issues about each of `keys`. Of several layers, only the last is to blame. */

@@ -30,7 +30,7 @@ export async function acquireAll(
   options: AcquireAllOptions,
 ): Promise<Acquired> {
   const { clock } = shared.transport.settings.environment;
-  const { waitMs = 0 } = options;
+  const waitMs = Number(options.waitMs ?? 0);
   const endsAtMs = clock.monotonicMs() + waitMs;
   const names = [...new Set(Array.from(given, String))];
   // One deadline for all requests of the call.

@@ -149,19 +149,21 @@ class Waiter {
     this.#waitMs = waitMs;
     this.#beganAt = momentOf(this.#clock);
     this.#deadlineMs = Math.min(deadlineMs, this.#beganAt.monotonicMs + waitMs + requestTimeoutMs);
-    this.#request = this.#newRequest(target, waitMs);
+    this.#request = this.#newRequest(target, Math.ceil(waitMs));
 
     this.#usesLongPolls = shared.contended.has(target.name);
   }
 
   granted(grant: wire.LockGranted, firstSentAt: Moment): Promise<Result<Hold, AcquireError>> {
     const { transport, contended } = this.#shared;
+    const { renewForMs = null } = this.#options;
     if (grant.ticket === null) contended.delete(this.#request.name);
     else contended.wakeNext(this.#request.name);
     return confirmHold(transport, grant, {
       notGrantedAt: this.#queuedAt ?? firstSentAt,
       deadlineMs: this.#deadlineMs,
-      renewForMs: this.#options.renewForMs,
+      // Plain JavaScript may pass null, a string or a bigint.
+      renewForMs: renewForMs === null ? undefined : Number(renewForMs),
       signal: this.#options.signal,
       notifier: this.#notifier,
     });

@@ -67,9 +67,9 @@ export function createBarrierClient(transport: Transport): BarrierClient {
   const { clock } = environment;
   return {
     arrive: async (key, { parties, waitMs = timeMsMax, ticket: given, ...options }) => {
-      checkedOption("waitMs", waitMs, { min: 0, max: timeMsMax });
+      const checkedMs = checkedOption("waitMs", waitMs, { min: 0, max: timeMsMax });
       const { closed } = transport.lifecycle.scope();
-      const endsAtMs = clock.monotonicMs() + waitMs;
+      const endsAtMs = clock.monotonicMs() + checkedMs;
       const leftMs = () => Math.max(0, Math.floor(endsAtMs - clock.monotonicMs()));
       const idempotencyKey = transport.newIdempotencyKey(options);
       for (let [early, ticket] = [0, given]; ; ) {

@@ -1,6 +1,6 @@
 import { onAbort } from "../base/signals.ts";
 import { setTimeLimit } from "../base/time-limit.ts";
-import { type Transport, tracked } from "../connection/transport.ts";
+import type { Transport } from "../connection/transport.ts";
 
 /**
  * Enough for a cluster that responds. So a program that exits right after an aborted call, without
@@ -27,7 +27,8 @@ export function promptly<Value>(
       cancels.push(setTimeLimit(clock, ms, () => resolve(undefined), clock.monotonicMs() + ms));
     if (deadlineMs !== undefined) leaveIn(Math.max(0, deadlineMs - clock.monotonicMs()));
     if (signal) cancels.push(onAbort(signal, () => leaveIn(abortGraceMs)));
-    tracked(transport, cleanup)
+    transport.lifecycle.operations
+      .add(cleanup)
       .finally(() => {
         for (const cancel of cancels) cancel();
       })

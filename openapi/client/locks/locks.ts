@@ -100,6 +100,9 @@ export type LockClient = {
    * does. An error thrown by `work` is rethrown. Given several names, it acquires them as
    * `acquireAll` does.
    *
+   * Unlike a job, `work` does not fail by returning a failed `Result`. That becomes the `value` of a
+   * success, which `unwrap(locks.using(…))` does not look into. So unwrap each call inside `work`.
+   *
    * @example
    * ```ts
    * const done = await client.locks.using("orders/42", { ttlMs: 15_000, waitMs: 30_000 }, async (hold) => {
@@ -262,7 +265,7 @@ export function createLockClient(
     };
     const work = mayFinish ? lifecycle.begin("once") : undefined;
     const run = createOnce(own, (lock, terms) => acquireHold(shared(own), lock, owned(terms)));
-    return tracked(transport, run(name, options, job).finally(work?.end));
+    return lifecycle.operations.add(run(name, options, job).finally(work?.end));
   };
 
   const using = async <Value>(
@@ -301,7 +304,8 @@ export function createLockClient(
       return !acquired.ok && acquired.error.code === "lock_held" ? ok(null) : acquired;
     },
     resume: (token, options = {}) => resumeHold(scoped(transport), token, options),
-    using: <Value>(...args: Parameters<typeof using<Value>>) => tracked(transport, using(...args)),
+    using: <Value>(...args: Parameters<typeof using<Value>>) =>
+      transport.lifecycle.operations.add(using(...args)),
     once,
     ...createLockAdmin(transport),
   };

@@ -25,7 +25,7 @@ globalThis.main = async (url) => {
   const told = [put.ok, locked.ok && locked.value, got.ok && got.value.value.length];
   const ready = await client.config.live("page/").ready();
   told.push(ready.ok && ready.value.bytes[1]);
-  client.close();
+  await client.locks.using("page", { ttlMs: 5000 }, () => client.shutdown({ timeoutMs: 600000 }));
   return JSON.stringify(told);
 };`;
 

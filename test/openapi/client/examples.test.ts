@@ -15,6 +15,7 @@ import { KeyholdProvider } from "../../openapi/openfeature/provider.ts";
 import { OpenFeature } from "@openfeature/server-sdk";
 import { Redis } from "ioredis";
 import { Pool } from "pg";
+import { z } from "zod";
 declare const client: KeyholdClient;
 `;
 
