@@ -49,7 +49,7 @@ export function recallRequest(
 ): Outcome | undefined {
   const record = rememberedRequest(draft.tables, request.id);
   if (record === undefined) {
-    return mayBeForgotten(draft, request)
+    return mayBeForgotten(draft.meta, request.since)
       ? err({ kind: "requestForgotten", requestId: request.id })
       : undefined;
   }
@@ -98,7 +98,7 @@ export function rememberedRequest(tables: TableWriter, id: string): RequestRecor
  * when that index is at most `requestForgottenIndex`. So with i at or above that, an unknown
  * request is a new one.
  */
-function mayBeForgotten({ meta }: Draft, { since }: Request): boolean {
+export function mayBeForgotten(meta: Draft["meta"], since: Request["since"]): boolean {
   if (since === null) return false;
   return since.storeId !== meta.storeId || since.index < meta.requestForgottenIndex;
 }

@@ -15,6 +15,7 @@ import {
   withOverrideReason,
 } from "../../machine/commands/table.ts";
 import { readMeta } from "../../machine/state/meta.ts";
+import { mayBeForgotten } from "../../machine/state/requests.ts";
 import { followsSinceVersion } from "../../machine/versions.ts";
 import type { Clock, Timers } from "../../replica/ports.ts";
 import type { ReadIndexResult } from "../../replica/read-index.ts";
@@ -38,8 +39,19 @@ type WriterParts = {
   readonly schemas: SchemaChecks;
 };
 
+type Forgotten = Extract<ServiceError, { readonly kind: "requestForgotten" }>;
+
 /** The share of its time for which a write waits for those that it follows. They may be lost. */
 const followsShare = 1 / 4;
+/**
+ * How often a write may reach the log ahead of one that it follows. Without a limit, each failure
+ * in a chain would put the whole rest of it into the log again.
+ */
+const outOfOrderMax = 2;
+
+function followsMsOf(timeoutMs: number): number {
+  return Math.max(0, Math.round(followsShare * timeoutMs));
+}
 
 /** Takes the commands of clients to the log: puts, locks, leases and all others. */
 export class Writer {
@@ -100,6 +112,7 @@ export class Writer {
       !changesRules(body);
     const follows = mayFollow ? options.follows : undefined;
     let proposal = 0;
+    let outOfOrder = 0;
     let checked: Checked | undefined;
     let validation: Validation | undefined;
     let mustValidate =
@@ -157,6 +170,8 @@ export class Writer {
         // A schema or a value has changed since, or the first schema had not reached this node.
         mustValidate = error === "checkOutdated";
         if (!mustValidate && error !== "outOfOrder") return this.#finish(result, startedAtMs);
+        if (error === "outOfOrder" && ++outOfOrder === outOfOrderMax)
+          return this.#finish(overloaded("followsMs", followsMsOf(options.timeoutMs)), startedAtMs);
       }
     } finally {
       validation?.release();
@@ -168,12 +183,24 @@ export class Writer {
     return requestId !== null && this.#parts.store.predecessors.isApplied(requestId, caller);
   }
 
+  /** A request that this node's state has forgotten is forgotten in every later state too. */
+  #isForgotten(options: WriteOptions): boolean {
+    const meta = readMeta(this.#parts.store.driver.tables);
+    const isStale = meta.storeId !== "" && mayBeForgotten(meta, options.since ?? null);
+    return isStale && !this.hasExecuted(options);
+  }
+
   async awaitFollowed(
-    { requestId, follows = [], caller, timeoutMs }: WriteOptions,
+    options: WriteOptions,
     proposedAfter = 0,
-  ): Promise<Result<null, Overloaded>> {
+  ): Promise<Result<null, Overloaded | Forgotten>> {
     const { store, clock } = this.#parts;
-    const waitMs = Math.max(0, Math.round(followsShare * timeoutMs));
+    const { requestId, follows = [], caller, timeoutMs } = options;
+    // Apply checks the order first, so a chain would learn of its stale position one write at a time.
+    if (follows.length > 0 && requestId !== null && this.#isForgotten(options))
+      return err({ kind: "requestForgotten", requestId });
+
+    const waitMs = followsMsOf(timeoutMs);
     const successor = { requestId, follows, caller, proposedAfter };
     const mayPropose = await store.predecessors.wait(successor, clock.monotonicMs() + waitMs);
     return mayPropose ? ok(null) : err(overloaded("followsMs", waitMs));
@@ -212,10 +239,11 @@ export class Writer {
 
   /** Counts the result for the metrics, and unwraps it. */
   #finish<Value>(
-    result: CommandResult | { readonly kind: "recovering" },
+    result: CommandResult | Forgotten | { readonly kind: "recovering" },
     startedAtMs: number,
   ): Result<Value, ServiceError> {
     const { activity, clock } = this.#parts;
+    if (result.kind === "requestForgotten") return err(result);
     activity.proposalEnded(result.kind, clock.monotonicMs() - startedAtMs);
     // Apply returns the outcome that belongs to the command's kind.
     return result.kind === "applied"
