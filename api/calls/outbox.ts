@@ -2,7 +2,6 @@ import type { KeyholdService } from "../../src/service/service.ts";
 import type { Reply } from "../contract/reply.ts";
 import type { RouteContext } from "../http/context.ts";
 import type { CallSocket } from "../watch/context.ts";
-import type { CallWindows } from "./call-windows.ts";
 
 /** The value of the `Keyhold-Position` header. */
 export function positionOf(service: Pick<KeyholdService, "position">): string {
@@ -20,14 +19,16 @@ export function positionOf(service: Pick<KeyholdService, "position">): string {
 export class Outbox {
   readonly #socket: CallSocket;
   readonly #context: RouteContext;
-  readonly #windows: CallWindows;
+  readonly #currentWindow: () => number | undefined;
   readonly #messages: { answers: string; bytes: number }[] = [];
   readonly #changedJobs = new Set<string>();
   #bytes = 0;
+  /** As of the first waiting answer. By the flush, its commit has ended the backlog. */
+  #window: number | undefined;
   #isScheduled = false;
 
-  constructor(socket: CallSocket, windows: CallWindows, context: RouteContext) {
-    this.#windows = windows;
+  constructor(socket: CallSocket, currentWindow: () => number | undefined, context: RouteContext) {
+    this.#currentWindow = currentWindow;
     this.#socket = socket;
     this.#context = context;
   }
@@ -45,6 +46,7 @@ export class Outbox {
     const text = `{"id":${id},${flag}"status":${status},"body":${String(body)}}`;
     const bytes = Buffer.byteLength(text) + 1;
     const last = this.#messages.at(-1);
+    if (last === undefined) this.#window = this.#currentWindow();
     if (last === undefined || last.bytes + bytes > this.#context.limits.calls.answerBytesMax)
       this.#messages.push({ answers: text, bytes });
     else {
@@ -72,7 +74,7 @@ export class Outbox {
     this.#bytes = 0;
     if (messages.length + this.#changedJobs.size > 1) writer.cork();
     const position = JSON.stringify(positionOf(this.#context.service));
-    const { window } = this.#windows;
+    const window = this.#window;
     const head = `"position":${position}${window === undefined ? "" : `,"window":${window}`}`;
     for (const { answers } of messages)
       writer.sendRequested("answers", `{${head},"answers":[${answers}]}`);

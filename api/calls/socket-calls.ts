@@ -106,6 +106,8 @@ class SocketCalls implements CallSession {
   readonly #longPolls = new Map<number, Pending>();
   /** Messages that have arrived and are not handled yet. */
   #queued = 0;
+  /** Its part of the node's backlog at its latest message. */
+  #ownBacklog = 0;
   #isWritable = false;
   #isClosed = false;
   /** Set once the node has dismissed this client. */
@@ -117,7 +119,7 @@ class SocketCalls implements CallSession {
     this.#host = host;
     this.#context = context;
     this.#connectionId = newConnectionId(context);
-    this.#outbox = new Outbox(socket, host.windows, context);
+    this.#outbox = new Outbox(socket, () => host.windows.windowBeside(this.#ownBacklog), context);
     this.#jobs = new JobSubscriptions(this.#outbox, host.jobSlots, context);
     this.#noticeSink = {
       caller: socket.caller,
@@ -190,7 +192,7 @@ class SocketCalls implements CallSession {
       if (pending.ok) accepted.push(pending.value);
       else this.#reject(checked.ok ? checked.value : { id }, pending.error, receivedAtMs);
     }
-    this.#host.windows.note(this.#connectionId, this.#inFlight.ordinary);
+    this.#ownBacklog = this.#host.windows.arrived(this.#connectionId, this.#inFlight.ordinary);
     for (const id of message.cancel) this.#longPolls.get(id)?.poll?.abort();
     if (accepted.length === 0) return this.#checkDrained();
 

@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { seed } from "../kit/replay.ts";
 import { sized } from "../kit/size.ts";
 import { exceededBounds, type OverloadFault, runOverload } from "./overload-run.ts";
+import { scriptedWithSdk } from "./scripted-sdk.ts";
 
 const faults = sized<OverloadFault[]>(
   ["a leader kill"],
@@ -22,3 +23,16 @@ test.each(sized([], [13]))(
     expect(exceededBounds(await runOverload("a tenfold surge", uneven))).toEqual([]);
   },
 );
+
+test("a fleet that writes once a second does not slow a distant client", async () => {
+  const { startProgram, network, resultOf, pass } = await scriptedWithSdk(1);
+  const [distant, ...fleet] = Array.from({ length: 31 }, () => startProgram().client.config);
+  network.delayMs = () => 40;
+  for (let second = 0; second < 7; second++) {
+    for (const [n, config] of [distant, ...fleet].entries())
+      for (const key of "abcd") void config.put(`${n}/${key}`, second);
+    await pass(second < 6 ? 1_000 : 200);
+  }
+  const reads = Array.from({ length: 1_000 }, () => distant.get("0/a"));
+  expect((await resultOf(Promise.all(reads), 500)).filter(({ ok }) => !ok)).toEqual([]);
+});

@@ -266,7 +266,7 @@ test("a stopping node answers the calls in flight, rejects later ones, and then 
 });
 
 describe("limits", () => {
-  test("sockets are told their share of half the backlog only if several were busy at once", async () => {
+  test("sockets are told their share of half the backlog only while others have calls waiting", async () => {
     let nowMs = 0;
     const shedding = { ...testLimits.shedding, backlogMax: 24 };
     const api = await ownApi({ limits: { shedding }, monotonicMs: () => nowMs });
@@ -284,8 +284,15 @@ describe("limits", () => {
     for (const count of [5, 3, 5, 5, 5]) windows.push(await windowAfter(count, nextRead(api)));
     await send(api, "POST", "/v1/locks/l/acquire", { body: { ttlMs: 60_000 } });
     await Promise.all(reads);
-    for (nowMs of [1_000, 2_000]) windows.push(await windowAfter(1));
-    expect(windows).toEqual([undefined, undefined, 6, 4, 4, 4, undefined]);
+    windows.push(await windowAfter(50));
+    expect(windows).toEqual([undefined, undefined, 6, 4, 4, undefined]);
+
+    // The peak of four busy sockets sets the share for one more period.
+    const later = [await windowAfter(5, nextRead(api))];
+    for (nowMs of [1_000, 2_000]) later.push(await windowAfter(5));
+    await send(api, "POST", "/v1/locks/m/acquire", { body: { ttlMs: 60_000 } });
+    await Promise.all(reads);
+    expect(later).toEqual([undefined, 4, 6]);
   });
 
   test("inFlightMax does not apply to long polls, renewals and releases", async () => {
