@@ -20,6 +20,7 @@ const directories = [
   ...(process.env["PATH"] ?? "").split(delimiter),
   "/usr/sbin",
   join(prefix, "conda/bin"),
+  join(prefix, "traefik/bin"),
   join(prefix, "debian/usr/bin"),
   join(unpackedPostgres, "usr/sbin"),
   ...["/", unpackedPostgres].flatMap(postgresDirectories),

@@ -14,6 +14,12 @@ export type Clock = {
   readonly setIdleTimer?: Clock["setTimer"];
 };
 
+/** The same clock, with timers that let the process exit. */
+export function idleClock(clock: Clock): Clock {
+  const setTimer = (clock.setIdleTimer ?? clock.setTimer).bind(clock);
+  return { monotonicMs: () => clock.monotonicMs(), setTimer };
+}
+
 /** The client's dependencies on its host, which tests can replace. */
 export type Environment = {
   readonly clock: Clock;

@@ -30,8 +30,8 @@ const bounds = {
   /** Those that the nodes accepted from the start of the fault, as a mean. */
   newConnectionsPerClient: 2,
   /**
-   * The REST connections that calls other than renewals have opened, unless a node was killed. Real
-   * clients pay for their handshakes too, so a few here are a storm there.
+   * The REST connections that calls other than renewals have opened. Real clients pay for their
+   * handshakes too, so a few here are a storm there.
    */
   connectionsForCalls: 0,
   /** For the worst client, these two allow a socket and a REST connection to each node. */
@@ -90,10 +90,7 @@ export async function runOverload(fault: OverloadFault, seed: number): Promise<O
     locksLost: fleet.applications.filter(({ hold }) => hold.signal.aborted).length,
     slowForMs,
     newConnectionsPerClient: counts.reduce((sum, { accepted }) => sum + accepted, 0) / applications,
-    connectionsForCalls:
-      fault === "a leader kill"
-        ? 0
-        : openedFor.flat().filter((url) => !url.endsWith("/keepalive")).length,
+    connectionsForCalls: openedFor.flat().filter((url) => !url.endsWith("/keepalive")).length,
     attemptsOfOneClient: Math.max(...counts.map(({ attempts }) => attempts)),
     openConnectionsOfOneClient: Math.max(...counts.map(({ openMax }) => openMax)),
   };

@@ -55,6 +55,45 @@ test("a new client's puts share round trips too", async () => {
   expect(roundTrips).toBeLessThan(10);
 });
 
+test("a write is proposed only twice, however often the one that it follows fails", async () => {
+  const { cluster, resultOf, pass } = await start();
+  const { service } = cluster.leader().process;
+  const put = (requestId, more) =>
+    service.execute(make.put("k", "1"), { caller: thisNode, requestId, timeoutMs: 3_000, ...more });
+  using propose = vi.spyOn(Driver.prototype, "propose");
+  const second = put("second", { follows: ["first"] });
+  for (const _ of upTo(10)) {
+    await resultOf(put("first", { since: { storeId: "another", index: 1 } }));
+    await pass(roundTripMs);
+  }
+  expect((await resultOf(second)).error).toMatchObject({ kind: "overloaded", limit: "followsMs" });
+  expect(propose).toHaveBeenCalledTimes(12);
+});
+
+const abortable = {
+  puts: (config, options) => upTo(20).map((i) => config.put("k", i, options)),
+  "puts of bytes": (config, options) =>
+    upTo(20).map((i) => config.put("k", Buffer.from([i]), options)),
+  "a prefix delete": (config, options) => [config.deletePrefix("k", options)],
+};
+
+test.each(Object.keys(abortable))("a write does not pass %s aborted in flight", async (name) => {
+  const { config, network, resultOf, pass } = await start({ options: { callsOver: "rest" } });
+  const { modRevision } = unwrap(await resultOf(config.put("k", {})));
+  const task = new AbortController();
+  network.delayMs = () => 200;
+  const calls = abortable[name](config, { signal: task.signal }, modRevision);
+  await pass(1);
+  network.delayMs = () => 1;
+  task.abort();
+  for (const { error } of await resultOf(Promise.all(calls), 1)) expect(error.code).toBe("aborted");
+
+  const last = unwrap(await resultOf(config.put("k", "cancelled"), 1_000));
+  await pass(1_000);
+  expect(last.modRevision).toBeGreaterThan(modRevision + 1);
+  expect((await resultOf(config.get("k"))).value?.value).toBe("cancelled");
+});
+
 test("writes keep their order when a balancer spreads them over the nodes", async () => {
   const { network, machine, burst } = await start({ isWarm: false, voters: 3 });
   const world = { network, random: network.random, name: "b", endpoints: [balancerUrl] };

@@ -2,11 +2,12 @@
 
 import type { Problem } from "../../generated/types.ts";
 import { setTimeLimit } from "../base/time-limit.ts";
-import { activeTraceparent, type Moment, momentOf } from "../environment.ts";
+import { activeTraceparent, idleClock, type Moment, momentOf } from "../environment.ts";
 import { type BadResponse, invalidRequest, isGatewayFailure } from "../errors.ts";
 import type { Settings } from "../options.ts";
+import { cancellationOf } from "./batches.ts";
 import type { AnyCall, Fetched, Sendable, SharedOperation } from "./call-types.ts";
-import { Cancellation, timedOut } from "./cancellation.ts";
+import { type Cancellation, timedOut } from "./cancellation.ts";
 import type { Path } from "./health.ts";
 import { type IdempotencyKey, idempotencyHeaders, type SeenPosition } from "./idempotency.ts";
 import type { Link } from "./link.ts";
@@ -55,6 +56,7 @@ export class Attempt implements Sendable {
   holdMs: number;
   follows: string | undefined;
   isOver = false;
+  isDetached = false;
   onAbandoned: ((reason: unknown) => void) | undefined;
   /** Set once it has left the queue. From then on, the operation may take effect. */
   #path: Path<Link> | undefined;
@@ -88,7 +90,7 @@ export class Attempt implements Sendable {
 
   /** Never rejects. */
   async run(): Promise<AttemptOutcome> {
-    const { cancellation, turn } = this.#plan;
+    const { cancellation, turn, seen } = this.#plan;
     cancellation.onCancel = () => this.#abandon(cancellation.reason);
     try {
       const next = await new Promise<Fetched | Slot>((resolve, reject) => {
@@ -103,7 +105,9 @@ export class Attempt implements Sendable {
       if (fetched.notifier !== undefined) this.#call.onNotifier?.(fetched.notifier);
       if (fetched.data !== undefined) return { kind: "succeeded", data: fetched.data };
       turn?.failed();
-      return failureIn(fetched, this.#path?.endpoint);
+      // A gateway that is starting has no routes yet. Until a node has responded, the URL may be wrong.
+      const isRouted = seen.text !== undefined && this.#call.endpoint === undefined;
+      return failureIn(fetched, this.#path?.endpoint, isRouted);
     } catch (error) {
       turn?.failed();
       return error === unpositioned ? unpositioned : this.#failureOf(error);
@@ -149,9 +153,19 @@ export class Attempt implements Sendable {
     if (this.isOver) return;
     const { timeoutMs, deadlineMs } = this.#plan;
     const { clock } = this.#settings.environment;
+    const timers = this.isDetached ? idleClock(clock) : clock;
     this.#cancelTimer();
-    this.#cancelTimer = setTimeLimit(clock, timeoutMs + this.holdMs, this.#timeOut, deadlineMs);
+    this.#cancelTimer = setTimeLimit(timers, timeoutMs + this.holdMs, this.#timeOut, deadlineMs);
   };
+
+  /** Lets an ordered write that is in flight end without its caller. False for any other attempt. */
+  detach(): boolean {
+    if (this.isOver || !this.#plan.turn || !this.onAbandoned) return false;
+    this.isDetached = true;
+    this.progress();
+    this.onAbandoned(undefined);
+    return true;
+  }
 
   sendAlone(endpoint: string, onEnd: () => void): void {
     if (this.isOver) onEnd();
@@ -169,7 +183,8 @@ export class Attempt implements Sendable {
   resend(): void {
     this.onAbandoned = undefined;
     this.holdMs = 0;
-    this.#queue.add(this, "alone");
+    if (this.isDetached) this.fail(undefined);
+    else this.#queue.add(this, "alone");
   }
 
   fail(error: unknown): void {
@@ -229,8 +244,7 @@ export class Attempt implements Sendable {
   /** Arguments that cannot be encoded in a URL or header fail as they would in a batch. */
   async #request({ endpoint }: Slot): Promise<Fetched> {
     if (this.isOver) throw timedOut;
-    const cancellation = new Cancellation();
-    this.onAbandoned = (reason) => cancellation.cancel(reason);
+    const cancellation = cancellationOf([this]);
     const headers = {
       ...idempotencyHeaders(this.idempotencyKey),
       ...(this.storeId === undefined ? {} : { "Keyhold-Store": this.storeId }),
@@ -270,9 +284,10 @@ export class Attempt implements Sendable {
 function failureIn(
   { error, response: { status, headers } }: Fetched,
   endpoint: string | undefined,
+  isRouted: boolean,
 ): AttemptOutcome {
   const detail = `${endpoint} returned HTTP ${status} without a Keyhold error body`;
-  if (isGatewayFailure(status, error)) {
+  if (isGatewayFailure(status === 404 && isRouted ? 503 : status, error)) {
     const retryAfterMs = 1_000 * (Number(headers?.get("retry-after")) || 0);
     return { kind: "noResponse", detail, wasSent: true, gateway: { status, retryAfterMs } };
   }

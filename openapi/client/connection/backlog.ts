@@ -4,6 +4,7 @@ import { pause } from "../base/signals.ts";
 import { type Aborted, aborted, overloaded, type Unreachable, withCause } from "../errors.ts";
 import type { Settings } from "../options.ts";
 import type { Queue } from "./queue.ts";
+import { detailOf, quotedSubcode } from "./retries.ts";
 
 export type Unsent = wire.OverloadedProblem | Unreachable | Aborted;
 
@@ -12,16 +13,12 @@ export type Unsent = wire.OverloadedProblem | Unreachable | Aborted;
  * or undefined if the call has waited for its turn among the writes.
  */
 export function backlogError(queue: Queue, servedBefore: number, window?: number): Unsent {
-  const { served, lastSubcode, lastFailure = "no node has responded" } = queue;
+  const { served, lastFailure } = queue;
   const ahead = window === undefined ? "earlier writes that it must follow" : "calls";
   const detail = `The call was not sent, because it waited too long for this client's ${ahead}`;
   if (served > servedBefore) return overloaded(`${detail}.`, window ?? 1);
-  return {
-    code: "unreachable",
-    detail: withCause(detail, lastFailure),
-    attempts: 0,
-    ...lastSubcode,
-  };
+  const why = withCause(detail, lastFailure ? detailOf(lastFailure) : "no node has responded");
+  return { code: "unreachable", detail: why, attempts: 0, ...quotedSubcode(lastFailure) };
 }
 
 export type TurnWait = {
@@ -49,6 +46,7 @@ export async function awaitTurn(
   ready = new AbortController();
   await pause(settings.environment.clock, timeoutMs, signal, stopped, ready.signal);
   if (isReady) return undefined;
-  if (signal?.aborted || stopped.aborted) return aborted(undefined, queue.lastFailure);
+  if (signal?.aborted || stopped.aborted)
+    return aborted(undefined, queue.lastFailure && detailOf(queue.lastFailure));
   return backlogError(queue, served);
 }

@@ -3,8 +3,9 @@
 import { socketOperations } from "../../generated/operations.ts";
 import type * as wire from "../../generated/types.ts";
 import { isGatewayFailure } from "../errors.ts";
-import type { Fetched, Lane, Sendable, SharedOperation } from "./call-types.ts";
+import type { Fetched, Sendable, SharedOperation } from "./call-types.ts";
 import { Cancellation } from "./cancellation.ts";
+import type { Lane } from "./lanes.ts";
 import type { Rest } from "./rest.ts";
 import { wireTimeoutMs } from "./retries.ts";
 
@@ -49,6 +50,17 @@ export function fetchedOf({ status, body }: wire.BatchAnswer): Fetched {
   return status < 300 ? { data: body, response } : { error: body, response };
 }
 
+/** Gives up the request that carries `calls`, once all of them have. */
+export function cancellationOf(calls: readonly Sendable[]): Cancellation {
+  const cancellation = new Cancellation();
+  const onAbandoned = (reason: unknown): void => {
+    if (calls.every((call) => call.isOver)) cancellation.cancel(reason);
+    else if (calls.every((call) => call.isOver || call.isDetached)) cancellation.onDetach?.();
+  };
+  for (const call of calls) call.onAbandoned = onAbandoned;
+  return cancellation;
+}
+
 /** The calls of one request. They address one store. */
 export class Batch {
   readonly #calls: Sendable[] = [];
@@ -82,13 +94,8 @@ export class Batch {
   /** Gives each call its result, and resolves with the request's status if it had a response. */
   async send(rest: Rest, endpoint: string): Promise<number | undefined> {
     const calls = this.#calls;
-    const cancellation = new Cancellation();
+    const cancellation = cancellationOf(calls);
     const timeoutMs = Math.min(...calls.map((call) => call.start({ endpoint })));
-    let callers = calls.length;
-    for (const call of calls)
-      call.onAbandoned = (reason) => {
-        if (--callers === 0) cancellation.cancel(reason);
-      };
     const body = `{"inOrder":false,"operations":[${calls.map(operationText).join(",")}]}`;
     try {
       const options = {

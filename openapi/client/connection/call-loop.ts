@@ -13,7 +13,6 @@ import {
   errorTable,
   isRetryable,
   outcomeUnknown,
-  type ProblemOf,
   storeChanged,
 } from "../errors.ts";
 import { callTimeoutMs, type Settings } from "../options.ts";
@@ -39,7 +38,6 @@ import {
   isIndeterminate,
   newRetryState,
   planRetry,
-  quotedSubcode,
   type RetryBudget,
 } from "./retries.ts";
 import type { TokenGrace } from "./token-grace.ts";
@@ -91,18 +89,15 @@ const following: Readonly<Record<Following, true>> = {
 };
 
 /** Implements `Transport.call`. */
-export async function runCall<Operation extends keyof operations>(
+export function runCall<Operation extends keyof operations>(
   parts: CallParts,
   call: Call<Operation>,
 ): Promise<CallOutcome<Operation>> {
-  const run = new CallRun(parts, call);
-  try {
-    // Contract tests check responses against the spec, so the client does not.
-    return (await run.result()) as Result<Reply<never>, ProblemOf<Operation> | ClientError>;
-  } finally {
-    run.close();
-  }
+  // Contract tests check responses against the spec, so the client does not.
+  return new Promise((resolve, reject) => new CallRun(parts, call).run(resolve as never, reject));
 }
+
+type CallResult = Result<Reply<unknown>, Problem | ClientError>;
 
 /** The state of one call across its attempts. */
 class CallRun {
@@ -114,7 +109,6 @@ class CallRun {
   readonly #cancellation = new Cancellation();
   readonly #retries = newRetryState();
   readonly #turn: Turn | undefined;
-  readonly #unlink: () => void;
   readonly #servedBefore: number;
   /** The attempts that have failed, other than at a node that may only be slow. */
   #failures = 0;
@@ -146,21 +140,40 @@ class CallRun {
     const { footprint = "unordered" } = call;
     this.#turn = footprint === "unordered" ? undefined : parts.order.enter(footprint);
     this.#mayFollow = call.operation in following;
-    this.#unlink = cancelOnAbort(parts, call, this.#cancellation);
     parts.connection.noteCall(call.batched !== undefined);
   }
 
-  close(): void {
-    this.#unlink();
+  /** An aborted write resolves at once, but keeps its turn until its attempt in flight has ended. */
+  async run(resolve: (result: CallResult) => void, reject: (bug: unknown) => void): Promise<void> {
+    const { signal, isCleanup, closed = this.#parts.stopped } = this.#call;
+    const { clock } = this.#parts.settings.environment;
+    const cancel = () => this.#cancellation.cancel(closed.reason);
+    const abort = (): void => {
+      this.#noteUnanswered(signal?.reason);
+      if (this.#latest?.detach()) resolve(err(this.#aborted(true)));
+      else this.#cancellation.cancel(signal?.reason);
+    };
+    const close = () => (isCleanup ? unlinks.push(clock.setTimer(cleanupMsMax, cancel)) : cancel());
+    const unlinks: (() => void)[] = [];
+    try {
+      unlinks.push(onAbort(closed, close));
+      if (signal) unlinks.push(onAbort(signal, abort));
+      resolve(await this.#result());
+    } catch (error) {
+      reject(error);
+    }
+    for (const unlink of unlinks) unlink();
     this.#turn?.leave();
   }
 
-  async result(): Promise<Result<Reply<unknown>, Problem | ClientError>> {
+  async #result(): Promise<CallResult> {
     const call = this.#call;
     const { seen } = this.#parts;
     while (!this.#cancellation.isCancelled) {
       let outcome = seen.isOther(this.#storeId) ? wrongStore : await this.#attempt(call);
       this.#cancelHedge?.();
+      // A detached request may be closed by this client, so only a timeout is the node's fault.
+      if (this.#latest?.isDetached && !("isTimeout" in outcome)) break;
       if (outcome === unpositioned) {
         const failure = await this.#probe();
         if (failure === undefined) continue;
@@ -168,7 +181,8 @@ class CallRun {
       }
       if (outcome.kind === "succeeded" && seen.isOther(this.#storeId)) outcome = wrongStore;
       if (outcome.kind === "unsent") return err(this.#unsent());
-      if (outcome.kind === "rejected" && this.#wasTooEarly(outcome.problem)) continue;
+      const problem = outcome.kind === "rejected" ? outcome.problem : undefined;
+      if (problem && this.#wasTooEarly(problem)) continue;
       this.#record(outcome);
 
       if (outcome.kind === "succeeded") {
@@ -176,22 +190,17 @@ class CallRun {
         return this.#reply(outcome.data);
       }
       if (outcome.kind === "badResponse") return err(this.#unlessUnknown(outcome.error));
-      if (outcome.kind === "rejected" && isFinal(outcome.problem)) {
-        if (this.#refreshPosition(outcome.problem)) continue;
-        return err(this.#unlessUnknown(outcome.problem));
+      if (problem && isFinal(problem)) {
+        if (this.#refreshPosition(problem)) continue;
+        return err(this.#unlessUnknown(problem));
       }
 
       // A node that lags may report an old cluster version after another node executed the request.
       const mayFallBack = call.hasFallback === true && !this.#retries.mayHaveHappened;
-      if (
-        mayFallBack &&
-        outcome.kind === "rejected" &&
-        outcome.problem.code === "upgrade_in_progress"
-      )
-        return err(outcome.problem);
+      if (mayFallBack && problem?.code === "upgrade_in_progress") return err(problem);
 
-      // A hedge has reported the attempt, and has taken over.
-      if (this.#isHedged) return err(outcomeUnknown(detailOf(outcome)));
+      // A hedge has taken over, or the caller has left.
+      if (this.#isHedged || this.#latest?.isDetached) return err(outcomeUnknown(detailOf(outcome)));
       const error = await this.#backOff(outcome);
       if (error !== undefined) return err(error);
     }
@@ -300,7 +309,7 @@ class CallRun {
   /** Reports what an attempt has shown about its node. */
   #record(outcome: Exclude<AttemptOutcome, { readonly kind: "unsent" }>): void {
     const { settings, connection, queue, budget, tokens } = this.#parts;
-    const { mutates, endpoint, lane, batched, longPollMs } = this.#call;
+    const { mutates, endpoint, lane, batched } = this.#call;
     const kind = evidenceOf(outcome);
     const path = this.#path;
     this.#path = undefined;
@@ -310,32 +319,33 @@ class CallRun {
       budget.earn();
       queue.served += 1;
       queue.lastFailure = undefined;
-      queue.lastSubcode = undefined;
     }
     // One endpoint may be a load balancer, where only another connection reaches another node.
     const mayBeSlow = kind === "busy" || (kind === "timedOut" && settings.endpoints.length > 1);
     if (kind !== "served" && !mayBeSlow) this.#failures += 1;
-    if (path === undefined) return;
-    const nowMs = settings.environment.clock.monotonicMs();
-    const tookMs = longPollMs || !this.#sentAt ? undefined : nowMs - this.#sentAt.monotonicMs;
-    if (this.#cancellation.isCancelled) {
-      const { reason } = this.#cancellation;
-      if (tookMs !== undefined && reason instanceof Error && reason.name === "TimeoutError")
-        this.#unanswered = `${path.endpoint} had not responded after ${Math.round(tookMs)} ms`;
-      return;
-    }
+    if (path === undefined || this.#cancellation.isCancelled) return;
 
     if (outcome.kind === "noResponse" || (outcome.kind === "rejected" && kind !== "served")) {
       this.#lastFailure = outcome;
-      queue.lastFailure = detailOf(outcome);
-      queue.lastSubcode = quotedSubcode(outcome);
-      if (!this.#isHedged) this.#call.failed?.(path.endpoint, queue.lastFailure);
+      queue.lastFailure = outcome;
+      if (!this.#isHedged) this.#call.failed?.(path.endpoint, detailOf(outcome));
     }
     // A node that is cut off serves stale reads too.
     if (endpoint === undefined && !(kind === "served" && lane === "stale"))
-      connection.observe({ kind, path, tookMs, isRenewal: lane === "renewal" });
+      connection.observe({ kind, path, tookMs: this.#tookMs(), isRenewal: lane === "renewal" });
     if (outcome.kind === "succeeded" && path.link === undefined && batched?.needsWritable)
       this.#requestWrites();
+  }
+
+  #tookMs(): number | undefined {
+    const nowMs = this.#parts.settings.environment.clock.monotonicMs();
+    return this.#call.longPollMs || !this.#sentAt ? undefined : nowMs - this.#sentAt.monotonicMs;
+  }
+
+  #noteUnanswered(reason: unknown): void {
+    const tookMs = this.#tookMs();
+    if (this.#path && tookMs !== undefined && (reason as Error)?.name === "TimeoutError")
+      this.#unanswered = `${this.#path.endpoint} had not responded after ${Math.round(tookMs)} ms`;
   }
 
   /** Asks for config writes on the link, by a request that shows that HTTP may write too. */
@@ -434,12 +444,12 @@ class CallRun {
     return backlogError(queue, this.#servedBefore, isBehind ? undefined : window);
   }
 
-  #aborted(): Aborted {
+  #aborted(mayHaveHappened = this.#retries.mayHaveHappened): Aborted {
     const { served, lastFailure } = this.#parts.queue;
     // A call that has not failed itself may have waited behind others that did.
-    const others = served > this.#servedBefore ? undefined : lastFailure;
-    const cause = (this.#lastFailure && detailOf(this.#lastFailure)) ?? others ?? this.#unanswered;
-    if (!this.#retries.mayHaveHappened) return aborted(undefined, cause);
+    const failure = this.#lastFailure ?? (served > this.#servedBefore ? undefined : lastFailure);
+    const cause = failure ? detailOf(failure) : this.#unanswered;
+    if (!mayHaveHappened) return aborted(undefined, cause);
     const error = aborted("the write may or may not take effect", cause);
     abortedInFlight.add(error);
     return error;
@@ -461,30 +471,6 @@ function evidenceOf(outcome: Exclude<AttemptOutcome, { readonly kind: "unsent" }
   const { problem } = outcome;
   if (isFinal(problem)) return "served";
   return problem.code === "overloaded" || problem.code === "rate_limited" ? "busy" : "rejected";
-}
-
-/**
- * Cancels a call when its signal aborts or the client is closed. Returns a function that
- * unsubscribes.
- */
-function cancelOnAbort(
-  parts: CallParts,
-  { signal, isCleanup, closed = parts.stopped }: AnyCall,
-  cancellation: Cancellation,
-): () => void {
-  const { clock } = parts.settings.environment;
-  let cancelTimer: (() => void) | undefined;
-  const unlinkClosed = onAbort(closed, () => {
-    if (isCleanup === true)
-      cancelTimer = clock.setTimer(cleanupMsMax, () => cancellation.cancel(closed.reason));
-    else cancellation.cancel(closed.reason);
-  });
-  const unlinkSignal = signal && onAbort(signal, () => cancellation.cancel(signal.reason));
-  return () => {
-    unlinkClosed();
-    unlinkSignal?.();
-    cancelTimer?.();
-  };
 }
 
 /** A forgotten request stays forgotten on every node. */

@@ -28,14 +28,6 @@ export type SharedOperation = {
   readonly isBatchable: boolean;
 };
 
-/**
- * A call waits only for others in its lane. A renewal must not wait behind slow writes, a stale read
- * needs no leader, and `passing` calls free a lock or take one over. `poll` is for long polls, and
- * `alone` for other calls that need an HTTP request of their own. Those that follow a write in
- * flight are `following`.
- */
-export type Lane = "renewal" | "poll" | "passing" | "stale" | "ordinary" | "alone" | "following";
-
 /** The request options of one attempt, to be spread into the `rest` call. */
 export type Target = {
   readonly baseUrl: string;
@@ -141,7 +133,9 @@ export type Sendable = {
   holdMs: number;
   /** It has its outcome, so `answer`, `resend` and `fail` do nothing. */
   readonly isOver: boolean;
-  /** Set by its carrier, and called if it times out or is aborted. */
+  /** Its caller has aborted, but later writes still wait for its outcome. */
+  readonly isDetached: boolean;
+  /** Set by its carrier, and called if it times out, is aborted or is detached. */
   onAbandoned: ((reason: unknown) => void) | undefined;
   /** The idempotency keys of the requests that must be executed first. `takeTurn` sets it. */
   readonly follows: string | undefined;

@@ -8,6 +8,8 @@ export const timedOut: Error = new Error("timeout");
 export class Cancellation {
   /** The only listener. It is not called for a cancellation that has already happened. */
   onCancel: (() => void) | undefined;
+  /** No caller waits for its request any more, so that must not keep the process alive. */
+  onDetach: (() => void) | undefined;
   #isCancelled = false;
   #reason: unknown;
   #controller: AbortController | undefined;

@@ -1,6 +1,7 @@
 /** The I/O around `Health`: it opens, pings and closes links, and runs the reviews. */
 import { LinkedList } from "../base/linked-list.ts";
 import { onAbort } from "../base/signals.ts";
+import { idleClock } from "../environment.ts";
 import type { Settings } from "../options.ts";
 import type { Sendable } from "./call-types.ts";
 import { type Effect, Health, type Observation, type Path, reviewMs } from "./health.ts";
@@ -202,8 +203,8 @@ export class Connection {
     const { clock } = this.#parts.settings.environment;
     this.#cancelReview?.();
     if (this.#parts.stopped.aborted) return;
-    const setTimer = (this.#watchers.isEmpty && clock.setIdleTimer) || clock.setTimer;
-    this.#cancelReview = setTimer.call(clock, reviewMs, () => this.#review());
+    const timers = this.#watchers.isEmpty ? idleClock(clock) : clock;
+    this.#cancelReview = timers.setTimer(reviewMs, () => this.#review());
   }
 
   #review(): void {

@@ -20,7 +20,12 @@ export type LinkFailure = {
   readonly cause?: ConnectFailure | "timeout" | undefined;
 };
 
-/** What is known about a link, which is one socket to one node. Only `Health` changes it. */
+/**
+ * What is known about a link, which is one socket to one node. Only `Health` changes it. Invariants:
+ * - `isInDoubt` implies `owesPong`, which implies `takesCalls`. So a pong can end every doubt.
+ * - Until its handshake has ended, `takesCalls` is false and `reviews` is 0.
+ * - `silentReviews <= quietReviews`, and `Health.links` has it unless it is closed.
+ */
 export abstract class LinkStatus {
   /** A `stalled` handshake is overdue. It is kept, because a node that is only slow will end it. */
   state: "connecting" | "stalled" | "open" | "closed" = "connecting";
@@ -157,6 +162,8 @@ export class Health<Link extends LinkStatus> {
   readonly #options: Options;
   readonly #endpoints = new Map<string, Endpoint>();
   #effects: Effect<Link>[] = [];
+  /** A link that broke while it took calls, until the next handshake has an outcome. */
+  #broken: Link | undefined;
   /** How long the latest attempt that was served took, or one that has failed since. */
   #latencyMs = 0;
   /** Since the client was last idle. */
@@ -189,12 +196,12 @@ export class Health<Link extends LinkStatus> {
   }
 
   /**
-   * If `route` has no link although one is open, calls wait for a link instead of taking HTTP. There
-   * they would each pay for a handshake, at a time when the cluster may only be slow. Returns the open
+   * If `route` has no link although one is open or has just broken, calls wait for a link. Over
+   * HTTP they would each pay for a handshake, at a time when many clients need one. Returns that
    * link, and whether the wait needs a handshake with the current endpoint, or only a pong from it.
    */
   suspended(): { readonly link: Link; readonly needsDial: boolean } | undefined {
-    const [link, second] = this.links.filter(mayCarryCalls);
+    const [link = this.#broken, second] = this.links.filter(mayCarryCalls);
     const atCurrent = this.find(this.current, (one) => isOpen(one) || one.state === "stalled");
     // Its handshake is overdue, or it cannot carry calls.
     if (link === undefined || atCurrent?.isInDoubt === false) return undefined;
@@ -242,8 +249,8 @@ export class Health<Link extends LinkStatus> {
 
   /** Whether a restart or an overload explains why a socket has failed, so that no proxy is blamed. */
   mayPass({ cause }: LinkFailure): boolean {
-    const hasConnected = this.takesCalls !== undefined;
-    return cause === "down" || cause === "busy" || (cause === "timeout" && hasConnected);
+    if (cause === "timeout" || cause === "unrouted") return this.takesCalls !== undefined;
+    return cause === "down" || cause === "busy";
   }
 
   mayDial(endpoint: string, purpose: keyof Endpoint["dials"], nowMs: number): boolean {
@@ -283,6 +290,7 @@ export class Health<Link extends LinkStatus> {
     if (isBusy) this.#busyAtMs = nowMs;
     if (nowMs - this.#busyAtMs >= idleMs) {
       this.#calls = 0;
+      this.#broken = undefined;
       return [{ kind: "rest" }];
     }
 
@@ -388,6 +396,7 @@ export class Health<Link extends LinkStatus> {
         });
         if (link.isStream) break;
         this.takesCalls = link.takesCalls;
+        this.#broken = undefined;
         known.dials.forWatches.reset();
         if (!link.takesCalls) known.dials.forCalls.failed(nowMs);
         break;
@@ -447,6 +456,7 @@ export class Health<Link extends LinkStatus> {
     if (state === "connecting") this.#dialFailed(link, nowMs);
     // A proxy may break each socket right after its handshake.
     else if (takesCalls && reviews * reviewMs < silentMs) this.#socketFailed(link, nowMs);
+    if (wasInUse && takesCalls) this.#broken = link;
     if (wasInUse) this.#linkFailed(link, "broken", nowMs);
   }
 
@@ -471,6 +481,7 @@ export class Health<Link extends LinkStatus> {
   #dialFailed(link: Link, nowMs: number): void {
     const { endpoint, isStream, failure, awaitsUpgrade } = link;
     if (isStream) return;
+    this.#broken = undefined;
     const known = this.#endpoint(endpoint);
     this.#socketFailed(link, nowMs);
     // The next socket may have another token.

@@ -297,6 +297,11 @@ function sendByNode(origin: Origin, agent: Agent, request: HttpRequest): Promise
       if (cancellation.reason === timedOut) abandon(origin, sent);
       else sent.destroy();
     };
+    // A handshake or an upload would keep the process alive, and cannot have taken effect.
+    cancellation.onDetach = () =>
+      sent.writableEnded && sent.socket?.connecting === false
+        ? sent.socket.unref()
+        : sent.destroy();
     sent.on("response", (response) => {
       const parts: Buffer[] = [];
       response.on("data", (part: Buffer) => {
@@ -306,6 +311,7 @@ function sendByNode(origin: Origin, agent: Agent, request: HttpRequest): Promise
       response.on("end", () => {
         // The connection goes back to the pool, where another request may take it.
         cancellation.onCancel = undefined;
+        cancellation.onDetach = undefined;
         resolve(responseOf(response, parts));
       });
       // Also emitted when the connection breaks in the middle of the body.

@@ -2,8 +2,9 @@
 import type * as wire from "../../generated/types.ts";
 import type { Settings } from "../options.ts";
 import { fetchedOf, operationText } from "./batches.ts";
-import type { Lane, Sendable } from "./call-types.ts";
+import type { Sendable } from "./call-types.ts";
 import type { SeenPosition } from "./idempotency.ts";
+import { byLane, type Lane } from "./lanes.ts";
 import { Backoff, rareRetries, wireTimeoutMs } from "./retries.ts";
 import type { NodeSocket } from "./socket.ts";
 
@@ -58,15 +59,7 @@ export class LinkCalls {
   readonly #parts: Parts;
   #lastId = 0;
   #sent = new Map<number, Sent>();
-  readonly #inFlight = {
-    renewal: 0,
-    poll: 0,
-    passing: 0,
-    stale: 0,
-    ordinary: 0,
-    alone: 0,
-    following: 0,
-  };
+  readonly #inFlight = byLane(() => 0);
   /** Those in flight, oldest first, and the one of the next message. */
   #rounds: Round[] = [];
   #nextRound: Round | undefined;
@@ -146,7 +139,7 @@ export class LinkCalls {
     this.#characters += characters;
     this.#callers += 1;
     call.onAbandoned = () => {
-      this.#callers -= 1;
+      if (call.isOver) this.#callers -= 1;
       if (lane === "poll") this.#cancel(id);
     };
   }
@@ -167,6 +160,7 @@ export class LinkCalls {
   close(detail: string): void {
     const error = new Error(detail);
     this.isOpen = false;
+    this.isWritable = false;
     for (const [id, sent] of this.#sent) {
       this.#remove(id, sent);
       sent.call.fail(error);

@@ -63,13 +63,10 @@ export function sendExactly(
 
 async function sendInQuery(
   send: Send,
-  {
-    method,
-    template,
-    init,
-  }: { readonly method: Method; readonly template: string; readonly init: Init },
+  request: { readonly method: Method; readonly template: string; readonly init: Init },
   { parameter, name }: Named,
 ): Promise<Fetched> {
+  const { method, template, init } = request;
   const { path, query } = init.params ?? {};
   const params = {
     ...init.params,

@@ -5,28 +5,13 @@
  */
 import type { Settings } from "../options.ts";
 import { Batch } from "./batches.ts";
-import type { Lane, Sendable } from "./call-types.ts";
+import type { Sendable } from "./call-types.ts";
 import type { Connection } from "./connection.ts";
 import type { Path } from "./health.ts";
+import { byLane, type Lane, lanes, requestsMax } from "./lanes.ts";
 import type { Link } from "./link.ts";
 import type { Rest } from "./rest.ts";
-import type { QuotedSubcode } from "./retries.ts";
-
-/**
- * The lanes in the order of their priority, each with its limit on HTTP requests to one endpoint.
- * Each request takes a connection. Two batches keep the pipeline full: one is prepared while the
- * other executes.
- */
-const requestsMax = {
-  renewal: 2,
-  poll: 256,
-  passing: 2,
-  stale: 2,
-  ordinary: 2,
-  alone: 64,
-  following: 64,
-} as const satisfies Record<Lane, number>;
-const lanes = Object.keys(requestsMax) as readonly Lane[];
+import { Backoff, type FailedAttempt, rareRetries } from "./retries.ts";
 
 /** Renewals wait no longer than this for those in flight, which may never get a response. */
 const renewalDelayMsMax = 20;
@@ -37,14 +22,13 @@ const renewalDelayMsMax = 20;
  */
 const followingMin = 4;
 
-type Http = { readonly inFlight: Record<Lane, number>; takesBatches: boolean };
+type Http = { readonly inFlight: Record<Lane, number>; readonly batchRetries: Backoff };
 
 export class Queue {
   /** Counts the final responses, so that a queue that stands still differs from a long one. */
   served = 0;
   /** Why an attempt last failed, for the calls that wait behind it. */
-  lastFailure: string | undefined;
-  lastSubcode: QuotedSubcode;
+  lastFailure: FailedAttempt | undefined;
   readonly #settings: Settings;
   readonly #connection: Connection;
   readonly #rest: Rest;
@@ -109,6 +93,7 @@ export class Queue {
 
   /** Sends the calls of a lane in order, until one has to wait. Each may add those that follow it. */
   #flush(lane: Lane, path: Path<Link>, max: number = requestsMax[lane]): void {
+    const { clock } = this.#settings.environment;
     const waiting = this.#waiting[lane];
     const isAlone = lane === "alone" || lane === "following";
     const calls = isAlone ? undefined : path.link?.calls;
@@ -139,7 +124,7 @@ export class Queue {
         if (http.inFlight[lane] >= max) break;
         if (lane === "following" && http.inFlight[lane] >= this.#followingMax) break;
         call.sendAlone(endpoint, this.#occupy(http, lane));
-      } else if (!call.isBatchable || !http.takesBatches) {
+      } else if (!call.isBatchable || !http.batchRetries.isDue(clock.monotonicMs())) {
         if (lane === "renewal") call.sendAlone(endpoint, () => {});
         else if (!this.#expectsLink(call, endpoint)) this.add(call, "alone");
         else if (http.inFlight[lane] + batches.length >= max) break;
@@ -198,8 +183,11 @@ export class Queue {
   async #send(batch: Batch, endpoint: string, onEnd: () => void): Promise<void> {
     if (batch.only !== undefined) return batch.only.sendAlone(endpoint, onEnd);
     const status = await batch.send(this.#rest, endpoint);
-    // An older node without the batch route.
-    if (status === 404 || status === 405) this.#httpOf(endpoint).takesBatches = false;
+    const { batchRetries } = this.#httpOf(endpoint);
+    // An older node has no batch route, nor has a gateway that blocks it or is still starting.
+    if (status === 404 || status === 405)
+      batchRetries.failed(this.#settings.environment.clock.monotonicMs());
+    if (status === 200) batchRetries.reset();
     onEnd();
   }
 
@@ -214,12 +202,11 @@ export class Queue {
   }
 
   #httpOf(endpoint: string): Http {
-    const http = this.#http.get(endpoint) ?? { inFlight: byLane(() => 0), takesBatches: true };
+    const http = this.#http.get(endpoint) ?? {
+      inFlight: byLane(() => 0),
+      batchRetries: new Backoff(rareRetries, this.#settings.environment.random),
+    };
     this.#http.set(endpoint, http);
     return http;
   }
-}
-
-function byLane<Value>(create: () => Value): Record<Lane, Value> {
-  return Object.fromEntries(lanes.map((lane) => [lane, create()])) as Record<Lane, Value>;
 }

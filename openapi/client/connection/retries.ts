@@ -61,18 +61,10 @@ export function planRetry(
   failure: FailedAttempt,
   context: RetryContext,
 ): NextStep {
-  const {
-    options,
-    callMs,
-    nowMs,
-    deadlineMs,
-    random,
-    pauseMsMax = Number.POSITIVE_INFINITY,
-  } = context;
-  const pauseMs = Math.min(
-    pauseMsMax,
-    backoffMs({ options, random, retry: retries.attempts, floorMs: retryAfterMs(failure) }),
-  );
+  const { options, callMs, nowMs, deadlineMs, random, pauseMsMax } = context;
+  const floorMs = retryAfterMs(failure);
+  const delayMs = backoffMs({ options, random, retry: retries.attempts, floorMs });
+  const pauseMs = Math.min(delayMs, pauseMsMax ?? delayMs);
   retries.attempts++;
   if (failure.kind === "rejected") retries.rejection = failure.problem;
   retries.mayHaveHappened ||= context.mutates && isIndeterminate(failure);
@@ -135,13 +127,10 @@ export function detailOf(failure: FailedAttempt): string {
   return failure.kind === "rejected" ? failure.problem.detail : failure.detail;
 }
 
-export type QuotedSubcode = { readonly subcode: "certificate_rejected" } | undefined;
-
 /** What an error that quotes `failure` inherits from it, so that the CLI can advise `--ca`. */
-export function quotedSubcode(failure: FailedAttempt): QuotedSubcode {
-  return failure.kind === "noResponse" && failure.subcode === "certificate_rejected"
-    ? { subcode: failure.subcode }
-    : undefined;
+export function quotedSubcode(failure?: FailedAttempt): { readonly subcode?: TlsFailure } {
+  const subcode = failure?.kind === "noResponse" && failure.subcode;
+  return subcode === "certificate_rejected" ? { subcode } : {};
 }
 
 /** The error of a call that gives up after `failure`. */

@@ -26,8 +26,9 @@ export type ClientEvents = {
 /**
  * Why a socket did not connect, if that is known. `down`: nothing accepted the connection. `busy`:
  * it was reset or rejected in a way that may pass. `unloadable`: the library does not work here.
+ * `unrouted`: a 404, as from a gateway that is starting.
  */
-export type ConnectFailure = "down" | "busy" | "unloadable";
+export type ConnectFailure = "down" | "busy" | "unloadable" | "unrouted";
 
 export type CloseHandler<Code = "unauthenticated" | "invalid_request"> = (
   detail: string,
@@ -215,9 +216,8 @@ function failureIn(error: ConnectError): ConnectFailure | undefined {
   // The text counts only without a code: `ws` has none for an HTTP status.
   const cause = error.description?.error?.code ?? causeOf(error);
   if (/ECONNREFUSED|ENOTFOUND|EAI_AGAIN|E(HOST|NET)UNREACH/.test(cause)) return "down";
-  return /HTTP (429|50[234])|ECONNRESET|EPIPE|hang up|disconnected/.test(cause)
-    ? "busy"
-    : undefined;
+  if (/HTTP (429|50[234])|ECONNRESET|EPIPE|hang up|disconnected/.test(cause)) return "busy";
+  return cause.includes("HTTP 404") ? "unrouted" : undefined;
 }
 
 /** A WebSocket. `terminate`, `_req` and `_socket` exist in Node.js only. */

@@ -6,7 +6,7 @@ import { Lifecycle, type Scope } from "../base/lifecycle.ts";
 import { LinkedList } from "../base/linked-list.ts";
 import { callSafely } from "../base/listeners.ts";
 import { onAbort } from "../base/signals.ts";
-import type { KeyholdErrorCode } from "../errors.ts";
+import type { ClientError, KeyholdErrorCode } from "../errors.ts";
 import { type OperationName, reportRetry } from "../hooks.ts";
 import type { Settings, WriteOptions } from "../options.ts";
 import { awaitTurn, type TurnWait, type Unsent } from "./backlog.ts";
@@ -18,7 +18,7 @@ import { WriteOrder } from "./order.ts";
 import { Queue } from "./queue.ts";
 import { RenewedLeases } from "./renewed-leases.ts";
 import { createRest, type Rest } from "./rest.ts";
-import { Backoff, backoffMs, RetryBudget, rareRetries } from "./retries.ts";
+import { Backoff, backoffMs, detailOf, RetryBudget, rareRetries } from "./retries.ts";
 import { TokenGrace } from "./token-grace.ts";
 
 export type Transport = Scope & {
@@ -122,7 +122,7 @@ export function createTransport(settings: Settings, stopped: AbortSignal): Trans
     call: withHooks((call) => runCall(parts, call), settings),
     newIdempotencyKey,
     backoffMs: pauseBefore,
-    lastFailure: () => queue.lastFailure,
+    lastFailure: () => queue.lastFailure && detailOf(queue.lastFailure),
     awaitTurn: (wait) => awaitTurn(parts, wait),
     awaitsToken,
   };
@@ -156,16 +156,10 @@ function withHooks(call: Transport["call"], settings: Settings): Transport["call
     const beganMs = clock.monotonicMs();
     const onEnd = callSafely(clock, () => hooks.call?.(about));
     let retries = 0;
-    const end = (code: KeyholdErrorCode | null, detail: string | null) =>
-      callSafely(clock, () =>
-        onEnd?.({
-          code,
-          detail,
-          durationMs: clock.monotonicMs() - beganMs,
-          retries,
-          setbacks: retries,
-        }),
-      );
+    const end = (code: KeyholdErrorCode | null, detail: string | null): void => {
+      const durationMs = clock.monotonicMs() - beganMs;
+      callSafely(clock, () => onEnd?.({ code, detail, durationMs, retries, setbacks: retries }));
+    };
     const failed = (endpoint: string, detail: string) => {
       retries += 1;
       request.failed?.(endpoint, detail);
@@ -173,15 +167,9 @@ function withHooks(call: Transport["call"], settings: Settings): Transport["call
     };
     try {
       const result = await call({ ...request, failed });
-      if (result.ok) end(null, null);
-      else {
-        // The operation is generic here, but every error has both fields.
-        const { code, detail } = result.error as {
-          readonly code: KeyholdErrorCode;
-          readonly detail: string;
-        };
-        end(code, detail);
-      }
+      // The operation is generic here, but every error has both fields.
+      const error = result.ok ? undefined : (result.error as ClientError);
+      end(error?.code ?? null, error ? error.detail : null);
       return result;
     } catch (error) {
       // A programming error, such as a `timeoutMs` that is not a number.

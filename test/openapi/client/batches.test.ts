@@ -264,7 +264,7 @@ test("a waiter whose node does not long-poll retries after a backoff of at most 
   }
 });
 
-test("aborting one call does not affect the others, and aborting the last cancels the request", async () => {
+test("a batch of aborted writes stays in flight until the client is closed", async () => {
   const held = gate();
   const reply = each(written);
   const { client, received } = scripted(async (one) => {
@@ -285,8 +285,22 @@ test("aborting one call does not affect the others, and aborting the last cancel
   expect(received[0]?.signal.aborted).toBe(false);
   callers[1].abort();
   expect(await kept).toMatchObject({ ok: false, error: { code: "aborted" } });
+  expect(received[0]?.signal.aborted).toBe(false);
+  client.close();
   expect(received[0]?.signal.aborted).toBe(true);
   held.open();
+});
+
+test("aborting one read does not affect the others, and aborting the last cancels the request", async () => {
+  const { client, received } = scripted(() => new Promise(() => {}));
+  const callers = [new AbortController(), new AbortController()];
+  for (const { signal } of callers) void client.config.get("k", { signal });
+  await until("the batch", () => received.length === 1);
+  const cancelled = callers.map((caller) => {
+    caller.abort();
+    return received[0]?.signal.aborted;
+  });
+  expect(cancelled).toEqual([false, true]);
 });
 
 test("an aborted call is not resent when its batch is rejected", async () => {

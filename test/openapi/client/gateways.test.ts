@@ -1,6 +1,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import { type ClientOptions, createClient } from "../../../openapi/client/index.ts";
 import { type FakeNode, type FakeResponse, json, problem, startFakeNode } from "./fake-node.ts";
+import { startSocketNodes } from "./socket-nodes.ts";
 
 const page = (status: number): FakeResponse => ({
   kind: "raw",
@@ -26,7 +27,7 @@ async function connect(
   return { node, client };
 }
 
-test.each([408, 429, 500, 502, 503, 504, 520])(
+test.each([404, 408, 429, 500, 502, 503, 504, 520])(
   "a write is retried after a gateway's %i, with the same key",
   async (status) => {
     const { node, client } = await connect((_, count) => (count === 1 ? page(status) : written));
@@ -51,6 +52,38 @@ test.each([
   expect(await client.config.put("k", 1)).toMatchObject({ error: { code: "outcome_unknown" } });
 });
 
+test("a 404 fails at once if no node has ever responded", async () => {
+  const paths = [];
+  const fetch = async ({ url }) =>
+    paths.push(new URL(url).pathname) && new Response("", { status: 404 });
+  const client = createClient({ endpoints: ["http://a/wrong"], environment: { fetch } });
+  onTestFinished(() => client.close());
+  const led = await client.elections.lead("e", { ttlMs: 60_000 }, () => "led");
+  expect(led.error).toMatchObject({ code: "bad_response", status: 404 });
+  expect(paths).toEqual(["/wrong/livez", "/wrong/v1/locks/e/acquire"]);
+});
+
+test("a 404 fails at once at an endpoint that the call names", async () => {
+  const { node, client } = await connect((_, count) => (count === 1 ? written : page(404)));
+  await client.config.put("k", 1);
+  const { error } = await client.cluster.backups({ endpoint: node.url });
+  expect([error.code, node.received.length]).toEqual(["bad_response", 2]);
+});
+
+test("a client outlasts a gateway's start on all its endpoints, and then sends batches again", async () => {
+  const { client, nodes, calls, pass, finish } = startSocketNodes(undefined, { callsOver: "rest" });
+  const write = () => Promise.all(["a", "b"].map((key) => client.config.delete(key)));
+  await finish(write());
+  for (const node of Object.values(nodes)) node.isUnrouted = true;
+  const writes = write();
+  await pass(2_000);
+  for (const node of Object.values(nodes)) node.isUnrouted = false;
+  expect(await finish(writes)).toMatchObject([{ ok: true }, { ok: true }]);
+  await pass(10_000);
+  await finish(write());
+  expect(calls.at(-1)).toMatchObject({ operation: "/v1/batch", size: 2 });
+});
+
 test("a leadership transfer without a target is not sent again after a 504", async () => {
   const { node, client } = await connect(() => page(504));
   expect(await client.cluster.transfer()).toMatchObject({ error: { code: "outcome_unknown" } });
@@ -64,7 +97,7 @@ test("a throttled batch is not split into single requests before the backoff", a
   expect(node.received.map(({ path }) => path)).toEqual(["/v1/batch"]);
 });
 
-test.each([429, 500])(
+test.each([404, 429, 500])(
   "a candidate outlasts more %i responses than one call retries",
   async (status) => {
     const granted = json(200, {

@@ -250,6 +250,7 @@ test.each([
   ["down", undefined],
   [undefined, "busy"],
   ["timeout", "timeout"],
+  ["unrouted", "unrouted"],
 ])("sockets that have worked, and then fail as %s and %s, give no warning", (...causes) => {
   const { dial, open, observe, note } = start(["a"]);
   open("a");
@@ -341,6 +342,23 @@ describe("while the next endpoint has no link", () => {
   });
 });
 
+test.each(["stalled", "closed", "greeted", "rest"])(
+  "after a break, calls wait for one handshake, until %s",
+  (kind) => {
+    const { health, open, dial, observe, review } = start();
+    const [broken, failure] = [open("a"), { detail: "reset" }];
+    observe({ kind: "closed", link: broken, failure });
+    const link = dial("b");
+    expect(health.suspended()).toEqual({ link: broken, needsDial: true });
+    expect(health.route(true)).toEqual({ endpoint: "b" });
+
+    if (kind === "rest") review(60, {});
+    else observe({ kind, link, failure, takesCalls: true });
+    observe({ kind: "closed", link });
+    expect(health.suspended()).toBeUndefined();
+  },
+);
+
 test("a client with one endpoint opens a second link only if a pong is overdue, and no third", () => {
   const { health, open, note, review } = start(["a"]);
   note("timedOut", "a", { link: open("a") });
@@ -351,22 +369,46 @@ test("a client with one endpoint opens a second link only if a pong is overdue, 
   expect(health.suspended().needsDial).toBe(false);
 });
 
-test("after any history, calls go only to a link that is open and has answered since a timeout", () => {
-  const kinds = ["open", "review", "served", "rejected", "timedOut", "ponged", "heard", "closed"];
+/** The invariants that the comment of `LinkStatus` states. Returns those that are violated. */
+function violatedBy(link: LinkStatus, { links }): string[] {
+  const isDialling = link.state === "connecting" || link.state === "stalled";
+  const invariants = {
+    "a link in doubt owes a pong": !link.isInDoubt || link.owesPong,
+    "only a link that takes calls owes a pong": !link.owesPong || link.takesCalls,
+    "a handshake has no calls and no age": !isDialling || (!link.takesCalls && link.reviews === 0),
+    "a silent link is quiet": link.silentReviews <= link.quietReviews,
+    "a link is listed until it closes": links.includes(link) === (link.state !== "closed"),
+  };
+  return Object.keys(invariants).filter((name) => !invariants[name]);
+}
+
+test("after any history, links keep their invariants, and calls take only one that has answered since a timeout", () => {
+  const evidence = ["served", "busy", "rejected", "timedOut", "broken"];
+  const ofHandshakes = ["greeted", "stalled", "closed"];
+  const ofOpenLinks = ["ponged", "heard", "receiving", "expired", "closed"];
+  const kinds = ["dial", "open", "review", "review", ...evidence, ...ofHandshakes, ...ofOpenLinks];
   const step = fc.tuple(fc.constantFrom(...kinds), fc.constantFrom("a", "b", "c"), fc.nat(5));
   fc.assert(
-    fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
-      const { health, open, review, note, observe } = start();
-      const doubted = new Set();
+    fc.property(fc.array(step, { maxLength: 100 }), (steps) => {
+      const { health, dial, open, review, note, observe } = start();
+      const [all, doubted] = [[], new Set()];
       for (const [kind, endpoint, index] of steps) {
         const link = health.links[index % health.links.length];
-        if (kind === "open") open(endpoint).isOwed = index === 0;
+        if (kind === "dial") all.push(dial(endpoint));
+        else if (kind === "open") all.push(Object.assign(open(endpoint), { isOwed: index < 2 }));
         else if (kind === "review") review(index);
-        else if (["served", "rejected", "timedOut"].includes(kind)) note(kind, endpoint);
-        else if (link !== undefined) observe({ kind, link, failure: { detail: "" } });
+        else if (evidence.includes(kind))
+          note(kind, endpoint, {
+            link: index < 4 ? health.readyLink(endpoint) : undefined,
+            isRenewal: index % 2 === 1,
+          });
+        else if (link && (link.state === "open" ? ofOpenLinks : ofHandshakes).includes(kind))
+          observe({ kind, link, failure: { detail: "" }, takesCalls: index > 1 });
+        expect(all.flatMap((one) => violatedBy(one, health))).toEqual([]);
+
         if (kind === "ponged") doubted.delete(link);
         for (const other of kind === "timedOut" ? health.links : [])
-          if (other.endpoint === endpoint) doubted.add(other);
+          if (other.endpoint === endpoint && other.state === "open") doubted.add(other);
 
         const chosen = health.route().link;
         if (chosen === undefined) continue;

@@ -261,6 +261,39 @@ test("an update that waits too long for an earlier write does not run, and says 
   expect(calls.map(({ method }) => method)).not.toContain("GET");
 });
 
+test("a write that was aborted at a silent node holds a later one back until its attempt times out", async () => {
+  const { client, pause, pass, finish, calls } = startSocketNodes(undefined, { callsOver: "rest" });
+  await finish(client.config.put("k", 0));
+  pause(60_000, ["a"]);
+  const task = new AbortController();
+  const first = client.config.put("k", 1, { signal: task.signal });
+  await pass(50);
+  task.abort();
+  expect((await first).error).toMatchObject({
+    code: "aborted",
+    detail: expect.stringContaining("may or may not"),
+  });
+
+  const later = client.config.purge("k", "all");
+  await pass(2_900);
+  expect(calls).toHaveLength(2);
+  // The aborted write is not retried, and the later one avoids its node.
+  expect((await finish(later)).ok).toBe(true);
+  expect(calls.map(({ method }) => method)).toEqual(["PUT", "PUT", "POST"]);
+});
+
+test("aborted writes are not sent again when their batch is rejected", async () => {
+  const { client, nodes, pass, finish, calls } = startSocketNodes({ a: { commitMs: 200 } });
+  await finish(client.config.put("k", 0));
+  nodes.a.isUnrouted = true;
+  const task = new AbortController();
+  for (const key of ["a", "b"]) void client.config.put(key, 1, { signal: task.signal });
+  await pass(50);
+  task.abort();
+  await pass(5_000);
+  expect(calls.slice(1)).toMatchObject([{ operation: "/v1/batch" }]);
+});
+
 /** Puts 40 values that need a request each. `reject` may return the problem for a request. */
 async function putMany(reject) {
   const seen = { requests: 0, written: [] };

@@ -15,7 +15,7 @@ async function run(body: string) {
     const hasSockets = () => Object.keys(modules).some((path) => path.includes("/ws/"));
     ${body}
     await new Promise((resolve) => setImmediate(resolve));
-    const keepers = process.getActiveResourcesInfo().filter((kind) => /TCP|Timeout/.test(kind));
+    const keepers = process.getActiveResourcesInfo().filter((kind) => /TCP|Timeout|Write/.test(kind));
     process.on("exit", () => console.log(JSON.stringify({ hasSockets: hasSockets(), keepers })));`;
   const { stdout } = await promisify(execFile)(process.execPath, [
     "--input-type=module",
@@ -28,6 +28,27 @@ async function run(body: string) {
 test("a short script loads no socket library", async () => {
   const body = `await unwrap(client.config.put("k", 1)); await unwrap(client.config.get("k"));`;
   expect(await run(body)).toEqual({ hasSockets: false, keepers: [] });
+});
+
+test.each([
+  ["a request of its own", "[1]"],
+  ["a batch", "[1, 2]"],
+  ["a large upload", "[Buffer.alloc(2 ** 25)]"],
+])("a write that is aborted in %s does not keep its process alive", async (_, values) => {
+  const body = `
+    const { createServer } = await import("node:http");
+    const task = new AbortController();
+    const silent = createServer(({ method, socket }, response) => {
+      socket.unref();
+      if (method === "GET") response.writeHead(200, { "keyhold-position": "s.1" }).end("{}");
+      else task.abort();
+    });
+    await new Promise((resolve) => silent.unref().listen(0, "127.0.0.1", resolve));
+    const { config } = createClient("http://127.0.0.1:" + silent.address().port);
+    await Promise.all(${values}.map((value) => config.put("k", value, { signal: task.signal })));
+    task.signal.aborted || process.exit(1);
+    await new Promise((resolve) => setImmediate(resolve));`;
+  expect((await run(body)).keepers).toEqual([]);
 });
 
 test("a watch keeps its process alive, and the idle connection after it does not", async () => {

@@ -7,6 +7,8 @@ type Node = {
   /** It handles nothing until then, as if its process were stopped. */
   pausedUntilMs?: number;
   isDown?: boolean;
+  /** A gateway responds to its REST calls with a plain 404. */
+  isUnrouted?: boolean;
   /** What its socket reports while it is down. */
   cause?: "down" | "busy";
   /** A socket breaks at its first call. */
@@ -148,6 +150,7 @@ export function startSocketNodes(
       request.signal.addEventListener("abort", () => reject(new Error(request.url)));
       when(node, resolve, node.commitMs);
     }).finally(() => rest.inFlight--);
+    if (node.isUnrouted) return new Response("no route", { status: 404 });
     const answer = answerOf(node);
     const answers = operations?.map(() => answer);
     const { status, body } = answers ? { status: 200, body: { answers } } : answer;
