@@ -1,4 +1,4 @@
-/** The pause and the surge of the recovery benchmark, under a load that rises. */
+/** The pause, the kill and the surge of the recovery benchmark, under a load that rises. */
 import { setTimeout as delay } from "node:timers/promises";
 import { lab } from "../../src/security/tls/lab.ts";
 import { generatorCommand, LoadGenerator } from "../recovery/generator.ts";
@@ -15,6 +15,8 @@ export type Overload = {
   readonly step: number;
   readonly usual: (load: number) => { readonly applications: number; readonly rate: number };
   readonly trouble: (stage: Stage, load: number) => Promise<void>;
+  /** It leaves the cluster or its clients changed, so each load needs new ones. */
+  readonly isLasting?: true;
 };
 
 export const overloads: readonly Overload[] = [
@@ -28,6 +30,16 @@ export const overloads: readonly Overload[] = [
       await delay(4_000);
       signalAll(cluster, "SIGCONT");
     },
+  },
+  {
+    name: "leader-kill",
+    option: "applications",
+    step: 1.5,
+    usual: (applications) => ({ applications, rate: applications / 5 }),
+    async trouble({ cluster }) {
+      await (await cluster.leader()).kill();
+    },
+    isLasting: true,
   },
   {
     name: "surge",

@@ -63,10 +63,14 @@ async function compareOverload(
   first: number,
   report: Report,
 ): Promise<void> {
-  const { load, figures } = await raiseLoad(builds.candidate, overload, first, (tried, result) => {
-    report.row(`${overload.name}-${tried}`, { candidate: result });
-    return hasFailed(result);
-  });
+  const raiseFrom = (start: number) =>
+    raiseLoad(builds.candidate, overload, start, (tried, result) => {
+      report.row(`${overload.name}-${tried}`, { candidate: result });
+      return hasFailed(result) || overload.isLasting === true;
+    });
+  let { load, figures } = await raiseFrom(first);
+  while (!hasFailed(figures))
+    ({ load, figures } = await raiseFrom(Math.ceil(load * overload.step)));
   const run = async (build: Build, at: number) =>
     (await raiseLoad(build, overload, at, () => true)).figures;
   const release = await run(builds.release, load);
