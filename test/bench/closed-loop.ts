@@ -20,8 +20,6 @@ export type LoopReport<Use> = {
   readonly seconds: number;
   /** The latencies of successful operations, ascending. */
   readonly latenciesMs: Float64Array;
-  /** Successful operations in each measured second. */
-  readonly bySecond: readonly number[];
   readonly errors: number;
   readonly firstError: string | null;
   readonly before: Use;
@@ -34,8 +32,6 @@ export async function closedLoop<Use>(
   options: LoopOptions<Use>,
 ): Promise<LoopReport<Use>> {
   const latencies: number[] = [];
-  const bySecond: number[] = [];
-  let countingSinceMs = 0;
   let errors = 0;
   let firstError: string | null = null;
   let stopped = false;
@@ -45,11 +41,7 @@ export async function closedLoop<Use>(
       const startedMs = performance.now();
       try {
         await operation(client);
-        if (!counting) continue;
-        const endedMs = performance.now();
-        latencies.push(endedMs - startedMs);
-        const second = Math.floor((endedMs - countingSinceMs) / 1000);
-        bySecond[second] = (bySecond[second] ?? 0) + 1;
+        if (counting) latencies.push(performance.now() - startedMs);
       } catch (error) {
         if (counting) errors += 1;
         firstError ??= messageOf(error);
@@ -61,7 +53,7 @@ export async function closedLoop<Use>(
   const loops = Array.from({ length: options.clients }, (_, client) => loop(client));
   await delay(options.warmupSeconds * 1000);
   const before = options.use();
-  countingSinceMs = performance.now();
+  const countingSinceMs = performance.now();
   counting = true;
   await delay(options.seconds * 1000);
   counting = false;
@@ -70,15 +62,7 @@ export async function closedLoop<Use>(
   stopped = true;
   await Promise.all(loops);
   const latenciesMs = Float64Array.from(latencies).sort();
-  return {
-    seconds,
-    latenciesMs,
-    bySecond: bySecond.slice(0, Math.round(seconds)),
-    errors,
-    firstError,
-    before,
-    after,
-  };
+  return { seconds, latenciesMs, errors, firstError, before, after };
 }
 
 /** The nearest-rank percentile `share` of the sorted values, or 0 if there are none. */

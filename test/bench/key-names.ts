@@ -4,13 +4,6 @@ import { randomInt } from "node:crypto";
 /** A prime, so that every key is used once before any repeats. */
 const stride = 1_618_033;
 
-/** The first keys are divided among the clients, for writes that must not conflict. */
-export const keysOfClient = 150;
-
-export function ownKeyName(client: number): string {
-  return `bench/${client * keysOfClient + randomInt(keysOfClient)}`;
-}
-
 /**
  * Yields `bench/0` to `bench/<keys - 1>` with a large stride from a random start. With sequential
  * keys or a fixed start, a short load on a large store would touch only a few cached pages.

@@ -8,8 +8,10 @@ import { createClient, type KeyholdClient } from "../../openapi/client/index.ts"
 import { TestCluster } from "../kit/test-cluster.ts";
 import type { TestNode } from "../kit/test-node.ts";
 import { until } from "../kit/until.ts";
-import { LoadPool } from "./compare/load-pool.ts";
+import { closedLoop } from "./closed-loop.ts";
+import { HttpClient } from "./http-client.ts";
 import { RawWatcher } from "./raw-watcher.ts";
+import { createWork } from "./work.ts";
 
 const watchers = 1000;
 const changesPerSecond = 20;
@@ -25,7 +27,6 @@ export async function runLearners({ seconds }: { readonly seconds: number }): Pr
   });
   const client = createClient({ endpoints: cluster.urls });
   using _ = { [Symbol.dispose]: () => client.close() };
-  using pool = new LoadPool(1);
   const leader = await cluster.leader();
   const { node: learner, member } = await cluster.newcomer("n4");
   const added = await client.cluster.addLearner(member);
@@ -34,17 +35,14 @@ export async function runLearners({ seconds }: { readonly seconds: number }): Pr
   await learner.untilReady();
 
   const request = (work: "put" | "get" | "stale-get") => async (node: TestNode) => {
-    const load = { clients: 64, bytes: 256, keys: 1000, warmupSeconds: 0, processIds: [] };
-    const result = await pool.run({
-      ...load,
-      adapter: "keyhold-rest",
-      work,
-      urls: [node.apiUrl],
-      seconds,
-    });
+    const http = new HttpClient(node.apiUrl);
+    const operation = createWork(work, { bytes: 256 });
+    const load = { clients: 64, warmupSeconds: 0, seconds, use: () => undefined };
+    const result = await closedLoop((caller) => operation(http, caller), load);
+    http.close();
     if (result.errors > 0)
       throw new Error(`${result.errors} requests failed: ${result.firstError}`);
-    return result.perSecond * seconds;
+    return result.latenciesMs.length;
   };
   await request("put")(leader);
   const loads = {

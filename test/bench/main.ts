@@ -5,9 +5,9 @@
 import { Command, InvalidArgumentError, Option } from "commander";
 import { releases } from "../upgrade/releases.ts";
 import { runClients } from "./clients/clients.ts";
-import { works } from "./clients/report.ts";
+import { rowNames } from "./clients/rows.ts";
 import { runCompare } from "./compare/compare.ts";
-import { systemNames } from "./compare/systems.ts";
+import { sides } from "./compare/rows.ts";
 import { runFanOut } from "./fleet/fan-out.ts";
 import { phaseNames, runFleet } from "./fleet/fleet.ts";
 import { runLearners } from "./learners.ts";
@@ -37,15 +37,20 @@ const bench = new Command("bench")
 bench
   .command("clients")
   .description(
-    "64 separate warm clients of Keyhold's SDK, etcd's Go client and the etcd3 package, and a cold start; six minutes for each round",
+    "rates and CPU times of running systems that take turns, as ratios of the first to each other one",
   )
-  .addOption(new Option("--only <work...>", "which rows").choices(works).default(works, "all"))
-  .option("--rounds <count>", "how often everything is done, on new clusters", count, 3)
-  .option("--seconds <count>", "how long each measurement is", count, 8)
-  .option("--warmup <count>", "seconds of the same load before it", count, 12)
-  .option("--cold-seconds <count>", "of puts to a new cluster, before all other rows", count, 60)
+  .option(
+    "--systems <name...>",
+    "keyhold, etcd, consul (the default three), etcd3, redlock, a release's commit or a built checkout",
+  )
+  .addOption(new Option("--only <row...>", "which rows").choices(rowNames).default(rowNames, "all"))
+  .option("--turns <count>", "of each system in each row", count, 12)
+  .option("--seconds <count>", "length of a turn", count, 1)
+  .option("--warmup <count>", "the most seconds that each build gets to become level", count, 180)
+  .option("--nodes <count>", "size of each cluster", count, 3)
   .option("--data-dir <dir>", "the disk for all data (default: that of the temporary directory)")
   .option("--json <file>", "write all measurements there")
+  .option("--from <file>", "print the chosen systems and rows of such a file, and measure nothing")
   .option("--plot <file>", "write an SVG chart of the ratios there")
   .action(runClients);
 
@@ -71,28 +76,13 @@ bench
 
 bench
   .command("compare")
-  .description(
-    "Keyhold beside etcd and Redis: three nodes of each, one system at a time, everything synced",
-  )
-  .option("--only <part...>", "rows whose name has one of these parts, such as put or put-64")
-  .addOption(new Option("--systems <name...>", "which (default: all)").choices([...systemNames]))
+  .description("idle nodes, watches and failover of Keyhold and etcd, one system at a time")
+  .option("--only <part...>", "rows whose name has one of these parts, such as idle or watch")
+  .addOption(new Option("--systems <name...>", "which").choices(sides).default(sides, "both"))
   .option("--rounds <count>", "how often everything is done; medians are printed", count, 3)
   .option("--seconds <count>", "how long each measurement is", count, 4)
-  .option(
-    "--warmup <count>",
-    "seconds of load after a start; Node.js needs some 10 until its code is compiled",
-    count,
-    10,
-  )
-  .option(
-    "--writes <count>",
-    "puts that each cluster applies before the warmup",
-    (text) => Number(text),
-    200_000,
-  )
-  .option("--quick", "every row once, and shortly: some four minutes")
+  .option("--writes <count>", "puts that warm up each cluster", count, 50_000)
   .option("--costs", "instead: an idle node, idle leases and large values; about 15 minutes")
-  .option("--processes <count>", "that share each load; each has its own clients", count, 1)
   .option("--data-dir <dir>", "the disk for all data (default: that of the temporary directory)")
   .option("--json <file>", "write all measurements there")
   .action(runCompare);

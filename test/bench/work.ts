@@ -11,10 +11,10 @@ export const workNames = ["put", "cas", "get", "stale-get", "lock", "contended-l
 export type WorkName = (typeof workNames)[number];
 
 /** One operation; `client` is the number of the caller. */
-export type Work = (http: HttpClient, client: number) => Promise<void>;
+type Work = (http: HttpClient, client: number) => Promise<void>;
 
 /** The data that the workloads write and read. */
-export type WorkOptions = {
+type WorkOptions = {
   /** Size of a value. */
   readonly bytes: number;
   /** The number of keys. The default avoids a hot key, yet a warmup writes them all. */
@@ -91,7 +91,7 @@ function revisionOf(answer: HttpResponse): number {
   return (JSON.parse(answer.body) as { readonly modRevision: number }).modRevision;
 }
 
-async function expectOk(http: HttpClient, call: Call): Promise<HttpResponse> {
+export async function expectOk(http: HttpClient, call: Call): Promise<HttpResponse> {
   const answer = await http.send(call);
   if (answer.status !== 200 && answer.status !== 201) {
     throw new Error(

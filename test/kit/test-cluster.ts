@@ -34,6 +34,8 @@ export type ClusterOptions = {
   readonly byName?: boolean;
   /** Settings on top of the defaults, for every node. */
   readonly environment?: Readonly<Record<string, string>>;
+  /** The `keyhold` command of the first start. Default: that of this checkout. */
+  readonly main?: string;
   /** Default: a temporary directory. */
   readonly dataDir?: string;
   /** Keep the data on dispose. Default: false. */
@@ -81,7 +83,7 @@ export class TestCluster {
       options.keepData === true ? undefined : directory,
     );
     try {
-      await cluster.startAll();
+      await cluster.startAll(options.main);
       await cluster.#untilVersionIsRaised();
       if (options.steady === true) await cluster.#transferToSecond();
     } catch (error) {
@@ -135,8 +137,8 @@ export class TestCluster {
   }
 
   /** Starts the stopped nodes and waits until all are ready. */
-  async startAll(): Promise<void> {
-    for (const node of this.nodes) if (!node.isRunning) node.start();
+  async startAll(main?: string): Promise<void> {
+    for (const node of this.nodes) if (!node.isRunning) node.start(main);
     await Promise.all(this.nodes.map((node) => node.untilReady()));
   }
 

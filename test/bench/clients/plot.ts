@@ -1,50 +1,41 @@
-import { libraryTitles, type Measurement, rowsOf, workTitles } from "./report.ts";
+import { measuredRows, type Results, rateOn, textOf } from "./report.ts";
+import { rows } from "./rows.ts";
+import { ratioOf } from "./statistics.ts";
 
-const width = 760;
 const axisX = 250;
-const axisWidth = 460;
-const top = 80;
-const barHeight = 14;
-const rowHeight = 40;
-const rivals = [
-  { library: "go", color: "#1f6feb" },
-  { library: "etcd3", color: "#e08a1e" },
-] as const;
+const axisWidth = 280;
+const top = 40;
+const barHeight = 16;
+const colors = ["#6ea8fe", "#f0b060", "#7cc48a", "#c5a3f0"];
 
-/** An SVG bar chart of the SDK's rate relative to that of each etcd client. */
-export function plotOf(measurements: readonly Measurement[]): string {
-  const rows = rowsOf(measurements);
-  const shown = [...new Set(rows.map(({ work }) => work))];
-  const longest = Math.max(...rows.map(({ speedup }) => speedup));
-  const lengthOf = (speedup: number) => Math.round((speedup / longest) * axisWidth);
-  const bottom = top + shown.length * rowHeight;
-
-  const labels = shown.map(
-    (work, index) =>
-      `<text x="${axisX - 10}" y="${top + index * rowHeight + 19}" text-anchor="end">${workTitles[work]}</text>`,
+/** An SVG bar chart of the first system's rate relative to each other one's, with the intervals. */
+export function plotOf(results: Results): string {
+  const [first, ...others] = results.systems;
+  const shown = measuredRows(results);
+  const yOf = (index: number) => top + index * (others.length * barHeight + 10);
+  const bars = shown.flatMap((row, index) =>
+    others.flatMap(({ title, rows: theirs }, position) => {
+      if (theirs[row] === undefined) return [];
+      const ratio = ratioOf(first.rows[row].turns, theirs[row].turns, rateOn(results.about.cores));
+      const color = colors[position % colors.length];
+      return [{ ratio, title, color, y: yOf(index) + position * barHeight }];
+    }),
   );
-  const series = rivals.flatMap(({ library, color }, position) => [
-    `<rect x="${16 + position * 210}" y="34" width="12" height="12" fill="${color}"/>`,
-    `<text x="${33 + position * 210}" y="45">against the ${libraryTitles[library]}</text>`,
-    ...rows
-      .filter((row) => row.library === library)
-      .flatMap(({ speedup }, index) => {
-        const y = top + index * rowHeight + position * (barHeight + 1);
-        return [
-          `<rect x="${axisX}" y="${y}" width="${lengthOf(speedup)}" height="${barHeight}" fill="${color}"/>`,
-          `<text x="${axisX + lengthOf(Math.max(speedup, 1)) + 5}" y="${y + 12}">${speedup.toFixed(2)}</text>`,
-        ];
-      }),
-  ]);
+  const longest = Math.max(1, ...bars.map(({ ratio }) => ratio.high));
+  const xOf = (ratio: number) => axisX + Math.round((ratio / longest) * axisWidth);
+  const heading = `${first.title}'s rate relative to each system, with 95 % intervals (the dashed line is 1)`;
   return [
-    `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${bottom + 8}" width="${width}" font-family="sans-serif" font-size="13">`,
-    "<title>Keyhold's speed relative to etcd</title>",
+    `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 780 ${yOf(shown.length)}" width="780" font-family="sans-serif" font-size="13">`,
+    `<title>${heading}</title>`,
     '<rect width="100%" height="100%" fill="#fff"/>',
-    `<text x="16" y="22" font-weight="bold">Keyhold's throughput relative to etcd (longer is faster)</text>`,
-    ...labels,
-    ...series,
-    `<path d="M${axisX + lengthOf(1)} ${top - 6}V${bottom}" stroke="#000" stroke-dasharray="3 3"/>`,
-    `<text x="${axisX + lengthOf(1)}" y="${top - 11}" text-anchor="middle">etcd = 1</text>`,
+    `<text x="16" y="22" font-weight="bold">${heading}</text>`,
+    ...shown.map((row, index) => `<text x="16" y="${yOf(index) + 12}">${rows[row].title}</text>`),
+    ...bars.flatMap(({ ratio, title, color, y }) => [
+      `<rect x="${axisX}" y="${y}" width="${xOf(ratio.value) - axisX}" height="14" fill="${color}"/>`,
+      `<path d="M${xOf(ratio.low)} ${y + 7}H${xOf(ratio.high)}" stroke="#000"/>`,
+      `<text x="${xOf(Math.max(1, ratio.high)) + 6}" y="${y + 12}">${title}: ${textOf(ratio)}</text>`,
+    ]),
+    `<path d="M${xOf(1)} ${top - 6}V${yOf(shown.length)}" stroke="#000" stroke-dasharray="3 3"/>`,
     "</svg>\n",
   ].join("\n");
 }

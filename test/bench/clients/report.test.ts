@@ -1,38 +1,22 @@
 import { expect, test } from "vitest";
 import { plotOf } from "./plot.ts";
-import { coldTableOf, tableOf } from "./report.ts";
+import { detailsOf, summaryOf } from "./report.ts";
 
-const rates = { sdk: [100, 400, 200], go: [400, 500, 100], etcd3: [50, 100, 25] };
-const measurements = Object.entries(rates).flatMap(([library, rounds]) =>
-  rounds.map((perSecond, index) => {
-    const figures = { perSecond, p99Ms: 30 + index, nodesUs: 1_000 * index, loadUs: 70 };
-    return { round: index + 1, work: "put", library, ...figures };
-  }),
-);
+function system(title: string, differences: object, errors: string[] = []) {
+  const turn = { operations: 1_000, seconds: 1, nodes: 1, clients: 1, deferred: 0, ...differences };
+  return { title, rows: { put: { turns: [turn, turn], p50Ms: 5, p99Ms: 30, errors } } };
+}
+const measured = [system("A", { nodes: 3, deferred: 2 }), system("B", { clients: 4 }, ["timeout"])];
+const results = { about: { cores: 2 }, systems: [...measured, { title: "C", rows: {} }] };
 
-test("the table has the medians, their ratio, and the rate and ratio of each round", () => {
-  expect(tableOf(measurements).split("\n").slice(2)).toEqual([
-    "| Put | Keyhold SDK | 200 (100, 400, 200) | 31 ms | 1,000 µs | 70 µs |  |",
-    "|  | etcd Go client | 400 (400, 500, 100) | 31 ms | 1,000 µs | 70 µs | 0.50 (0.25, 0.80, 2.00) |",
-    "|  | etcd3 package | 50 (50, 100, 25) | 31 ms | 1,000 µs | 70 µs | 4.00 (2.00, 4.00, 8.00) |",
+test("the tables divide the first system by each other one, and deferred work lowers a rate", () => {
+  expect(detailsOf(results, "put").split("\n").slice(2)).toEqual([
+    "| A | 500 |  | 3,000 |  | 1,000 |  | 2,000 | 5 | 30 |",
+    "| B, **1 failed**: timeout | 1,000 | 0.50 (0.50 to 0.50) | 1,000 | 3.00 (3.00 to 3.00) | 4,000 | 0.25 (0.25 to 0.25) | 0 | 5 | 30 |",
   ]);
+  expect(summaryOf(results).split("\n")[2]).toBe("| Put | 500 | 5 ms | 0.50 (0.50 to 0.50) |  |");
 });
 
-test("a cold start is averaged over five seconds, including those without a put", () => {
-  const starts = [
-    { round: 1, library: "sdk", seconds: 7, bySecond: [0, 0, 100, 200, 200, 600] },
-    { round: 2, library: "sdk", seconds: 7, bySecond: [200, 200, 200, 200, 200, 500, 500] },
-  ];
-  expect(coldTableOf(starts).split("\n")).toEqual([
-    "| Puts per second after a start, from | 0 s | 5 s |",
-    "|---|---|---|",
-    "| Keyhold SDK | 150 | 400 |",
-  ]);
-});
-
-test("the plot draws each bar in proportion to its ratio, and the line for etcd at 1", () => {
-  const svg = plotOf(measurements);
-  const lengths = [...svg.matchAll(/width="(\d+)" height="14"/g)].map(([, length]) => length);
-  expect(lengths).toEqual(["58", "460"]);
-  expect(svg).toContain('d="M365 ');
+test("the bar of half the rate ends halfway to the line at 1", () => {
+  expect(plotOf(results)).toMatch(/<rect x="250" y="40" width="140".*<path d="M530 34V/s);
 });

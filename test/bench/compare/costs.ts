@@ -2,7 +2,9 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
 import { at } from "../../../src/base/assert.ts";
+import { cpuClockOf } from "../cpu-clock.ts";
 import { HttpClient } from "../http-client.ts";
+import { expectOk } from "../work.ts";
 import { EtcdClient } from "./etcd-client.ts";
 import { GrpcClient, type Stream } from "./grpc-client.ts";
 import { largeWriter } from "./large-writes.ts";
@@ -14,15 +16,13 @@ import type { System } from "./systems.ts";
 type Usage = Record<"seconds" | "cpuSeconds" | "wakeUps" | "writtenBytes" | "residentKib", number>;
 
 function usageOf({ nodes }: System): Usage {
-  const usage = { cpuSeconds: 0, wakeUps: 0, writtenBytes: 0, residentKib: 0 };
+  const cpuSeconds = cpuClockOf(nodes.map((node) => node.processId()))();
+  const usage = { cpuSeconds, wakeUps: 0, writtenBytes: 0, residentKib: 0 };
   for (const node of nodes) {
     const field = (file: string, pattern: RegExp) =>
       Number(pattern.exec(readFileSync(`/proc/${node.processId()}/${file}`, "utf8"))?.[1]);
-    // `stat` counts in steps of 10 ms, which is too coarse for an idle process.
-    for (const thread of readdirSync(`/proc/${node.processId()}/task`)) {
-      usage.cpuSeconds += field(`task/${thread}/schedstat`, /^(\d+)/) / 1e9;
+    for (const thread of readdirSync(`/proc/${node.processId()}/task`))
       usage.wakeUps += field(`task/${thread}/status`, /^voluntary_ctxt_switches:\s+(\d+)/m);
-    }
     usage.writtenBytes += field("io", /^write_bytes: (\d+)/m);
     usage.residentKib += field("status", /^VmRSS:\s+(\d+)/m);
   }
@@ -149,15 +149,8 @@ async function withLeases<Id, Result>(
 
 function keyholdLeases(url: string, onError: () => void): LeaseClient<string> {
   const http = new HttpClient(url);
-  const post = async (path: string, request: object) => {
-    const { status, body } = await http.send({
-      method: "POST",
-      path,
-      body: JSON.stringify(request),
-    });
-    if (status >= 300) throw new Error(`${path} responded with ${status} ${body.slice(0, 200)}`);
-    return body;
-  };
+  const post = async (path: string, request: object) =>
+    (await expectOk(http, { method: "POST", path, body: JSON.stringify(request) })).body;
   return {
     grant: async () => JSON.parse(await post("/v1/leases", { ttlMs: ttlSeconds * 1000 })).leaseId,
     renew: (leaseIds) =>

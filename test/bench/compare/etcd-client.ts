@@ -15,7 +15,7 @@ const keyValue = {
   range: "/etcdserverpb.KV/Range",
   txn: "/etcdserverpb.KV/Txn",
 } as const;
-const [targetCreate, targetMod] = [1, 2];
+const targetCreate = 1;
 const [byCreateRevision, ascending, descending] = [2, 1, 2];
 
 /** One connection to one node. */
@@ -38,28 +38,11 @@ export class EtcdClient {
     return revisionOf(answer);
   }
 
-  /** Whether the key exists. `serializable` is etcd's term for a local, possibly stale read. */
-  async get(key: string, { serializable = false } = {}): Promise<boolean> {
-    const answer = await this.grpc.call(
-      keyValue.range,
-      encode([1, key], [7, serializable ? 1 : undefined]),
-    );
-    return new Decoded(answer).number(4) > 0;
-  }
-
   /** The keys under `prefix` in order, as undecoded `KeyValue` messages. */
   async list(prefix: string): Promise<{ revision: number; entries: readonly Buffer[] }> {
     const answer = await this.grpc.call(keyValue.range, encode([1, prefix], [2, endOf(prefix)]));
     const decoded = new Decoded(answer);
     return { revision: decoded.message(1).number(3), entries: decoded.all(2) };
-  }
-
-  /** Writes if the key's last revision is `revision` (0: absent). Returns undefined otherwise. */
-  async putIf(key: string, value: string, revision: number): Promise<number | undefined> {
-    const compare = encode([2, targetMod], [3, key], [6, revision]);
-    const put = encode([2, encode([1, key], [2, value])]);
-    const answer = await this.grpc.call(keyValue.txn, encode([1, compare], [2, put]));
-    return new Decoded(answer).number(2) === 1 ? revisionOf(answer) : undefined;
   }
 
   /** The responding member, and its current leader. */
@@ -74,10 +57,6 @@ export class EtcdClient {
     const id = Math.floor(Math.random() * Number.MAX_SAFE_INTEGER) + 1;
     await this.grpc.call("/etcdserverpb.Lease/LeaseGrant", encode([1, ttlSeconds], [2, id]));
     return id;
-  }
-
-  async keepAlive(leaseId: number): Promise<void> {
-    await this.grpc.call("/etcdserverpb.Lease/LeaseKeepAlive", encode([1, leaseId]));
   }
 
   /** Resolves once this lease holds the lock. */
@@ -101,11 +80,6 @@ export class EtcdClient {
     const oldest = second?.message(1).message(2).number(2) ?? 0;
     if (oldest !== 0 && oldest !== mine) await this.#untilNobodyBefore(prefix, mine);
     return { key, revision: mine };
-  }
-
-  /** Resolves once the lock's key is deleted. */
-  async unlock(hold: EtcdHold): Promise<void> {
-    await this.grpc.call("/etcdserverpb.KV/DeleteRange", encode([1, hold.key]));
   }
 
   /** Reports every later value under `prefix`. Resolves once the watch is established. */

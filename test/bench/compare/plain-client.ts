@@ -1,11 +1,8 @@
-/**
- * A common client for Keyhold and etcd, for timing single events: a write's acknowledgement, a
- * local read and a watch delivery.
- */
-
+/** A common client for Keyhold and etcd, for timing a write and its delivery to watches. */
 import { until } from "../../kit/until.ts";
 import { HttpClient } from "../http-client.ts";
 import { RawWatcher } from "../raw-watcher.ts";
+import { expectOk } from "../work.ts";
 import { EtcdClient } from "./etcd-client.ts";
 import type { SystemName } from "./systems.ts";
 
@@ -13,8 +10,6 @@ import type { SystemName } from "./systems.ts";
 export type PlainClient = {
   /** Rejects unless the write was acknowledged. */
   readonly put: (key: string, value: string) => Promise<void>;
-  /** Whether the node has the key locally. */
-  readonly has: (key: string) => Promise<boolean>;
   /**
    * Watches `prefix` on one connection per element of `counts`, with that many watches each, and
    * reports every message. Resolves once all are established.
@@ -39,17 +34,8 @@ function ofKeyhold(url: string): PlainClient {
   const watchers: RawWatcher[] = [];
   return {
     put: async (key, value) => {
-      const { status, body } = await http.send({
-        method: "PUT",
-        path: `/v1/config/${key}`,
-        body: `"${value}"`,
-      });
-      if (status !== 200 && status !== 201)
-        throw new Error(`put answered ${status} ${body.slice(0, 200)}`);
+      await expectOk(http, { method: "PUT", path: `/v1/config/${key}`, body: `"${value}"` });
     },
-    has: async (key) =>
-      (await http.send({ method: "GET", path: `/v1/config/${key}?consistency=stale` })).status ===
-      200,
     watch: async (counts, prefix, onText) => {
       const open = { targets: [{ kind: "config", prefix }], from: "now" };
       const onEvents = (text: Buffer) => onText(text.toString("latin1"));
@@ -73,7 +59,6 @@ function ofEtcd(url: string): PlainClient {
   const watching: EtcdClient[] = [];
   return {
     put: async (key, value) => void (await client.put(key, value)),
-    has: (key) => client.get(key, { serializable: true }),
     watch: async (counts, prefix, onText) => {
       const opened = counts.flatMap((length) => {
         const connection = new EtcdClient(url);

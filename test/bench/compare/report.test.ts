@@ -1,54 +1,32 @@
 /** The report names the leader of each row without bias, and etcd's messages round-trip. */
 import { expect, test } from "vitest";
 import { Decoded, encode } from "./protobuf.ts";
-import { type Measurement, markdownOf } from "./report.ts";
-import type { Row } from "./rows.ts";
+import { markdownOf } from "./report.ts";
 
-const row: Omit<Row, "verdict"> = {
-  id: "a",
-  title: "work",
-  pairs: [["keyhold", "etcd"]],
-  measure: async () => ({}),
-};
-const of = (
-  side: "keyhold" | "etcd",
-  metric: string,
-  values: readonly number[],
-): readonly Measurement[] =>
-  values.map((value, index) => ({
-    round: index + 1,
-    row: "a",
-    side,
-    measured: { [metric]: value },
-  }));
-const lastLine = (text: string) => text.split("\n").at(-1);
+function lastLine(metric: string, better: string, rounds: Record<string, number[]>) {
+  const measurements = Object.entries(rounds).flatMap(([side, values]) =>
+    values.map((value) => ({ row: "a", side, measured: { [metric]: value } })),
+  );
+  const row = { id: "a", title: "work", verdict: { metric, better } };
+  return markdownOf([row], measurements).split("\n").at(-1);
+}
 
 test("a median of half the rate is behind, and half the latency is ahead", () => {
-  const rates = [
-    ...of("keyhold", "perSecond", [90, 100, 500]),
-    ...of("etcd", "perSecond", [200, 210, 190]),
-  ];
-  expect(
-    lastLine(markdownOf([{ ...row, verdict: { metric: "perSecond", better: "more" } }], rates)),
-  ).toBe("| work | Keyhold: 100/s (90 to 500) | etcd: 200/s (190 to 210) | 0.50x, behind |");
-  const delays = [...of("keyhold", "p50Ms", [2]), ...of("etcd", "p50Ms", [4])];
-  expect(
-    lastLine(markdownOf([{ ...row, verdict: { metric: "p50Ms", better: "less" } }], delays)),
-  ).toBe("| work | Keyhold: p50 2 ms | etcd: p50 4 ms | 2.00x by p50, **ahead** |");
+  const rates = { keyhold: [90, 100, 500], etcd: [200, 210, 190] };
+  expect(lastLine("valueMbPerSecond", "more", rates)).toBe(
+    "| work | 100 MB/s (90 to 500) | 200 MB/s (190 to 210) | 0.50x, behind |",
+  );
+  expect(lastLine("p50Ms", "less", { keyhold: [2], etcd: [4] })).toBe(
+    "| work | p50 2 ms | p50 4 ms | 2.00x by p50, **ahead** |",
+  );
 });
 
 test("a difference of a few percent is a tie", () => {
-  const rates = [...of("keyhold", "perSecond", [103]), ...of("etcd", "perSecond", [100])];
-  expect(markdownOf([{ ...row, verdict: { metric: "perSecond", better: "more" } }], rates)).toMatch(
-    / 1\.03x, level \|$/,
-  );
+  expect(lastLine("gapMs", "less", { keyhold: [100], etcd: [103] })).toMatch(/ 1\.03x, level \|$/);
 });
 
 test("a row that only one side has measured is left out", () => {
-  const verdict = { metric: "perSecond", better: "more" } as const;
-  expect(lastLine(markdownOf([{ ...row, verdict }], of("keyhold", "perSecond", [1])))).toBe(
-    "|---|---|---|---|",
-  );
+  expect(lastLine("gapMs", "less", { keyhold: [1] })).toBe("|---|---|---|---|");
 });
 
 test("messages match the documented Protocol Buffers encoding, and IDs above 2^53 keep every digit", () => {

@@ -1,8 +1,8 @@
 /** Builds the comparison table: medians over the rounds, and which system is ahead. */
 import { at } from "../../../src/base/assert.ts";
-import { type Measured, type Pair, type Row, type Side, sides } from "./rows.ts";
+import { type Measured, type Row, type Side, sides } from "./rows.ts";
 
-/** One row, measured once through one adapter. */
+/** One row, measured once on one system. */
 export type Measurement = {
   readonly round: number;
   readonly row: string;
@@ -19,71 +19,25 @@ export function lineOf({ round, row, side, measured }: Measurement): string {
   return `${String(round).padStart(2)}  ${row.padEnd(23)} ${side.padEnd(13)} ${textOf(measured)}${loop}`;
 }
 
-/**
- * The rounds of two sides in one row. A ratio above 1 means that Keyhold's median is the better
- * one.
- */
-type Comparison = {
-  readonly row: Row;
-  readonly pair: Pair;
-  readonly ours: readonly Measured[];
-  readonly theirs: readonly Measured[];
-  readonly ratio: number;
-};
-
-/** Compares each pair of which both sides were measured. */
-function comparisonsOf(
-  rows: readonly Row[],
-  measurements: readonly Measurement[],
-): readonly Comparison[] {
-  return rows.flatMap((row) =>
-    row.pairs.flatMap((pair) => {
-      const [ours = [], theirs = []] = pair.map((side) =>
-        measurements
-          .filter((each) => each.row === row.id && each.side === side)
-          .map((each) => each.measured),
-      );
-      if (ours.length === 0 || theirs.length === 0) return [];
-      const [our, their] = [
-        medianOf(ours, row.verdict.metric),
-        medianOf(theirs, row.verdict.metric),
-      ];
-      return [
-        {
-          row,
-          pair,
-          ours,
-          theirs,
-          ratio: row.verdict.better === "more" ? our / their : their / our,
-        },
-      ];
-    }),
-  );
-}
-
-/** The table as Markdown. */
-export function markdownOf(rows: readonly Row[], measurements: readonly Measurement[]): string {
-  const lines = comparisonsOf(rows, measurements).map(tableLine);
-  return ["| work | Keyhold | beside | Keyhold is |", "|---|---|---|---|", ...lines].join("\n");
-}
-
 /** Smaller differences are ties, since rounds of one workload vary by more than this. */
 const levelWithin = 0.05;
 
-function tableLine({
-  row: { title, verdict },
-  pair: [ourSide, theirSide],
-  ours,
-  theirs,
-  ratio,
-}: Comparison): string {
-  const { metric } = verdict;
-  const word = Math.abs(ratio - 1) <= levelWithin ? "level" : ratio > 1 ? "**ahead**" : "behind";
-  // Such a row also shows a rate, which is not the compared metric.
-  const by = metric === "p50Ms" ? " by p50" : "";
-  const cell = (side: Side, all: readonly Measured[]) =>
-    `${sides[side].title}: ${textOf(medians(all))}${spread(all, metric)}`;
-  return `| ${title} | ${cell(ourSide, ours)} | ${cell(theirSide, theirs)} | ${ratio.toFixed(2)}x${by}, ${word} |`;
+/** The rows that both systems have run. A ratio above 1 means that Keyhold's median is better. */
+export function markdownOf(rows: readonly Row[], measurements: readonly Measurement[]): string {
+  const lines = rows.flatMap(({ id, title, verdict: { metric, better } }) => {
+    const [ours = [], theirs = []] = sides.map((side) =>
+      measurements.filter((one) => one.row === id && one.side === side).map((one) => one.measured),
+    );
+    if (ours.length === 0 || theirs.length === 0) return [];
+
+    const quotient = medianOf(ours, metric) / medianOf(theirs, metric);
+    const ratio = better === "more" ? quotient : 1 / quotient;
+    const word = Math.abs(ratio - 1) <= levelWithin ? "level" : ratio > 1 ? "**ahead**" : "behind";
+    const by = metric === "p50Ms" ? " by p50" : "";
+    const cell = (all: readonly Measured[]) => `${textOf(medians(all))}${spread(all, metric)}`;
+    return `| ${title} | ${cell(ours)} | ${cell(theirs)} | ${ratio.toFixed(2)}x${by}, ${word} |`;
+  });
+  return ["| work | Keyhold | etcd | Keyhold is |", "|---|---|---|---|", ...lines].join("\n");
 }
 
 function medians(all: readonly Measured[]): Measured {
@@ -113,11 +67,9 @@ function spread(all: readonly Measured[], metric: string): string {
 }
 
 const phrases: Readonly<Record<string, (value: number, all: Measured) => string>> = {
-  perSecond: (value) => `${number(value)}/s`,
   p50Ms: (value) => `p50 ${number(value)} ms`,
   p99Ms: (value) => `p99 ${number(value)} ms`,
-  nodesUs: (value, { loadUs }) =>
-    `CPU ${number(value)}${loadUs === undefined ? "" : ` + ${number(loadUs)}`} us`,
+  nodesUs: (value) => `CPU ${number(value)} us`,
   corePercent: (value) => `${number(value)} % of a core`,
   wakeUpsPerSecond: (value) => `${number(value)} wake-ups/s`,
   diskMbPerSecond: (value) => `${value.toFixed(2)} MB/s`,
@@ -126,7 +78,6 @@ const phrases: Readonly<Record<string, (value: number, all: Measured) => string>
   bytesPerByte: (value) => `writes ${number(value)} bytes for each byte`,
   memoryMib: (value) => `${number(value)} MiB`,
   gapMs: (value, { longestGapMs = 0 }) => `${number(value)} ms, longest ${number(longestGapMs)} ms`,
-  seconds: (value) => `${value.toFixed(1)} s`,
   missing: (value) => (value === 0 ? "" : `**${number(value)} never came**`),
   terms: (value) => (value === 0 ? "" : `**term + ${number(value)}**`),
   errors: (value) => (value === 0 ? "" : `**${number(value)} errors**`),

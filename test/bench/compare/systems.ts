@@ -10,12 +10,12 @@ import { at } from "../../../src/base/assert.ts";
 import { freePorts } from "../../kit/ports.ts";
 import { TestCluster } from "../../kit/test-cluster.ts";
 import type { TestNode } from "../../kit/test-node.ts";
+import { get } from "../../kit/tls-files.ts";
 import { until } from "../../kit/until.ts";
 import { EtcdClient } from "./etcd-client.ts";
 import { NativeNode } from "./native-node.ts";
 
-export const systemNames = ["keyhold", "etcd", "redis"] as const;
-export type SystemName = (typeof systemNames)[number];
+export type SystemName = "keyhold" | "etcd" | "consul" | "redis";
 
 /** One node of a system, as a process. */
 export type SystemNode = {
@@ -35,38 +35,27 @@ export type System = AsyncDisposable & {
   readonly name: SystemName;
   readonly nodes: readonly SystemNode[];
   readonly urls: readonly string[];
-  /** The current leader. Redis has none. */
-  readonly leader: () => Promise<SystemNode>;
+  /** The current leader of Keyhold or etcd. */
+  readonly leader?: () => Promise<SystemNode>;
 };
 
-/** The node count and the data directory. */
-export type SystemOptions = { readonly nodes: number; readonly directory: string };
-
-/** How each system makes a write durable before acknowledging it. */
-export const durability: Readonly<Record<SystemName, string>> = {
-  keyhold: "as always: a majority has synced the write",
-  etcd: "as always: a majority has synced the write",
-  redis:
-    "appendonly yes, appendfsync always: each server syncs the write, and knows nothing of the others",
-};
+/** The node count, the data directory, and the `keyhold` command if it is another build's. */
+export type SystemOptions = Readonly<{ nodes: number; directory: string; main?: string }>;
 
 const leaderMsMax = 20_000;
 
 /** Resolves once every node is ready. */
-export async function startSystem(
-  name: SystemName,
-  { nodes, directory }: SystemOptions,
-): Promise<System> {
-  const dataDir = join(directory, name);
+export async function startSystem(name: SystemName, options: SystemOptions): Promise<System> {
+  const dataDir = join(options.directory, name);
   mkdirSync(dataDir, { recursive: true });
-  const starts = { keyhold: startKeyhold, etcd: startEtcd, redis: startRedis };
-  return starts[name]({ nodes, directory: dataDir });
+  const starts = { keyhold: startKeyhold, etcd: startEtcd, consul: startConsul, redis: startRedis };
+  return starts[name]({ ...options, directory: dataDir });
 }
 
-async function startKeyhold({ nodes: count, directory }: SystemOptions): Promise<System> {
+async function startKeyhold({ nodes: count, directory, main }: SystemOptions): Promise<System> {
   // Queue thousands of clients as etcd does, instead of rejecting them.
   const environment = { KEYHOLD_LOG_LEVEL: "warn", KEYHOLD_BACKLOG_MAX: "10000" };
-  const cluster = await TestCluster.start({ nodes: count, dataDir: directory, environment });
+  const cluster = await TestCluster.start({ nodes: count, dataDir: directory, environment, main });
   const nodes = cluster.nodes.map(systemNode);
   return {
     name: "keyhold",
@@ -138,6 +127,26 @@ async function startEtcd({ nodes: count, directory }: SystemOptions): Promise<Sy
   return startNative({ name: "etcd", nodes, directory, leader: () => etcdLeader(nodes) });
 }
 
+async function startConsul({ nodes: count, directory }: SystemOptions): Promise<System> {
+  const ports = await freePorts(3 * count);
+  const nodes = Array.from({ length: count }, (_, index) => {
+    const [gossip, http, server] = ports.slice(3 * index);
+    const url = `http://127.0.0.1:${http}`;
+    const args = [
+      ...["agent", "-server", `-bootstrap-expect=${count}`, `-node=n${index}`, "-log-level=err"],
+      ...["-bind=127.0.0.1", "-client=127.0.0.1", `-data-dir=${join(directory, `n${index}`)}`],
+      ...[`-retry-join=127.0.0.1:${ports[0]}`, "-retry-interval=1s"],
+      ...["-hcl", "disable_update_check=true performance { raft_multiplier=1 }"],
+      ...["-hcl", `ports { http=${http} server=${server} serf_lan=${gossip} serf_wan=-1 dns=-1 }`],
+    ];
+    // A session needs its node in the catalog.
+    const serves = async () => (await get(`${url}/v1/catalog/nodes`))?.text.includes(`"n${index}"`);
+    const output = join(directory, `n${index}.log`);
+    return new NativeNode({ url, program: "consul", args, output, serves });
+  });
+  return startNative({ name: "consul", nodes, directory });
+}
+
 async function startRedis({ nodes: count, directory }: SystemOptions): Promise<System> {
   const nodes = (await freePorts(count)).map((port) => {
     const dir = join(directory, String(port));
@@ -151,12 +160,7 @@ async function startRedis({ nodes: count, directory }: SystemOptions): Promise<S
       serves: () => listens(port),
     });
   });
-  return startNative({
-    name: "redis",
-    nodes,
-    directory,
-    leader: () => Promise.reject(new Error("independent servers have no leader")),
-  });
+  return startNative({ name: "redis", nodes, directory });
 }
 
 type NativeSystem = Pick<System, "name" | "nodes" | "leader"> & { readonly directory: string };

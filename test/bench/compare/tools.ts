@@ -3,7 +3,7 @@
  * Node.js clients from npm into a separate directory.
  */
 import { type ExecFileSyncOptions, execFileSync, spawnSync } from "node:child_process";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { projectRoot } from "../../kit/test-node.ts";
@@ -31,11 +31,10 @@ export function provideSystems(names: readonly SystemName[]): void {
   if (names.includes("redis")) providePackage("redlock");
 }
 
-/** Installs the comparisons' packages if this one is missing, and returns its version. */
-export function providePackage(name: string): string {
-  const manifest = join(packagesDirectory, "node_modules", name, "package.json");
-  if (!existsSync(manifest)) installPackages(packagesDirectory);
-  return JSON.parse(readFileSync(manifest, "utf8")).version;
+/** Installs the comparisons' packages if this one is missing. */
+export function providePackage(name: string): void {
+  if (!existsSync(join(packagesDirectory, "node_modules", name)))
+    installPackages(packagesDirectory);
 }
 
 export function installPackages(directory: string): void {
@@ -63,9 +62,8 @@ export function buildWithEtcdClient(source: string, program: string): void {
 /** The version that each system reports. */
 export function versionsOf(names: readonly SystemName[]): Readonly<Record<string, string>> {
   const version = (name: SystemName): string => {
-    const program = programs[name];
-    if (program === undefined) return `this checkout, Node.js ${process.versions.node}`;
-    const text = execFileSync(program.command, ["--version"], { encoding: "utf8" });
+    if (name === "keyhold") return `this checkout, Node.js ${process.versions.node}`;
+    const text = execFileSync(programs[name]?.command ?? name, ["--version"], { encoding: "utf8" });
     return /\d+\.\d+\.\d+/.exec(text)?.[0] ?? text;
   };
   return Object.fromEntries(names.map((name) => [name, version(name)]));
@@ -83,7 +81,7 @@ function installDebian(packages: readonly string[]): void {
   execFileSync("apt-get", ["install", "-y", "-qq", "--no-install-recommends", ...packages], quiet);
 }
 
-function isInstalled(command: string): boolean {
+export function isInstalled(command: string): boolean {
   return spawnSync("sh", ["-c", 'command -v "$0"', command]).status === 0;
 }
 

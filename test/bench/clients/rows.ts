@@ -1,0 +1,30 @@
+export type Work = "main" | "get" | "put" | "lock" | "handoff";
+
+/**
+ * Each caller runs one operation at a time. Callers share the clients if there are fewer of those,
+ * and rotate through them if there are more, so that one caller meets leader and followers alike.
+ */
+export type Row = {
+  readonly title: string;
+  readonly work: Work;
+  readonly callers: number;
+  readonly clients: number;
+};
+
+export const shape = { clients: 64, keys: 10_000, keysOfCaller: 150, bytes: 256 };
+
+const separate = { callers: shape.clients, clients: shape.clients };
+
+export const rows = {
+  main: { ...separate, work: "main", title: "Lock, read, guarded write, release" },
+  put: { ...separate, work: "put", title: "Put" },
+  get: { ...separate, work: "get", title: "Linearizable get" },
+  lock: { ...separate, work: "lock", title: "Lock and unlock" },
+  rest: { ...separate, work: "lock", title: "Lock and unlock over REST" },
+  shared: { ...separate, clients: 1, work: "lock", title: "Lock and unlock, one shared client" },
+  handoff: { callers: 16, clients: 16, work: "handoff", title: "One lock, 16 contenders" },
+  latency: { ...separate, callers: 1, work: "main", title: "The main job, one caller" },
+} satisfies Record<string, Row>;
+
+export type RowName = keyof typeof rows;
+export const rowNames = Object.keys(rows) as RowName[];
