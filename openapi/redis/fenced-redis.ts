@@ -51,7 +51,8 @@ export type FencedRedisOptions = {
   /**
    * Returns the Redis key that stores a lock's highest fencing token. Default:
    * `keyhold:fence:NAME`. In Redis Cluster, it must be in the same hash slot as the keys that you
-   * write and as those of the hold's other locks, for example `{orders}:fence`.
+   * write and as those of the hold's other locks, for example `{orders}:fence:NAME`. Include the
+   * lock's name, because locks that share a key reject each other's holders.
    */
   readonly fenceKey?: (lock: string) => string;
 };
@@ -152,7 +153,8 @@ export type FencedRedis = {
 /**
  * Wraps a Redis client so that Redis checks fencing tokens. Each lock's highest token is stored
  * permanently in Redis, next to the data. If Redis loses it (through a flush, an eviction or a
- * failover to a lagging replica), earlier tokens are accepted again.
+ * failover to a lagging replica), earlier tokens are accepted again. Throws TypeError for a client
+ * of node-redis, whose `eval` has another signature.
  *
  * @example
  * ```ts
@@ -163,6 +165,10 @@ export type FencedRedis = {
  * ```
  */
 export function fencedRedis(redis: RedisScripts, options: FencedRedisOptions = {}): FencedRedis {
+  if (isNodeRedis(redis))
+    throw new TypeError(
+      "fencedRedis needs the eval method of ioredis, and this is a client of node-redis. Use ioredis.",
+    );
   const fenceKey = options.fenceKey ?? ((lock: string) => `keyhold:fence:${lock}`);
   warnOfOptions(options);
   const run = <Value>(hold: FenceProof, step: Step) => runStep<Value>(redis, fenceKey, hold, step);
@@ -199,6 +205,12 @@ export function fencedRedis(redis: RedisScripts, options: FencedRedisOptions = {
       return run(hold, { script, keys, arguments: arguments_ });
     },
   };
+}
+
+/** A program may have given such a client an `eval` of its own. */
+function isNodeRedis(redis: RedisScripts): boolean {
+  const { isOpen, evalSha } = (redis ?? {}) as { isOpen?: unknown; evalSha?: unknown };
+  return typeof isOpen === "boolean" && evalSha !== undefined && !Object.hasOwn(redis, "eval");
 }
 
 const warnOfOptions = optionWarnings("fencedRedis", "fenceKey");
@@ -238,7 +250,7 @@ async function runStep<Value>(
 
   const lost = loss();
   const sentAtMs = Date.now();
-  const { slot, sequence, end } = beginCall(keys[0] as string);
+  const { slot, stamp, end } = beginCall(redis, keys[0] as string);
   try {
     const reply = await redis.eval(
       guarded(step.script),
@@ -247,7 +259,7 @@ async function runStep<Value>(
       storeId,
       lost === undefined ? (step.mode ?? "write") : "lost",
       slot,
-      `${sequence} ${Math.floor(sentAtMs / 60_000)}`,
+      stamp,
       locks.length,
       ...locks.map(({ fence }) => fence),
       ...step.arguments.map(sendable),

@@ -180,6 +180,19 @@ export function fencedRedisSuite(
     expect(await redis.get("n")).toBe("5");
   });
 
+  test("a burst that is resent runs once, and leaves one receipt", async () => {
+    const twice = resending(redis);
+    await Promise.all(Array.from({ length: 5 }, () => twice.eval(first, increment, ["n"])));
+    expect([await redis.get("n"), await redis.hlen("keyhold:fence:stock/17")]).toEqual(["15", 3]);
+  });
+
+  test("a client of node-redis is a TypeError, unless its eval was replaced", async () => {
+    const client = Object.create({ isOpen: false, evalSha() {}, eval() {} });
+    expect(() => fencedRedis(client)).toThrow(TypeError);
+    client.eval = (...args) => redis.eval(...args);
+    expect(await fencedRedis(client).claim(first)).toEqual({ ok: true });
+  });
+
   test("a later holder deletes old receipts, and a call that is resent after that is unknown", async () => {
     onTestFinished(() => void vi.useRealTimers());
     const twice = resending(redis, () => {

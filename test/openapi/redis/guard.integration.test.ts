@@ -194,6 +194,40 @@ describe.skipIf(!hasRedisServer)("on redis-server,", () => {
     }
   });
 
+  const burst = (store, length: number) =>
+    Promise.all(Array.from({ length }, () => unwrap(store.eval(first, increment, ["n"]))));
+
+  test("a large burst leaves one receipt in each database, which a later holder deletes", async () => {
+    const other = redis.duplicate({ db: 1 });
+    onTestFinished(() => other.disconnect());
+    await Promise.all([burst(guarded, 2_001), burst(fencedRedis(other), 9)]);
+    expect([await redis.hlen(hash), await other.hlen(hash)]).toEqual([3, 3]);
+    advance(11 * minuteMs);
+    await unwrap(guarded.claim(next));
+    expect((await redis.hkeys(hash)).filter((field) => field.startsWith("@"))).toHaveLength(1);
+  });
+
+  test("no late copy of a burst's commands runs, or takes a later call's receipt", async () => {
+    const sent = [];
+    const recording = fencedRedis({
+      eval(...call) {
+        sent.push(call);
+        return redis.eval(...call);
+      },
+    });
+    const replay = () => Promise.all(sent.map((call) => redis.eval(...call)));
+    for (const length of [9, 6, 2]) await burst(recording, length);
+    expect(await burst(resending(redis, replay), 1)).toEqual([18]);
+    expect(await redis.get("n")).toBe("18");
+  });
+
+  test("a burst succeeds although its receipts cannot be merged", async () => {
+    await redis.acl("SETUSER", "default", "-hdel");
+    onTestFinished(() => redis.acl("SETUSER", "default", "+hdel"));
+    expect(await burst(guarded, 5)).toEqual([1, 2, 3, 4, 5]);
+    expect(await redis.hlen(hash)).toBe(7);
+  });
+
   test("a call that later ones have overtaken still runs, and they do not pile up receipts", async () => {
     let deliver: () => void;
     const delivered = new Promise<void>((resolve) => {
