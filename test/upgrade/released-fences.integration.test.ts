@@ -2,10 +2,18 @@
 import { join } from "node:path";
 import { Redis } from "ioredis";
 import { describe, expect, onTestFinished, test } from "vitest";
+import { unwrap } from "../../openapi/client/index.ts";
 import { fencedPostgres } from "../../openapi/postgres/fenced-postgres.ts";
 import { fencedRedis } from "../../openapi/redis/fenced-redis.ts";
 import { startRedisServer } from "../kit/redis-server.ts";
-import { failure, holdOf, keepOpen, pay, useDatabases } from "../openapi/postgres/database.ts";
+import {
+  failure,
+  holdOf,
+  keepOpen,
+  pay,
+  startKeyhold,
+  useDatabases,
+} from "../openapi/postgres/database.ts";
 import { lacks } from "../programs.ts";
 import { builtRelease, releases } from "./releases.ts";
 
@@ -30,6 +38,21 @@ describe.skipIf(lacksServers).each(commits)("the SDK of %s and this one", (commi
       expect(await stale).toMatchObject(failure("stale_fence", { seen }));
     }
     expect(await payments()).toEqual(["2", "3", "4"]);
+  });
+
+  test("resume each other's sets", async () => {
+    const { cluster, client } = await startKeyhold();
+    const sdk = await import(join(builtRelease(commit).root, "openapi/dist/client/index.js"));
+    const earlier = sdk.createClient({ endpoints: cluster.endpoints, requestTimeoutMs: 60_000 });
+    onTestFinished(() => earlier.close());
+    for (const [from, to] of [
+      [earlier, client],
+      [client, earlier],
+    ]) {
+      const hold = await unwrap(from.locks.acquireAll(["a", "b"], { ttlMs: 60_000 }));
+      const resumed = await unwrap(to.locks.resume(unwrap(hold.handOver())));
+      expect(await resumed.release()).toMatchObject({ value: { fence: hold.fence } });
+    }
   });
 
   test("fence each other in Redis", async () => {

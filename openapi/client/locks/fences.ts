@@ -29,14 +29,24 @@ export function setLossCheck(hold: object, check: LossCheck): void {
   Object.defineProperty(hold, lossKey, { value: check, configurable: true });
 }
 
-/** Throws TypeError if the hold no longer names all of its locks. */
-export function fencingOf(hold: {
-  readonly name: string;
-  readonly fence: number;
-  readonly storeId: string;
+type Lock = { readonly name: string; readonly fence: number };
+
+/** The hold of a set has `fences`, and the token of its handover has `otherLocks`. */
+type Locks = Lock & {
   readonly fences?: ReadonlyMap<string, number>;
-}): Fencing {
-  const others = hold.fences ?? [];
+  readonly otherLocks?: readonly Lock[];
+};
+
+/** The locks of a set, apart from the one that the hold is named after. */
+export function otherLocksOf(hold: Locks): Lock[] {
+  const locks = Array.from(hold.fences ?? [], ([name, fence]) => ({ name, fence }));
+  return [...locks, ...(hold.otherLocks ?? [])].filter(({ name }) => name !== hold.name);
+}
+
+/** Throws TypeError if the hold no longer names all of its locks. */
+export function fencingOf(hold: Locks & { readonly storeId: string }): Fencing {
+  const others =
+    hold.fences ?? hold.otherLocks?.map(({ name, fence }) => [name, fence] as const) ?? [];
   // JSON turns a Map into {}, which would leave all locks but the first unfenced.
   if (typeof others.entries !== "function") throw new TypeError("the hold's fences must be a Map");
   return {

@@ -8,7 +8,7 @@ import { testedHolds } from "../environment.ts";
 import { type ClientError, type LockLost, LockLostError, type ProblemOf } from "../errors.ts";
 import { type CallOptions, defined } from "../options.ts";
 import { err, ok, type Result } from "../result.ts";
-import { setLossCheck } from "./fences.ts";
+import { otherLocksOf, setLossCheck } from "./fences.ts";
 import {
   keepReleasing,
   type ReleaseError,
@@ -43,6 +43,8 @@ export type HoldToken = {
   readonly storeId: string;
   readonly leaseId: string;
   readonly ttlMs: number;
+  /** The further locks of a set. The resumed hold has them in `fences`. */
+  readonly otherLocks?: readonly { readonly name: string; readonly fence: number }[];
 };
 
 export type HoldInit = HoldToken & {
@@ -283,7 +285,15 @@ export class Hold {
     // Set first, because an abort listener may call `release`.
     this.#released = Promise.resolve(err({ code: "aborted", detail }));
     this.#end({ reason: "handedOver", detail: "the hold was handed over" });
-    return ok({ name, fence, storeId, leaseId, ttlMs });
+    const otherLocks = otherLocksOf(this);
+    return ok({
+      name,
+      fence,
+      storeId,
+      leaseId,
+      ttlMs,
+      ...(otherLocks.length > 0 && { otherLocks }),
+    });
   }
 
   /**
