@@ -75,7 +75,7 @@ export function claimantOf(hold: FencedHold): Claimant {
  *   waiting claim of a paused holder would get the rows in turn, and keep them for a TTL. A claim
  *   that has queued for a tenth of the TTL takes no rows, and only a running process sends it again.
  *   The outer CASE reads the clock after that wait, and is cheaper to plan than a WITH clause.
- * - `keyhold.fenced` marks the transaction, so that its commit can distinguish it from a later one.
+ * - `keyhold.fenced` marks the transaction, to distinguish it from a later one.
  * - All parameters and results are text, whatever conversions the caller's driver has.
  */
 export async function claim(hold: Claimant, sql: AnyTag): Promise<Result<void, ClaimError>> {

@@ -38,6 +38,13 @@ export function tagOf(transaction: OpenTransaction): AnyTag {
   );
 }
 
+/** What a client of `pg` has, but a compatible one may lack. */
+export type PgExtras = {
+  readonly readyForQuery?: boolean;
+  readonly connection?: { readonly stream?: { destroy?(): void } };
+  getTransactionStatus?(): string | null;
+};
+
 type PgClient = {
   query(text: string, values?: string[]): PromiseLike<Rows>;
   escapeLiteral?(text: string): string;
@@ -55,7 +62,9 @@ export function beginningTagOf(client: PgClient, begin: string): AnyTag {
       hasBegun = true;
       if (quote !== undefined) {
         const statement = String.raw({ raw: strings }, ...values.map((value) => quote(value)));
-        return [await client.query(`${begin};${statement}`)].flat().at(-1);
+        const last = [await client.query(`${begin};${statement}`)].flat().at(-1);
+        // A pool that maps rows may lose those of several results. A claim without rows is repeated.
+        return (last as Fields | undefined)?.["rows"] ?? [];
       }
       await client.query(begin);
     }

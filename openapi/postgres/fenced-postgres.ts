@@ -15,8 +15,22 @@ import {
   type FencedHold,
   missingTableIn,
 } from "./claim.ts";
-import { beginningTagOf, type OpenTransaction, type SqlTag, sqlStateOf, tagOf } from "./drivers.ts";
-import { scopedClient } from "./scoped-client.ts";
+import {
+  beginningTagOf,
+  type OpenTransaction,
+  type PgExtras,
+  type SqlTag,
+  sqlStateOf,
+  tagOf,
+} from "./drivers.ts";
+import { fail, scopedClient } from "./scoped-client.ts";
+import {
+  allowCommit,
+  endedByWork,
+  failedTransaction,
+  forbidCommit,
+  Statements,
+} from "./statements.ts";
 
 export type { ClaimError, FencedHold, SqlTag };
 
@@ -46,10 +60,14 @@ export type FencedTransactionError =
   | ClaimError
   /**
    * PostgreSQL was unreachable, rejected the claim or the commit, or lost the connection before the
-   * commit. `cause` is the error of `pg`, or a `LockLostError` if the hold was lost during the work.
+   * commit. Or the work ended the transaction, or left a cursor open. `cause` is the error, which is
+   * a `LockLostError` if the hold was lost during the work.
    */
   | { readonly code: "postgres_failed"; readonly detail: string; readonly cause: unknown }
-  /** The commit was not confirmed, and may have taken effect. `cause` is the error of `pg`. */
+  /**
+   * The commit was not confirmed, and may have taken effect. Or the work sent a string that continued
+   * after it had ended the transaction. `cause` is the error.
+   */
   | { readonly code: "outcome_unknown"; readonly detail: string; readonly cause: unknown };
 
 /** Options of `transaction`. */
@@ -65,13 +83,15 @@ export type FencedPostgres<Client> = {
    * locks. It succeeds, with the value of `work`, only if the transaction has committed. `work`
    * runs at most once, and must send its statements through the client that it is given. That
    * client cannot be released, and rejects statements once `work` has settled. Such a statement
-   * fails the transaction, unless the commit has already been sent.
+   * fails the transaction, unless the commit has already been sent. So does a COMMIT or a ROLLBACK
+   * from `work`. The client is a new object in each transaction.
    *
    * Only a throw rolls back, and the call then rejects with that error. A returned failure commits.
    * If the connection or the hold is lost, the call fails with `postgres_failed`. After a lost hold,
    * it does not wait for `work`. It rejects with a TypeError for a shared lock.
    *
-   * No statement, and no pause between two statements, may take longer than the hold's TTL.
+   * No statement, and no pause between two statements, may take longer than the hold's TTL. Once
+   * `work` has settled, the call closes a connection that does not respond for two TTLs.
    *
    * @example
    * ```ts
@@ -172,27 +192,18 @@ export async function claimFence(hold: FencedHold, transaction: OpenTransaction)
 }
 
 // SQLSTATE codes, from appendix A of PostgreSQL's manual.
-const invalidText = "22P02";
 const noTransaction = "25P01";
-const failedTransaction = "25P02";
 const idleTimeout = "25P03";
+const noCursor = "34000";
 const serializationFailure = "40001";
 const cancelled = "57014";
 /** A pooler or a proxy that has lost its server sends these. */
 const uncertain = /^(08|40003)/;
 
 /** A cursor, a stream and a queue of statements continue without a call that would check the hold. */
-const lossCheckIntervalMs = 100;
-
-const endedByWork =
-  "The function has ended the transaction itself. It must not commit or roll back.";
-
-/** What a client of `pg` has, but a compatible one may lack. */
-type PgExtras = {
-  readonly readyForQuery?: boolean;
-  readonly connection?: { readonly stream?: { destroy?(): void } };
-  getTransactionStatus?(): string | null;
-};
+const checkIntervalMs = 100;
+/** After a throw, a wait for a cursor or a stream can save only the connection, so it is short. */
+const streamCloseMs = 1_000;
 
 type Failed = Result<never, FencedTransactionError>;
 
@@ -200,13 +211,16 @@ type Failed = Result<never, FencedTransactionError>;
 class Session<Client extends PostgresPoolClient> {
   readonly #client: Client & PgExtras;
   readonly #hold: Claimant;
+  readonly #statements: Statements;
   #claimedAtMs = 0;
-  #hasSettled = false;
-  /** Set if the function has sent a statement after its own COMMIT or ROLLBACK. */
-  #misuse: Error | undefined;
+  #phase: "working" | "settled" | "committing" = "working";
+  #thrown: { readonly error: unknown } | undefined;
+  /** Counted in checks, so that a pause of this process does not use up the limit. */
+  #waitedMs = 0;
   /** Set if the function has sent a statement after it settled. */
   #late: Error | undefined;
-  #onLoss: (failed: Failed) => void = () => {};
+  /** Ends the call without waiting for the function or the driver. */
+  #giveUp: (outcome: Failed | Promise<never>) => void = () => {};
   /** Why the connection cannot be used again. */
   #broken: unknown;
   /** `pg` emits a connection's errors, and one without a listener would crash the process. */
@@ -217,6 +231,9 @@ class Session<Client extends PostgresPoolClient> {
   constructor(client: Client, hold: Claimant) {
     this.#hold = hold;
     this.#client = client;
+    this.#statements = new Statements(client, () => {
+      this.#waitedMs = 0;
+    });
     client.on("error", this.#onError);
   }
 
@@ -225,7 +242,8 @@ class Session<Client extends PostgresPoolClient> {
     for (;;) {
       try {
         const begin = isolation ? `BEGIN ISOLATION LEVEL ${isolation}` : "BEGIN";
-        const claimed = await claim(this.#hold, beginningTagOf(this.#client, begin));
+        const sql = beginningTagOf(this.#client, `${begin};${forbidCommit}`);
+        const claimed = await claim(this.#hold, sql);
         if (!claimed.ok) await this.#rollBack();
         return claimed;
       } catch (cause) {
@@ -243,26 +261,15 @@ class Session<Client extends PostgresPoolClient> {
     work: (client: Client) => Value | Promise<Value>,
   ): Promise<Result<Value, FencedTransactionError>> {
     this.#claimedAtMs = performance.now();
-    const timer = setInterval(() => this.#checkHold(), lossCheckIntervalMs);
+    const timer = setInterval(() => {
+      if (this.#phase !== "committing" && this.#checkHold() !== undefined) return;
+      if (this.#phase !== "working") this.#checkWait();
+    }, checkIntervalMs);
     // After a loss, `work` may never settle: closing a cursor waits for the closed connection.
-    const worked = await new Promise<Result<Value, FencedTransactionError>>((resolve, reject) => {
-      this.#onLoss = resolve;
+    return new Promise<Result<Value, FencedTransactionError>>((resolve, reject) => {
+      this.#giveUp = resolve;
       this.#run(work).then(resolve, reject);
     }).finally(() => clearInterval(timer));
-    if (!worked.ok) return worked;
-
-    // After a rejected statement, a commit would keep half of the work, as of `forEach(async …)`.
-    const late = this.#late;
-    try {
-      // COMMIT alone reports no error if `work` has caught a failed statement or has ended the
-      // transaction. The cast fails in both cases, and costs no further round trip.
-      await this.#client.query(
-        `SELECT concat(current_setting('keyhold.fenced', true))::boolean; ${late ? "ROLLBACK" : "COMMIT"}`,
-      );
-      return late ? notCommitted(late) : worked;
-    } catch (cause) {
-      return commitFailure(this.#explained(cause), await this.#rollBack());
-    }
   }
 
   release(): void {
@@ -270,49 +277,97 @@ class Session<Client extends PostgresPoolClient> {
     this.#client.off("error", this.#onError);
   }
 
-  /** Succeeds if the transaction may commit. */
   async #run<Value>(
     work: (client: Client) => Value | Promise<Value>,
   ): Promise<Result<Value, FencedTransactionError>> {
     let value: Value;
     try {
-      value = await work(scopedClient(this.#client, () => this.#checkStatement()));
+      value = await work(scopedClient(this.#client, (...args) => this.#query(args)));
     } catch (error) {
-      this.#hasSettled = true;
-      if (this.#misuse !== undefined) return unknown(endedByWork, this.#misuse);
+      this.#thrown = { error };
       const cause = this.#explained(this.#broken ?? error);
-      if (this.#broken === undefined && (await this.#rollBack())) throw error;
-      return notCommitted(cause);
+      await this.#settle();
+      const isUsable = this.#broken === undefined && (await this.#rollBack());
+      const { ending, hasRejected } = this.#statements;
+      if (isUsable && !hasRejected && ending?.committed !== "unknown") throw error;
+      return this.#failure(cause);
     }
-    this.#hasSettled = true;
-    // Statements that `work` has not awaited come before the last check of the hold.
-    if (this.#broken === undefined && this.#client.readyForQuery === false)
-      await this.#client.query("").catch(this.#onError);
+    await this.#settle();
     this.#checkHold();
-    return this.#broken === undefined ? ok(value) : notCommitted(this.#explained(this.#broken));
+    if (this.#broken !== undefined) return this.#failure(this.#explained(this.#broken));
+    // After a rejected statement, a commit would keep half of the work, as of `forEach(async …)`.
+    if (this.#late !== undefined || this.#statements.ending !== undefined) {
+      await this.#rollBack();
+      return this.#failure(this.#late);
+    }
+
+    this.#phase = "committing";
+    try {
+      await this.#client.query(`${allowCommit}; COMMIT`);
+      return ok(value);
+    } catch (cause) {
+      return commitFailure(this.#explained(cause), await this.#rollBack());
+    }
   }
 
-  /** Returns why the function may send no further statement. */
-  #checkStatement(): Error | undefined {
-    if (this.#hasSettled) {
+  async #settle(): Promise<void> {
+    this.#phase = "settled";
+    if (this.#broken === undefined) await this.#statements.drain().catch(this.#onError);
+    this.#waitedMs = 0;
+  }
+
+  #query(args: readonly unknown[]): unknown {
+    if (this.#phase !== "working")
       this.#late = new Error(
         "The fenced transaction has ended. Await every statement inside its function.",
       );
-      return this.#late;
-    }
-    if (this.#client.getTransactionStatus?.() === "I") this.#misuse ??= new Error(endedByWork);
-    return this.#misuse ?? this.#checkHold();
+    const error = this.#late ?? this.#checkHold();
+    return error ? fail(args, error, this.#client.connection) : this.#statements.send(args);
   }
 
   /** Ends the transaction if the hold is lost, and returns that loss. */
   #checkHold(): Error | undefined {
     const loss = this.#hold.loss();
     if (loss === undefined) return undefined;
-    this.#broken ??= loss;
-    // A ROLLBACK would wait behind the function's statements.
-    this.#client.connection?.stream?.destroy?.();
-    this.#onLoss(notCommitted(loss, `the hold of ${this.#hold.name} is lost: ${loss.message}`));
+    this.#close(loss);
+    this.#giveUp(this.#failure(loss, `the hold of ${this.#hold.name} is lost: ${loss.message}`));
     return loss;
+  }
+
+  /**
+   * No timeout of PostgreSQL covers an open cursor or a silent network, and the lock is renewed for as
+   * long as this call lasts. The second TTL lets PostgreSQL report a slow statement first.
+   */
+  #checkWait(): void {
+    const { hasStream } = this.#statements;
+    const limitMs = this.#thrown && hasStream ? streamCloseMs : 2 * this.#hold.ttlMs;
+    this.#waitedMs += checkIntervalMs;
+    if (this.#waitedMs <= limitMs) return;
+
+    const cause = new Error(
+      hasStream
+        ? `A cursor or a stream was still open ${limitMs} ms after the function had returned. Close it inside the function.`
+        : `PostgreSQL did not respond within ${limitMs} ms, which is twice the hold's TTL.`,
+    );
+    this.#close(cause);
+    if (this.#phase === "committing") this.#giveUp(commitFailure(cause, false));
+    else if (this.#thrown === undefined || this.#statements.ending)
+      this.#giveUp(this.#failure(cause));
+    else this.#giveUp(Promise.reject(this.#thrown.error));
+  }
+
+  #close(cause: Error): void {
+    this.#broken ??= cause;
+    this.#statements.close();
+  }
+
+  /** The failure of a transaction whose commit was not sent. An ending by the function came first. */
+  #failure(cause: unknown, why?: string): Failed {
+    const { ending } = this.#statements;
+    if (ending === undefined) return notCommitted(cause, why);
+    return ending.committed === "nothing"
+      ? notCommitted(ending.error, endedByWork)
+      : unknown(`${endedByWork} Some of its writes may have been committed.`, ending.error);
   }
 
   /** Adds the TTL to the message of a timeout. Callers rely on the error's class and fields. */
@@ -346,7 +401,7 @@ class Session<Client extends PostgresPoolClient> {
 function commitFailure(cause: unknown, isUsable: boolean): Failed {
   const state = sqlStateOf(cause);
   // The error of a deferred trigger says where it was raised.
-  if (state === invalidText && (cause as { readonly where?: string }).where === undefined)
+  if (state === noCursor && (cause as { readonly where?: string }).where === undefined)
     return unknown(endedByWork, cause);
   if (state === failedTransaction)
     return notCommitted(cause, "a statement failed, and the function did not throw its error");

@@ -3,23 +3,22 @@
 type Method = (...args: unknown[]) => unknown;
 
 /** The first argument of `query`. A cursor or a stream has `submit` and `handleError`. */
-type Statement = { submit?: unknown; callback?: unknown; handleError: Method };
+export type Statement = {
+  readonly text?: unknown;
+  readonly submit?: unknown;
+  readonly read?: unknown;
+  readonly on?: Method;
+  readonly handleError: Method;
+  callback?: unknown;
+};
 
 /**
- * Returns a view of `client` that cannot be released, and that fails each statement for which
- * `check` returns an error. It is a proxy, because libraries inspect a client's class and fields.
+ * Returns a view of `client` that cannot be released, and that has another `query`. It is a proxy,
+ * because libraries inspect a client's class and fields.
  */
-export function scopedClient<Client extends object>(
-  client: Client,
-  check: () => Error | undefined,
-): Client {
-  const raw = client as { readonly query: Method; readonly connection?: unknown };
+export function scopedClient<Client extends object>(client: Client, query: Method): Client {
   const release = () => {
     throw new TypeError("do not release or end the client of a fenced transaction");
-  };
-  const query: Method = (...args) => {
-    const error = check();
-    return error === undefined ? raw.query(...args) : fail(args, error, raw.connection);
   };
   const own = { query, release, end: release };
 
@@ -40,11 +39,20 @@ export function scopedClient<Client extends object>(
   return scoped;
 }
 
+export function isSubmittable(statement: Statement | undefined): boolean {
+  return typeof statement?.submit === "function";
+}
+
+export function callbackOf(args: readonly unknown[]): Method | undefined {
+  const candidates = [args[2], args[1], (args[0] as Statement | undefined)?.callback];
+  return candidates.find((one): one is Method => typeof one === "function");
+}
+
 /** Reports `error` where each form of `query` expects it, as `pg` does for a closed client. */
-function fail(args: readonly unknown[], error: Error, connection: unknown): unknown {
-  const statement = args[0] as Statement | undefined;
-  const callback = [args[2], args[1], statement?.callback].find((one) => typeof one === "function");
-  if (typeof statement?.submit === "function") {
+export function fail(args: readonly unknown[], error: Error, connection: unknown): unknown {
+  const statement = args[0] as Statement;
+  const callback = callbackOf(args);
+  if (isSubmittable(statement)) {
     statement.callback ??= callback;
     queueMicrotask(() => statement.handleError(error, connection));
     return statement;

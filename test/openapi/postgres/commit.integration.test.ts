@@ -5,27 +5,9 @@ import { fencedPostgres } from "../../../openapi/postgres/fenced-postgres.ts";
 import { until } from "../../kit/until.ts";
 import { lacks } from "../../programs.ts";
 import { losable } from "../fences.ts";
-import { failure, holdOf, pay, useDatabases } from "./database.ts";
+import { compatible, failure, holdOf, pay, stopClock, useDatabases } from "./database.ts";
 
 const lost = failure("postgres_failed", { cause: { code: "lock_lost" } });
-
-/** The hold is then checked only by the transaction's own steps, until the test advances the time. */
-function stopClock(): void {
-  vi.useFakeTimers({ toFake: ["setInterval", "clearInterval", "performance"] });
-  onTestFinished(() => void vi.useRealTimers());
-}
-
-/** A pool whose clients have only the documented methods, and what `moreOf` returns. */
-function compatible(pool, moreOf) {
-  return {
-    totalCount: 0,
-    async connect() {
-      const client = await pool.connect();
-      const bound = ["query", "on", "off", "release"].map((key) => [key, client[key].bind(client)]);
-      return { ...Object.fromEntries(bound), ...moreOf(client) };
-    },
-  };
-}
 
 describe.skipIf(lacks("postgres", "pgbouncer"))("a fenced transaction", () => {
   const createDatabase = useDatabases();

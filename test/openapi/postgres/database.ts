@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { connect, createServer } from "node:net";
 import { Pool } from "pg";
-import { afterAll, beforeAll, onTestFinished } from "vitest";
+import { afterAll, beforeAll, onTestFinished, vi } from "vitest";
 import { createClient } from "../../../openapi/client/index.ts";
 import { createTestCluster } from "../../../src/server/test-cluster.ts";
 import { readPage } from "../../docs/pages.ts";
@@ -93,6 +93,24 @@ export async function startProxy(port: number) {
   await once(proxy.listen(0, "127.0.0.1"), "listening");
   onTestFinished(() => void proxy.close());
   return { port: proxy.address().port, faults };
+}
+
+/** The hold is then checked only by the transaction's own steps, until the test advances the time. */
+export function stopClock(): void {
+  vi.useFakeTimers({ toFake: ["setInterval", "clearInterval", "performance"] });
+  onTestFinished(() => void vi.useRealTimers());
+}
+
+/** A pool whose clients have only the documented methods, and what `moreOf` returns. */
+export function compatible(pool, moreOf) {
+  return {
+    totalCount: 0,
+    async connect() {
+      const client = await pool.connect();
+      const bound = ["query", "on", "off", "release"].map((key) => [key, client[key].bind(client)]);
+      return { ...Object.fromEntries(bound), ...moreOf(client) };
+    },
+  };
 }
 
 export const holdOf = (fence: number, more = {}) => ({

@@ -165,7 +165,7 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("with PostgreSQL", () => {
     expect(await after((tx) => tx.query("TABLE missing").catch(String))).toMatchObject(
       failure("postgres_failed"),
     );
-    expect(await after((tx) => tx.query("ROLLBACK"))).toMatchObject(failure("outcome_unknown"));
+    expect(await after((tx) => tx.query("ROLLBACK"))).toMatchObject(failure("postgres_failed"));
     expect([pool.totalCount, pool.idleCount]).toEqual([1, 1]);
     expect(
       await after((tx) => tx.query("SELECT pg_terminate_backend(pg_backend_pid())")),

@@ -8,6 +8,7 @@ import { pipeline } from "node:stream/promises";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { unwrap } from "../../../openapi/client/index.ts";
 import { claimFence, fencedPostgres } from "../../../openapi/postgres/fenced-postgres.ts";
+import { fencedRedis } from "../../../openapi/redis/fenced-redis.ts";
 import { cleanUp, emptyProject, installTimeoutMs, npm, run } from "../../deploy/install/project.ts";
 import { readPage, root } from "../../docs/pages.ts";
 import { eventually } from "../../kit/until.ts";
@@ -21,9 +22,11 @@ const packages = [
   "pg@8.23.1",
   "pg-copy-streams@7.0.0",
   "pg-cursor@2.22.1",
+  "pg-query-stream@4.17.1",
   "postgres@4.4.0",
   "postgres3@npm:postgres@3.4.12",
   "prisma@7.10.1",
+  "redis@6.4.0",
   "sequelize@6.37.8",
   "typeorm@1.1.4",
 ];
@@ -214,6 +217,57 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("with other libraries", () => {
     await expect(copyOut(tx)).rejects.toThrow("has ended");
     await expect(cursorOf(tx).read(1)).rejects.toThrow("has ended");
     expect(await payments()).toEqual(["a", "b"]);
+  });
+
+  const many = "SELECT generate_series(1, 1000000)";
+  const streamOf = (tx) => tx.query(new (load("pg-query-stream"))(many));
+  /** None of them listens for errors. */
+  const abandoned = {
+    cursor: (tx) => cursorOf(tx, many).read(1),
+    "query stream": (tx) => new Promise((resolve) => streamOf(tx).once("readable", resolve)),
+    "COPY FROM": (tx) =>
+      tx.query(load("pg-copy-streams").from("COPY payments FROM STDIN")).write("b\n"),
+    "COPY TO": (tx) => tx.query(load("pg-copy-streams").to(`COPY (${many}) TO STDOUT`)),
+  };
+
+  describe.each(["direct", "pgbouncer"])("%s,", (route) => {
+    test.each(Object.keys(abandoned))("a call ends although its %s is open", async (kind) => {
+      const { pool, payments } = await createDatabase(route);
+      const db = fencedPostgres(pool);
+      const work = (tx) => pay("a")(tx).then(() => abandoned[kind](tx));
+      await expect(
+        db.transaction(holdOf(1), (tx) => work(tx).then(() => Promise.reject("a bad row"))),
+      ).rejects.toBe("a bad row");
+      expect(await db.transaction(holdOf(2, { ttlMs: 1_000 }), work)).toMatchObject(
+        failure("postgres_failed"),
+      );
+      await unwrap(db.transaction(holdOf(3), pay("next")));
+      expect(await payments()).toEqual(["next"]);
+    });
+  });
+
+  test("cursors and streams that are closed early or queued keep their connection", async () => {
+    const { pool, payments } = await createDatabase();
+    const db = fencedPostgres(pool);
+    await unwrap(
+      db.transaction(holdOf(1), async (tx) => {
+        await cursorOf(tx).close();
+        await cursorOf(tx).close();
+        const all = [copyIn(tx, ["a\n"]), pay("b")(tx), copyOut(tx), cursorOf(tx).read(9)];
+        expect((await Promise.all(all)).slice(2)).toMatchObject(["a\nb\n", { length: 2 }]);
+      }),
+    );
+    const leaving = async (tx) => {
+      for await (const _ of streamOf(tx)) throw new Error("a bad row");
+    };
+    await expect(db.transaction(holdOf(1), leaving)).rejects.toThrow("a bad row");
+    expect([await payments(), pool.idleCount]).toEqual([["a", "b"], 1]);
+  });
+
+  test("fencedRedis rejects the clients of node-redis", () => {
+    const { createClient, createClientPool, createCluster } = load("redis");
+    for (const client of [createClient(), createClientPool(), createCluster({ rootNodes: [] })])
+      expect(() => fencedRedis(client)).toThrow("node-redis");
   });
 
   test.each(["cursor", "COPY stream"])("a break ends an open %s", async (kind) => {

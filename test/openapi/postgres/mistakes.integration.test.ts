@@ -120,7 +120,7 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("a fenced transaction", () => {
     async (text) => {
       const { db, payments } = await setUp("pgbouncer");
       const done = await db.transaction(holdOf(1), (tx) => tx.query(text).then(() => pay("a")(tx)));
-      expect(done).toMatchObject(failure("outcome_unknown"));
+      expect(done).toMatchObject(failure("postgres_failed"));
       expect(await payments()).toEqual([]);
     },
   );

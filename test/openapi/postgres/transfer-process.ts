@@ -3,12 +3,14 @@
  * outcome to its parent. The message `{ stopAt }` makes it stop itself with SIGSTOP at that step of
  * its next transfer.
  */
+import { drizzle } from "drizzle-orm/node-postgres";
 import fc from "fast-check";
 import { Redis } from "ioredis";
 import { Pool } from "pg";
 import { createClient } from "../../../openapi/client/index.ts";
 import { fencedPostgres } from "../../../openapi/postgres/fenced-postgres.ts";
 import { fencedRedis } from "../../../openapi/redis/fenced-redis.ts";
+import { IdleCursor } from "./idle-cursor.ts";
 
 const { endpoints, kind, address, isolation, isFenced, mistakes, seed } = JSON.parse(
   process.argv[2],
@@ -36,6 +38,12 @@ async function reach(step: string, hold) {
 
 function inPostgres() {
   const pool = new Pool(address).on("error", () => undefined);
+  let mapsRows = false;
+  pool.on("connect", (connection) => {
+    const query = connection.query.bind(connection);
+    connection.query = (...args) =>
+      mapsRows ? query(...args).then(({ rows }) => ({ rows })) : query(...args);
+  });
   async function unfenced(_hold, work) {
     const tx = await pool.connect();
     await tx.query("BEGIN");
@@ -53,6 +61,7 @@ function inPostgres() {
     });
 
   return async (hold, { from, to, amount, mistake }) => {
+    mapsRows = mistake === "mapped rows";
     const creditLater = async (tx) => {
       await tx.query("SELECT");
       await tx.query("UPDATE accounts SET balance = balance + 500 WHERE id = $1", [to]);
@@ -64,6 +73,9 @@ function inPostgres() {
       for (const { id, balance, moves } of rows) {
         const values = [id, balance + (id === to ? amount : -amount), moves + 1];
         await tx.query("UPDATE accounts SET balance = $2, moves = $3 WHERE id = $1", values);
+        if (mistake === "inner transaction") await drizzle(tx).transaction(async () => {});
+        if (mistake === "swallowed commit") await tx.query("COMMIT").catch(String);
+        if (mistake === "queued rollback") tx.query("ROLLBACK").catch(String);
       }
       const entry = [fenceOf(hold), from, to, amount];
       await tx.query(
@@ -76,6 +88,10 @@ function inPostgres() {
         await Promise.all([creditLater(tx), Promise.reject(new Error("no funds"))]);
       if (mistake === "missing await") creditLater(tx).catch(String);
       if (mistake === "release") tx.release();
+      if (mistake === "open cursor") {
+        tx.query(new IdleCursor().on("error", String));
+        throw new Error("no funds");
+      }
     };
     const others = mistake === "burst" ? Array(4).fill((tx) => tx.query("SELECT")) : [];
     return (await Promise.all([work, ...others].map((each) => attempt(hold, each))))[0];
@@ -96,6 +112,7 @@ function inRedis() {
   return async (hold, { from, to, amount, mistake }) => {
     const claimed = await store.claim(hold);
     if (!claimed.ok) return claimed;
+    if (mistake === "burst") await Promise.all(Array.from({ length: 20 }, () => store.claim(hold)));
     const keys = [`account:${from}`, `account:${to}`];
     const accounts = (await redis.mget(keys)).map((text, index) => {
       const [balance, moves] = JSON.parse(text);
@@ -125,7 +142,11 @@ for (let round = 0; !orders.finish; round++) {
   const [from, to] = [round % 3, (round + 1) % 3];
   const names = [from, to].map((id) => `accounts/${id}`);
   const mistake = drawn[round % drawn.length];
-  await client.locks.using(names, { ttlMs: 1_000, waitMs: 5_000 }, async (hold) => {
+  await client.locks.using(names, { ttlMs: 1_000, waitMs: 5_000 }, async (given) => {
+    const token = mistake === "handover" ? given.handOver() : undefined;
+    const resumed = token?.ok ? await client.locks.resume(token.value) : token;
+    if (resumed?.ok === false) return;
+    await using hold = resumed?.value ?? given;
     const fence = fenceOf(hold);
     await reach("locked", hold);
     const result = await transfer(hold, { from, to, amount: 1 + (fence % 7), mistake });

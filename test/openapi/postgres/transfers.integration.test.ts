@@ -34,7 +34,18 @@ async function inPostgres({ admin, address, rows }) {
   return {
     kind: "postgres",
     address,
-    mistakes: ["failed branch", "missing await", "release", "burst"],
+    mistakes: [
+      "failed branch",
+      "missing await",
+      "release",
+      "burst",
+      "inner transaction",
+      "swallowed commit",
+      "queued rollback",
+      "open cursor",
+      "mapped rows",
+      "handover",
+    ],
     errors: ["stale_fence", "postgres_failed"],
     accounts: () => rows("SELECT balance, moves FROM accounts ORDER BY id"),
     ledger: () => rows("SELECT fence, source, target, amount FROM ledger ORDER BY position"),
@@ -55,7 +66,7 @@ async function inRedis() {
   return {
     kind: "redis",
     address,
-    mistakes: ["lost reply", "copied hold"],
+    mistakes: ["lost reply", "copied hold", "burst", "handover"],
     errors: ["stale_fence"],
     accounts: () => redis.mget(keys).then(parse),
     ledger: () => redis.lrange("ledger", 0, -1).then(parse),

@@ -1,0 +1,201 @@
+/**
+ * Keeps a function's statements inside its transaction. PostgreSQL rejects the function's COMMIT, but
+ * that rolls back, and so does its ROLLBACK. Any later statement would commit alone, without a fence.
+ * So statements queue here and not in the driver, and each is sent only if the transaction is open.
+ */
+import { type PgExtras, rowsOf, sqlStateOf } from "./drivers.ts";
+import { callbackOf, fail, isSubmittable, type Statement } from "./scoped-client.ts";
+
+const noCommit = "do not commit inside a fenced transaction";
+
+/** A commit runs the query of each holdable cursor that is still open, and this query fails. */
+export const forbidCommit = `DECLARE keyhold_open NO SCROLL CURSOR WITH HOLD FOR SELECT concat('${noCommit}')::boolean`;
+/** Unlike COMMIT, this reports an error if the transaction has failed or ended. */
+export const allowCommit = "CLOSE keyhold_open";
+
+/** CLOSE ALL removes the cursor, and RESET ALL the claim's setting. An ended transaction has neither. */
+const readState = `SELECT CASE WHEN EXISTS (SELECT FROM pg_cursors WHERE name = 'keyhold_open') THEN 'guarded'
+  WHEN current_setting('keyhold.fenced', true) = 'on' THEN 'unguarded' ELSE 'ended' END AS state`;
+
+export const failedTransaction = "25P02";
+export const endedByWork =
+  "The function has ended the transaction itself. It must not commit or roll back, but may use savepoints.";
+
+type Driver = PgExtras & { query(...args: unknown[]): unknown };
+
+/** What a statement has committed, if it turns out to have ended the transaction. */
+type Committed = "nothing" | "unknown";
+
+export class Statements {
+  /** Set once the function is known to have ended the transaction. */
+  ending: { readonly error: Error; readonly committed: Committed } | undefined;
+  /** Whether the function has had its COMMIT rejected, or a statement after the ending. */
+  hasRejected = false;
+  readonly #client: Driver;
+  readonly #onProgress: () => void;
+  #pending = 0;
+  #last: Promise<void> | undefined;
+  /** Set if a statement since the last check may have ended the transaction. */
+  #unchecked: Committed | undefined;
+  /** A cursor or a stream that may still occupy the connection. */
+  #stream: Statement | undefined;
+  #isClosed = false;
+
+  constructor(client: Driver, onProgress: () => void) {
+    this.#client = client;
+    this.#onProgress = onProgress;
+  }
+
+  get hasStream(): boolean {
+    return this.#stream !== undefined;
+  }
+
+  /** Takes the arguments of the driver's `query`, and returns what that would. */
+  send(args: readonly unknown[]): unknown {
+    const statement = args[0] as Statement | undefined;
+    const previous = this.#last;
+    const canStart = this.#pending++ === 0 && !this.#needsCheck(statement);
+    let next = () => {};
+    this.#last = new Promise((resolve) => {
+      next = () => {
+        next = () => {};
+        this.#pending--;
+        this.#onProgress();
+        resolve();
+      };
+    });
+    if (canStart) return this.#start(args, () => next());
+
+    // The driver reads a config object at once, so a caller may reuse it.
+    const isConfig = statement?.constructor === Object && !isSubmittable(statement);
+    const kept = isConfig ? [{ ...statement }, ...args.slice(1)] : args;
+    const result = (async () => {
+      try {
+        await previous;
+        await this.#check();
+        return this.#start(kept, () => next());
+      } catch (error) {
+        next();
+        return this.#fail(kept, error as Error);
+      }
+    })();
+    if (isSubmittable(statement)) return statement;
+    return callbackOf(args) === undefined ? result : undefined;
+  }
+
+  /** Waits for the statements that the function has not awaited, and updates `ending`. */
+  async drain(): Promise<void> {
+    if (this.#pending > 0 || this.#client.readyForQuery === false) {
+      await this.#last;
+      // In this round trip, code that has waited for the last statement tries to send its next one.
+      await this.#client.query("");
+    }
+    await this.#check();
+  }
+
+  /** Closes the connection, which rolls back. A ROLLBACK would wait behind the statements. */
+  close(): void {
+    this.#isClosed = true;
+    ignoreErrors(this.#stream);
+    this.#client.connection?.stream?.destroy?.();
+  }
+
+  /** A cursor must not wait on an idle connection, because it ignores a `close` until it is sent. */
+  #needsCheck(statement: Statement | undefined): boolean {
+    if (this.#unchecked === undefined) return false;
+    return typeof statement?.read !== "function" || this.#status() !== "T";
+  }
+
+  #start(args: readonly unknown[], next: () => void): unknown {
+    // A method of a subclass sends its statements directly.
+    if (this.#status() === "I") this.#end("unknown");
+    if (this.ending !== undefined) {
+      this.hasRejected = true;
+      next();
+      return this.#fail(args, this.ending.error);
+    }
+
+    const statement = args[0] as Statement | undefined;
+    const finish = (error?: unknown, result?: unknown) => {
+      this.#record(statement?.text ?? statement, error, result);
+      next();
+    };
+    try {
+      const callback = args.at(-1);
+      if (isSubmittable(statement)) this.#stream = statement;
+      else if (typeof callback === "function")
+        return this.#client.query(...args.slice(0, -1), (error: unknown, result: unknown) => {
+          finish(error, result);
+          callback(error, result);
+        });
+      const sent = this.#client.query(...args) as Partial<Promise<unknown>> | undefined;
+      // Without a result to wait for, the next check queues behind the statement in the driver.
+      if (typeof sent?.then !== "function") finish();
+      else sent.then((result) => finish(undefined, result), finish);
+      return sent;
+    } catch (error) {
+      next();
+      throw error;
+    }
+  }
+
+  /**
+   * Reads the command tags in PostgreSQL's response. That of ROLLBACK TO SAVEPOINT is ROLLBACK too, so
+   * they only call for a check. "?" stands for tags that are unknown, as after an error.
+   */
+  #record(text: unknown, error: unknown, result: unknown): void {
+    const results = (Array.isArray(result) ? result : [result]) as { command?: unknown }[];
+    const tags = results.map((one) => one?.command ?? "?").join(" ") || "?";
+    if (!/COMMIT|ROLLBACK|CLOSE|\?/.test(tags)) return;
+
+    const isRejected = String((error as Error | undefined)?.message).includes(noCommit);
+    this.hasRejected ||= isRejected;
+    // PostgreSQL runs the rest of a string after a ROLLBACK in it, before any check can run.
+    const mayHaveContinued = tags.includes("?")
+      ? !isRejected && typeof text === "string" && /;\s*\S/.test(text)
+      : /ROLLBACK (?!(BEGIN|START)$)/.test(tags);
+    if (mayHaveContinued || /COMMIT|PREPARE/.test(tags)) this.#unchecked = "unknown";
+    else this.#unchecked ??= "nothing";
+  }
+
+  async #check(): Promise<void> {
+    if (this.#unchecked === undefined) return;
+    const state = await this.#state();
+    if (state === "unguarded") await this.#client.query(forbidCommit);
+    else if (state !== "guarded" && state !== "failed") this.#end(this.#unchecked);
+    this.#unchecked = undefined;
+    this.#stream = undefined;
+  }
+
+  async #state(): Promise<string> {
+    // `pg` reports an error before the status that follows it. This keeps one out of the server's log.
+    if (this.#client.readyForQuery === false) await this.#client.query("");
+    if (this.#status() === "E") return "failed";
+    try {
+      const [row] = rowsOf(await this.#client.query(readState));
+      return (row as { readonly state: string }).state;
+    } catch (error) {
+      if (sqlStateOf(error) === failedTransaction) return "failed";
+      throw error;
+    }
+  }
+
+  /** "T" in a transaction, "E" in a failed one and "I" outside, if the driver knows. */
+  #status(): string | null | undefined {
+    return this.#client.readyForQuery ? this.#client.getTransactionStatus?.() : undefined;
+  }
+
+  #end(committed: Committed): void {
+    this.ending ??= { error: new Error(endedByWork), committed };
+  }
+
+  #fail(args: readonly unknown[], error: Error): unknown {
+    if (this.#isClosed) ignoreErrors(args[0] as Statement | undefined);
+    return fail(args, error, this.#client.connection);
+  }
+}
+
+/** A stream that the function has abandoned has no listener, so its error would crash the process. */
+function ignoreErrors(statement: Statement | undefined): void {
+  statement?.on?.("error", () => {});
+}

@@ -1,0 +1,288 @@
+/** Whatever a function sends, only Keyhold commits, and the call ends. */
+import { once } from "node:events";
+import { drizzle } from "drizzle-orm/node-postgres";
+import { Client, Query } from "pg";
+import { describe, expect, test, vi } from "vitest";
+import { unwrap } from "../../../openapi/client/index.ts";
+import { fencedPostgres } from "../../../openapi/postgres/fenced-postgres.ts";
+import { until } from "../../kit/until.ts";
+import { lacks } from "../../programs.ts";
+import { losable } from "../fences.ts";
+import {
+  compatible,
+  failure,
+  holdOf,
+  openPool,
+  pay,
+  startProxy,
+  stopClock,
+  useDatabases,
+} from "./database.ts";
+import { IdleCursor } from "./idle-cursor.ts";
+
+const insert = (id: string) => `INSERT INTO payments VALUES ('${id}')`;
+const failed = (code, text) => failure(code, { detail: expect.stringContaining(text) });
+const ended = failed("postgres_failed", "must not commit or roll back");
+
+/** Each sends all statements, and swallows their errors. */
+const senders = {
+  async awaited(tx, texts) {
+    for (const text of texts) await tx.query(text).catch(String);
+  },
+  queued: (tx, texts) => Promise.allSettled(texts.map((text) => tx.query({ text }))),
+  "not awaited": (tx, texts) => void senders.queued(tx, texts),
+  callbacks: (tx, texts) =>
+    Promise.all(texts.map((text) => new Promise((done) => tx.query(text, done)))),
+};
+
+const endings = [
+  ["COMMIT"],
+  ["END;"],
+  ["COMMIT AND CHAIN"],
+  ["ROLLBACK"],
+  ["ABORT AND CHAIN"],
+  ["PREPARE TRANSACTION 'mine'; "],
+  ["ROLLBACK; BEGIN"],
+  [`BEGIN; ${insert("inside")}; COMMIT; ${insert("after")}`],
+  [`${insert("inside")}; ROLLBACK`],
+  ["SAVEPOINT s", "COMMIT"],
+  ["TABLE missing", "COMMIT"],
+  ["TABLE missing", "COMMIT AND CHAIN"],
+  ["CLOSE ALL", "COMMIT"],
+  ["SAVEPOINT s", "CLOSE ALL", "ROLLBACK TO s", "COMMIT"],
+];
+
+const harmless = [
+  ["BEGIN"],
+  ["SET TRANSACTION ISOLATION LEVEL READ COMMITTED"],
+  ["SAVEPOINT s", insert("undone"), "TABLE missing", "SELECT", "ROLLBACK TO s"],
+  [`SAVEPOINT s; ${insert("undone")}; ROLLBACK TO s; RELEASE s`],
+  ["SAVEPOINT s", "CLOSE ALL", "ROLLBACK TO s"],
+  ["RESET ALL", "SAVEPOINT s", "ROLLBACK TO s"],
+  ["PREPARE mine AS SELECT 'COMMIT; ROLLBACK'; DEALLOCATE mine", ""],
+  ["SET CONSTRAINTS ALL IMMEDIATE", "TRUNCATE payments", "ALTER TABLE payments SET LOGGED"],
+];
+
+const mapping = (address, map) =>
+  openPool(address).on("connect", (client) => {
+    const query = client.query.bind(client);
+    client.query = (...args) => query(...args).then(map);
+  });
+
+describe.skipIf(lacks("postgres", "pgbouncer"))("a fenced transaction", () => {
+  const createDatabase = useDatabases();
+  async function setUp() {
+    const database = await createDatabase();
+    const run = (work, hold = holdOf(1)) => fencedPostgres(database.pool).transaction(hold, work);
+    return { ...database, run };
+  }
+
+  describe.each([
+    ["pg", "direct", openPool],
+    ["PgBouncer", "pgbouncer", openPool],
+    ["a pipeline", "direct", (address) => openPool({ ...address, pipeline: true })],
+    ["a compatible client", "direct", (address) => compatible(openPool(address), () => ({}))],
+  ])("through %s", (_, route, poolOf) => {
+    test("commits nothing before or after its function has ended it", async () => {
+      const { address, payments } = await createDatabase(route);
+      const db = fencedPostgres(poolOf(address));
+      for (const [how, send] of Object.entries(senders))
+        for (const ending of endings)
+          for (const rest of [[], ["BEGIN", insert("credit"), "COMMIT", insert("fee")]]) {
+            const texts = [insert("debit"), ...ending, ...rest];
+            const done = await db.transaction(holdOf(1), (tx) => send(tx, texts));
+            expect([done, await payments()], `${how}: ${texts}`).toMatchObject([ended, []]);
+          }
+    });
+
+    test("commits after statements that do not end it", async () => {
+      const { address, rows } = await createDatabase(route);
+      const db = fencedPostgres(poolOf(address));
+      for (const [how, send] of Object.entries(senders))
+        for (const texts of harmless) {
+          const done = await db.transaction(holdOf(1), (tx) => send(tx, [...texts, insert("a")]));
+          const written = await rows("DELETE FROM payments RETURNING order_id");
+          expect([done, written], `${how}: ${texts}`).toMatchObject([{ ok: true }, [["a"]]]);
+        }
+    });
+  });
+
+  test("fails as a whole if Drizzle commits inside it, and rethrows if Drizzle rolls back", async () => {
+    const { run, pool, payments } = await setUp();
+    const book = (tx, id) => drizzle(tx).transaction((inner) => inner.execute(insert(id)));
+    expect(await run((tx) => book(tx, "a").then(() => book(tx, "b")))).toMatchObject(ended);
+    expect(await run((tx) => Promise.all([book(tx, "a"), book(tx, "b")]))).toMatchObject(ended);
+    const undo = (tx) =>
+      drizzle(tx).transaction(() => pay("a")(tx).then(() => Promise.reject("no funds")));
+    await expect(run(undo)).rejects.toBe("no funds");
+    expect([await payments(), pool.idleCount]).toEqual([[], 1]);
+  });
+
+  test("sends nothing behind an ending whose result it does not see", async () => {
+    const { run, payments } = await setUp();
+    for (const text of ["COMMIT", "ROLLBACK AND CHAIN"])
+      for (const send of [
+        (tx, text) => once(tx.query(new Query(text)), "end"),
+        (tx, text) => new Promise((callback) => tx.query({ text, callback })),
+      ]) {
+        const texts = [insert("a"), text, insert("b"), "COMMIT"];
+        expect(
+          await run((tx) => Promise.allSettled(texts.map((each) => send(tx, each)))),
+        ).toMatchObject(ended);
+      }
+    expect(await payments()).toEqual([]);
+  });
+
+  test("is unknown if one string gets around the guard, even if the function throws", async () => {
+    const { run, rows } = await setUp();
+    for (const text of [
+      `ROLLBACK; ${insert("a")}`,
+      `ROLLBACK; BEGIN; ${insert("a")}; COMMIT; TABLE missing`,
+      `${insert("a")}; CLOSE ALL; COMMIT AND CHAIN`,
+    ])
+      for (const then of [() => {}, pay("b"), () => Promise.reject(new Error("own"))]) {
+        const done = await run((tx) => tx.query({ text }).then(() => then(tx)));
+        expect(done, text).toMatchObject(failure("outcome_unknown"));
+        expect(await rows("DELETE FROM payments RETURNING order_id")).toEqual([["a"]]);
+      }
+  });
+
+  test("is unknown if a method of a subclass ends it", async () => {
+    const { address, payments } = await setUp();
+    class Own extends Client {
+      undo() {
+        return this.query("ROLLBACK");
+      }
+    }
+    const db = fencedPostgres(openPool({ ...address, Client: Own }));
+    for (const then of [() => {}, pay("a")])
+      expect(await db.transaction(holdOf(1), (tx) => tx.undo().then(() => then(tx)))).toMatchObject(
+        failure("outcome_unknown"),
+      );
+    expect(await payments()).toEqual([]);
+  });
+
+  test("leaves no cursor but the function's holdable one", async () => {
+    const { run, pool } = await setUp();
+    await unwrap(
+      run((tx) => tx.query("DECLARE mine CURSOR WITH HOLD FOR SELECT; SET TRANSACTION READ ONLY")),
+    );
+    expect((await pool.query("SELECT name FROM pg_cursors")).rows).toEqual([{ name: "mine" }]);
+  });
+
+  test("takes its arguments as pg does, also while statements are queued", async () => {
+    const { run, payments } = await setUp();
+    const config = { text: "INSERT INTO payments VALUES ($1)" };
+    await unwrap(
+      run(async (tx) => {
+        expect(() => tx.query()).toThrow(TypeError);
+        for (const id of ["a", "b", "c"]) void tx.query(Object.assign(config, { values: [id] }));
+        await expect(async () => tx.query()).rejects.toThrow(TypeError);
+        await Promise.all([pay("d")(tx), once(tx.query(new Query(insert("e"))), "end")]);
+      }),
+    );
+    expect(await payments()).toEqual(["a", "b", "c", "d", "e"]);
+  });
+
+  test("adds a round trip after a rollback to a savepoint, and none after other statements", async () => {
+    const { run, pool } = await setUp();
+    const replied = vi.fn();
+    pool.on("connect", ({ connection }) => connection.on("readyForQuery", replied));
+    await unwrap(
+      run((tx) =>
+        senders.callbacks(tx, ["SAVEPOINT s", "ROLLBACK TO s", "SELECT; SELECT", "SELECT"]),
+      ),
+    );
+    expect(replied).toHaveBeenCalledTimes(7);
+  });
+
+  test.each([
+    ["copies each result", (result) => ({ ...result, rows: result.rows?.map((row) => row) })],
+    ["keeps only the rows", ({ rows }) => ({ rows })],
+    ["keeps the first result", (result) => [result].flat()[0]],
+  ])("is fenced and whole on a pool that %s", async (_, map) => {
+    const { address, payments } = await setUp();
+    const db = fencedPostgres(mapping(address, map));
+    await unwrap(db.transaction(holdOf(2), pay("a")));
+    expect(await db.transaction(holdOf(1), pay("b"))).toMatchObject(failure("stale_fence"));
+    expect(
+      await db.transaction(holdOf(2), (tx) => senders.queued(tx, ["ROLLBACK", insert("c")])),
+    ).toMatchObject(ended);
+    expect(await payments()).toEqual(["a"]);
+  });
+
+  /** Expects `call` to end only after `limitMs` on the stopped clock, and returns its result or error. */
+  async function endAfter(limitMs: number, call: Promise<unknown>) {
+    const settled = vi.fn();
+    call.then(settled, settled);
+    await vi.advanceTimersByTimeAsync(limitMs);
+    expect(settled).not.toHaveBeenCalled();
+    await vi.advanceTimersByTimeAsync(100);
+    expect(settled).toHaveBeenCalled();
+    return settled.mock.calls[0][0];
+  }
+
+  const own = new Error("a bad row");
+  test.each([
+    ["throws", () => Promise.reject(own), 1_000, own],
+    ["returns", () => {}, 120_000, failed("postgres_failed", "still open")],
+  ])(
+    "closes its connection if its function %s with open cursors",
+    async (_, end, limitMs, outcome) => {
+      const { run, pool, payments } = await setUp();
+      stopClock();
+      const cursor = new IdleCursor();
+      const call = run(async (tx) => {
+        await pay("a")(tx);
+        await tx.query(cursor).read();
+        vi.advanceTimersByTime(600_000);
+        tx.query(new IdleCursor());
+        return end();
+      });
+      await cursor.read();
+      expect(await endAfter(limitMs, call)).toMatchObject(outcome);
+      expect(pool.totalCount).toBe(0);
+      await unwrap(run(pay("next"), holdOf(2)));
+      expect(await payments()).toEqual(["next"]);
+    },
+  );
+
+  test("rethrows if its rollback gets no response", async () => {
+    const { run, pool } = await setUp();
+    stopClock();
+    const work = vi.fn((tx) => {
+      tx.connection.stream.cork();
+      throw own;
+    });
+    const call = run(work);
+    await until(() => work.mock.calls.length > 0);
+    expect(await endAfter(120_000, call)).toBe(own);
+    expect(pool.totalCount).toBe(0);
+  });
+
+  test("is unknown if its commit gets no response, even if the hold is lost meanwhile", async () => {
+    const { address, payments } = await setUp();
+    const { port, faults } = await startProxy(address.port);
+    const { hold, lose } = losable(holdOf(1));
+    faults.commit = "silence";
+    stopClock();
+    const call = fencedPostgres(openPool({ ...address, port })).transaction(hold, pay("a"));
+    await until(async () => (await payments()).length > 0);
+    lose();
+    expect(await endAfter(120_000, call)).toMatchObject(
+      failed("outcome_unknown", "did not respond"),
+    );
+  });
+
+  test("waits for statements that were not awaited for as long as they make progress", async () => {
+    const { run, payments } = await setUp();
+    stopClock();
+    await unwrap(
+      run((tx) => {
+        for (const id of ["a", "b", "c"])
+          void pay(id)(tx).then(() => vi.advanceTimersByTime(59_000));
+      }),
+    );
+    expect(await payments()).toEqual(["a", "b", "c"]);
+  });
+});
