@@ -19,17 +19,20 @@ type FanOutOptions = {
 /** By the name of their row. */
 type Figures = Readonly<Record<string, number>>;
 
+/** Keyhold with either client runs next to etcd, so that both make a pair with it. */
+const systems = ["SDK", "etcd", "minimal"] as const;
+type System = (typeof systems)[number];
+
 const changeIntervalMs = 500;
 
 const print = (text: string) => process.stdout.write(`${text}\n`);
 
 export async function runFanOut(options: FanOutOptions): Promise<void> {
-  const runs: Record<"Keyhold" | "etcd", Figures[]> = { Keyhold: [], etcd: [] };
-  const systems = ["Keyhold", "etcd"] as const;
+  const runs: Record<System, Figures[]> = { SDK: [], etcd: [], minimal: [] };
   for (let pair = 1; pair <= options.pairs; pair++)
     for (const system of pair % 2 === 1 ? systems : systems.toReversed()) {
       print(`Pair ${pair}, ${system}\n`);
-      runs[system].push(await measure(system === "etcd", options));
+      runs[system].push(await measure(system, options));
       if (options.json !== undefined)
         writeFileSync(options.json, `${JSON.stringify({ options, runs }, null, 2)}\n`);
     }
@@ -37,23 +40,26 @@ export async function runFanOut(options: FanOutOptions): Promise<void> {
   const cell = (values: readonly number[], digits: number) =>
     `${median(values).toFixed(digits)} (${values.map((it) => it.toFixed(digits)).join(", ")})`;
   print(`${options.applications} applications, no TLS or tokens, Node.js ${process.versions.node}`);
-  print("\n| Median (and each pair), in ms | Keyhold | etcd | Ratio |\n|---|---|---|---|");
-  for (const row of Object.keys(runs.Keyhold[0])) {
-    const [keyhold, etcd] = systems.map((system) => runs[system].map((run) => run[row]));
-    const ratios = keyhold.map((value, pair) => value / etcd[pair]);
-    print(`| ${row} | ${cell(keyhold, 0)} | ${cell(etcd, 0)} | ${cell(ratios, 2)} |`);
+  print("\n| Median (and each pair), in ms | etcd | Keyhold, minimal | Ratio | SDK | Ratio |");
+  print("|---|---|---|---|---|---|");
+  for (const row of Object.keys(runs.etcd[0])) {
+    const [sdk, etcd, minimal] = systems.map((system) => runs[system].map((run) => run[row]));
+    const ratios = (own: number[]) => own.map((value, pair) => value / etcd[pair]);
+    const cells = [minimal, sdk].map((own) => `${cell(own, 0)} | ${cell(ratios(own), 2)}`);
+    print(`| ${row} | ${cell(etcd, 0)} | ${cells.join(" | ")} |`);
   }
 }
 
-async function measure(etcd: boolean, options: FanOutOptions): Promise<Figures> {
+async function measure(system: System, options: FanOutOptions): Promise<Figures> {
   const { applications, seconds, warmupChanges } = options;
+  const [etcd, minimal] = [system === "etcd", system === "minimal"];
   const plain = { tls: false, auth: false, principals: 0 };
   await using cluster = await (etcd ? startEtcd : startKeyhold)(plain);
   using generators = new Generators(Math.ceil(applications / applicationsPerProcess));
   const meter = new Meter(cluster, generators);
   const times = { ttlSeconds: 15, quietSeconds: seconds, settleSeconds: 0, waitSeconds: 120 };
   const fleet = new Fleet(
-    { ...times, applications, etcd, socketRenewals: true },
+    { ...times, applications, etcd, minimal, socketRenewals: true },
     { cluster, generators, meter },
   );
   const phase = async (name: string, work: () => Promise<void>) => {

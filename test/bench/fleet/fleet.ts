@@ -34,6 +34,7 @@ type PhaseOptions = {
   readonly waitSeconds: number;
   readonly socketRenewals: boolean;
   readonly sdk?: boolean;
+  readonly minimal?: boolean;
   readonly etcd?: boolean;
 };
 
@@ -99,9 +100,9 @@ export async function runFleet(given: FleetOptions): Promise<void> {
 }
 
 function describeRun(options: FleetOptions): string {
-  const { applications, etcd, sdk, tls, auth, principals, learners = 0 } = options;
+  const { applications, etcd, sdk, minimal, tls, auth, principals, learners = 0 } = options;
   const parts = [
-    `${applications} ${sdk ? "SDK" : "light"} applications on ${etcd ? "etcd" : "Keyhold"}`,
+    `${applications} ${etcd || minimal ? "minimal" : sdk ? "SDK" : "light"} applications on ${etcd ? "etcd" : "Keyhold"}`,
     `3 voters and ${learners} learners`,
     `TTL ${options.ttlSeconds} s`,
     tls ? "TLS" : "no TLS",
@@ -140,7 +141,7 @@ export class Fleet implements Record<PhaseName, () => Promise<void>> {
   }
 
   async start(): Promise<void> {
-    const { applications, socketRenewals, surge, etcd, sdk } = this.#options;
+    const { applications, socketRenewals, surge, etcd, sdk, minimal } = this.#options;
     const { nodes, tokens } = this.#parts.cluster;
     const plans = Array.from({ length: applications }, (_, number) => ({
       lockName: `${lockPrefix}${number}`,
@@ -149,6 +150,7 @@ export class Fleet implements Record<PhaseName, () => Promise<void>> {
       ca: lab.cert,
       token: tokens[number % tokens.length],
       socketRenewals,
+      minimal,
     }));
     const kind = etcd ? "etcd" : sdk ? "sdk" : "light";
     await this.#parts.generators.start({ kind, plans, surge });
@@ -162,6 +164,8 @@ export class Fleet implements Record<PhaseName, () => Promise<void>> {
   async change(): Promise<void> {
     await this.#writeMark();
     await this.#untilAllHave(this.#mark);
+    const [tookMs] = await this.deliveryTimesMs(1);
+    print(`${tookMs.toFixed(0)} ms after the write began, all applications had the change`);
   }
 
   async changes(count: number, intervalMs: number): Promise<void> {

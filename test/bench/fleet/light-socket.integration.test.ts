@@ -27,14 +27,14 @@ function decode(sent: Buffer) {
   return { request: request.split("\r\n").sort(), messages };
 }
 
-test("a light socket sends a node what the SDK's own socket sends", async () => {
+test("a light socket and a minimal application send a node what the SDK's own socket sends", async () => {
   await using cluster = await createTestCluster();
   const { endpoints } = cluster;
   const admin = createClient({ endpoints });
   using _ = { [Symbol.dispose]: admin.close };
   await unwrap(admin.config.put("app/large", "v".repeat(100_000)));
 
-  const record = async (lockName: string) => {
+  const record = async (lockName: string, minimal = false) => {
     await unwrap(admin.config.put("app/mark", 1));
     const write = vi.spyOn(Socket.prototype, "write");
     const sent = () => {
@@ -51,7 +51,7 @@ test("a light socket sends a node what the SDK's own socket sends", async () => 
       token: "khk_unused",
       socketRenewals: true,
     };
-    const application = startSdkApplication(plan, new Tally());
+    const application = startSdkApplication({ ...plan, minimal }, new Tally());
     let recorded: ReturnType<typeof sent>;
     try {
       await until(() => application.isLive() && application.fence() !== undefined);
@@ -78,6 +78,7 @@ test("a light socket sends a node what the SDK's own socket sends", async () => 
   const own = await record("lock/own");
   using _light = useLightSockets();
   expect(await record("lock/light")).toEqual(own);
+  expect(await record("lock/minimal", true)).toEqual(own);
   expect(own.messages).toContainEqual(expect.stringContaining('42/watch,0["watch:open"'));
 
   const live = admin.config.live("app/");

@@ -1,4 +1,5 @@
 /** An application on Keyhold, written as a user would write it. */
+import { openWatchSocket } from "../../../openapi/client/connection/socket.ts";
 import type { Hold } from "../../../openapi/client/index.ts";
 import type { Tally } from "./tally.ts";
 import { type Application, type ApplicationPlan, configPrefix, markName } from "./workload.ts";
@@ -11,6 +12,19 @@ const { createClient } = await import(
 export function startSdkApplication(plan: ApplicationPlan, tally: Tally): Application {
   // With a `ca`, a client has its own connection pool, also for plain HTTP.
   const { endpoints, ca, token, ttlMs } = plan;
+  let parsedMark = 0;
+  const openSocket: typeof openWatchSocket = (options) => {
+    const socket = openWatchSocket(options);
+    socket.on("watch:events", ({ watchId, batches, ack }) => {
+      parsedMark = batches.at(-1).events[0].value;
+      tally.noteChange(application);
+      if (ack) socket.emit("watch:ack", { watchId });
+    });
+    return {
+      ...socket,
+      on: (name, handler) => name === "watch:events" || socket.on(name, handler),
+    };
+  };
   const connect = (options = {}) =>
     createClient({
       ...options,
@@ -18,7 +32,7 @@ export function startSdkApplication(plan: ApplicationPlan, tally: Tally): Applic
       ca,
       token,
       // The report counts the same events.
-      environment: { warn: () => undefined },
+      environment: { warn: () => undefined, ...(plan.minimal && { openSocket }) },
       hooks: {
         call: ({ operation }) => {
           if (operation === "keepAliveLease") tally.count("renewalCalls");
@@ -27,14 +41,14 @@ export function startSdkApplication(plan: ApplicationPlan, tally: Tally): Applic
         retry: ({ operation, detail }) => tally.countRetry(operation, detail),
       },
     });
-  const client = connect();
+  const client = connect(plan.minimal && { callsOver: "socket" });
   const lockClient = plan.socketRenewals ? client : connect({ callsOver: "rest" });
 
   const live = client.config.live(configPrefix);
   let hold: Hold | undefined;
   let isClosed = false;
   const application: Application = {
-    mark: () => Number(live.value?.[markName] ?? 0),
+    mark: () => Math.max(parsedMark, Number(live.value?.[markName] ?? 0)),
     isLive: () => live.status.state === "live",
     fence: () => hold?.fence,
     hasLostLock: () => hold?.state === "lost",

@@ -15,6 +15,8 @@ export type ApplicationPlan = {
   readonly token: string | undefined;
   /** Whether the connection of the live config may renew the lock's lease. */
   readonly socketRenewals: boolean;
+  /** Like an application on etcd, it only parses a change. The SDK still does everything else. */
+  readonly minimal?: boolean;
 };
 
 /** One running application. */
