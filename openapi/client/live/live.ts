@@ -7,7 +7,7 @@ import { linkedController, pause } from "../base/signals.ts";
 import { waitAtMost } from "../base/time-limit.ts";
 import { type RolloutSubject, valueFor } from "../config/rollouts.ts";
 import type { InputOf, InvalidValue, OutputOf, StandardSchema } from "../config/schema.ts";
-import type { ConfigEntry } from "../config/value.ts";
+import { type ConfigEntry, isSameValue } from "../config/value.ts";
 import { findUnreadable, wrapperJsonOf } from "../connection/json.ts";
 import type { Transport } from "../connection/transport.ts";
 import { type Aborted, aborted, type Unreachable, withCause } from "../errors.ts";
@@ -619,7 +619,7 @@ class LiveConfigRunner<Schema extends StandardSchema> {
     const rejected = this.#report(source, published !== null, invalid);
     this.#warnOfMissingSlash(changes);
     this.#position = position;
-    if (published === null) this.#updateStatus({ rejected, refused: rejected });
+    if (published === null) this.#updateStatus({ rejected });
     else {
       const { read, differences, hasChanged, dropWarning } = published;
       this.#readValue = read;
@@ -631,7 +631,7 @@ class LiveConfigRunner<Schema extends StandardSchema> {
       this.#adopt(source, position, hasChanged, rejected);
       if (differences.length > 0) this.changes.emit(changeOf(read, differences, position));
     }
-    if (source === "cluster") this.#loaded.abort();
+    if (source === "cluster" && !this.#loaded.signal.aborted) this.#loaded.abort();
   }
 
   /** Brings the cache and the status up to the values that were just published. */
@@ -646,7 +646,7 @@ class LiveConfigRunner<Schema extends StandardSchema> {
     if (!keeps || this.#cachedAt === undefined) this.#cachedAt = position;
     if (source === "cluster" && (hasChanged || (isFirst && !keeps)))
       this.#cache?.save(this.#cachedAt);
-    this.#updateStatus({ rejected, refused: rejected, ...(!keeps && { source }) });
+    this.#updateStatus({ rejected, ...(!keeps && { source }) });
   }
 
   /**
@@ -685,11 +685,12 @@ class LiveConfigRunner<Schema extends StandardSchema> {
   }
 
   #updateStatus(changed: Partial<LiveStatus>): void {
-    const next = frozen({ ...this.status, ...changed });
-    if (this.status.state === "closed" || JSON.stringify(next) === JSON.stringify(this.status))
-      return;
-    this.status = next;
-    this.statuses.emit(next);
+    const old = this.status;
+    const names = Object.keys(changed) as (keyof LiveStatus)[];
+    const isSame = names.every((name) => isSameValue(changed[name], old[name], JSON));
+    if (isSame || old.state === "closed") return;
+    this.status = frozen({ ...old, ...changed, refused: changed.rejected ?? old.rejected });
+    this.statuses.emit(this.status);
   }
 }
 

@@ -315,11 +315,10 @@ export class LiveValues {
     const rankOf = (name: string) => this.#defaultOrder.get(name) ?? this.#defaultOrder.size;
     const differences = [...this.#table.namesAffected(changed, draft)]
       .sort((a, b) => rankOf(a) - rankOf(b))
-      .flatMap(
-        (name) =>
-          (hasSchema ? this.#outputDifference(name, trial) : this.#rowDifference(name, draft)) ??
-          [],
-      );
+      .map((name) =>
+        hasSchema ? this.#outputDifference(name, trial) : this.#rowDifference(name, draft),
+      )
+      .filter((difference) => difference !== undefined);
 
     // Keep the object's identity while nothing changes.
     const read = differences.length > 0 ? trial.read : (this.#shown?.read ?? trial.read);
