@@ -164,6 +164,27 @@ export class Unpacker {
     return this.#tagged(takeByte(this)) as Value;
   }
 
+  /** Reads a list of objects, and decodes only their field `name`, where they have it. */
+  pluck<Value>(name: string): Value[] {
+    const found: Value[] = [];
+    takeByte(this);
+    for (let left = this.integer(); left > 0; left--) {
+      takeByte(this);
+      for (let field = this.value(); field !== undefined; field = this.value())
+        if (field === name) found.push(this.value());
+        else this.#skip();
+    }
+    return found;
+  }
+
+  /** Passes a value without building a text or an object. */
+  #skip(): void {
+    const tag = takeByte(this);
+    if (tag === tags.text) for (let left = this.integer(); left > 0; left--) this.integer();
+    else if (tag === tags.fields) while (this.value() !== undefined) this.#skip();
+    else this.#tagged(tag);
+  }
+
   #tagged(tag: number): unknown {
     switch (tag) {
       case tags.absent:
@@ -182,8 +203,11 @@ export class Unpacker {
         return this.text();
       case tags.bytes:
         return this.#view(this.integer());
-      case tags.list:
-        return Array.from({ length: this.integer() }, () => this.value());
+      case tags.list: {
+        const items: unknown[] = [];
+        for (let left = this.integer(); left > 0; left--) items.push(this.value());
+        return items;
+      }
       case tags.fields:
         return this.#fields();
       default:

@@ -3,14 +3,14 @@
  * holds only its key. Its value is found in `config`, or in history if it was replaced since.
  */
 
-import { assert, unreachable } from "../../base/assert.ts";
+import { assert, unreachable, violated } from "../../base/assert.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import { ChunkReader } from "../../bytes/chunks.ts";
 import type { Change, ChangeBatch } from "../change.ts";
 import { numbersPerRow } from "../limits.ts";
 import type { QueryError } from "../query.ts";
 import { changesKey } from "../state/keys.ts";
-import { takeChange, takeChangeHead } from "../state/layouts.ts";
+import { type ChangeHead, takeChange, takeChangedKeys, takeChangeHead } from "../state/layouts.ts";
 import { readMeta } from "../state/meta.ts";
 import type { ChangeRecord, StoredChange } from "../state/records.ts";
 import type { TableReader } from "../state/tables.ts";
@@ -39,7 +39,8 @@ export function readChanges(
   if (after < compactRevision) return err({ kind: "compacted", compactRevision });
   const batches: ChangeBatch[] = [];
   let bytes = 0;
-  for (const { revision, wallTimeMs, changes: stored } of recordsAfter(tables, after, newest)) {
+  const records = recordsAfter(tables, after, newest, takeChange);
+  for (const { revision, wallTimeMs, changes: stored } of records) {
     if (batches.length >= batchesMax || bytes >= bytesMax) break;
     const changes = restoreAll(tables, stored.filter(wants), revision);
     for (const change of changes)
@@ -78,34 +79,21 @@ export function keysChangedSince(
   { newest, compactRevision }: { readonly newest: Revision; readonly compactRevision: Revision },
 ): readonly string[] | undefined {
   if (after < compactRevision || newest - after > scannedMax) return undefined;
-  const keys: string[] = [];
-  for (const { changes } of recordsAfter(tables, after, newest))
-    for (const change of changes)
-      if (change.kind === "configPut" || change.kind === "configDeleted") keys.push(change.key);
-  return keys;
+  return [...recordsAfter(tables, after, newest, takeChangedKeys)].flatMap(({ keys }) => keys);
 }
 
-/**
- * Yields the stored record of each revision after `after`, up to `newest`. Each row is read once.
- */
-export function* recordsAfter(
+/** Yields what `take` reads of each revision after `after`, up to `newest`. */
+export function* recordsAfter<Taken>(
   tables: TableReader,
   after: Revision,
   newest: Revision,
-): Generator<ChangeRecord, void> {
-  let last = after;
-  while (last < newest) {
-    const next = toRevision(last + 1);
-    for (const record of recordsInRow(tables, next)) {
-      assert(
-        record.revision === last + 1,
-        `change ${last + 1} is missing, but ${record.revision} is there`,
-      );
-      last = record.revision;
-      yield record;
-      if (last === newest) return;
-    }
-    assert(last >= next, `change ${next} is missing`);
+  take: (reader: ChunkReader, head: ChangeHead) => Taken,
+): Generator<Taken, void> {
+  let reader: ChunkReader | undefined;
+  for (let next = after + 1; next <= newest; next++) {
+    if (reader === undefined || next % numbersPerRow === 0)
+      reader = rowOf(tables, toRevision(next));
+    yield take(reader, seekChange(reader, next) ?? violated(`change ${next} is missing`));
   }
 }
 
@@ -117,24 +105,28 @@ export function* recordsBackFrom(
 ): Generator<ChangeRecord, void> {
   for (let last: number = newest; last > after; ) {
     const first = Math.max(after + 1, last - (last % numbersPerRow));
-    yield* [...recordsAfter(tables, toRevision(first - 1), toRevision(last))].reverse();
+    yield* [...recordsAfter(tables, toRevision(first - 1), toRevision(last), takeChange)].reverse();
     last = first - 1;
   }
 }
 
 /** The stored changes of one revision; undefined outside the window. */
 export function changeAt(tables: TableReader, revision: Revision): ChangeRecord | undefined {
-  const [record] = recordsInRow(tables, revision);
-  return record?.revision === revision ? record : undefined;
+  const reader = rowOf(tables, revision);
+  const head = seekChange(reader, revision);
+  return head && takeChange(reader, head);
 }
 
-function* recordsInRow(tables: TableReader, from: Revision): Generator<ChangeRecord, void> {
-  const chunk = tables.get("changes", changesKey(from));
-  if (chunk === undefined) return;
-  for (const reader = new ChunkReader(chunk); reader.next(); ) {
+function rowOf(tables: TableReader, revision: Revision): ChunkReader {
+  return new ChunkReader(tables.get("changes", changesKey(revision)) ?? new Uint8Array());
+}
+
+function seekChange(reader: ChunkReader, revision: number): ChangeHead | undefined {
+  while (reader.next()) {
     const head = takeChangeHead(reader);
-    if (head.revision >= from) yield takeChange(reader, head);
+    if (head.revision === revision) return head;
   }
+  return undefined;
 }
 
 /** Omits a purged put, so that no watcher adopts its stub. A later change of the key follows. */

@@ -12,6 +12,7 @@ import { marksMax, marksPerPrefixMin, summarizedTogether } from "../limits.ts";
 import type { Since } from "../query.ts";
 import type { Draft } from "../state/draft.ts";
 import { commonPrefix, keyAfter, summaryKey } from "../state/keys.ts";
+import { takeChangedKeys } from "../state/layouts.ts";
 import type { Mark, MetaRecord } from "../state/records.ts";
 import { seekKey, type TableReader } from "../state/tables.ts";
 import { type Revision, toRevision } from "../types.ts";
@@ -46,13 +47,10 @@ export function summarize(draft: Draft): void {
   if (unsummarizedChanges === 0) return;
 
   const newer = new Map<string, Mark>();
-  const records = recordsAfter(tables, summarizedRevision, meta.revision);
-  for (const { revision, wallTimeMs, changes } of records)
-    for (const change of changes) {
-      if (change.kind !== "configPut" && change.kind !== "configDeleted") continue;
-      const latestMs = Math.max(wallTimeMs, newer.get(change.key)?.[3] ?? 0);
-      newer.set(change.key, [change.key, false, revision, latestMs]);
-    }
+  const records = recordsAfter(tables, summarizedRevision, meta.revision, takeChangedKeys);
+  for (const { revision, wallTimeMs, keys } of records)
+    for (const key of keys)
+      newer.set(key, [key, false, revision, Math.max(wallTimeMs, newer.get(key)?.[3] ?? 0)]);
   const older = (tables.get("summary", summaryKey)?.marks ?? []).filter((mark) => {
     const next = mark[1] ? undefined : newer.get(mark[0]);
     // The clock of a later leader may be behind.

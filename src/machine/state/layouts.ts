@@ -115,7 +115,7 @@ export function packEndedVersion(
  * `bytes` is the size for the quota. `valueBytes` and `rows` count what the revision ended: values,
  * and rows of `history`.
  */
-type ChangeHead = {
+export type ChangeHead = {
   readonly revision: Revision;
   readonly bytes: number;
   readonly valueBytes: number;
@@ -158,6 +158,11 @@ export function takeChangeHead(reader: Unpacker): ChangeHead {
 
 export function takeChange(reader: Unpacker, { revision } = takeChangeHead(reader)): ChangeRecord {
   return { revision, wallTimeMs: reader.value(), changes: reader.value() };
+}
+
+/** As `takeChange`, with only the config keys that were put or deleted. No other change has a key. */
+export function takeChangedKeys(reader: Unpacker, { revision }: ChangeHead) {
+  return { revision, wallTimeMs: reader.value<number>(), keys: reader.pluck<string>("key") };
 }
 
 type RequestHead = Pick<RequestRecord, "order" | "clusterTimeMs" | "index"> & {

@@ -41,6 +41,21 @@ test("plain data is read back as it was packed", () => {
   );
 });
 
+test("plucking a field finds it in each item, and not in the item's other fields", () => {
+  const item = fc.dictionary(fc.constantFrom("key", "reason", "other"), plainValue);
+  fc.assert(
+    fc.property(fc.array(item, { maxLength: 3 }), (items) => {
+      const packer = new Packer();
+      packer.value(items);
+      const reader = new Unpacker(packer.take());
+      const keys = items.filter((one) => "key" in one).map(({ key }) => key);
+      expectSame(reader.pluck("key"), keys);
+      expect(reader.offset).toBe(reader.bytes.length);
+    }),
+    { examples: [[[{ other: { key: "inner" }, reason: "é", key: "outer" }, { reason: "key" }]]] },
+  );
+});
+
 test("a truncated record is an error, not a hang", () => {
   expect(() => new Unpacker(Uint8Array.of(0x80)).integer()).toThrow("the bytes end at 1");
 });
