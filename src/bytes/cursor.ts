@@ -66,8 +66,8 @@ export function putInteger(writer: ByteWriter, value: number): void {
 export function writeVarint(bytes: Uint8Array, start: number, value: number): number {
   let offset = start;
   let left = value;
-  // Bitwise operators would truncate a value above 2^31.
-  for (; left >= 2 ** 31; left = Math.floor(left / 0x80)) bytes[offset++] = 0x80 | (left % 0x80);
+  // A shift would truncate a value above 2^31.
+  for (; left >= 2 ** 31; left = Math.floor(left / 0x80)) bytes[offset++] = 0x80 | (left & 0x7f);
   for (; left >= 0x80; left >>= 7) bytes[offset++] = 0x80 | (left & 0x7f);
   bytes[offset] = left;
   return offset + 1;
@@ -111,9 +111,10 @@ export function putText(writer: ByteWriter, text: string): void {
 export function putIfPrintable(writer: ByteWriter, text: string, added: number): boolean {
   const { bytes } = writer;
   let { offset } = writer;
-  if (text.length + added >= 0x80) return false;
-  bytes[offset++] = text.length + added;
-  for (let i = 0; i < text.length; i++) {
+  const { length } = text;
+  if (length + added >= 0x80) return false;
+  bytes[offset++] = length + added;
+  for (let i = 0; i < length; i++) {
     const unit = text.charCodeAt(i);
     if (unit < 0x20 || unit >= 0x7f) return false;
     bytes[offset++] = unit;
@@ -268,10 +269,6 @@ export function takeBytes(reader: ByteReader): Uint8Array {
   // Raft and the state machine expect a plain Uint8Array. A Buffer's `toString` and `slice` behave
   // differently.
   return new Uint8Array(reader.bytes.buffer, reader.bytes.byteOffset + start, byteLength);
-}
-
-export function isAtEnd({ bytes, offset }: ByteReader): boolean {
-  return offset === bytes.byteLength;
 }
 
 /** Throws MalformedBytes if bytes are left. */

@@ -17,12 +17,11 @@ import {
   type ByteReader,
   createReader,
   createWriter,
-  isAtEnd,
   MalformedBytes,
   putByte,
   putBytes,
   takeByte,
-  takeBytes,
+  takeCount,
   takeEnd,
   writtenBytes,
 } from "../bytes/cursor.ts";
@@ -205,7 +204,9 @@ function readBatch(reader: ByteReader): readonly Command[] {
   takeByte(reader);
   const commands: Command[] = [];
   for (let left = batchLengthField.read(reader); left > 0; left--) {
-    const command = decodeCommand(takeBytes(reader));
+    const end = takeCount(reader, 1) + reader.offset;
+    const command = readCommand(reader, end);
+    if (reader.offset !== end) throw new MalformedBytes("a command differs from its length");
     if (!definitionOf(command.body).batchable)
       throw new MalformedCommand("body.kind", "allowed in a batch");
     commands.push(command);
@@ -213,7 +214,7 @@ function readBatch(reader: ByteReader): readonly Command[] {
   return commands;
 }
 
-function readCommand(reader: ByteReader): Command {
+function readCommand(reader: ByteReader, end = reader.bytes.length): Command {
   const bits = takeByte(reader) - commandLayout;
   if (bits & ~knownBits)
     throw new MalformedCommand("the layout of a command", "one that this software reads");
@@ -239,7 +240,7 @@ function readCommand(reader: ByteReader): Command {
   const command: { -readonly [Name in keyof Command]: Command[Name] } = { request, caller, body };
   if (bits & checkedBit) command.checked = checkedField.read(reader);
   if (bits & followsBit) command.follows = followsField.read(reader);
-  if (!isAtEnd(reader) && isAudited(body)) command.origin = originField.read(reader);
+  if (reader.offset < end && isAudited(body)) command.origin = originField.read(reader);
   return command;
 }
 

@@ -42,7 +42,7 @@ import {
 } from "./entry-codec.ts";
 
 type Kind = Message["kind"];
-type Header = { readonly from: NodeId; readonly to: NodeId; readonly term: Term };
+type Ends = Pick<Message, "from" | "to">;
 
 // The index in these two lists is the wire code, so only append to them.
 export const messageKinds = [
@@ -86,7 +86,7 @@ const reasonCodes = Object.fromEntries(reasons.map((reason, code) => [reason, co
  */
 export type Route = { readonly from: NodeId; readonly to: NodeId; readonly bytes: Buffer };
 
-export function routeOf({ from, to }: Pick<Message, "from" | "to">): Route {
+export function routeOf({ from, to }: Ends): Route {
   const writer = createWriter(textSizeMax(from) + textSizeMax(to));
   putNodeId(writer, from);
   putNodeId(writer, to);
@@ -222,13 +222,12 @@ export function decodeMessage(payload: Buffer, usual?: Route): Message {
   const reader = createReader(payload);
   const kind = messageKinds[takeByte(reader)];
   if (kind === undefined) throw new MalformedBytes(`message kind ${payload[0]}`);
-  const { from, to } = takeRoute(reader, usual);
-  const message = takeBody(reader, { kind, header: { from, to, term: takeTerm(reader) } });
+  const message = takeBody(reader, kind, takeRoute(reader, usual));
   takeEnd(reader);
   return message;
 }
 
-function takeRoute(reader: ByteReader, usual: Route | undefined): Pick<Route, "from" | "to"> {
+function takeRoute(reader: ByteReader, usual: Route | undefined): Ends {
   const { bytes, offset } = reader;
   const end = offset + (usual?.bytes.byteLength ?? 0);
   if (end <= bytes.byteLength && usual?.bytes.compare(bytes, offset, end) === 0) {
@@ -238,98 +237,65 @@ function takeRoute(reader: ByteReader, usual: Route | undefined): Pick<Route, "f
   return { from: takeNodeId(reader), to: takeNodeId(reader) };
 }
 
-/**
- * No object literal here begins with a spread, because V8 then adds each further field on a slow
- * path that dominates decoding.
- */
-function takeBody(
-  reader: ByteReader,
-  { kind, header }: { readonly kind: Kind; readonly header: Header },
-): Message {
+/** No object literal here has a spread, because V8 adds the fields after one on a slow path. */
+function takeBody(reader: ByteReader, kind: Kind, { from, to }: Ends): Message {
+  const term = takeTerm(reader);
   switch (kind) {
     case "preVoteRequest":
-      return {
-        kind,
-        ...header,
-        lastLogIndex: takeIndex(reader),
-        lastLogTerm: takePastTerm(reader, header.term),
-      };
     case "voteRequest": {
-      const last = {
-        lastLogIndex: takeIndex(reader),
-        lastLogTerm: takePastTerm(reader, header.term),
-      };
-      return { kind, ...header, ...last, leadershipTransfer: takeFlag(reader) };
+      const lastLogIndex = takeIndex(reader);
+      const lastLogTerm = takePastTerm(reader, term);
+      return kind === "preVoteRequest"
+        ? { kind, from, to, term, lastLogIndex, lastLogTerm }
+        : { kind, from, to, term, lastLogIndex, lastLogTerm, leadershipTransfer: takeFlag(reader) };
     }
     case "preVoteResponse":
     case "voteResponse":
-      return { kind, ...header, voteGranted: takeFlag(reader) };
+      return { kind, from, to, term, voteGranted: takeFlag(reader) };
     case "appendEntries": {
-      const { from, to, term } = header;
-      const position = { prevLogIndex: takeIndex(reader), prevLogTerm: takeTerm(reader), term };
-      const { prevLogIndex, prevLogTerm } = position;
+      const prevLogIndex = takeIndex(reader);
+      const prevLogTerm = takeTerm(reader);
       const leaderCommit = takeIndex(reader);
-      return {
-        kind,
-        from,
-        to,
-        term,
-        prevLogIndex,
-        prevLogTerm,
-        leaderCommit,
-        entries: takeEntries(reader, position),
-      };
+      const entries = takeEntries(reader, { prevLogIndex, prevLogTerm, term });
+      return { kind, from, to, term, prevLogIndex, prevLogTerm, leaderCommit, entries };
     }
     case "appendEntriesAccepted":
-      return {
-        kind,
-        from: header.from,
-        to: header.to,
-        term: header.term,
-        matchIndex: takeIndex(reader),
-      };
+      return { kind, from, to, term, matchIndex: takeIndex(reader) };
     case "appendEntriesRejected": {
-      const where = {
-        prevLogIndex: takeIndex(reader),
-        hintIndex: takeIndex(reader),
-        hintTerm: takeTerm(reader),
-      };
-      return { kind, ...header, ...where, quarantined: takeFlag(reader) };
+      const prevLogIndex = takeIndex(reader);
+      const hintIndex = takeIndex(reader);
+      const hintTerm = takeTerm(reader);
+      const quarantined = takeFlag(reader);
+      return { kind, from, to, term, prevLogIndex, hintIndex, hintTerm, quarantined };
     }
     case "heartbeat":
-      return { kind, ...header, leaderCommit: takeIndex(reader), round: takeInteger(reader) };
+      return { kind, from, to, term, leaderCommit: takeIndex(reader), round: takeInteger(reader) };
     case "heartbeatResponse":
-      return { kind, ...header, round: takeInteger(reader), promiseMs: takeInteger(reader) };
+      return { kind, from, to, term, round: takeInteger(reader), promiseMs: takeInteger(reader) };
     case "readIndexRequest":
-      return { kind, ...header, readId: takeInteger(reader) };
+      return { kind, from, to, term, readId: takeInteger(reader) };
     case "readIndexResponse": {
       const readId = takeInteger(reader);
       const hasIndex = takeFlag(reader);
       const index = takeIndex(reader);
-      return { kind, ...header, readId, index: hasIndex ? index : null };
+      return { kind, from, to, term, readId, index: hasIndex ? index : null };
     }
     case "proposeRequest":
-      return { kind, ...header, epoch: takeInteger(reader), proposals: takeProposals(reader) };
+      return { kind, from, to, term, epoch: takeInteger(reader), proposals: takeProposals(reader) };
     case "flushRequest":
-      return { kind, ...header, incarnationId: takeText(reader), epoch: takeInteger(reader) };
-    case "flushResponse":
-      return {
-        kind,
-        ...header,
-        incarnationId: takeText(reader),
-        epoch: takeInteger(reader),
-        index: takeIndex(reader),
-      };
-    case "proposeRefused":
-      return {
-        kind,
-        ...header,
-        incarnationId: takeText(reader),
-        reason: takeReason(reader),
-        sequences: takeSequences(reader),
-      };
+      return { kind, from, to, term, incarnationId: takeText(reader), epoch: takeInteger(reader) };
+    case "flushResponse": {
+      const incarnationId = takeText(reader);
+      const epoch = takeInteger(reader);
+      return { kind, from, to, term, incarnationId, epoch, index: takeIndex(reader) };
+    }
+    case "proposeRefused": {
+      const incarnationId = takeText(reader);
+      const reason = takeReason(reader);
+      return { kind, from, to, term, incarnationId, reason, sequences: takeSequences(reader) };
+    }
     case "timeoutNow":
-      return { kind, ...header };
+      return { kind, from, to, term };
     default:
       return unreachable(kind);
   }

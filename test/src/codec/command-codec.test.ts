@@ -8,7 +8,12 @@ import {
   putText,
   writtenBytes,
 } from "../../../src/bytes/cursor.ts";
-import { decodeCommand, encodeCommand } from "../../../src/codec/command-codec.ts";
+import {
+  decodeCommand,
+  decodeCommands,
+  encodeBatch,
+  encodeCommand,
+} from "../../../src/codec/command-codec.ts";
 import type { CommandBody, CommandName, NewCommand } from "../../../src/machine/command.ts";
 import { commandBytesMax, MalformedCommand } from "../../../src/machine/commands/fields.ts";
 import { isAudited, kindsByTag } from "../../../src/machine/commands/table.ts";
@@ -449,3 +454,16 @@ function expectCanonical(written: Uint8Array): void {
   const body = bodyBytes(decodeCommand(written).body);
   expect(Buffer.compare(written.subarray(0, body.byteLength), body)).toBe(0);
 }
+
+test("a command in a batch ends at its length, with or without an origin", () => {
+  const plain = { caller: null, request: null, body: make.remove("_policies/a/") };
+  const commands = [plain, { ...plain, origin: { address: "::1", requestId: "r" } }, plain];
+  expect(decodeCommands(encodeBatch(commands.map(encodeCommand)))).toStrictEqual(commands);
+});
+
+test.each([-1, 1])("a batch is rejected if the length of a command is off by %i", (error) => {
+  const command = encodeCommand({ caller: null, request: null, body: acquire });
+  const batch = encodeBatch([command, command]);
+  batch[2] += error;
+  expect(() => decodeCommands(batch)).toThrow(MalformedCommand);
+});
