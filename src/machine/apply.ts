@@ -1,6 +1,6 @@
 // Applies committed entries to the tables. The same entries give the same state and the same
 // results on every node.
-import { assert, unreachable, violated } from "../base/assert.ts";
+import { assert, at, unreachable, violated } from "../base/assert.ts";
 import { err } from "../base/result.ts";
 import type { Entry, Payload } from "../raft/types.ts";
 import { allPermissions } from "./caller.ts";
@@ -131,8 +131,8 @@ function applyPayload(draft: Draft, payload: SinglePayload): Outcome | undefined
 
 function putsFrom({ batches }: Draft, firstBatch: number): number {
   let puts = 0;
-  for (const { changes } of batches.slice(firstBatch))
-    for (const change of changes) if (change.kind === "configPut") puts++;
+  for (let i = firstBatch; i < batches.length; i++)
+    for (const change of at(batches, i).changes) if (change.kind === "configPut") puts++;
   return puts;
 }
 

@@ -45,10 +45,10 @@ export function commentTextError(comment: string): TextError | null {
 
 /**
  * Copies a string that will be kept for a long time. V8 keeps a whole URL or header alive for as
- * long as a slice of it exists. Slicing a string that was just concatenated forces a copy.
+ * long as a slice of it exists. Joining makes a flat copy, which V8 also compares faster.
  */
 export function detached(text: string): string {
-  return ` ${text}`.slice(1);
+  return [text.slice(0, 1), text.slice(1)].join("");
 }
 
 /** The length in UTF-8, or -1 when a surrogate stands alone and there is no UTF-8. */

@@ -63,7 +63,7 @@ export function onPersisted(raft: Raft, sequence: number): readonly Term[] {
 
 /** Sends a deferred message. An acknowledgement replaces the preceding one if it subsumes it. */
 function release(raft: Raft, message: Message): void {
-  const before = raft.effects[raft.effects.length - 1];
+  const before = raft.effects.at(-1);
   if (before?.kind === "send" && subsumes(message, before.message)) raft.effects.pop();
   raft.effects.push({ kind: "send", message });
 }
@@ -85,7 +85,7 @@ function markDurable(raft: Raft, index: LogIndex): void {
 
 /** With nothing new to write, the messages depend at most on the newest in-flight write. */
 function holdForLast(raft: Raft): void {
-  const last = raft.persistPending[raft.persistPending.length - 1];
+  const last = raft.persistPending.at(-1);
   if (last === undefined) {
     for (const message of raft.held) raft.effects.push({ kind: "send", message });
     return;

@@ -265,7 +265,7 @@ export class Store {
       validate: (message) => this.#commands.protocolErrorIn(message),
       apply: (entries) => {
         const jobs: string[] = [];
-        const results = applyEntries(tables, notingJobs(this.#decode(entries), jobs), rowsPerStep);
+        const results = applyEntries(tables, this.#decode(entries, jobs), rowsPerStep);
         for (const name of jobs) events.onJobCommand?.(name);
         if (this.#decodedCheck !== undefined) this.stateCheck.applied(this.#decodedCheck);
         this.#decodedCheck = undefined;
@@ -323,30 +323,20 @@ export class Store {
 
   /**
    * Decodes lazily, because apply may stop before the last entry. Stops after a state check, which
-   * needs the state at its index.
+   * needs the state at its index. Adds the jobs that the commands name to `jobs`.
    */
-  *#decode(entries: readonly Entry[]) {
+  *#decode(entries: readonly Entry[], jobs: string[]): Generator<AppliedEntry> {
     for (const entry of entries) {
       const opened = this.#commands.open(entry);
       const { payload } = opened;
-      const body = payload.kind === "command" ? payload.command.body : undefined;
-      if (body?.kind === "stateCheck" || body?.kind === "stateReport") this.#decodedCheck = body;
+      const single = payload.kind === "command" ? [payload.command] : [];
+      for (const { body } of payload.kind === "batch" ? payload.commands : single) {
+        if (body.kind === "stateCheck" || body.kind === "stateReport") this.#decodedCheck = body;
+        const job = definitionOf(body).job?.(body);
+        if (job !== undefined) jobs.push(job);
+      }
       yield opened;
       if (this.#decodedCheck !== undefined) return;
     }
-  }
-}
-
-/** Passes `entries` on, and adds the jobs that their commands name to `jobs`. */
-function* notingJobs(entries: Iterable<AppliedEntry>, jobs: string[]): Generator<AppliedEntry> {
-  const note = ({ body }: { readonly body: CommandBody }): void => {
-    const job = definitionOf(body).job?.(body);
-    if (job !== undefined) jobs.push(job);
-  };
-  for (const entry of entries) {
-    const { payload } = entry;
-    if (payload.kind === "command") note(payload.command);
-    else if (payload.kind === "batch") payload.commands.forEach(note);
-    yield entry;
   }
 }

@@ -2,7 +2,6 @@
 // is then granted in a revision of its own, because that revision is the fencing token.
 
 import { unreachable, violated } from "../../base/assert.ts";
-import { extended } from "../../base/objects.ts";
 import { err } from "../../base/result.ts";
 import { type ClusterTimeMs, toClusterTimeMs } from "../../raft/types.ts";
 import type { LeaseEndReason } from "../change.ts";
@@ -72,10 +71,9 @@ export function endLease(
   end: LeaseEnd,
 ): { readonly revision: Revision; readonly ended: number } {
   const { leaseId, lease } = end;
-  const freed: Freed[] = [];
+  const { ownedByLock } = lease;
   const transaction = begin(draft);
-  if (lease.ownedByLock !== null)
-    endOwn(draft, transaction, extended(end, { name: lease.ownedByLock, freed }));
+  const freed = ownedByLock === null ? [] : [endOwn(draft, transaction, ownedByLock, end)];
   const ended =
     end.leavesHoldings === true ? 0 : endHoldings(draft, transaction, { leaseId, lease, freed });
   draft.tables.delete("deadlines", leaseDeadlineKey(lease.deadlineMs, leaseId));
@@ -212,12 +210,8 @@ export function endDueWait(draft: Draft, waiter: Waiter): void {
 }
 
 /** Ends the hold or the wait that owns a lease. */
-function endOwn(
-  draft: Draft,
-  transaction: Transaction,
-  end: LeaseEnd & { readonly name: string; readonly freed: Freed[] },
-): void {
-  const { name, leaseId, lease, ownReason, freed } = end;
+function endOwn(draft: Draft, transaction: Transaction, name: string, end: LeaseEnd): Freed {
+  const { leaseId, lease, ownReason, comment } = end;
   // If the lease started with a wait, its revision is the ticket.
   const isHeld = readLock(draft.tables, name).holders.some((holder) => holder.leaseId === leaseId);
   const record = isHeld
@@ -225,16 +219,12 @@ function endOwn(
     : draft.tables.get("waiters", waiterKey(name, toTicket(lease.grantRevision)));
   if (record === undefined) {
     const reason = ownReason === "released" || ownReason === "broken" ? ownReason : "leaseEnded";
-    freed.push({
-      name,
-      hold: dropHold(draft, transaction, { name, leaseId, reason, comment: end.comment }),
-    });
-    return;
+    return { name, hold: dropHold(draft, transaction, { name, leaseId, reason, comment }) };
   }
   const reason =
     ownReason === "cancelled" || ownReason === "waitTimeout" ? ownReason : "leaseEnded";
   endWaiter(draft, transaction, { name, record, reason });
-  freed.push({ name, ticket: record.ticket });
+  return { name, ticket: record.ticket };
 }
 
 /** Ends the holdings of a lease, up to the limits of one revision, and returns their number. */

@@ -31,7 +31,9 @@ export function handOver(
   ended: LockHold,
   freed: readonly string[] = [],
 ): void {
-  let start = queueStartOf(readLock(draft.tables, name), ended);
+  const lock = readLock(draft.tables, name);
+  if (lock.queueLength === 0) return;
+  let start = queueStartOf(lock, ended);
   while (canGrant(readLock(draft.tables, name))) {
     const record = headOf(draft, name, start);
     if (record === undefined || !grantNext(draft, { name, record }, freed)) return;

@@ -1,7 +1,6 @@
 /** Authorizes a query, and runs it against a state. */
 
 import { unreachable } from "../../base/assert.ts";
-import { extended } from "../../base/objects.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import { toClusterTimeMs } from "../../raft/types.ts";
 import { involves } from "../activity.ts";
@@ -75,21 +74,19 @@ export function runQuery<Kind extends Query["kind"]>(
   context: QueryContext,
 ): { readonly result: Result<QueryResults[Kind], QueryError>; readonly cost: ReadCost } {
   const cost = new ReadMeter(tables);
-  const granted = authorize(tables, extended(context, { required: queryPermissions(query) }));
+  const { caller, wallTimeMs } = context;
+  const granted = authorize(tables, { caller, wallTimeMs, required: queryPermissions(query) });
   if (!granted.ok) return { result: granted, cost };
+  const result = dispatchQuery(cost, query as Query, granted.value, context);
   // Each case returns the result of its own kind, but tsc cannot track that through the switch.
-  const result = dispatchQuery(
-    cost,
-    query as Query,
-    extended(context, { granted: granted.value }),
-  ) as Result<QueryResults[Kind], QueryError>;
-  return { result, cost };
+  return { result: result as Result<QueryResults[Kind], QueryError>, cost };
 }
 
 function dispatchQuery(
   tables: ReadMeter,
   query: Query,
-  { granted, caller, wallTimeMs, elapsedMs }: QueryContext & { readonly granted: Permissions },
+  granted: Permissions,
+  { caller, wallTimeMs, elapsedMs }: QueryContext,
 ): Result<QueryResults[Query["kind"]], QueryError> {
   const applied = readMeta(tables);
   // Only the log's time decides what has expired. The remaining time shown also counts the real

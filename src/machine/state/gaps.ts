@@ -29,12 +29,13 @@ export class Gaps {
 
   /** Call it when a row has been deleted. `hidesRow` is false if it never reached a checkpoint. */
   deleted(key: string, { hidesRow }: { readonly hidesRow: boolean }): void {
-    const before = this.#lastBelow(keyAfter(key));
+    const next = keyAfter(key);
+    const before = this.#lastBelow(next);
     if (before !== undefined && endsAfter(before, key)) return;
     const from = before?.below === key ? before.from : hidesRow ? key : undefined;
     if (from === undefined) return;
 
-    const after = this.#gaps.get(keyAfter(key)) ?? this.#gapUpToNextRow(key);
+    const after = this.#gaps.get(next) ?? this.#gapUpToNextRow(next);
     this.#gaps.delete(after.from);
     this.#gaps.set(from, gapOf(from, after.below));
   }
@@ -78,9 +79,8 @@ export class Gaps {
     return reverse ? parts.reverse() : parts;
   }
 
-  /** The gap between `key` and the next row. One that is already known there begins later. */
-  #gapUpToNextRow(key: string): Gap {
-    const from = keyAfter(key);
+  /** The gap between `from` and the next row. One that is already known there begins later. */
+  #gapUpToNextRow(from: string): Gap {
     const next = this.#seek(from);
     const start = this.#gaps.firstKey(from);
     const isKnown = start !== undefined && (next === undefined || compareKeys(start, next) <= 0);

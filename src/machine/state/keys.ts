@@ -42,13 +42,13 @@ function fixed(value: number): string {
  * without hashing it again.
  */
 function cachedFixed(): (value: number) => string {
-  let [newer, older] = [
-    { value: -1, text: "" },
-    { value: -1, text: "" },
-  ];
+  let newer = { value: -1, text: "" };
+  let older = newer;
   return (value) => {
-    if (value !== newer.value)
-      [newer, older] = [value === older.value ? older : { value, text: fixed(value) }, newer];
+    if (value === newer.value) return newer.text;
+    const found = value === older.value ? older : { value, text: fixed(value) };
+    older = newer;
+    newer = found;
     return newer.text;
   };
 }

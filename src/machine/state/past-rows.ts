@@ -17,7 +17,7 @@ import {
 
 /** The tables that a view shows. */
 type ViewedName = "leases" | "holdings" | "locks" | "waiters";
-export const viewedNames: ReadonlySet<TableName> = new Set([
+const viewedNames: ReadonlySet<TableName> = new Set([
   "leases",
   "holdings",
   "locks",

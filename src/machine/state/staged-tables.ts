@@ -17,7 +17,7 @@ import { CachedTables } from "./cached-tables.ts";
 import { Gaps } from "./gaps.ts";
 import { keyAfter } from "./keys.ts";
 import { OrderedMap } from "./ordered-map.ts";
-import { PastRows, type PastView, viewedNames } from "./past-rows.ts";
+import { PastRows, type PastView } from "./past-rows.ts";
 import { RequestIds } from "./request-ids.ts";
 import {
   compareKeys,
@@ -33,7 +33,7 @@ import {
 /** The last write of a key in one layer. Without a `record`, it is a tombstone. */
 type StagedRow<Name extends TableName> = {
   readonly key: string;
-  readonly record: Tables[Name] | undefined;
+  record: Tables[Name] | undefined;
   /** The key did not exist when this layer began, so deleting it needs no tombstone. */
   readonly isNew: boolean;
 };
@@ -112,15 +112,15 @@ export class StagedTables implements TableWriter {
   }
 
   put<Name extends TableName>(table: Name, key: string, record: Tables[Name]): void {
-    this.#stage(table, { key, record, isNew: false });
+    this.#stage(table, key, record, false);
   }
 
   insert<Name extends TableName>(table: Name, key: string, record: Tables[Name]): void {
-    this.#stage(table, { key, record, isNew: true });
+    this.#stage(table, key, record, true);
   }
 
   delete(table: TableName, key: string): void {
-    this.#stage(table, { key, record: undefined, isNew: false });
+    this.#stage(table, key, undefined, false);
   }
 
   /** Whether `freeze` would return any writes. */
@@ -218,30 +218,35 @@ export class StagedTables implements TableWriter {
     this.#accumulatedWrites = 0;
   }
 
-  #stage<Name extends TableName>(table: Name, row: StagedRow<Name>): void {
-    const { key, record } = row;
-    if (viewedNames.has(table)) this.#past.beforeWrite(table, key);
+  #stage<Name extends TableName>(
+    table: Name,
+    key: string,
+    record: Tables[Name] | undefined,
+    isNew: boolean,
+  ): void {
+    this.#past.beforeWrite(table, key);
     const rows = this.#accumulating[table];
     const before = rows.get(key);
+    const mayBeInGap = before?.record === undefined;
     const weight = table === "leases" || table === "deadlines" ? leaseRowWeight : 1;
     this.#accumulatedWrites += 1;
     // Other records have no part that could be large.
     if (record !== undefined && (table === "config" || table === "history"))
       this.#accumulatedBytes += valueBytesOf(record as Tables["config"]);
     if (before === undefined) {
-      rows.set(key, row);
+      rows.set(key, { key, record, isNew });
       this.#accumulatedRows += weight;
     } else if (before.isNew && record === undefined) {
       rows.delete(key);
       this.#accumulatedRows -= weight;
     } else {
       // Only the key's first write in this layer knows whether the key existed before.
-      rows.set(key, before.isNew === row.isNew ? row : { key, record, isNew: before.isNew });
+      before.record = record;
     }
     if (record === undefined) {
       const hidesRow = before?.isNew !== true || this.#inFlight?.[table].get(key) !== undefined;
       this.#gaps[table].deleted(key, { hidesRow });
-    } else if (before?.record === undefined) this.#gaps[table].inserted(key);
+    } else if (mayBeInGap) this.#gaps[table].inserted(key);
   }
 
   /** The first staged rows of a range that has no gap, in its direction, both layers merged. */

@@ -56,7 +56,7 @@ export class Selections {
   /** Drops the cached reads, which are outdated and would keep old batches in memory. */
   forgetReads(): void {
     for (const selection of this.#withRead) selection.lastRead = null;
-    this.#withRead.length = 0;
+    if (this.#withRead.length > 0) this.#withRead.length = 0;
   }
 }
 
