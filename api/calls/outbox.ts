@@ -43,8 +43,10 @@ export class Outbox {
 
   answer(id: number, { status, body }: Reply, notifies = false): void {
     const flag = notifies ? '"notifies":true,' : "";
-    const text = `{"id":${id},${flag}"status":${status},"body":${String(body)}}`;
-    const bytes = Buffer.byteLength(text) + 1;
+    const json = String(body);
+    const text = `{"id":${id},${flag}"status":${status},"body":${json}}`;
+    // All but the body is ASCII. Measuring the whole text would make V8 copy it.
+    const bytes = text.length - json.length + Buffer.byteLength(json) + 1;
     const last = this.#messages.at(-1);
     if (last === undefined) this.#window = this.#currentWindow();
     if (last === undefined || last.bytes + bytes > this.#context.limits.calls.answerBytesMax)
@@ -80,7 +82,7 @@ export class Outbox {
       writer.sendRequested("answers", `{${head},"answers":[${answers}]}`);
     for (const name of this.#changedJobs)
       writer.sendRequested("job:changed", JSON.stringify({ name }));
-    this.#changedJobs.clear();
+    if (this.#changedJobs.size > 0) this.#changedJobs.clear();
   }
 
   #added(bytes: number): void {

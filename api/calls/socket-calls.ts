@@ -241,21 +241,23 @@ class SocketCalls implements CallSession {
   #start(calls: readonly Pending[], caller: Caller): void {
     const { shedding } = this.#context;
     const isShed = shedding.isShedding();
+    const share = Math.min(1, calls.length * callShare);
     let leave: Release | undefined;
     let running = 0;
-    for (const pending of calls) {
-      const isLoad = !isShed && pending.kind !== "longPoll";
-      if (isLoad && running++ === 0) leave = shedding.enter(Math.min(1, calls.length * callShare));
-      this.#execute(pending, caller, isShed)
-        .then((result) => {
-          if (isLoad && --running === 0) leave?.();
-          this.#finish(pending, caller, result);
-        })
-        .catch(this.#socket.failed);
-    }
+    calls.forEach(async (pending) => {
+      try {
+        const isLoad = !isShed && pending.kind !== "longPoll";
+        if (isLoad && running++ === 0) leave = shedding.enter(share);
+        const result = await this.#execute(pending, caller, isShed);
+        if (isLoad && --running === 0) leave?.();
+        this.#finish(pending, caller, result);
+      } catch (error) {
+        this.#socket.failed(error);
+      }
+    });
   }
 
-  async #execute(pending: Pending, caller: Caller, isShed: boolean): Promise<RouteResult> {
+  #execute(pending: Pending, caller: Caller, isShed: boolean): RouteResult | Promise<RouteResult> {
     const { call, poll, job } = pending;
     const { holdMs = 0 } = call;
     const { operation } = call.operation;
@@ -268,7 +270,7 @@ class SocketCalls implements CallSession {
     const hasValues = operation === "putConfig" || operation === "runTransaction";
     const delayWithinMs = hasValues ? undefined : timeoutMs;
     const rejection = rejectionOf({ operation, caller, isShed, delayWithinMs }, this.#context);
-    if (rejection !== undefined) return err(await rejection);
+    if (rejection !== undefined) return rejection.then(err);
 
     if (registersLease(call) && !this.#isClosed) this.#socket.notices.prepare(this.#noticeSink);
     const options = {

@@ -31,20 +31,19 @@ export type AcquireRequest = {
   readonly names?: readonly string[];
 };
 
-/**
- * Executes an acquire whose client expects 202 at any time. One that does not wait passes
- * `neverAborted` as its signal.
- */
+/** Executes an acquire whose client expects 202 at any time. By default it does not long-poll. */
 export async function acquire(
   request: AcquireRequest,
-  write: WriteOptions & { readonly holdMs: number; readonly signal: AbortSignal },
+  write: WriteOptions,
   context: RouteContext,
+  { holdMs, signal } = { holdMs: 0, signal: neverAborted },
 ): Promise<RouteResult> {
   const command = acquireCommandOf(request);
   if (!command.ok) return command;
   // After a 202, the client continues to wait by retrying the request, so the request needs an id.
   const requestId = write.requestId ?? context.ports.newId();
-  const acquired = await context.service.acquire(command.value, { ...write, requestId });
+  const options = extended(write, { requestId, holdMs, signal });
+  const acquired = await context.service.acquire(command.value, options);
   return acquired.ok
     ? acquiredJson(request, acquired.value, requestId, context)
     : fail(acquired.error, context);
@@ -67,8 +66,7 @@ export async function acquireOrPoll(
   const poll = longPollOf(query, context.limits);
   if (!poll.ok) return poll;
   const { waitMs = 0 } = request.body;
-  if (waitMs === 0 && poll.value.kind !== "untilDone")
-    return acquire(request, extended(write, { holdMs: 0, signal: neverAborted }), context);
+  if (waitMs === 0 && poll.value.kind !== "untilDone") return acquire(request, write, context);
 
   const signal = options.signal();
   if (poll.value.kind !== "short")
@@ -76,7 +74,7 @@ export async function acquireOrPoll(
   const slot = context.waiters.tryAcquire(write.caller);
   if (!slot.ok) return err(tooManyOpen(slot.error));
   const { holdMs } = poll.value;
-  return acquire(request, extended(write, { holdMs, signal }), context).finally(slot.value);
+  return acquire(request, write, context, { holdMs, signal }).finally(slot.value);
 }
 
 /** A wait that fits into its poll ends with `wait_timeout`, which takes a moment to commit. */

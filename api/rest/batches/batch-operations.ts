@@ -29,7 +29,6 @@ import {
   jsonText,
   type NamedWrite,
   namedWriteOptionsOf,
-  neverAborted,
   type RouteResult,
   timeLeft,
 } from "../../operations/handler.ts";
@@ -216,7 +215,7 @@ function acquireLock(
   context: OperationContext,
 ): Promise<RouteResult> {
   return poll === undefined
-    ? acquire(request, extended(write, { holdMs: 0, signal: neverAborted }), context)
+    ? acquire(request, write, context)
     : acquireOrPoll(request, { query: poll, write, signal: () => poll.signal }, context);
 }
 
@@ -240,8 +239,13 @@ function putEntry(
 ): Promise<RouteResult> {
   const version = versionOf(operation, context);
   if (!version.ok) return Promise.resolve(version);
-  const entry = extended(version.value, conditionsOf(operation));
-  return writeEntry(entry, keyWriteOptionsOf(operation, call), context);
+  const { key, value, contentType, leaseId, comment } = version.value;
+  const conditions = conditionsOf(operation);
+  return writeEntry(
+    { kind: "configPut", key, value, contentType, leaseId, author: null, comment, ...conditions },
+    keyWriteOptionsOf(operation, call),
+    context,
+  );
 }
 
 function conditionsOf({ expect, guard }: Pick<Schemas["PutConfigOperation"], "expect" | "guard">) {

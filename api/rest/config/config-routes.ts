@@ -37,7 +37,7 @@ import { conditionsOf, writeConditionally } from "../preconditions.ts";
 import type { Exchange, Router } from "../router.ts";
 import { awaitChange, type WaitContext } from "./key-wait.ts";
 import { referenceWarnings } from "./reference-warnings.ts";
-import { canBeStaged, checkValue, decodeComment, valueSize, type WrittenEntry } from "./values.ts";
+import { canBeStaged, checkValue, decodeComment, type Put, valueSize } from "./values.ts";
 
 /** Get and put are bound first, because they are the most frequent. */
 export function bindConfigRoutes(router: Router, context: WaitContext): void {
@@ -184,11 +184,13 @@ function putConfig(
   return writeConditionally(exchange, (precondition) =>
     writeEntry(
       {
+        kind: "configPut",
         key: path.key,
         value: bytes,
         contentType: contentType.value,
         precondition,
         leaseId: leaseId.value,
+        author: null,
         comment: comment.value,
         ...guard.value,
       },
@@ -277,16 +279,13 @@ async function ruledPrefixesFor(options: ReadOptions, { service }: RouteContext)
 
 /** Executes a put. Batches and rollbacks share it. */
 export async function writeEntry(
-  entry: WrittenEntry,
+  put: Put,
   options: WriteOptions,
   context: RouteContext,
 ): Promise<RouteResult> {
-  const written = await context.service.execute<"configPut">(
-    { kind: "configPut", ...entry, author: null },
-    options,
-  );
+  const written = await context.service.execute<"configPut">(put, options);
   if (!written.ok) return fail(written.error, context);
-  return writtenJson(entry.key, written.value);
+  return writtenJson(put.key, written.value);
 }
 
 /** The response to a write. It is formatted by hand, because this is the hot path. */

@@ -185,7 +185,7 @@ async function rollback(
   const { value, contentType } = old.value;
   const entry = { key, value, contentType, leaseId: null, comment: comment.value };
   return writeConditionally({ headers: exchange.headers, expect: body.expect }, (precondition) =>
-    writeEntry({ ...entry, precondition }, call.writes(), context),
+    writeEntry({ kind: "configPut", ...entry, precondition, author: null }, call.writes(), context),
   );
 }
 

@@ -35,11 +35,7 @@ export function canBeStaged(key: string): boolean {
   return !key.startsWith(stagedRoot) && Buffer.byteLength(stagedRoot + key) <= nameBytesMax;
 }
 
-/** The validated fields of a put. */
-export type WrittenEntry = Omit<
-  Extract<CommandBody, { readonly kind: "configPut" }>,
-  "kind" | "author"
->;
+export type Put = Extract<CommandBody, { readonly kind: "configPut" }>;
 
 /** The commonly used subset of the media type grammar (RFC 9110 §8.3.1). */
 const contentTypeGrammar = /^[\w!#$&^.+-]{1,100}\/[\w!#$&^.+-]{1,100}([ \t]*;[\x20-\x7e]{0,250})?$/;
@@ -110,7 +106,7 @@ export type JsonVersion = Pick<
 export function versionOf(
   put: JsonVersion,
   context: RouteContext,
-): Result<Omit<WrittenEntry, "precondition">, Problem> {
+): Result<Pick<Put, "key" | "value" | "contentType" | "leaseId" | "comment">, Problem> {
   const { key } = put;
   // Trimmed like a header, so that a put has the same fingerprint in a batch as alone, and the type
   // is a valid response header.
