@@ -69,7 +69,7 @@ export async function createApiServer(options: ApiServerOptions): Promise<ApiSer
   const gateway = createWatchGateway(context);
   const checkHead = (request: IncomingMessage) =>
     excess.problemOf(request.socket) ?? api.checkHead(request);
-  acceptUpgrades(server, { context, gateway, checkHead, readThrottle });
+  acceptUpgrades(server, { context, gateway, checkHead, readThrottle, excess });
   const handshakes = enableTls(server, options.tls, context);
   paceAccepts(server, { scheduler, limiter, handshakes, newcomers });
   const address = await listen(server, options.listen).catch((error: unknown) => {

@@ -6748,8 +6748,14 @@ components:
               kind: { type: string, enum: [voter, learner, leaving] }
               apiUrl: { type: string }
               status:
-                description: Null if the node does not respond, or if the server at its address is not a node of this cluster.
+                description: Null if the node does not respond or rejects the request, or if the server at its address is not a node of this cluster.
                 oneOf: [{ $ref: "#/components/schemas/ClusterStatus" }, { type: "null" }]
+              limit:
+                description: The limit at which the node rejected the request, such as `connections`. Such a node is running. Releases up to 0.7.0 omit it.
+                type: object
+                properties:
+                  name: { type: string }
+                  max: { type: number }
     ClusterStatus:
       type: object
       required: [clusterId, storeId, nodeId, role, term, leaderId, commitIndex, appliedIndex, firstIndex, lastIndex, revision, compactRevision, clusterTimeMs, clusterVersion, stateBytes, stateBytesMax, quarantined, joint, members, removed, snapshotsSending, snapshotReceiving, pendingProposals, pendingReads, watches, certificateDaysLeft]

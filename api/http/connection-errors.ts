@@ -35,7 +35,6 @@ export function handleConnectionErrors(
   const countClosed = (): void => {
     connections -= 1;
   };
-  let overLimit = 0;
   let dropped = 0;
   server.maxConnections = limits.connectionsMax + spareSockets;
   server.on("drop", () => {
@@ -43,7 +42,7 @@ export function handleConnectionErrors(
   });
   metrics.add({ name: "keyhold_connections", value: () => connections });
   metrics.add({ name: "keyhold_connections_max", value: () => limits.connectionsMax });
-  metrics.add({ name: "keyhold_connections_over_limit_total", value: () => overLimit });
+  metrics.add({ name: "keyhold_connections_over_limit_total", value: () => excess.total });
   metrics.add({ name: "keyhold_connections_dropped", value: () => dropped });
   server.on("connection", (socket) => {
     connections += 1;
@@ -52,7 +51,6 @@ export function handleConnectionErrors(
     // each other out.
     const exceeded = limiter.admit(socket);
     if (exceeded === null) return;
-    overLimit += 1;
     excess.add(socket, serviceProblem(exceeded));
   });
   server.on("upgrade", (_request, socket) => limiter.upgraded(socket));

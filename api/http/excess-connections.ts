@@ -24,12 +24,24 @@ export class ExcessConnections {
   readonly #parts: Parts;
   /** With the error for the exceeded limit, oldest first. */
   readonly #sockets = new Map<Duplex, Problem>();
+  #total = 0;
 
   constructor(parts: Parts) {
     this.#parts = parts;
   }
 
+  /** How many connections have been over a limit so far. */
+  get total(): number {
+    return this.#total;
+  }
+
+  /** Counts a connection that its caller rejects itself. */
+  countRejected(): void {
+    this.#total += 1;
+  }
+
   add(socket: Duplex, problem: Problem): void {
+    this.#total += 1;
     if (this.#sockets.size >= excessMax) this.#closeOne();
     this.#sockets.set(socket, problem);
     socket.once("close", () => this.#sockets.delete(socket));

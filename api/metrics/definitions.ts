@@ -68,7 +68,7 @@ export const metricGroups = {
     keyhold_connections: gauge("Open client connections"),
     keyhold_connections_max: gauge("The connection limit"),
     keyhold_connections_over_limit_total: counter(
-      "Connections over the node's or an address's limit",
+      "Connections over the limit of the node, of an address, or on Socket.IO clients",
     ),
     keyhold_connections_dropped: counter("Client connections closed without a response"),
     keyhold_tls_waiting: gauge("Client connections that have not completed the TLS handshake"),

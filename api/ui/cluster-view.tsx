@@ -6,7 +6,7 @@ import { Doctor } from "./admin/doctor.tsx";
 import { Members } from "./admin/members.tsx";
 import { base, followRates, history, nodes } from "./cluster.ts";
 import { Loading } from "./design/labels.tsx";
-import { healthOf, leaderOf, type NodeView } from "./health.ts";
+import { healthOf, isUnreachable, leaderOf, type NodeView } from "./health.ts";
 import { EquivalentCommands } from "./parts.tsx";
 import { token } from "./session.ts";
 import { Sparkline } from "./sparkline.tsx";
@@ -15,7 +15,8 @@ export function ClusterView() {
   const { tone, headline, advice } = healthOf(nodes.value);
   const rates = history.value;
   const statuses = nodes.value.flatMap(({ status }) => status ?? []);
-  const view = statuses[0] && viewFrom(statuses[0], statuses);
+  const limits = new Map(nodes.value.map(({ apiUrl, limit }) => [apiUrl, limit]));
+  const view = statuses[0] && viewFrom(statuses[0], statuses, undefined, limits);
   useEffect(followRates, []);
   if (nodes.value.length === 0) return <Loading />;
   return (
@@ -55,8 +56,8 @@ export function ClusterView() {
   );
 }
 
-function roleOf({ kind, status }: NodeView): string {
-  if (status === null) return "unreachable";
+function roleOf({ kind, status, limit }: NodeView): string {
+  if (status === null) return limit ? "overloaded" : "unreachable";
   if (status.quarantined || status.diverged) return "recovering";
   if (status.role === "leader") return "leader";
   if (kind !== "voter") return kind;
@@ -85,7 +86,7 @@ function Picture({ nodes }: { readonly nodes: readonly NodeView[] }) {
           .filter((position) => position !== center)
           .map(({ node, x, y }) => (
             <line
-              class={node.status === null ? "cut" : "link"}
+              class={isUnreachable(node) ? "cut" : "link"}
               x1={center.x}
               y1={center.y}
               x2={x}

@@ -2,6 +2,7 @@
 import { signal } from "@preact/signals";
 import { type ClusterNodes, createClient } from "../../openapi/client/index.ts";
 import { jsonAsWritten } from "../../src/base/exact-json.ts";
+import { limitIn, limitText } from "../../src/base/reached-limit.ts";
 import { foreground } from "./foreground.ts";
 import type { NodeView } from "./health.ts";
 import { type Rates, ratesBetween, type Sample, sampleOf } from "./rates.ts";
@@ -21,6 +22,8 @@ export const client = createClient({
 export const nodes = signal<readonly NodeView[]>([]);
 /** Whether the node that served this page responds. */
 export const isReached = signal(true);
+/** Names the limit at which that node rejected the last poll. */
+export const limitNotice = signal<string | undefined>(undefined);
 /** The number of open watches that may be missing changes. */
 export const watchesAway = signal(0);
 /** The number of watches and polls that have not caught up since the tab was hidden. */
@@ -61,9 +64,12 @@ export async function readJson<Value>(path: string): Promise<Value | undefined> 
     // An error that is not JSON comes from a proxy.
     const body = await response.json();
     isReached.value = true;
+    const limit = limitIn(body);
+    limitNotice.value = limit && limitText("The node that served this page", limit);
     return response.ok ? (body as Value) : undefined;
   } catch {
     isReached.value = false;
+    limitNotice.value = undefined;
     return undefined;
   }
 }

@@ -167,6 +167,7 @@ function Comparison(props: {
         <SaveDialog
           changes={changes.filter((change) => chosen.has(change))}
           skipsPending
+          copy={{ source, target }}
           onDone={onDone}
           onCancel={() => setConfirming(false)}
         />

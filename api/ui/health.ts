@@ -1,8 +1,14 @@
 // Summarizes a cluster: how many failures it tolerates, and what to do.
 import type { ClusterNodes } from "../../openapi/client/index.ts";
-import { isReady, notReadyAmong, notReadyText } from "../../src/isomorphic/doctor/readiness.ts";
+import { limitText } from "../../src/base/reached-limit.ts";
+import {
+  followedAmong,
+  isReady,
+  notReadyAmong,
+  notReadyText,
+} from "../../src/isomorphic/doctor/readiness.ts";
 
-/** A member and its own status, which is null if it does not respond. */
+/** A member and its own status, which is null if it does not respond or is at a limit. */
 export type NodeView = ClusterNodes["nodes"][number];
 
 export type Health = {
@@ -11,9 +17,18 @@ export type Health = {
   readonly advice: string;
 };
 
-/** Of the nodes that claim leadership, returns the one with the highest term. */
+export function isUnreachable({ status, limit }: NodeView): boolean {
+  return status === null && limit === undefined;
+}
+
+/** The node that claims leadership in the highest term, or else the one at a limit that has followers. */
 export function leaderOf(nodes: readonly NodeView[]): NodeView | undefined {
   const leaders = nodes.filter(({ status }) => status?.role === "leader");
+  if (leaders.length === 0)
+    return followedAmong(
+      nodes.filter(({ limit }) => limit),
+      nodes.flatMap(({ status }) => status ?? []),
+    );
   return leaders.reduce<NodeView | undefined>(
     (best, node) => ((node.status?.term ?? 0) > (best?.status?.term ?? -1) ? node : best),
     undefined,
@@ -21,13 +36,23 @@ export function leaderOf(nodes: readonly NodeView[]): NodeView | undefined {
 }
 
 export function healthOf(nodes: readonly NodeView[]): Health {
+  const health = quorumHealthOf(nodes);
+  const limits = nodes.flatMap(({ id, limit }) => (limit ? `${limitText(id, limit)}.` : []));
+  if (limits.length === 0) return health;
+  const advice = [...limits, health.advice].join(" ");
+  return health.tone === "good"
+    ? { tone: "warn", headline: "Not every node accepts requests", advice }
+    : { ...health, advice };
+}
+
+function quorumHealthOf(nodes: readonly NodeView[]): Health {
   const voters = nodes.filter(({ kind }) => kind === "voter");
   const leader = leaderOf(nodes);
   const partitioned =
     leader === undefined ? [] : voters.filter(({ status }) => status?.leaderId === null);
   // A quarantined node does not vote.
   const available = voters.filter(
-    (node) => node.status !== null && !node.status.quarantined && !partitioned.includes(node),
+    (node) => !isUnreachable(node) && !node.status?.quarantined && !partitioned.includes(node),
   );
   const missing = listed(voters.filter((node) => !available.includes(node)).map(({ id }) => id));
   const start = `${partitioned.length > 0 ? "Start or reconnect" : "Start"} ${missing}`;
@@ -48,7 +73,7 @@ export function healthOf(nodes: readonly NodeView[]): Health {
     .join(" ");
   if (!statuses.some(isReady))
     return { tone: "bad", headline: "No node is ready", advice: reasons };
-  const leads = `${leader.id} is the leader in term ${leader.status?.term ?? 0}.`;
+  const leads = `${leader.id} is the leader${leader.status ? ` in term ${leader.status.term}` : ""}.`;
   if (voters.length === 1) {
     return {
       tone: "good",

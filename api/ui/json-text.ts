@@ -1,4 +1,5 @@
 // Pretty-prints JSON without parsing its values, so that numbers keep all their digits.
+import { parsedDepthMax } from "../../src/base/exact-json.ts";
 
 export type Token = {
   readonly kind: "name" | "text" | "number" | "word" | "mark" | "space";
@@ -8,7 +9,7 @@ export type Token = {
 const pieces = /"(?:[^"\\]|\\.)*"|[{}[\],:]|[^\s{}[\],:"]+/g;
 const lineMax = 72;
 
-/** Tokenizes and indents `json`, which must be valid. Short arrays and objects stay on one line. */
+/** Tokenizes and indents `json`, which must be valid. Short or very deep parts stay on one line. */
 export function tokensOf(json: string): readonly Token[] {
   const found = json.match(pieces) ?? [];
   const tokens: Token[] = [];
@@ -18,6 +19,11 @@ export function tokensOf(json: string): readonly Token[] {
   const value = (indent: string): void => {
     const piece = found[at++] ?? "";
     if (piece !== "{" && piece !== "[") return void tokens.push(tokenOf(piece));
+    if (indent.length === 2 * parsedDepthMax) {
+      const start = at - 1;
+      at = nestedEnd(found, start);
+      return void tokens.push({ kind: "mark", text: found.slice(start, at).join("") });
+    }
     const close = piece === "{" ? "}" : "]";
     tokens.push({ kind: "mark", text: piece });
     const isShort = isOneLine(found, at - 1);
@@ -61,6 +67,16 @@ export function isJson(text: string): boolean {
   } catch {
     return false;
   }
+}
+
+/** The position after the array or object at `start`. */
+function nestedEnd(found: readonly string[], start: number): number {
+  let at = start + 1;
+  for (let depth = 1; depth > 0 && at < found.length; at++) {
+    if (found[at] === "{" || found[at] === "[") depth += 1;
+    else if (found[at] === "}" || found[at] === "]") depth -= 1;
+  }
+  return at;
 }
 
 /** Whether the array or object at `start` has no nesting and fits on one line. */

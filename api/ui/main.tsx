@@ -4,6 +4,7 @@ import { effect, signal } from "@preact/signals";
 import { render } from "preact";
 import {
   isReached,
+  limitNotice,
   nodes,
   pageOn,
   refreshNodes,
@@ -15,7 +16,7 @@ import { Loading } from "./design/labels.tsx";
 import { lazy } from "./design/lazy.tsx";
 import { mayRead, refreshSelf, viewDenial } from "./design/permitted.tsx";
 import { refreshSensitive } from "./design/sensitive.tsx";
-import { leaderOf } from "./health.ts";
+import { isUnreachable, leaderOf } from "./health.ts";
 import { Navigation, refreshWaiting, shortcuts, titleOf } from "./navigation.tsx";
 import { Confirm, Empty } from "./parts.tsx";
 import {
@@ -65,7 +66,8 @@ function Page() {
       </p>
       <CatchingUp />
       <main id="main" tabIndex={-1}>
-        {(!isReached.value || watchesAway.value > 0) && !needsSignIn.value && <OutOfDate />}
+        {(!isReached.value || limitNotice.value !== undefined || watchesAway.value > 0) &&
+          !needsSignIn.value && <OutOfDate />}
         {isStarted.value && <SignInAgain />}
         <Content />
       </main>
@@ -111,10 +113,11 @@ function CatchingUp() {
 
 /** Links to the other nodes, which show the same cluster. */
 function OutOfDate() {
+  const state = isReached.value ? "not current" : "unreachable";
   return (
     <p class="problem" role="alert">
-      The node that served this page is {isReached.value ? "not current" : "unreachable"}. The data
-      shown may be stale.{" "}
+      {limitNotice.value ?? `The node that served this page is ${state}`}. The data shown may be
+      stale.{" "}
       {nodes.value.map(
         ({ id, apiUrl }) =>
           pageOn(apiUrl) && (
@@ -177,9 +180,7 @@ function announceChanges(): void {
   effect(() => {
     if (nodes.value.length === 0) return;
     const leader = leaderOf(nodes.value);
-    const away = nodes.value
-      .filter(({ status }) => status === null)
-      .map(({ id }) => `${id} is unreachable.`);
+    const away = nodes.value.filter(isUnreachable).map(({ id }) => `${id} is unreachable.`);
     const now = [
       leader === undefined ? "There is no leader." : `${leader.id} is the leader.`,
       ...away,

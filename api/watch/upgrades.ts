@@ -8,6 +8,7 @@ import type { ReadThrottle } from "../../src/flow/net/read-throttle.ts";
 import { limitWriteSize } from "../../src/security/tls/small-buffers.ts";
 import { invalidRequest, type Problem, problemReply, serviceProblem } from "../contract/problem.ts";
 import type { RouteContext, Shutdown } from "../http/context.ts";
+import type { ExcessConnections } from "../http/excess-connections.ts";
 import type { AppResponse } from "../http/native-classes.ts";
 import type { WatchGateway } from "./watch-gateway.ts";
 
@@ -27,6 +28,7 @@ export type UpgradeOptions = {
    */
   readonly checkHead: (request: IncomingMessage) => Problem | null;
   readonly readThrottle: ReadThrottle<AppResponse>;
+  readonly excess: Pick<ExcessConnections, "countRejected">;
 };
 
 /**
@@ -38,7 +40,7 @@ export function acceptUpgrades(server: Server, options: UpgradeOptions): void {
   server.on("upgrade", (request: IncomingMessage, socket: Duplex, head: Buffer) => {
     const ignore = (): void => undefined;
     socket.on("error", ignore);
-    const problem = checkHead(request) ?? checkHandshake(request, context, gateway);
+    const problem = checkHead(request) ?? checkHandshake(request, options);
     if (problem !== null) {
       readThrottle.discard(socket);
       context.responder.sendRaw(socket, problemReply(problem), request);
@@ -54,8 +56,7 @@ export function acceptUpgrades(server: Server, options: UpgradeOptions): void {
 
 function checkHandshake(
   request: IncomingMessage,
-  context: Context,
-  gateway: WatchGateway,
+  { context, gateway, excess }: UpgradeOptions,
 ): Problem | null {
   const url = request.url ?? "";
   const query = new URLSearchParams(url.slice(url.indexOf("?") + 1));
@@ -80,7 +81,7 @@ function checkHandshake(
   }
   if (context.closing()) return serviceProblem({ kind: "shuttingDown" });
   const { socketsMax } = context.limits.watch;
-  if (gateway.socketCount() >= socketsMax)
-    return serviceProblem({ kind: "overloaded", limit: "sockets", max: socketsMax });
-  return null;
+  if (gateway.socketCount() < socketsMax) return null;
+  excess.countRejected();
+  return serviceProblem({ kind: "overloaded", limit: "sockets", max: socketsMax });
 }

@@ -4022,8 +4022,13 @@ export interface components {
                 /** @enum {string} */
                 readonly kind: "voter" | "learner" | "leaving";
                 readonly apiUrl: string;
-                /** @description Null if the node does not respond, or if the server at its address is not a node of this cluster. */
+                /** @description Null if the node does not respond or rejects the request, or if the server at its address is not a node of this cluster. */
                 readonly status: components["schemas"]["ClusterStatus"] | null;
+                /** @description The limit at which the node rejected the request, such as `connections`. Such a node is running. Releases up to 0.7.0 omit it. */
+                readonly limit?: {
+                    readonly name?: string;
+                    readonly max?: number;
+                };
             }[];
         };
         /**

@@ -19,12 +19,21 @@ export class ExactNumber {
   }
 }
 
+/**
+ * The source text, without white space, of an array or object that lies inside `parsedDepthMax`
+ * others. Like an exact number, it is a leaf that is written back as it was read.
+ */
+export class DeepJson extends ExactNumber {}
+
+/** A stored value can have any depth, and code that recurses into it would overflow the stack. */
+export const parsedDepthMax = 128;
+
 /** A replacement for `JSON`. It is almost as fast unless the text has an inexact number. */
 export const exactJson = { parse, stringify };
 
 /**
  * Like `exactJson`, and also keeps the spelling of numbers such as 1.10 or 1e3. It is slower, so
- * nodes use it only for small values.
+ * nodes use it only for small values. It returns the deepest parts of a value as `DeepJson`.
  */
 export const jsonAsWritten = { parse: parseAsWritten, stringify };
 
@@ -38,7 +47,7 @@ export function numberAsWritten(text: string): number | ExactNumber {
 
 function parseAsWritten(text: string): unknown {
   const parsed: unknown = JSON.parse(text);
-  const marked = withMarks(text, Number.POSITIVE_INFINITY, isCanonical);
+  const marked = withMarks(text, Number.POSITIVE_INFINITY, isCanonical, parsedDepthMax);
   return marked.kind === "marked" ? unmarked(JSON.parse(marked.text)) : parsed;
 }
 
@@ -187,12 +196,18 @@ type Marked =
 /**
  * Replaces each number that is not plain with a marked string. It scans the characters once,
  * because the text is untrusted, and running a regular expression on every number of a MiB blocks
- * the event loop for about 250 ms.
+ * the event loop for about 250 ms. It does the same to what is nested beyond `depthMax`.
  */
-function withMarks(text: string, itemsMax: number, isPlain: (number: string) => boolean): Marked {
+function withMarks(
+  text: string,
+  itemsMax: number,
+  isPlain: (number: string) => boolean,
+  depthMax = Number.POSITIVE_INFINITY,
+): Marked {
   let marked = "";
   let copied = 0;
   let items = 0;
+  let depth = 0;
   let isExact = true;
   for (let at = 0, end = 0; at < text.length; at = end) {
     const first = text.charAt(at);
@@ -202,7 +217,18 @@ function withMarks(text: string, itemsMax: number, isPlain: (number: string) => 
         : first === "-" || isDigit(first)
           ? numberEnd(text, at)
           : at + 1;
-    if (first === "," || first === "[" || first === "{") items += 1;
+    const opens = first === "[" || first === "{";
+    if (opens && depth === depthMax) {
+      const nested = compactNested(text, at);
+      marked += text.slice(copied, at) + JSON.stringify(mark + nested.text);
+      end = nested.end;
+      copied = end;
+      isExact = false;
+    } else if (opens) {
+      items += 1;
+      depth += 1;
+    } else if (first === ",") items += 1;
+    else if (first === "]" || first === "}") depth -= 1;
     else if (first === '"' && text.startsWith(writtenMark, at) && !isName(text, end)) {
       marked += text.slice(copied, at) + writtenMark;
       copied = at + 1;
@@ -214,6 +240,26 @@ function withMarks(text: string, itemsMax: number, isPlain: (number: string) => 
     if (!isExact && items > itemsMax) return { kind: "tooMany" };
   }
   return isExact ? { kind: "exact" } : { kind: "marked", text: marked + text.slice(copied) };
+}
+
+/** The array or object that begins at `start`, without white space, and the position after it. */
+function compactNested(
+  json: string,
+  start: number,
+): { readonly text: string; readonly end: number } {
+  let text = "";
+  let copied = start;
+  for (let at = start, depth = 0; ; at += 1) {
+    const character = json.charAt(at);
+    if (character === '"') at = stringEnd(json, at) - 1;
+    else if (character === "[" || character === "{") depth += 1;
+    else if (character === "]" || character === "}") depth -= 1;
+    else if (character <= " ") {
+      text += json.slice(copied, at);
+      copied = at + 1;
+    }
+    if (depth === 0) return { text: text + json.slice(copied, at + 1), end: at + 1 };
+  }
 }
 
 function stringEnd(text: string, start: number): number {
@@ -268,7 +314,10 @@ function stringify(value: unknown, replace?: Replace, indent = 0): string {
 function unmarked(value: unknown): unknown {
   if (typeof value === "string" && value.startsWith(mark)) {
     const rest = value.slice(mark.length);
-    return rest.startsWith(mark) ? rest : new ExactNumber(rest);
+    if (rest.startsWith(mark)) return rest;
+    return rest.startsWith("[") || rest.startsWith("{")
+      ? new DeepJson(rest)
+      : new ExactNumber(rest);
   }
   if (typeof value !== "object" || value === null) return value;
   if (Array.isArray(value)) {

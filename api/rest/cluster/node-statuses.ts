@@ -1,4 +1,6 @@
 // Collects the status of every member, for `GET /v1/cluster/nodes`.
+
+import { limitIn } from "../../../src/base/reached-limit.ts";
 import type { MemberStatus } from "../../../src/service/service.ts";
 import type { Schemas } from "../../contract/contract.ts";
 import { clusterShape, type NodeFacts } from "../../contract/wire-format.ts";
@@ -50,11 +52,15 @@ async function fetchAll(
   const own = clusterShape(context.service.status(), facts);
   const reports = context.service.status().members.map(async (member): Promise<MemberReport> => {
     const { id, kind, address } = member;
-    const status =
+    const found =
       id === own.nodeId
-        ? own
+        ? { status: own }
         : await fetchStatus(context, member, { clusterId: own.clusterId, credentials });
-    return { id, kind, apiUrl: address.apiUrl, status };
+    // An address that several members share says nothing about any one of them.
+    const isShared = own.members.some(
+      (other) => other.id !== id && other.apiUrl === address.apiUrl,
+    );
+    return { id, kind, apiUrl: address.apiUrl, ...(isShared ? { status: found.status } : found) };
   });
   return (await Promise.all(reports)).sort((a, b) => (a.id < b.id ? -1 : 1));
 }
@@ -63,9 +69,9 @@ async function fetchStatus(
   { ports }: RouteContext,
   { id, address, kind, version }: MemberStatus,
   { clusterId, credentials }: { readonly clusterId: string; readonly credentials: Credentials },
-): Promise<Schemas["ClusterStatus"] | null> {
+): Promise<Pick<MemberReport, "status" | "limit">> {
   // A learner's address is unverified until it has joined, so no token is sent there.
-  if (kind === "learner" && version === null) return null;
+  if (kind === "learner" && version === null) return { status: null };
   const call = {
     url: address.apiUrl,
     method: "GET",
@@ -74,12 +80,15 @@ async function fetchStatus(
     bytes: Buffer.alloc(0),
   };
   const response = await ports.callNode({ ...call, timeoutMs });
-  if (!response.ok || response.value.status !== 200) return null;
+  if (!response.ok) return { status: null };
   try {
-    const status = JSON.parse(response.value.body) as Schemas["ClusterStatus"];
-    return status.nodeId === id && status.clusterId === clusterId ? status : null;
+    const body: unknown = JSON.parse(response.value.body);
+    const limit = limitIn(body);
+    if (response.value.status !== 200) return { status: null, ...(limit && { limit }) };
+    const status = body as Schemas["ClusterStatus"];
+    return { status: status.nodeId === id && status.clusterId === clusterId ? status : null };
   } catch {
     // The server at that address is not a Keyhold node.
-    return null;
+    return { status: null };
   }
 }

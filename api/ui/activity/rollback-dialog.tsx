@@ -3,6 +3,7 @@ import type { LeftOut } from "../../../src/isomorphic/changes/left-out.ts";
 import type { Outcome } from "../changes/changes.ts";
 import { KeyDiff } from "../changes/diff.tsx";
 import { useParts } from "../changes/in-parts.tsx";
+import { LeaseWarnings } from "../changes/lease-warnings.tsx";
 import { LeftOutList, usePending } from "../changes/left-out.tsx";
 import { useRoute } from "../changes/protection.tsx";
 import { useResponse } from "../design/hooks.ts";
@@ -127,6 +128,7 @@ export function RollbackDialog(props: {
             <p class="notice caution">This cancels a rollout that is in progress.</p>
           )}
           <LeftOutList leftOut={plan?.leftOut ?? []} />
+          {plan?.leased && <LeaseWarnings keys={plan.leased.keys} others={plan.leased.notices} />}
           <Problem text={failure.text} />
         </>
       }
@@ -172,7 +174,7 @@ export function RollbackDialog(props: {
       )}
       {rollback !== undefined && planned === undefined && <Loading />}
       {planned?.ok === false && <Problem text={planned.error} />}
-      {keys.length === 0 && whole?.leftOut.length === 0 && (
+      {keys.length === 0 && whole?.leftOut.length === 0 && !whole.leased?.notices.length && (
         <p class="notice" role="status">
           There is nothing to change: {rollback?.path} is already as it was then.
         </p>

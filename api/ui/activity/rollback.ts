@@ -8,6 +8,10 @@ import {
   type RollbackPlan,
 } from "../../../src/isomorphic/changes/rollback.ts";
 import { expectationOf } from "../../../src/isomorphic/changes/writes.ts";
+import {
+  type SkippedLeases,
+  skippedLeases,
+} from "../../../src/isomorphic/notices/skipped-leases.ts";
 import { type Change, type Failure, failureOf, isSame, type Override } from "../changes/changes.ts";
 import { proposeOthers } from "../changes/left-out.tsx";
 import { client } from "../cluster.ts";
@@ -24,6 +28,7 @@ export type Rollback = {
 export type Plan = RollbackPlan & {
   /** If the plan needs parts, only the first. */
   readonly changes: readonly Change[];
+  readonly leased?: SkippedLeases;
 };
 
 const previewedMax = 10;
@@ -54,7 +59,7 @@ async function planPrefix({ path, to }: Rollback): Promise<Result<Plan, string>>
   const plan = planned.value;
   const changes = await changesOf(client, plan, plan.needsParts ? previewedMax : undefined);
   return changes.ok
-    ? ok({ ...plan, changes: changes.value })
+    ? ok({ ...plan, changes: changes.value, leased: await skippedLeases(client, path, plan) })
     : err(`Cannot roll back ${path}: ${changes.error.detail}`);
 }
 
@@ -79,7 +84,9 @@ async function planKey({ path: key, to }: Rollback): Promise<Result<Plan, string
   const before = current.value ?? undefined;
   const cancelsRollout =
     before?.rollout !== undefined && before.modRevision !== old.value.modRevision;
-  const isUnchanged = before !== undefined && isSame(before, old.value) && !cancelsRollout;
+  const dropsLease = Boolean(before?.leaseId) && old.value.leaseId === null;
+  const isUnchanged =
+    before !== undefined && isSame(before, old.value) && !cancelsRollout && !dropsLease;
   return ok({
     changes: isUnchanged ? [] : [{ key, before, after: old.value }],
     restored: isUnchanged ? [] : [key],

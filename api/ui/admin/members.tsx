@@ -2,6 +2,7 @@ import { useState } from "preact/hooks";
 import {
   type ClusterView,
   failuresLeft,
+  isUp,
   type MemberView,
 } from "../../../src/isomorphic/doctor/view.ts";
 import { client, pageOn } from "../cluster.ts";
@@ -102,11 +103,12 @@ function actionsOf({ id, kind }: MemberView, { leaderId, members, voters }: Clus
 }
 
 function Status({ member, isLeader }: { readonly member: MemberView; readonly isLeader: boolean }) {
-  const { kind, own, version, lagEntries } = member;
+  const { kind, own, limit, version, lagEntries } = member;
   return (
     <>
       {isLeader ? <Badge tone="good">leader</Badge> : <Badge>{kind}</Badge>}
-      {own === undefined && (
+      {limit && <Badge tone="warn">overloaded</Badge>}
+      {own === undefined && limit === undefined && (
         <Badge tone="bad">
           {kind === "learner" && version === null ? "not joined" : "unreachable"}
         </Badge>
@@ -298,7 +300,7 @@ function Consequence({
   );
   const left = failuresLeft({
     voters: voters.length,
-    votersUp: voters.filter(({ own, behind }) => own !== undefined && behind === undefined).length,
+    votersUp: voters.filter(isUp).length,
   });
   const tolerance =
     left < 0

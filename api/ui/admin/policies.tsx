@@ -2,6 +2,7 @@ import { useState } from "preact/hooks";
 import type { Policy, Policies as PolicyList } from "../../../openapi/generated/types.ts";
 import { policyRoot } from "../../../src/machine/rule-keys.ts";
 import { textOf } from "../changes/changes.ts";
+import { LeaseWarnings } from "../changes/lease-warnings.tsx";
 import { client } from "../cluster.ts";
 import { Badge } from "../design/labels.tsx";
 import { self } from "../design/permitted.tsx";
@@ -151,6 +152,7 @@ function PolicyForm({ rule }: { readonly rule: Rule | undefined }) {
       notice={`Saved the policy for ${nameOf(prefix)}.`}
     >
       {rule === undefined && <PrefixField value={prefix} onInput={setPrefix} />}
+      {rule !== undefined && <LeaseWarnings keys={[rule]} />}
       <fieldset class="wide">
         <legend>Requirements</legend>
         {requirements.map(({ field, name, hint }) => (

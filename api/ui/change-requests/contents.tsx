@@ -121,12 +121,8 @@ export function Warnings(props: { readonly request: ChangeRecord; readonly isMer
   const moved = request.changes.filter(({ movedTo }) => movedTo !== undefined && !isMerging);
   return (
     <ChangeWarnings
-      // A rollout keeps the key's lease.
-      changes={changesOf(request).map((change) =>
-        request.rollout && change.before
-          ? { ...change, before: { ...change.before, leaseId: null } }
-          : change,
-      )}
+      changes={changesOf(request)}
+      keepsLeases={request.rollout !== undefined}
       verb="Approving"
       others={[
         ...moved.map(

@@ -2,9 +2,12 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import type { ChangeRecord, ConfigItem } from "../../../openapi/client/index.ts";
 import type { LeftOut } from "../../../src/isomorphic/changes/left-out.ts";
 import { changesMax } from "../../../src/isomorphic/changes/writes.ts";
+import { rulesLeftBehind } from "../../../src/isomorphic/notices/rules-left-behind.ts";
 import { nameOf } from "../../../src/machine/caller.ts";
+import { schemaRoot } from "../../../src/machine/rule-keys.ts";
 import { client } from "../cluster.ts";
 import { useResponse } from "../design/hooks.ts";
+import { mayRead } from "../design/permitted.tsx";
 import { Text } from "../design/text.tsx";
 import { Confirm, Problem } from "../parts.tsx";
 import { useUnsaved } from "../routing.ts";
@@ -16,6 +19,8 @@ import { actionOf, CommentField, useRoute } from "./protection.tsx";
 import { rolloutText } from "./rollout-text.ts";
 import { ChangeWarnings } from "./warnings.tsx";
 
+export type Copy = { readonly source: string; readonly target: string };
+
 /**
  * Shows the changes as one diff, and saves them with a comment, in one transaction for each
  * `changesMax` of them. If one needs approval, it proposes all as one change request. If a key
@@ -24,6 +29,8 @@ import { ChangeWarnings } from "./warnings.tsx";
 export function SaveDialog(props: {
   readonly changes: readonly Change[];
   readonly warnings?: readonly string[];
+  /** The two prefixes, if the changes copy keys. */
+  readonly copy?: Copy | undefined;
   /** The change request whose changes these replace. */
   readonly amends?: ChangeRecord | undefined;
   /** Whether a proposal leaves out the keys that have a pending request, instead of failing. */
@@ -36,7 +43,7 @@ export function SaveDialog(props: {
   readonly onDone: (outcome: Outcome, leftOut?: readonly LeftOut[]) => void;
   readonly onCancel: () => void;
 }) {
-  const { warnings, amends, skipsPending, onReplace, onDone, onCancel } = props;
+  const { warnings = [], copy, amends, skipsPending, onReplace, onDone, onCancel } = props;
   const initialComment = amends?.comment ?? "";
   const [comment, setComment] = useState(initialComment);
   const [problem, setProblem] = useState<string>();
@@ -56,6 +63,7 @@ export function SaveDialog(props: {
   const pending = usePending(isSkipping ? changes.map(({ key }) => key) : [], failures);
   const included = changes.filter((change) => !pending.some(({ key }) => key === change.key));
   const conflicts = included.filter((change) => newer?.has(change));
+  const leftBehind = useRulesLeftBehind(included, copy);
   useUnsaved(comment !== initialComment);
   useEffect(() => {
     // The button that the user pressed is now disabled or gone.
@@ -126,7 +134,7 @@ export function SaveDialog(props: {
             changes={included.map(rebased)}
             verb={isChangeRequest ? "Approving" : "Saving"}
             checks={isChangeRequest ? "all" : "references"}
-            others={warnings}
+            others={[...warnings, ...leftBehind]}
           />
           <Problem
             text={
@@ -209,6 +217,14 @@ export function SaveDialog(props: {
       </div>
     </Confirm>
   );
+}
+
+function useRulesLeftBehind(changes: readonly Change[], copy: Copy | undefined): readonly string[] {
+  const copies = changes.flatMap(({ key, after }) =>
+    copy && after ? { from: copy.source + key.slice(copy.target.length), to: key } : [],
+  );
+  const options = { mayListSchemas: mayRead("config", schemaRoot) };
+  return useResponse(() => rulesLeftBehind(client, copies, options), JSON.stringify(copies)) ?? [];
 }
 
 /**

@@ -3,6 +3,7 @@ import { changesMax } from "../../../src/isomorphic/changes/writes.ts";
 import { client } from "../cluster.ts";
 import { Text } from "../design/text.tsx";
 import { type Change, textOf } from "./changes.ts";
+import { useLeaseWarnings } from "./lease-warnings.tsx";
 
 type Checks = "references" | "all";
 type Verb = "Saving" | "Deleting" | "Approving";
@@ -14,13 +15,17 @@ type Verb = "Saving" | "Deleting" | "Approving";
 export function ChangeWarnings(props: {
   readonly changes: readonly Change[];
   readonly verb: Verb;
+  /** By default, only an approval detaches a key from its lease. */
+  readonly keepsLeases?: boolean;
   /** Has the node check the values with a reference, or `all` values, and then against schemas too. */
   readonly checks?: Checks | undefined;
   readonly others?: readonly string[] | undefined;
 }) {
-  const { changes, verb, checks, others = [] } = props;
+  const { changes, verb, checks, others = [], keepsLeases = verb !== "Approving" } = props;
+  const kept = changes.filter(({ after }) => keepsLeases && after !== undefined);
   const warnings = [
-    ...changes.flatMap((change) => sideEffects(change, verb)),
+    ...changes.flatMap((change) => sideEffects(change, verb, keepsLeases)),
+    ...useLeaseWarnings(kept.map(({ key, before }) => ({ key, leaseId: before?.leaseId }))),
     ...useSyntaxWarnings(changes),
     ...useCheckWarnings(changes, checks),
     ...others,
@@ -40,19 +45,20 @@ export function ChangeWarnings(props: {
   );
 }
 
-function sideEffects({ key, before, after }: Change, verb: Verb): readonly string[] {
+function sideEffects(
+  { key, before, after }: Change,
+  verb: Verb,
+  keepsLeases: boolean,
+): readonly string[] {
   const effects: string[] = [];
   if (before?.rollout !== undefined)
     effects.push(
       `${verb} cancels the rollout of ${key}, which is at ${before.rollout.percent}% of clients.`,
     );
-  if (before?.leaseId && after !== undefined) {
+  if (before?.leaseId && after !== undefined && !keepsLeases)
     effects.push(
-      verb === "Approving"
-        ? `Approving detaches ${key} from the lease ${before.leaseId}, so the key no longer expires.`
-        : `${key} stays on the lease ${before.leaseId} and expires with it.`,
+      `Approving detaches ${key} from the lease ${before.leaseId}, so the key no longer expires.`,
     );
-  }
   return effects;
 }
 

@@ -18,7 +18,7 @@ import {
   type Outcome,
   readPrefix,
 } from "../changes/changes.ts";
-import { SaveDialog } from "../changes/save-dialog.tsx";
+import { type Copy, SaveDialog } from "../changes/save-dialog.tsx";
 import { client } from "../cluster.ts";
 import { saveFile } from "../design/download.ts";
 import { Confirm, Problem } from "../parts.tsx";
@@ -116,7 +116,11 @@ export function ExportDialog({ prefix, onClose }: Props) {
   );
 }
 
-export type Import = { readonly changes: readonly Change[]; readonly warnings: readonly string[] };
+export type Import = {
+  readonly changes: readonly Change[];
+  readonly warnings: readonly string[];
+  readonly copy: Copy | undefined;
+};
 
 const importedKeysMax = 1_000;
 
@@ -152,12 +156,11 @@ export async function planImport(
   if (stray !== undefined)
     return err(`${name} is an export of ${strip}, but has the key ${stray}. Use keyhold apply.`);
   const isRoundTrip = exportedFrom !== undefined && (prefix === "" || prefix === strip);
+  const copy = exportedFrom && !isRoundTrip ? { source: strip, target: prefix } : undefined;
   const rows = await Promise.all(
     [...entries].map(async ([given, typed]) => {
       const key = isRoundTrip ? given : prefix + given.slice(strip.length);
-      const isRenamed = exportedFrom !== undefined && !isRoundTrip;
-      const move = { source: strip, target: prefix };
-      const value = isRenamed ? withMovedReferences(typed.value, move) : typed.value;
+      const value = copy ? withMovedReferences(typed.value, copy) : typed.value;
       return { key, typed: { ...typed, value }, current: await client.config.get(key) };
     }),
   );
@@ -175,7 +178,7 @@ export async function planImport(
   for (const { key, before } of changes)
     if (isRoundTrip && before !== undefined && before.modRevision > exportedFrom.revision)
       warnings.push(`${key} changed after this export was made.`);
-  return ok({ changes, warnings });
+  return ok({ changes, warnings, copy });
 }
 
 /** A file without content types keeps the type of a key that holds text. */

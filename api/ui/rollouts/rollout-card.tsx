@@ -2,6 +2,7 @@ import { useId, useState } from "preact/hooks";
 import { ChangeRequestByline } from "../change-requests/byline.tsx";
 import { type Change, failureOf, propose } from "../changes/changes.ts";
 import { ContentDiff } from "../changes/diff.tsx";
+import { LeaseWarnings } from "../changes/lease-warnings.tsx";
 import { actionOf, CommentField, useRoute } from "../changes/protection.tsx";
 import { client } from "../cluster.ts";
 import { Badge } from "../design/labels.tsx";
@@ -158,6 +159,7 @@ export function RolloutCard(props: {
             and the rollout ends.
           </p>
           <Values item={question.item} />
+          {!isChangeRequest && <LeaseWarnings keys={[question.item]} />}
           {isChangeRequest && (
             <>
               <p class="notice caution">

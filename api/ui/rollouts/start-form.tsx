@@ -3,6 +3,7 @@ import { isJson } from "../../../openapi/client/config/value.ts";
 import type { ConfigEntry } from "../../../openapi/client/index.ts";
 import { jsonAsWritten } from "../../../src/base/exact-json.ts";
 import { failureOf, textOf } from "../changes/changes.ts";
+import { LeaseWarnings } from "../changes/lease-warnings.tsx";
 import { CommentField } from "../changes/protection.tsx";
 import { client } from "../cluster.ts";
 import { useResponse } from "../design/hooks.ts";
@@ -252,6 +253,7 @@ function Plan(props: {
       {entry.rollout !== undefined && (
         <p class="notice caution">This replaces the rollout that is in progress.</p>
       )}
+      <LeaseWarnings keys={[entry]} />
       <StepFields rows={steps} onChange={setSteps} />
       <LabelFields rows={labels} onChange={setLabels} />
       <label class="field">

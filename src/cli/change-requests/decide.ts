@@ -10,6 +10,7 @@ import { decidersOf } from "../../isomorphic/changes/deciders.ts";
 import { mergeOf, sendMerge } from "../../isomorphic/changes/merge.ts";
 import { stagedRoot } from "../../machine/rule-keys.ts";
 import { maskingFor } from "../cluster/masking.ts";
+import { sayIfOnLease } from "../cluster/notices.ts";
 import type { Session } from "../cluster/session.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { confirm, fail, failWith, say } from "../terminal/messages.ts";
@@ -80,6 +81,8 @@ export async function decide(
   if (adopts) for (const warning of record.warnings) say(`Warning: ${warning}`);
   const human = `${past} change request ${id} at revision ${done.value.revision}`;
   await print({ data: done.value, raw: String(done.value.revision), human });
+  if (action === "approve" && record.rollout !== undefined)
+    for (const { key } of record.changes) await sayIfOnLease(client, key);
   return "ok";
 }
 

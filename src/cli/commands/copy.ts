@@ -15,9 +15,15 @@ import { defined } from "../../../openapi/client/options.ts";
 import { exactJson, jsonAsWritten } from "../../base/exact-json.ts";
 import { excludes } from "../../base/exclusions.ts";
 import { ok, type Result } from "../../base/result.ts";
-import { expectationOf, partsOf, proposedChangeOf } from "../../isomorphic/changes/writes.ts";
+import {
+  contentOf,
+  expectationOf,
+  partsOf,
+  proposedChangeOf,
+} from "../../isomorphic/changes/writes.ts";
 import { transactionWritesMax } from "../../machine/limits.ts";
 import { withApprovalFlags } from "../cluster/approval.ts";
+import { sayKeptLeases, sayRulesLeftBehind } from "../cluster/notices.ts";
 import { allItems, onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
 import { excludeOption, proposeAndReport, sayLeftOut } from "../documents/leaving-out.ts";
 import { failTooLarge, proposeTransaction } from "../documents/propose.ts";
@@ -55,7 +61,7 @@ export function defineCopy(command: Command): void {
     .addOption(excludeOption())
     .option(
       "--dry-run",
-      "list the affected keys without writing; policies and schemas are not checked",
+      "list the affected keys without writing; the destination's policies and schemas are not checked",
     )
     .option("-m, --comment <text>", "comment to record in the history")
     .addHelpText(
@@ -113,10 +119,12 @@ async function copy(
     );
   const copies = all.filter((one) => !exclude.some((exclusion) => isExcluded(one, exclusion)));
   const leftOut = exclude.map((key) => ({ key, reason: "excluded" }) as const);
+  const items = copies.map((one) => ({ from: one.entry.key, to: one.to }));
   if (flags.propose && !moves) {
     const changes = copies.filter(isChange).map(asProposedChange);
     if (changes.length > transactionWritesMax) return failTooLarge(changes.length);
     sayIfLeased(copies);
+    await sayRulesLeftBehind(client, items);
     return proposeAndReport(session, changes, { comment: flags.comment, leftOut });
   }
 
@@ -124,6 +132,7 @@ async function copy(
     .map((one) => blockerFor(one, flags, moves))
     .find((found) => found !== undefined);
   if (blocker !== undefined) return fail("conflict", blocker);
+  await sayRulesLeftBehind(client, items);
   // A move that lacks one of its two changes would lose or duplicate the key, so none is left out.
   if (flags.propose && !flags.dryRun && copies.length > 0) {
     sayLeftOut(leftOut);
@@ -131,6 +140,7 @@ async function copy(
   }
   const parts = flags.dryRun ? [] : partsOf(copies, { countMax: keysMax, bytesMax, bytesOf });
   let done = 0;
+  const moved = moves ? copies.map(({ entry, to }) => ({ key: to, leaseId: entry.leaseId })) : [];
   for (const part of parts) {
     const written = await client.config.transact(transactionOf(part, moves, flags.comment));
     if (written.ok && written.value.succeeded) {
@@ -142,13 +152,14 @@ async function copy(
       say(
         `${moves ? "Moved" : "Copied"} ${done} of ${copies.length} keys: those that sort before ${stoppedAt}.`,
       );
+    await sayKeptLeases(client, moved.slice(0, done));
     return written.ok
       ? fail("conflict", `a key at ${from} or ${target} changed meanwhile; try again`)
       : failWith(from, written.error);
   }
   sayLeftOut(leftOut);
   if (!moves) sayIfLeased(copies);
-  const items = copies.map((one) => ({ from: one.entry.key, to: one.to }));
+  await sayKeptLeases(client, moved);
   const headers = ["KEY", `${flags.dryRun ? "WOULD BE " : ""}${moves ? "MOVED" : "COPIED"} TO`];
   const rows = items.map((item) => [item.from, item.to]);
   await print({
@@ -231,8 +242,7 @@ function transactionOf(
         // A moved key still expires with its lease. A copy is independent of it.
         {
           key: to,
-          value,
-          contentType,
+          ...contentOf({ value, contentType }),
           ...defined({ comment, leaseId: moves ? (leaseId ?? undefined) : undefined }),
         },
         ...(moves ? [{ key, delete: true as const }] : []),

@@ -9,7 +9,7 @@ import {
   type Procedure,
   type Situation,
 } from "../../isomorphic/doctor/procedure.ts";
-import { surveyOf } from "../../isomorphic/doctor/survey.ts";
+import { limitTextsOf, surveyOf } from "../../isomorphic/doctor/survey.ts";
 import { requirementsOf, viewIn } from "../../isomorphic/doctor/view.ts";
 import { onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
 import { type Instructions, instructionsOf, inventoryOf } from "../doctor/instructions.ts";
@@ -17,7 +17,7 @@ import { listLocation } from "../doctor/listing.ts";
 import { sharedLocationFindings } from "../doctor/shared-location.ts";
 import { type S3Flags, withS3Flags } from "../snapshot/flags.ts";
 import { type Exit, exitOf } from "../terminal/exit-codes.ts";
-import { examples, fail, failWith } from "../terminal/messages.ts";
+import { examples, fail, failWith, say } from "../terminal/messages.ts";
 import { writeLines } from "../terminal/output.ts";
 import { commandLine } from "../terminal/text.ts";
 
@@ -79,6 +79,7 @@ async function diagnose(session: Session<Flags>): Promise<Exit> {
   const failure = findings.length === 0 ? error : undefined;
 
   if (view !== undefined) findings.push(...(await sharedLocationFindings(view, client)));
+  else for (const text of limitTextsOf(survey.failed)) say(text);
   const hasLeader = survey.stores[0]?.hasLeader === true;
   // Reading jobs needs a leader, and among several stores the client might read the wrong one.
   if (hasLeader && survey.stores.length === 1)

@@ -9,6 +9,7 @@ import { exactJson } from "../../base/exact-json.ts";
 import { expectationOf } from "../../isomorphic/changes/writes.ts";
 import { withApprovalFlags } from "../cluster/approval.ts";
 import { maskingFor } from "../cluster/masking.ts";
+import { sayKeptLeases } from "../cluster/notices.ts";
 import { onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
 import { conflictLines } from "../documents/conflicts.ts";
 import { type ProposeFlags, propose } from "../documents/propose.ts";
@@ -112,6 +113,7 @@ async function write(
   });
   if (written.ok) {
     say(`${key} saved at revision ${written.value.modRevision}.`);
+    await sayKeptLeases(client, [{ key, leaseId: base?.leaseId }]);
     return "ok";
   }
   if (written.error.code !== "revision_mismatch")

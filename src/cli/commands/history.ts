@@ -10,6 +10,7 @@ import { differenceText, involves, policyDifferences } from "../../machine/activ
 import { policyScope } from "../../machine/rule-keys.ts";
 import { withApprovalFlags } from "../cluster/approval.ts";
 import { maskingFor, revealOption, type ShowValue } from "../cluster/masking.ts";
+import { sayKeptLeases } from "../cluster/notices.ts";
 import { allItems, onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
 import { propose } from "../documents/propose.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
@@ -116,6 +117,7 @@ export function defineHistory(command: Command): void {
             raw: String(modRevision),
             human: `restored ${key} to its value at revision ${flags.restore}; the new revision is ${modRevision}`,
           });
+          await sayKeptLeases(client, [{ key, leaseId }]);
           return "ok";
         }
         // A key may end with a slash too, and then it takes precedence.

@@ -40,7 +40,8 @@ export function defineImport(command: Command): void {
     .action(
       onCluster<ImportFlags & FileFlags, [string]>(async (session, path) => {
         const read = documentAt(path, { ...session.flags, prefix: "" });
-        return read.ok ? create(session, read.value.entries) : fail("usage", read.error);
+        if (!read.ok) return fail("usage", read.error);
+        return create(session, read.value.entries, read.value.exportedFrom && session.flags.prefix);
       }),
     );
   withImportFlags(command.command("redis"))
@@ -84,6 +85,7 @@ function withImportFlags(command: Command): Command {
 async function create(
   session: Session<ImportFlags>,
   given: Document["entries"],
+  copiesTo?: string,
 ): Promise<Exit | number> {
   const { client, flags, format } = session;
   const entries = withPrefix(flags.prefix, given);
@@ -98,7 +100,7 @@ async function create(
     .map(({ key }) => key);
   const show = await maskingFor({ client, flags, format });
   const report = reportOf(plan, show, skipped.length === 0 ? undefined : "nothing to create");
-  const exit = await writeOrPropose(session, { ...planned, plan }, report);
+  const exit = await writeOrPropose(session, { ...planned, plan, copiesTo }, report);
   if (exit !== "ok" || skipped.length === 0) return exit;
   const more = skipped.length > namesShownMax ? ` and ${skipped.length - namesShownMax} more` : "";
   const names = skipped.slice(0, namesShownMax).join(", ") + more;

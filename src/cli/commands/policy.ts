@@ -2,6 +2,7 @@ import { type Command, InvalidArgumentError } from "commander";
 import type { KeyholdClient, Policy } from "../../../openapi/client/index.ts";
 import { defined } from "../../../openapi/client/options.ts";
 import { differenceText, policyDifferences } from "../../machine/activity.ts";
+import { sayIfOnLease } from "../cluster/notices.ts";
 import { onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { integer, lifetime } from "../terminal/flag-values.ts";
@@ -152,6 +153,7 @@ async function update(
   const what = before === undefined ? "" : `: ${differences.join(", ") || "no rule changed"}`;
   const human = `${created ? "created" : "updated"} the policy for ${prefix}${what}`;
   await print({ data: written.value, raw: String(modRevision), human });
+  await sayIfOnLease(client, written.value.key);
   return "ok";
 }
 

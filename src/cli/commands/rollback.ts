@@ -10,7 +10,9 @@ import {
   type RollbackPlan,
 } from "../../isomorphic/changes/rollback.ts";
 import { proposedChangeOf } from "../../isomorphic/changes/writes.ts";
+import { skippedLeases } from "../../isomorphic/notices/skipped-leases.ts";
 import { withApprovalFlags } from "../cluster/approval.ts";
+import { sayKeptLeases } from "../cluster/notices.ts";
 import { onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
 import {
   excludeOption,
@@ -85,10 +87,13 @@ async function rollback(session: Session<RollbackFlags>, prefix: string): Promis
     say(
       `At ${new Date(when.timeMs).toISOString()}, ${prefix} was as at revision ${plan.toRevision}.`,
     );
+  const leased = await skippedLeases(client, prefix, plan, exclude);
+  for (const notice of leased.notices) say(notice);
+  await sayKeptLeases(client, leased.keys);
   if (flags.propose) return proposeRollback(session, prefix, plan);
   if (isPartial(plan.leftOut) && flags.skipUnavailable === undefined)
     return rejectUnavailable(prefix, plan, flags);
-  return apply(session, prefix, plan);
+  return apply(session, prefix, plan, leased.notices.length > 0);
 }
 
 /** After a typing error in an exclusion, the rollback would change the key that it should spare. */
@@ -145,6 +150,7 @@ async function apply(
   { client, flags, print }: Session<RollbackFlags>,
   prefix: string,
   plan: RollbackPlan,
+  skipsLeased: boolean,
 ): Promise<Exit> {
   const { dryRun, inParts, comment } = flags;
   const onProgress =
@@ -168,7 +174,7 @@ async function apply(
     raw: rows.map(([key]) => key).join("\n"),
     human:
       rows.length + skipped.length === 0
-        ? `${prefix} is unchanged since revision ${toRevision}`
+        ? `${prefix} ${skipsLeased ? "has no other key to roll back to" : "is unchanged since"} revision ${toRevision}`
         : { headers: ["KEY", dryRun ? "WOULD BE" : "WAS"], rows },
   });
   return exitAfter(rows.length, skipped);

@@ -3,6 +3,7 @@ import { pagesOf, type RolloutStep } from "../../../openapi/client/index.ts";
 import { defined } from "../../../openapi/client/options.ts";
 import { withApprovalFlags } from "../cluster/approval.ts";
 import { maskingFor, revealOption } from "../cluster/masking.ts";
+import { sayIfOnLease } from "../cluster/notices.ts";
 import { onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
 import { amendOption, type ProposeFlags, propose } from "../documents/propose.ts";
 import { typedArgument } from "../documents/values.ts";
@@ -90,6 +91,7 @@ function defineEnd(command: Command, end: keyof typeof ends): void {
       if (!ended.ok) return failWith(key, ended.error);
       const human = `all clients get the ${end === "promote" ? "new" : "old"} value of ${key}`;
       await print({ data: ended.value, raw: String(ended.value.modRevision), human });
+      await sayIfOnLease(client, key);
       return "ok";
     }),
   );
@@ -187,6 +189,7 @@ function defineStart(command: Command): void {
         if (!started.ok) return failWith(key, started.error);
         const human = `started the rollout of ${key} at ${flags.steps[0]?.percent}%`;
         await print({ data: started.value, raw: String(started.value.modRevision), human });
+        await sayIfOnLease(client, key);
         return "ok";
       }),
     );

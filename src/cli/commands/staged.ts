@@ -4,6 +4,7 @@ import { defined } from "../../../openapi/client/options.ts";
 import { ok, type Result } from "../../base/result.ts";
 import { principalOf } from "../../machine/caller.ts";
 import { maskingFor, revealOption } from "../cluster/masking.ts";
+import { sayIfOnLease } from "../cluster/notices.ts";
 import { allItems, onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
 import { typedArgument } from "../documents/values.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
@@ -55,6 +56,8 @@ export function defineStaged(command: Command): void {
             say(`To review it again, run: ${commandLine("request show", [String(request.id)])}`);
           return exit;
         }
+        // An approved rollout keeps the lease.
+        await sayIfOnLease(client, key);
         const at = done.value.revision;
         await print({
           data: done.value,

@@ -1,15 +1,19 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { Command } from "commander";
 import { rivalFindings } from "../../isomorphic/doctor/backup-findings.ts";
-import { durabilityFindings, foreignFindings } from "../../isomorphic/doctor/findings.ts";
+import {
+  durabilityFindings,
+  foreignFindings,
+  limitFindings,
+} from "../../isomorphic/doctor/findings.ts";
 import { notReadyText } from "../../isomorphic/doctor/readiness.ts";
-import type { StatusError } from "../../isomorphic/doctor/survey.ts";
 import {
   type ClusterView,
   canServe,
   failuresLeft,
   healthOf,
   type MemberView,
+  type NoView,
   requirementsOf,
   viewOf,
 } from "../../isomorphic/doctor/view.ts";
@@ -67,8 +71,8 @@ async function refresh({
           reportOf(view.value).human,
           [healthOf(view.value), ...warningsOf(view.value)].join(". "),
         );
-      else if (view.error.notReady.length > 0)
-        redraw(view.error.notReady.map(notReadyText).join("\n"));
+      else if (causesOf(view.error).length > 0) redraw(causesOf(view.error));
+      else if (view.error.code !== "unreachable") redraw(view.error.detail);
       else redraw(`no node is reachable at ${connection.endpoints.join(", ")}`);
     } else if (view.ok) {
       await print(reportOf(view.value));
@@ -79,16 +83,18 @@ async function refresh({
   return "ok";
 }
 
-function failWithoutView(
-  endpoints: readonly string[],
-  { notReady, ...error }: StatusError & Pick<ClusterView, "notReady">,
-): Exit {
-  for (const one of notReady) say(notReadyText(one));
+function causesOf({ notReady, atLimit }: NoView): readonly string[] {
+  return [...notReady.map(notReadyText), ...atLimit];
+}
+
+function failWithoutView(endpoints: readonly string[], error: NoView): Exit {
+  for (const cause of causesOf(error)) say(cause);
   return failWith(endpoints.join(", "), error);
 }
 
 function warningsOf(view: ClusterView): readonly string[] {
   const problems = [
+    ...limitFindings(view),
     ...foreignFindings(view),
     ...rivalFindings(view),
     ...durabilityFindings(view),
@@ -144,10 +150,11 @@ function rowOf({
   version,
   lagEntries,
   own,
+  limit,
   waiting,
 }: MemberView): readonly Cell[] {
   const serving = own?.quarantined || own?.diverged ? "recovering" : own?.role;
-  const absent = waiting === undefined ? "unreachable" : "waiting";
+  const absent = limit ? "overloaded" : waiting === undefined ? "unreachable" : "waiting";
   const role = own?.replacedBy ? "replaced" : (serving ?? absent);
   const shownRole = kind === "voter" ? role : `${role} (${kind})`;
   if (own === undefined)

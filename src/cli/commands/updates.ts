@@ -3,6 +3,7 @@ import { isJson } from "../../../openapi/client/config/value.ts";
 import { defined } from "../../../openapi/client/options.ts";
 import { mergePatch } from "../../base/merge-patch.ts";
 import { withApprovalFlags } from "../cluster/approval.ts";
+import { sayIfOnLease } from "../cluster/notices.ts";
 import { onCluster, withClusterFlags } from "../cluster/session.ts";
 import { type ProposeFlags, propose } from "../documents/propose.ts";
 import { forSending, typedFile } from "../documents/values.ts";
@@ -53,6 +54,7 @@ export function definePatch(command: Command): void {
           raw: String(modRevision),
           human: `${key} patched at revision ${modRevision}`,
         });
+        await sayIfOnLease(client, key);
         return "ok";
       }),
     );
@@ -92,6 +94,7 @@ export function defineAdd(command: Command): void {
           raw: String(value),
           human: `${key} is ${value} at revision ${modRevision}`,
         });
+        await sayIfOnLease(client, key);
         return "ok";
       }),
     );

@@ -11,7 +11,11 @@ import {
   shellLine,
 } from "../../isomorphic/formats/dotenv.ts";
 import { exactYaml } from "../../isomorphic/formats/exact-yaml.ts";
-import { type Origin, revisionedExport } from "../../isomorphic/formats/export.ts";
+import {
+  isTooDeepForFile,
+  type Origin,
+  revisionedExport,
+} from "../../isomorphic/formats/export.ts";
 import { environmentOf, hasBytes, textOf } from "./environment.ts";
 
 /** A name to export. With layers, its value may be merged from several keys. */
@@ -143,11 +147,22 @@ export function exportWarnings(
       ({ value }) => typeof value === "string" && /\p{Surrogate}/u.test(value),
       (keys) => `text that is not valid Unicode was replaced in ${keys}.`,
     );
-  if (format !== "env" && layout === "revisioned") return [];
+  if (format !== "env" && layout === "revisioned")
+    return warn(
+      isTooDeepForFile,
+      (keys) =>
+        `the value of ${keys} is nested too deeply for a file, so the export has it in base64.`,
+    );
 
   const isNested = layout === "nested";
   const options = { name: "-", format, flatten: isNested, keepNames: true, warn: () => {} };
   const read = readDocument(Buffer.from(text), options);
+  if (!read.ok && items.some(isTooDeepForFile))
+    return warn(
+      isTooDeepForFile,
+      (keys) =>
+        `this file cannot be applied, because the value of ${keys} is nested too deeply. Use a default export.`,
+    );
   const changed = warn(
     ({ name, value, contentType }) => {
       // Nesting merged layers is meant to erase which keys they had.

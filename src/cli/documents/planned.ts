@@ -24,6 +24,7 @@ import {
 import { fileBytesMax } from "../../isomorphic/formats/reading.ts";
 import { stagedRoot } from "../../machine/rule-keys.ts";
 import type { ShowValue } from "../cluster/masking.ts";
+import { sayKeptLeases, sayRulesLeftBehind } from "../cluster/notices.ts";
 import { allItems, type Session } from "../cluster/session.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { integer } from "../terminal/flag-values.ts";
@@ -53,6 +54,8 @@ export type Planned = {
   readonly plan: Plan;
   readonly permits: Permits;
   readonly applied?: Applied | undefined;
+  /** The `--prefix` that an export gets, which makes its keys copies. */
+  readonly copiesTo?: string | undefined;
 };
 
 /** The exit code after an error that has been printed. */
@@ -176,7 +179,9 @@ export async function planFile(
     writesOrder: flags.force === true,
     isSameValue: (stored, value) => isSameAsInFile(stored, value, document.value),
   });
-  return "exit" in planned ? planned : { ...planned, applied };
+  return "exit" in planned
+    ? planned
+    : { ...planned, applied, copiesTo: exportedFrom && flags.prefix };
 }
 
 /** Compares the desired state with the store. */
@@ -277,6 +282,14 @@ export async function writeOrPropose(
   const proposes = flags.propose === true && steps.length > 0;
   // The formats for programs hold one document, which is then the change request.
   if (!proposes || flags.dryRun || format === "table") await print(report);
+  const { copiesTo } = planned;
+  if (copiesTo)
+    await sayRulesLeftBehind(
+      client,
+      steps.flatMap(({ key, after }) =>
+        after ? { from: key.slice(copiesTo.length), to: key } : [],
+      ),
+    );
   if (!proposes) return execute(client, planned, flags);
   if (flags.dryRun) return predictChangeRequest(client, planned, flags);
   return propose(
@@ -322,6 +335,8 @@ async function execute(
   }: { readonly dryRun?: true; readonly comment?: string; readonly override?: string },
 ): Promise<Exit | number> {
   const count = transactionsOf(steps).length;
+  const puts = steps.flatMap(({ before, after }) => (after && before) ?? []);
+  if (dryRun === true) await sayKeptLeases(client, puts);
   if (dryRun === true || count > 1) {
     const rejections = await predict(client, {
       steps,
@@ -340,6 +355,10 @@ async function execute(
   }
   const written = await writeSteps(client, steps, comment);
   applied?.remember(written.revisions);
+  await sayKeptLeases(
+    client,
+    puts.filter(({ key }) => written.revisions.has(key)),
+  );
   return written.exit;
 }
 

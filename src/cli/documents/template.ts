@@ -40,7 +40,7 @@ export function parseTemplate(text: string): Result<Template, string> {
   });
 }
 
-/** Fills in the placeholders. Fails if a key or field is missing, or if a value is binary. */
+/** Fills in the placeholders. Fails if a value is binary, or is missing or null without a default. */
 export function render(
   { parts }: Template,
   values: ReadonlyMap<string, unknown>,
@@ -51,8 +51,11 @@ export function render(
       text += part;
       continue;
     }
-    const found = fieldOf(values.get(part.key), part.fields) ?? part.fallback?.value;
-    const what = [part.key, ...part.fields].join(" .");
+    const stored = fieldOf(values.get(part.key), part.fields);
+    const found = stored ?? part.fallback?.value;
+    const what = part.fields.length === 0 ? part.key : `${part.key} .${part.fields.join(".")}`;
+    if (found === undefined && stored === null)
+      return err(`line ${part.line}: ${what} is null; set a default, such as {{ ${what} | null }}`);
     if (found === undefined)
       return err(
         `line ${part.line}: ${what} does not exist; create it, or set a default with {{ ${what} | "..." }}`,

@@ -62,10 +62,11 @@ export function prefixToRead({
   prunePrefix,
   entries,
 }: Pick<Desired, "prunePrefix" | "entries">): string {
-  const [first = "", ...others] = [
-    ...(prunePrefix === undefined ? [] : [prunePrefix]),
-    ...entries.keys(),
-  ];
+  return sharedPrefix([...(prunePrefix === undefined ? [] : [prunePrefix]), ...entries.keys()]);
+}
+
+/** The longest prefix of all the keys. */
+export function sharedPrefix([first = "", ...others]: readonly string[]): string {
   let prefix = first;
   for (const key of others) while (!key.startsWith(prefix)) prefix = prefix.slice(0, -1);
   // A URL cannot hold half of a surrogate pair.

@@ -9,6 +9,8 @@ import type {
   Transaction,
   TransactionWrite,
 } from "../../../openapi/client/index.ts";
+import { exactJson } from "../../base/exact-json.ts";
+import { nestsBeyond } from "../../base/nesting.ts";
 import { transactionWritesMax } from "../../machine/limits.ts";
 
 /** A value as `config.put` takes it. */
@@ -68,8 +70,16 @@ export function proposedChangeOf(
   };
 }
 
-/** Drops the other fields of a stored version. */
-function contentOf({ value, contentType }: Partial<Content>): Content {
+/** A transaction or a change request takes deeper JSON only as bytes. */
+const inlineDepthMax = 100;
+
+/** The content to send, without the other fields of a stored version. */
+export function contentOf({ value, contentType }: Partial<Content>): Content {
+  if (nestsBeyond(value, inlineDepthMax))
+    return {
+      value: new TextEncoder().encode(exactJson.stringify(value)),
+      contentType: contentType ?? "application/json",
+    };
   return contentType === undefined ? { value } : { value, contentType };
 }
 

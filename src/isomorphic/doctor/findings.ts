@@ -1,5 +1,6 @@
 import { isNearlyFull } from "../../base/disk-space.ts";
 import { memberName } from "../../base/member-name.ts";
+import { limitText } from "../../base/reached-limit.ts";
 import { backupFindings, leftoverFindings, lineageFindings } from "./backup-findings.ts";
 import type { Finding } from "./finding.ts";
 import { notReadyAmong, notReadyText } from "./readiness.ts";
@@ -10,6 +11,7 @@ import {
   healthOf,
   type MemberView,
   requirementsOf,
+  responds,
 } from "./view.ts";
 
 /** The fraction of the storage quota that triggers a warning. */
@@ -26,8 +28,9 @@ export function findingsOf(view: ClusterView, endpoints: readonly string[]): rea
   const foreign = foreignNodes(view);
   const responding = [...foreign.flatMap(({ urls }) => urls), ...(view.denying ?? [])];
   const unreachable = members.filter(
-    ({ own, waiting, apiUrl, peerUrl }) =>
+    ({ own, limit, waiting, apiUrl, peerUrl }) =>
       own === undefined &&
+      limit === undefined &&
       waiting === undefined &&
       !responding.includes(apiUrl) &&
       !responding.includes(peerUrl),
@@ -78,6 +81,7 @@ export function findingsOf(view: ClusterView, endpoints: readonly string[]): rea
       ),
     ),
     ...readinessFindings(view),
+    ...limitFindings(view),
     ...namesakes.flatMap(namesakeFindings),
     ...unreachable
       .filter((member) => !namesakes.flat().includes(member) || member.kind !== "learner")
@@ -176,6 +180,14 @@ function readinessFindings({ members }: ClusterView): readonly Finding[] {
     }));
 }
 
+export function limitFindings({ members }: ClusterView): readonly Finding[] {
+  const help =
+    "its own status was not checked; see docs/operations/troubleshooting.md#a-node-is-overloaded";
+  return members.flatMap(({ id, limit }) =>
+    limit === undefined ? [] : [{ level: "warning", what: limitText(id, limit), help }],
+  );
+}
+
 /** Whether the cluster can keep storing data, and whether it could be restored. */
 export function durabilityFindings(view: ClusterView): readonly Finding[] {
   return [
@@ -266,7 +278,7 @@ function namesakesIn(members: readonly MemberView[]): readonly (readonly MemberV
   const ranked = members.toSorted(
     (a, b) =>
       Number(a.kind === "learner") - Number(b.kind === "learner") ||
-      Number(a.own === undefined) - Number(b.own === undefined) ||
+      Number(responds(b)) - Number(responds(a)) ||
       Number(a.behind !== undefined) - Number(b.behind !== undefined) ||
       a.id.length - b.id.length,
   );
@@ -277,13 +289,13 @@ function namesakesIn(members: readonly MemberView[]): readonly (readonly MemberV
 
 function namesakeFindings([kept, ...others]: readonly MemberView[]): readonly Finding[] {
   if (kept === undefined) return [];
-  return others.map(({ id, apiUrl, own }) => ({
+  return others.map(({ id, apiUrl, own, limit }) => ({
     level: "warning",
     what: `${kept.id} and ${id} share the name ${memberName(id)}`,
     help:
-      kept.own === undefined && own !== undefined
+      !responds(kept) && (own ?? limit) !== undefined
         ? `${id} replaces ${kept.id} once it has caught up; without the autopilot, run \`keyhold member replace ${kept.id} --by ${id}\``
-        : `keep ${kept.id}; ${own === undefined ? `keep ${id} stopped` : `stop ${id} at ${apiUrl}`}, and run \`keyhold member remove ${id}\``,
+        : `keep ${kept.id}; ${(own ?? limit) === undefined ? `keep ${id} stopped` : `stop ${id} at ${apiUrl}`}, and run \`keyhold member remove ${id}\``,
   }));
 }
 

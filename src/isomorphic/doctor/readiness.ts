@@ -29,3 +29,14 @@ export function notReadyText({ node, reason, detail }: NotReady): string {
 function reasonsOf(status: ClusterStatus): readonly Omit<NotReady, "node">[] {
   return status.notReady ?? notReadyInFields(status);
 }
+
+/** A leader that is at a limit is known only from its followers. The latest term counts. */
+export function followedAmong<Member extends { readonly id: string }>(
+  atLimit: readonly Member[],
+  statuses: readonly { readonly term: number; readonly leaderId: string | null }[],
+): Member | undefined {
+  const [latest] = statuses
+    .filter(({ leaderId }) => leaderId !== null)
+    .sort((a, b) => b.term - a.term);
+  return atLimit.find(({ id }) => id === latest?.leaderId);
+}

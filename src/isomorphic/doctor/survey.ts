@@ -1,5 +1,6 @@
 /** Queries every node that the endpoints lead to, and groups the nodes by store. */
 import type { ClusterStatus, KeyholdClient } from "../../../openapi/client/index.ts";
+import { limitIn, limitText } from "../../base/reached-limit.ts";
 import type { Wait } from "../../base/waiting.ts";
 import { waitInText } from "./earlier-releases.ts";
 
@@ -86,6 +87,14 @@ export async function surveyOf(
   if (first.ok && !running.some(({ status }) => isSameNode(status, first.value)))
     running.push({ url: endpoints.join(" or "), status: first.value });
   return { stores: storesOf(running), waiting, failed, error: first.ok ? undefined : first.error };
+}
+
+/** One sentence for each node that failed only because it is at a limit. */
+export function limitTextsOf(failed: readonly FailedNode[]): readonly string[] {
+  return failed.flatMap((node) => {
+    const limit = limitIn(node);
+    return limit === undefined ? [] : [limitText(node.url, limit)];
+  });
 }
 
 /** A status request needs no leader, so only a node without a cluster responds with `no_leader`. */

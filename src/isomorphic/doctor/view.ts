@@ -6,8 +6,10 @@ import type {
 } from "../../../openapi/client/index.ts";
 import { assert } from "../../base/assert.ts";
 import { type Protection, protectionsIn } from "../../base/protections.ts";
-import { isReady, type NotReady, notReadyAmong } from "./readiness.ts";
+import { limitIn, type ReachedLimit } from "../../base/reached-limit.ts";
+import { followedAmong, isReady, type NotReady, notReadyAmong } from "./readiness.ts";
 import {
+  limitTextsOf,
   memberMsMax,
   type RunningNode,
   type StatusError,
@@ -15,13 +17,15 @@ import {
   surveyOf,
 } from "./survey.ts";
 
-/** `own` is the member's own status, or undefined if it did not respond. */
+/** `own` is the member's own status, or undefined if it did not show it. */
 export type MemberView = ClusterStatus["members"][number] & {
   readonly own: ClusterStatus | undefined;
   /**
    * What the member is waiting for, if it is running but has not formed or joined the cluster yet.
    */
   readonly waiting?: string | undefined;
+  /** The limit at which the member rejected the request for its status. */
+  readonly limit?: ReachedLimit | undefined;
   /** Why the member is not current, although it responded and there is a leader. */
   readonly behind?: string | undefined;
 };
@@ -50,6 +54,10 @@ export type ClusterView = {
   readonly denying?: readonly string[];
 };
 
+/** Why no member showed its status. `atLimit` has a sentence for each node that is at a limit. */
+export type NoView = StatusError &
+  Pick<ClusterView, "notReady"> & { readonly atLimit: readonly string[] };
+
 /** The same lag threshold as in `/readyz`. */
 const lagMax = 1_000;
 
@@ -57,12 +65,13 @@ const lagMax = 1_000;
 export async function viewOf(
   client: KeyholdClient,
   endpoints: readonly string[] = [],
-): Promise<Result<ClusterView, StatusError & Pick<ClusterView, "notReady">>> {
+): Promise<Result<ClusterView, NoView>> {
   const survey = await surveyOf(client, endpoints);
   const view = await viewIn(survey, client);
   if (view !== undefined) return { ok: true, value: view };
   assert(survey.error !== undefined, "a survey without a store has an error");
-  return { ok: false, error: { ...survey.error, notReady: notReadyAmong([], survey.waiting) } };
+  const notReady = notReadyAmong([], survey.waiting);
+  return { ok: false, error: { ...survey.error, notReady, atLimit: limitTextsOf(survey.failed) } };
 }
 
 /** Views the survey's first store, and requests its backups. */
@@ -79,6 +88,10 @@ export async function viewIn(
     store.best,
     own.map(({ status }) => status),
     new Map(waiting.flatMap(({ url, cause }) => idsAt(url).map((id) => [id, cause]))),
+    // An address that several members share says nothing about any one of them.
+    new Map(
+      failed.filter(({ url }) => idsAt(url).length === 1).map((node) => [node.url, limitIn(node)]),
+    ),
   );
   const source =
     view.leaderId === null ? own[0] : own.find(({ status }) => status.nodeId === view.leaderId);
@@ -99,24 +112,32 @@ export async function viewIn(
 
 /**
  * Combines the statuses of the members that responded. `fallback` lists the members if none of them
- * is the leader.
+ * is the leader. `waiting` is by member id, and `limits` by API URL.
  */
 export function viewFrom(
   fallback: ClusterStatus,
   statuses: readonly ClusterStatus[],
   waiting?: ReadonlyMap<string, string | undefined>,
+  limits?: ReadonlyMap<string, ReachedLimit | undefined>,
 ): ClusterView {
   const [leader] = statuses
     .filter(({ role }) => role === "leader")
     .toSorted((a, b) => b.term - a.term);
   const reported = leader ?? fallback;
+  const atLimit = reported.members.filter(({ apiUrl }) => limits?.get(apiUrl) !== undefined);
+  const leaderId = leader?.nodeId ?? followedAmong(atLimit, statuses)?.id ?? null;
   const members = reported.members.map((member) => {
     const own = statuses.find(({ nodeId }) => nodeId === member.id);
-    const behind = own && leader && whyBehind(own, member.matchIndex, leader);
+    const limit = limits?.get(member.apiUrl);
+    const behind =
+      (own ?? limit) && leaderId !== null
+        ? whyBehind(own, member.matchIndex, leaderId, leader)
+        : undefined;
     return {
       ...member,
       lagEntries: lagOf(member, own),
       own,
+      limit,
       behind,
       waiting: waiting?.get(member.id),
     };
@@ -125,11 +146,20 @@ export function viewFrom(
   return {
     reported,
     members,
-    leaderId: leader?.nodeId ?? null,
+    leaderId,
     notReady: notReadyAmong(statuses),
     voters: voters.length,
-    votersUp: voters.filter(({ own, behind }) => own !== undefined && behind === undefined).length,
+    votersUp: voters.filter(isUp).length,
   };
+}
+
+export function responds({ own, limit }: MemberView): boolean {
+  return own !== undefined || limit !== undefined;
+}
+
+/** Whether the member responds, and is not known to be behind. */
+export function isUp(member: MemberView): boolean {
+  return responds(member) && member.behind === undefined;
 }
 
 /**
@@ -149,14 +179,16 @@ function lagOf(
  * the leader counts.
  */
 function whyBehind(
-  own: ClusterStatus,
+  own: ClusterStatus | undefined,
   matchIndex: number | null,
-  leader: ClusterStatus,
+  leaderId: string,
+  leader: ClusterStatus | undefined,
 ): string | undefined {
-  if (own.leaderId === null) return "follows no leader";
-  if (own.leaderId !== leader.nodeId) return `does not follow the leader ${leader.nodeId}`;
-  if (own.quarantined) return "is quarantined";
-  const missing = leader.commitIndex - Math.max(matchIndex ?? 0, own.appliedIndex);
+  if (own?.leaderId === null) return "follows no leader";
+  if (own && own.leaderId !== leaderId) return `does not follow the leader ${leaderId}`;
+  if (own?.quarantined) return "is quarantined";
+  if (leader === undefined) return undefined;
+  const missing = leader.commitIndex - Math.max(matchIndex ?? 0, own?.appliedIndex ?? 0);
   return missing > lagMax ? `is more than ${lagMax} entries behind the leader` : undefined;
 }
 
@@ -195,6 +227,8 @@ export function healthOf(view: ClusterView): string {
   const up = `${votersUp} of ${voters} voters are reachable${except === "" ? "" : ` and current (${except})`}`;
   const left = failuresLeft(view);
   if (left < 0) return `${up}: there is no quorum, so writes fail`;
+  if (leaderId === null && view.members.some(({ limit }) => limit !== undefined))
+    return `${up}, but those that show their status know no leader`;
   if (leaderId === null) return `${up}, but no leader is elected yet`;
   if (!canServe(view)) return `${up}, but no node is ready to serve clients`;
   if (left === 0) return `${up}: one more failure will lose the quorum`;

@@ -1,7 +1,10 @@
+import { jsonAsWritten } from "../../base/exact-json.ts";
+import { nestsBeyond } from "../../base/nesting.ts";
 import type { Result } from "../../base/result.ts";
 import { bytesOfBase64, kindOf, storeReaders } from "./other-stores.ts";
 import { attempt, parseFile, syntaxes } from "./parse.ts";
 import {
+  depthMax,
   type Fields,
   FormatError,
   isFields,
@@ -9,6 +12,7 @@ import {
   type Typed,
   type Warn,
 } from "./reading.ts";
+import { utf8Of } from "./text.ts";
 
 /** The values of `--format`. */
 export const fileFormats = [...syntaxes, "configmap", "consul", "etcd"] as const;
@@ -150,7 +154,7 @@ function exportOf(
     const { contentType, base64, value } = typed;
     entries.set(key, {
       contentType,
-      value: base64 === undefined ? value : bytesOfBase64(base64, key),
+      value: base64 === undefined ? value : parsedIfDeep(bytesOfBase64(base64, key), contentType),
     });
   }
   const ignoredFields = [...Object.keys(unknown), ...(isFields(other ?? {}) ? [] : ["other"])];
@@ -164,6 +168,18 @@ function exportOf(
     ...(ignoredFields.length === 0 ? {} : { ignoredFields }),
     ...(format === undefined ? { hasRespelledNumbers: true } : {}),
   };
+}
+
+/** An export has deep JSON as bytes, which would never equal the stored value. */
+function parsedIfDeep(bytes: Uint8Array, contentType: string): unknown {
+  if (!/^(?:application\/|[^;]*\+)json\s*(?:;|$)/i.test(contentType)) return bytes;
+  try {
+    const value = jsonAsWritten.parse(utf8Of(bytes) ?? "");
+    return nestsBeyond(value, depthMax - 3) ? value : bytes;
+  } catch {
+    // The node rejects these bytes.
+    return bytes;
+  }
 }
 
 /** Matches the names that would be several segments of a key, or that no key may contain. */

@@ -3,7 +3,7 @@
  * is slow to load.
  */
 import { Document, type ScalarTag, visit } from "yaml";
-import { ExactNumber, jsonAsWritten } from "../../base/exact-json.ts";
+import { DeepJson, ExactNumber, jsonAsWritten } from "../../base/exact-json.ts";
 
 /** Replaces `yaml.stringify` for stored values. */
 export const exactYaml = {
@@ -41,6 +41,7 @@ const needQuotes = [
 
 /** Returns a spelling that YAML 1.1 and 1.2 read alike, if the library's would not be. */
 function spellingOf(value: unknown): string | undefined {
+  if (value instanceof DeepJson) return escaped(value.text);
   if (typeof value === "number" || value instanceof ExactNumber) {
     // An exponent needs a dot and a sign there. Adding them would change the number on `apply`.
     const text = String(value);
@@ -49,7 +50,11 @@ function spellingOf(value: unknown): string | undefined {
   if (typeof value !== "string") return undefined;
   if (value.search(needsEscape) < 0 && !needQuotes.some((form) => form.test(value)))
     return undefined;
-  return JSON.stringify(value).replace(
+  return escaped(JSON.stringify(value));
+}
+
+function escaped(json: string): string {
+  return json.replace(
     needsEscape,
     (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`,
   );

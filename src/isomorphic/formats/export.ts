@@ -1,6 +1,8 @@
 import { exactJson } from "../../base/exact-json.ts";
+import { nestsBeyond } from "../../base/nesting.ts";
 import type { Document } from "./document.ts";
 import { exactYaml } from "./exact-yaml.ts";
+import { depthMax } from "./reading.ts";
 
 export type Origin = NonNullable<Document["exportedFrom"]>;
 type Item = { readonly key: string; readonly value?: unknown; readonly contentType: string };
@@ -11,14 +13,20 @@ const heading = `# Keyhold export. Compare it with \`keyhold diff FILE\`, and wr
 
 /**
  * Returns an export that records its origin. Values that are not JSON go under `other`, with their
- * content type.
+ * content type. So does JSON that is too deep for a file, as bytes.
  */
 export function revisionedExport(
   { storeId, revision, prefix }: Origin,
-  items: readonly Item[],
+  given: readonly Item[],
   format: "yaml" | "json",
 ): string {
-  const isPlain = ({ contentType }: Item) => contentType === "application/json";
+  const items = given.map((item) =>
+    isTooDeepForFile(item)
+      ? { ...item, value: new TextEncoder().encode(exactJson.stringify(item.value)) }
+      : item,
+  );
+  const isPlain = ({ contentType, value }: Item) =>
+    contentType === "application/json" && !(value instanceof Uint8Array);
   const config = Object.fromEntries(items.filter(isPlain).map(({ key, value }) => [key, value]));
   const other = items
     .filter((item) => !isPlain(item))
@@ -39,6 +47,11 @@ export function revisionedExport(
   return format === "json"
     ? `${exactJson.stringify(body, undefined, 2)}\n`
     : heading + exactYaml.stringify(body);
+}
+
+/** An export has two levels around a value under `config`, and three under `other`. */
+export function isTooDeepForFile({ value, contentType }: Item): boolean {
+  return nestsBeyond(value, depthMax - (contentType === "application/json" ? 2 : 3));
 }
 
 /** Does not use Buffer, because the web console exports too. */

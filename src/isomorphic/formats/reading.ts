@@ -1,9 +1,9 @@
-import { ExactNumber } from "../../base/exact-json.ts";
+import { ExactNumber, parsedDepthMax } from "../../base/exact-json.ts";
 
 /** The size limit of a config file, in bytes. */
 export const fileBytesMax = 64 * 1024 * 1024;
 /** How deeply the maps and lists of a config file can nest. */
-export const depthMax = 128;
+export const depthMax = parsedDepthMax;
 
 /** Matches the start of a YAML file from `keyhold export`. */
 export const exportHeading = /^store: \S+\nrevision: \d+\nprefix: /m;

@@ -55,7 +55,7 @@ describe("a connection", () => {
     ).toBe("not_found");
   });
 
-  test("beyond the limit on sockets is rejected with a problem", async () => {
+  test("beyond the limit on sockets is rejected with a problem, and counted for the alert", async () => {
     const small = await startApi({ watch: { socketsMax: 1 } });
     try {
       await client(small);
@@ -63,6 +63,8 @@ describe("a connection", () => {
       expect(answer).toMatch(/^HTTP\/1\.1 503 /);
       expect(answer).toContain('"code":"overloaded"');
       expect(answer).toMatch(/keyhold-served-by: n1/i);
+      const metrics = await (await fetch(`${small.url}/metrics`)).text();
+      expect(metrics).toContain("\nkeyhold_connections_over_limit_total 1\n");
     } finally {
       await small.stop();
     }

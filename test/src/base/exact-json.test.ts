@@ -1,6 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import {
+  DeepJson,
   ExactNumber,
   exactJson,
   jsonAsWritten,
@@ -126,4 +127,15 @@ test("spelled values are found by their path, and the last of two members with o
     { path: ["list", 3], text: "-0" },
   ]);
   expect(spelledValues(body, 3, 5)).toEqual([]);
+});
+
+test.each([
+  ['{ "a ]\\"" :\n[1.10, {}] }', '{"a ]\\"":[1.10,{}]}'],
+  ['[ "\\u0001", [] ]', '["\\u0001",[]]'],
+])("%j stays text only if it lies inside 128 arrays and objects", (inner, compact) => {
+  const within = (text: string) => `[{},[],${"[".repeat(127)}${text}${"]".repeat(127)},2]`;
+  const parsed = jsonAsWritten.parse(within(inner)) as unknown[];
+  expect(parsed.flat(200)).toStrictEqual([{}, new DeepJson(compact), 2]);
+  expect(jsonAsWritten.stringify(parsed)).toBe(within(compact));
+  expect(jsonAsWritten.parse("1.10")).not.toBeInstanceOf(DeepJson);
 });

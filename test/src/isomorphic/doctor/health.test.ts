@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { healthOf } from "../../../../api/ui/health.ts";
+import { limitIn, limitText } from "../../../../src/base/reached-limit.ts";
 import { findingsOf } from "../../../../src/isomorphic/doctor/findings.ts";
 import { canServe, viewFrom } from "../../../../src/isomorphic/doctor/view.ts";
 
@@ -62,4 +63,54 @@ test.each([
   const at = (free) =>
     problemsOf(viewWith({}, { disk: { freeBytes: free * 2 ** 20, totalBytes: total * 2 ** 20 } }));
   expect([at(margin), at(margin - 1)]).toEqual([[], [expect.stringContaining("disk of n2")]]);
+});
+
+test.each([
+  ["two followers", ["n2", "n3"], {}, ["n1", 3, true, "warn"]],
+  [
+    "the leader and a follower",
+    ["n1", "n2"],
+    { nodeId: "n3", role: "follower" },
+    ["n1", 3, true, "warn"],
+  ],
+  ["one follower, while the other is down", ["n2"], {}, ["n1", 2, true, "warn"]],
+  [
+    "two followers that lag",
+    ["n2", "n3"],
+    { commitIndex: 1_001, appliedIndex: 1_001 },
+    ["n1", 1, false, "warn"],
+  ],
+  [
+    "two nodes, without a known leader",
+    ["n2", "n3"],
+    { role: "follower", leaderId: null },
+    [null, 3, false, "warn"],
+  ],
+])("a node at a limit counts unless it is known to lag: %s", (_, full, change, expected) => {
+  const limit = { name: "connections", max: 9 };
+  const status = { nodeId: "n1", role: "leader", leaderId: "n1", members, ...change };
+  const view = viewFrom(
+    status,
+    [status],
+    undefined,
+    new Map(full.map((id) => [`http://${id}`, limit])),
+  );
+  const { tone } = healthOf(view.members.map((one) => ({ ...one, status: one.own ?? null })));
+  expect([view.leaderId, view.votersUp, canServe(view), tone]).toEqual(expected);
+  expect(problemsOf(view)).toContain(
+    "n2 is running, but rejects requests at its limit connections (9)",
+  );
+  expect(problemsOf(view).join()).not.toContain("n2 is unreachable");
+});
+
+test.each([
+  [{ code: "rate_limited", limit: "perSecond", max: 5 }, "its limit perSecond (5)"],
+  [{ code: "unreachable", subcode: "overloaded" }, "one of its limits"],
+  [{ code: "overloaded", limit: "sockets" }, "one of its limits"],
+  [{ code: "overloaded", max: 5 }, "one of its limits"],
+  [{ code: "unreachable" }, undefined],
+  [null, undefined],
+])("the error %j shows a node at %s", (error, expected) => {
+  const limit = limitIn(error);
+  expect(limit && limitText("n1", limit).split(" at ")[1]).toBe(expected);
 });

@@ -1,0 +1,33 @@
+/** Tells the user what a write keeps or leaves behind. None of this changes an exit code. */
+import type { KeyholdClient } from "../../../openapi/client/index.ts";
+import { lookup } from "../../isomorphic/notices/common.ts";
+import { type KeyLease, leaseNotices, readTimesLeft } from "../../isomorphic/notices/leases.ts";
+import { type CopiedKey, rulesLeftBehind } from "../../isomorphic/notices/rules-left-behind.ts";
+import { say } from "../terminal/messages.ts";
+import { formatDuration } from "../terminal/text.ts";
+
+export async function sayKeptLeases(
+  client: KeyholdClient,
+  keys: readonly KeyLease[],
+): Promise<void> {
+  for (const line of leaseNotices(keys, await readTimesLeft(client, keys, formatDuration)))
+    say(line);
+}
+
+/** For a write whose response does not name the lease. The caller may be unable to read the key. */
+export async function sayIfOnLease(client: KeyholdClient, key: string): Promise<void> {
+  // Unlike a get, this does not transfer the value.
+  const read = await client.config.list({ prefix: key, keysOnly: true, limit: 1, ...lookup });
+  if (read.ok)
+    await sayKeptLeases(
+      client,
+      read.value.items.filter((item) => item.key === key),
+    );
+}
+
+export async function sayRulesLeftBehind(
+  client: KeyholdClient,
+  copies: readonly CopiedKey[],
+): Promise<void> {
+  for (const line of await rulesLeftBehind(client, copies)) say(`Warning: ${line}`);
+}
