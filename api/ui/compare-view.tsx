@@ -7,14 +7,16 @@ import { type Change, isSameAsShown, type Outcome, readPrefix } from "./changes/
 import { ContentDiff, Excerpt } from "./changes/diff.tsx";
 import { LeftOutList } from "./changes/left-out.tsx";
 import { OutcomeNotice } from "./changes/outcome.tsx";
-import { SaveDialog } from "./changes/save-dialog.tsx";
 import { Badge, Loading } from "./design/labels.tsx";
+import { lazy } from "./design/lazy.tsx";
 import { Action } from "./design/permitted.tsx";
 import { Masked } from "./design/sensitive.tsx";
 import { Text } from "./design/text.tsx";
 import { Empty, Problem } from "./parts.tsx";
 import { currentUrl, goTo } from "./routing.ts";
 import { count, counted } from "./words.ts";
+
+const SaveDialog = lazy(async () => (await import("./changes/save-dialog.tsx")).SaveDialog);
 
 const pageRows = 100;
 

@@ -2,9 +2,9 @@ import { useState } from "preact/hooks";
 import type { Policy, Policies as PolicyList } from "../../../openapi/generated/types.ts";
 import { policyRoot } from "../../../src/machine/rule-keys.ts";
 import { textOf } from "../changes/changes.ts";
-import { LeaseWarnings } from "../changes/lease-warnings.tsx";
 import { client } from "../cluster.ts";
 import { Badge } from "../design/labels.tsx";
+import { lazy } from "../design/lazy.tsx";
 import { self } from "../design/permitted.tsx";
 import { Detail } from "../design/table.tsx";
 import { count, counted, size } from "../words.ts";
@@ -21,6 +21,10 @@ import {
   timeUnits,
 } from "./quantities.tsx";
 import { CommentField, nameOf, PrefixField, type Rule, RulesPage, saveRule } from "./rules.tsx";
+
+const LeaseWarnings = lazy(
+  async () => (await import("../changes/lease-warnings.tsx")).LeaseWarnings,
+);
 
 type PolicyUsage = PolicyList["items"][number];
 
@@ -152,7 +156,7 @@ function PolicyForm({ rule }: { readonly rule: Rule | undefined }) {
       notice={`Saved the policy for ${nameOf(prefix)}.`}
     >
       {rule === undefined && <PrefixField value={prefix} onInput={setPrefix} />}
-      {rule !== undefined && <LeaseWarnings keys={[rule]} />}
+      {rule?.leaseId && <LeaseWarnings keys={[rule]} />}
       <fieldset class="wide">
         <legend>Requirements</legend>
         {requirements.map(({ field, name, hint }) => (

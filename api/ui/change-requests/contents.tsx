@@ -9,12 +9,14 @@ import { stagedRoot } from "../../../src/machine/rule-keys.ts";
 import type { Change } from "../changes/changes.ts";
 import { KeyDiff } from "../changes/diff.tsx";
 import { rolloutText } from "../changes/rollout-text.ts";
-import { ChangeWarnings } from "../changes/warnings.tsx";
 import { Badge } from "../design/labels.tsx";
+import { lazy } from "../design/lazy.tsx";
 import { Text } from "../design/text.tsx";
 import { KeyLink } from "../keys/key-link.tsx";
 import { counted } from "../words.ts";
 import { moveText, type News, ownComment, replacedBy } from "./news.ts";
+
+const ChangeWarnings = lazy(async () => (await import("../changes/warnings.tsx")).ChangeWarnings);
 
 const absences = {
   purged: "was purged",

@@ -17,8 +17,9 @@ import { EquivalentCommands, Problem } from "../parts.tsx";
 import { KeyRollout } from "../rollouts/key-rollout.tsx";
 import { goTo } from "../routing.ts";
 import { count, keyUrl, moment, quoted, size } from "../words.ts";
-import { History } from "./history.tsx";
 import { notFound, readStored, type Stored } from "./stored.ts";
+
+const History = lazy(async () => (await import("./history.tsx")).History);
 
 const ChangeRequestCards = lazy(
   async () => (await import("../change-requests/card.tsx")).ChangeRequestCards,
