@@ -4978,8 +4978,9 @@ components:
       type: string
       description: |
         The idempotency keys of up to 16 writes of the same principal, separated by spaces. This write is executed only after them,
-        whether they have succeeded or not. If one does not reach the log within a quarter of the timeout, this write gets 503
-        `overloaded` with the limit `followsMs`. A retry may name other keys. Nodes up to version 0.6.0 reject it.
+        whether they have succeeded or not. The node may wait for one that is missing, but promises no particular wait. If it gives up,
+        this write gets 503 `overloaded` with the limit `followsMs`.
+        A retry may name other keys. Nodes up to version 0.6.0 reject it.
       pattern: "^[!-~]{1,128}( [!-~]{1,128}){0,15}$"
     Position:
       type: string
@@ -8404,7 +8405,7 @@ components:
           format: int64
           minimum: 1
           description: |
-            Present while several clients keep the node busy. Until the next `answers`, this client should keep its unanswered calls within this
+            Present while other clients' calls wait at the node. Until the next `answers`, this client should keep its unanswered calls within this
             number too, and queue the rest. Long polls, renewals, releases and stale reads need not wait. The node enforces only `inFlightMax`.
         answers: { type: array, minItems: 1, items: { $ref: "#/components/schemas/SocketAnswer" } }
     SocketAnswer:
@@ -8440,6 +8441,7 @@ x-conditions:
   - { names: [dryRun], strict: true }
   - { names: [If-Match, If-None-Match, expect, unchangedSince, conditions], strict: true }
   - { names: [guard, lock, fence], strict: true }
+  - { names: [follows], strict: true }
   - { names: [lease, leaseId] }
   - { names: [Idempotency-Key] }
   - { names: [Keyhold-Request-Since] }

@@ -55,6 +55,12 @@ const overloadedRetryMs = 200;
 /** A membership change commits within milliseconds unless a voter is slow. */
 const membershipRetryMs = 1_000;
 
+/** The limits of `overloaded` that say nothing about the node's load. */
+const otherCauses: Readonly<Record<string, string>> = {
+  jwtKeys: "This node has not been able to fetch the JWT's signing key yet",
+  followsMs: "An earlier request that this one follows is missing: it was rejected, lost or late",
+};
+
 /**
  * The errors of the service. Authentication errors do not reveal what is wrong with a token, nor
  * whether a forbidden name exists.
@@ -318,10 +324,7 @@ export const serviceErrors: Table<ServiceError> = {
   ),
   overloaded: define("overloaded", (error) => {
     const { limit, max, retryMs = overloadedRetryMs } = error;
-    const why =
-      limit === "jwtKeys"
-        ? "This node has not been able to fetch the JWT's signing key yet"
-        : `The node has reached its limit ${limit} (${max})`;
+    const why = otherCauses[limit] ?? `The node has reached its limit ${limit} (${max})`;
     return {
       detail: `Nothing was written. ${why}. Retry later.`,
       extensions: { limit, max },

@@ -2327,8 +2327,9 @@ export interface components {
         readonly IdempotencyKey: string;
         /**
          * @description The idempotency keys of up to 16 writes of the same principal, separated by spaces. This write is executed only after them,
-         *     whether they have succeeded or not. If one does not reach the log within a quarter of the timeout, this write gets 503
-         *     `overloaded` with the limit `followsMs`. A retry may name other keys. Nodes up to version 0.6.0 reject it.
+         *     whether they have succeeded or not. The node may wait for one that is missing, but promises no particular wait. If it gives up,
+         *     this write gets 503 `overloaded` with the limit `followsMs`.
+         *     A retry may name other keys. Nodes up to version 0.6.0 reject it.
          */
         readonly Follows: string;
         /**
@@ -5654,7 +5655,7 @@ export interface components {
             readonly position: string;
             /**
              * Format: int64
-             * @description Present while several clients keep the node busy. Until the next `answers`, this client should keep its unanswered calls within this
+             * @description Present while other clients' calls wait at the node. Until the next `answers`, this client should keep its unanswered calls within this
              *     number too, and queue the rest. Long polls, renewals, releases and stale reads need not wait. The node enforces only `inFlightMax`.
              */
             readonly window?: number;

@@ -44,6 +44,12 @@ test.each([
   ["DELETE config/app/a", "header Keyhold-Store", { storeId: "other" }],
   ["DELETE config/app/a", "query parameter fence", { guard: { lock: "l", fence: 1 } }],
   ["DELETE config/app/a", "does not support", { dryRun: true }],
+  ["DELETE config/app/a", "query parameter follows", { follows: "a" }],
+  ["PUT config/app/a", "query parameter follows", "2", { "Keyhold-Follows": "a" }],
+  ["PUT config/app/a", "query parameter follows", "2", { Follows: "a" }],
+  ["POST txn", "query parameter follows", { writes: [write], follows: "a" }],
+  ["POST batch", "operations[].follows", { operations: [put] }, { "X-Follows": "a" }],
+  ["POST locks/l/acquire", "does not support", { ttlMs }, { "Keyhold-Follows": "a" }],
   ["DELETE locks/l/holder", "query parameter fence", { fence: 1 }],
   ["GET config/app/a", "query parameter minRevision", { minRevision: 1 }],
   ["PUT config/app/a", "query parameter fence", "2", { "Keyhold-Fence": "1" }],
@@ -72,6 +78,14 @@ test("no mutation ignores a dry run in a header, or in a body that it does not t
     const inBody = await send(api, method, path, { body: { dryRun: true } });
     expect(inBody.body, id).toMatchObject({ errors: [{ path: "body/dryRun" }] });
   }
+});
+
+test("a write that follows an unknown request says that this request is missing", async () => {
+  const { body } = await call("PUT config/app/a?follows=lost", "2", {
+    "Keyhold-Timeout-Ms": "200",
+  });
+  expect(body).toMatchObject({ status: 503, code: "overloaded", limit: "followsMs" });
+  expect(body.detail).toContain("earlier request that this one follows is missing");
 });
 
 test("an operation of a batch is told the right field", async () => {
