@@ -30,8 +30,8 @@ export type AttemptPlan = {
   readonly timeoutMs: number;
   /** Of the whole call, as is `cancellation`. */
   readonly deadlineMs: number;
-  /** An attempt that is still waiting in the client is given up then. */
-  readonly sendByMs: number;
+  /** The time until then, when the attempt began. */
+  readonly leftMs: number;
   readonly cancellation: Cancellation;
   readonly storeId: string | undefined;
   readonly mayUseLink: boolean;
@@ -45,6 +45,14 @@ export type AttemptPlan = {
 
 /** The queue has given the attempt a request of its own. */
 type Slot = { readonly endpoint: string; readonly onEnd: () => void };
+
+/**
+ * A call that waits in the client fails once less than an attempt's timeout and less than this
+ * share of its time is left. A write that was sent later would probably have an unknown outcome.
+ */
+const sendingShareMin = 1 / 4;
+
+const nothing = (): void => {};
 
 export class Attempt implements Sendable {
   readonly shared: SharedOperation | undefined;
@@ -67,9 +75,9 @@ export class Attempt implements Sendable {
   #limitMs = 0;
   #wasAbandoned = false;
   #isPlaced = false;
-  #cancelTimer = () => {};
-  #resolve: (next: Fetched | Slot) => void = () => {};
-  #reject: (error: unknown) => void = () => {};
+  #cancelTimer = nothing;
+  #resolve: (next: Fetched | Slot) => void = nothing;
+  #reject: (error: unknown) => void = nothing;
 
   constructor(settings: Settings, queue: Queue, call: AnyCall, plan: AttemptPlan) {
     const { idempotencyKey } = call;
@@ -85,7 +93,8 @@ export class Attempt implements Sendable {
     this.holdMs = call.longPollMs ?? 0;
     // A batch has the timeout of its most urgent call, so one with much less time goes alone.
     const usualMs = Math.min(settings.attemptTimeoutMs, settings.requestTimeoutMs);
-    this.isBatchable = this.shared?.isBatchable === true && this.#nodeMs() >= usualMs / 2;
+    const nodeMs = Math.min(plan.timeoutMs, plan.leftMs);
+    this.isBatchable = this.shared?.isBatchable === true && nodeMs >= usualMs / 2;
   }
 
   /** Never rejects. */
@@ -131,18 +140,18 @@ export class Attempt implements Sendable {
     const { turn, mayBeFollowed } = this.#plan;
     if (this.#isPlaced) return;
     this.#isPlaced = true;
-    if (!mayBeFollowed() || this.idempotencyKey === undefined) return;
+    if (!turn || !this.idempotencyKey || !mayBeFollowed()) return;
     // A caller's own key may have been executed long ago, which proves nothing about the others.
     const { id, since } = this.idempotencyKey;
-    turn?.sent(since === null && this.follows ? [id, ...this.follows.split(" ")] : [id]);
+    turn.sent(since === null && this.follows ? [id, ...this.follows.split(" ")] : [id]);
   }
 
   start(path: Path<Link>): number {
-    const { clock } = this.#settings.environment;
-    const nodeMs = this.#nodeMs();
-    const sentAt = momentOf(clock);
+    const sentAt = momentOf(this.#settings.environment.clock);
+    const leftMs = this.#plan.deadlineMs - sentAt.monotonicMs;
+    const nodeMs = Math.min(this.#plan.timeoutMs, leftMs);
     this.#path = path;
-    this.#limitMs = Math.min(nodeMs + this.holdMs, this.#plan.deadlineMs - sentAt.monotonicMs);
+    this.#limitMs = Math.min(nodeMs + this.holdMs, leftMs);
     this.progress();
     this.#plan.onSend(path, sentAt);
     this.placed();
@@ -211,16 +220,13 @@ export class Attempt implements Sendable {
   #limitWait(waitMs: number): void {
     if (this.#path !== undefined || this.isOver) return;
     const { clock } = this.#settings.environment;
-    const leftMs = Math.max(0, this.#plan.sendByMs - clock.monotonicMs());
+    const { timeoutMs, deadlineMs, leftMs: totalMs } = this.#plan;
+    const sendByMs = deadlineMs - Math.min(timeoutMs, sendingShareMin * totalMs);
+    const leftMs = Math.max(0, sendByMs - clock.monotonicMs());
     const stayMs = Math.min(leftMs, Math.max(waitMs, leftMs - waitMs));
     this.#cancelTimer = clock.setTimer(stayMs, () =>
       stayMs === leftMs || this.#queue.isThrottled ? this.#timeOut() : this.#limitWait(0),
     );
-  }
-
-  #nodeMs(): number {
-    const { timeoutMs, deadlineMs } = this.#plan;
-    return Math.min(timeoutMs, deadlineMs - this.#settings.environment.clock.monotonicMs());
   }
 
   /** Returns false if it had ended before. */

@@ -3,7 +3,7 @@
 import { socketOperations } from "../../generated/operations.ts";
 import type * as wire from "../../generated/types.ts";
 import { isGatewayFailure } from "../errors.ts";
-import type { Fetched, Sendable, SharedOperation } from "./call-types.ts";
+import type { Fetched, Notifier, Sendable, SharedOperation } from "./call-types.ts";
 import { Cancellation } from "./cancellation.ts";
 import type { Lane } from "./lanes.ts";
 import type { Rest } from "./rest.ts";
@@ -40,14 +40,18 @@ export function encodeOperation(
 export function operationText({ shared, idempotencyKey, follows }: Sendable): string {
   if (idempotencyKey === undefined) return `${shared?.text}}`;
   const { id, since } = idempotencyKey;
-  const position = typeof since === "string" ? `,"requestSince":${JSON.stringify(since)}` : "";
-  const order = follows === undefined ? "" : `,"follows":${JSON.stringify(follows)}`;
-  return `${shared?.text},"idempotencyKey":${JSON.stringify(id)}${position}${order}}`;
+  const request = member("idempotencyKey", id) + member("requestSince", since ?? undefined);
+  return `${shared?.text}${request}${member("follows", follows)}}`;
 }
 
-export function fetchedOf({ status, body }: wire.BatchAnswer): Fetched {
+/** A further member of a JSON object. */
+export function member(name: string, value: unknown): string {
+  return value === undefined ? "" : `,"${name}":${JSON.stringify(value)}`;
+}
+
+export function fetchedOf({ status, body }: wire.BatchAnswer, notifier?: Notifier): Fetched {
   const response = { status };
-  return status < 300 ? { data: body, response } : { error: body, response };
+  return status < 300 ? { data: body, response, notifier } : { error: body, response, notifier };
 }
 
 /** Gives up the request that carries `calls`, once all of them have. */

@@ -60,12 +60,6 @@ export type CallParts = {
   readonly isHolding: () => boolean;
 };
 
-/**
- * A call that waits in the client fails once less than an attempt's timeout and less than this
- * share of its time is left. A write that was sent later would probably have an unknown outcome.
- */
-const sendingShareMin = 1 / 4;
-
 /** Older nodes ignore `Keyhold-Store`, so the client also compares the store in their responses. */
 const wrongStore = { kind: "rejected", problem: storeChanged() } as const;
 
@@ -214,12 +208,11 @@ class CallRun {
     // In a busy process, a backoff can outlast the deadline.
     if (this.#cancellation.isCancelled || (leftMs < 0 && this.#lastFailure !== undefined))
       return { kind: "unsent" };
-    const timeoutMs = this.#attemptTimeoutMs();
     const isProbe = call !== this.#call;
     this.#latest = new Attempt(settings, queue, call, {
-      timeoutMs,
+      timeoutMs: this.#attemptTimeoutMs(),
       deadlineMs: this.#deadlineMs,
-      sendByMs: this.#deadlineMs - Math.min(timeoutMs, sendingShareMin * leftMs),
+      leftMs,
       cancellation: this.#cancellation,
       storeId: isProbe ? undefined : this.#storeId,
       // The links may be the cause: a proxy may break them, or tie them to a node that is cut off.

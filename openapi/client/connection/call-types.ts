@@ -14,7 +14,7 @@ export type Notifier = { readonly isOpen: boolean };
 export type Fetched = {
   readonly data?: unknown;
   readonly error?: unknown;
-  readonly notifier?: Notifier;
+  readonly notifier?: Notifier | undefined;
   readonly response: { readonly status: number; readonly headers?: Pick<Headers, "get"> };
 };
 

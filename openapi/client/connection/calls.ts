@@ -22,13 +22,8 @@ export async function mutate<Operation extends keyof operations>(
     Ordered,
 ): CallResult<Operation> {
   const { timeoutMs, signal } = options;
-  const reply = await transport.call({
-    mutates: true,
-    idempotencyKey: transport.newIdempotencyKey(options),
-    timeoutMs,
-    signal,
-    ...call,
-  });
+  const idempotencyKey = transport.newIdempotencyKey(options);
+  const reply = await transport.call({ mutates: true, idempotencyKey, timeoutMs, signal, ...call });
   return reply.ok ? ok(reply.value.data) : reply;
 }
 

@@ -38,12 +38,13 @@ export class SeenPosition {
   }
 
   /** Records a response's `Keyhold-Position` header. A different store resets the position. */
-  note(header: string | null): void {
-    const [text = "", storeId, index] = /^(.+)\.([0-9]{1,15})$/.exec(header ?? "") ?? [];
-    if (storeId === undefined || index === undefined) return;
-    if (storeId === this.#seen?.storeId && Number(index) <= this.#seen.index) return;
+  note(text: string | null): void {
+    if (!text || !/.\.[0-9]{1,15}$/.test(text)) return;
+    const storeId = text.slice(0, text.lastIndexOf("."));
+    const index = Number(text.slice(storeId.length + 1));
+    if (storeId === this.#seen?.storeId && index <= this.#seen.index) return;
     const before = this.storeId ?? storeId;
-    this.#seen = { storeId, index: Number(index), text };
+    this.#seen = { storeId, index, text };
     if (before !== storeId) this.#onOtherStore(before, storeId);
   }
 }

@@ -1,7 +1,7 @@
 /** The calls in flight on one link: the messages `calls` and `answers`. */
 import type * as wire from "../../generated/types.ts";
 import type { Settings } from "../options.ts";
-import { fetchedOf, operationText } from "./batches.ts";
+import { fetchedOf, member, operationText } from "./batches.ts";
 import type { Sendable } from "./call-types.ts";
 import type { SeenPosition } from "./idempotency.ts";
 import { byLane, type Lane } from "./lanes.ts";
@@ -117,9 +117,9 @@ export class LinkCalls {
   add(call: Sendable, lane: Lane, timeoutMs: number): void {
     const { holdMs, storeId, traceparent } = call;
     const id = ++this.#lastId;
-    const fields = { id, timeoutMs: wireTimeoutMs(timeoutMs), storeId, traceparent };
-    const head = JSON.stringify(holdMs > 0 ? { ...fields, holdMs } : fields).slice(0, -1);
-    const text = `${head},"operation":${operationText(call)}}`;
+    const head = `{"id":${id},"timeoutMs":${wireTimeoutMs(timeoutMs)}${member("storeId", storeId)}`;
+    const rest = member("traceparent", traceparent) + member("holdMs", holdMs || undefined);
+    const text = `${head}${rest},"operation":${operationText(call)}}`;
     if (this.#message.length + text.length > messageCharactersMax) this.flush();
     this.#message += (this.#message === "" ? `{${this.#tokenField()}"calls":[` : ",") + text;
 
@@ -208,9 +208,8 @@ export class LinkCalls {
     for (const answer of answers) {
       const sent = this.#sent.get(answer.id);
       if (sent === undefined) continue;
-      const fetched = fetchedOf(answer);
       this.#remove(answer.id, sent);
-      sent.call.answer(answer.notifies === true ? { ...fetched, notifier: this } : fetched);
+      sent.call.answer(fetchedOf(answer, answer.notifies === true ? this : undefined));
     }
     // An old map would keep finished calls alive, for the reason that `LinkedList` gives.
     if (this.#sent.size === 0) this.#sent = new Map();

@@ -7,8 +7,8 @@ export class NameTree<Value> {
   /** The longest other name that is a prefix of this one. Undefined once it has left the tree. */
   parent: NameTree<Value> | undefined;
   readonly #name: string;
-  /** By the first character after this name. */
-  readonly #children = new Map<string, NameTree<Value>>();
+  /** By the first character after this name. Most nodes are leaves, which have no map. */
+  #children: Map<string, NameTree<Value>> | undefined;
 
   constructor(name = "") {
     this.#name = name;
@@ -19,7 +19,7 @@ export class NameTree<Value> {
     let node: NameTree<Value> = this;
     while (node.#name.length < name.length) {
       let shared = node.#name.length;
-      const child = node.#children.get(name.charAt(shared));
+      const child = node.#children?.get(name.charAt(shared));
       if (child === undefined) return node.#adopt(new NameTree(name));
       while (shared < child.#name.length && child.#name[shared] === name[shared]) shared += 1;
       if (shared === child.#name.length) node = child;
@@ -33,11 +33,11 @@ export class NameTree<Value> {
 
   /** Removes all longer names that begin with this one, and returns their values. */
   takeBelow(): Value[] {
-    const nodes = [...this.#children.values()];
-    this.#children.clear();
+    const nodes = [...(this.#children?.values() ?? [])];
+    this.#children = undefined;
     for (const node of nodes) {
       node.parent = undefined;
-      for (const child of node.#children.values()) nodes.push(child);
+      for (const child of node.#children?.values() ?? []) nodes.push(child);
     }
     return nodes.flatMap(({ value }) => value ?? []);
   }
@@ -46,15 +46,17 @@ export class NameTree<Value> {
   clear(): void {
     const { parent } = this;
     this.value = undefined;
-    if (parent === undefined || this.#children.size > 1) return;
+    if (parent === undefined || (this.#children?.size ?? 0) > 1) return;
     this.parent = undefined;
-    parent.#children.delete(this.#name.charAt(parent.#name.length));
-    for (const child of this.#children.values()) parent.#adopt(child);
+    if (parent.#children?.size === 1) parent.#children = undefined;
+    parent.#children?.delete(this.#name.charAt(parent.#name.length));
+    for (const child of this.#children?.values() ?? []) parent.#adopt(child);
     if (parent.value === undefined) parent.clear();
   }
 
   #adopt(child: NameTree<Value>): NameTree<Value> {
     child.parent = this;
+    this.#children ??= new Map();
     this.#children.set(child.#name.charAt(this.#name.length), child);
     return child;
   }

@@ -37,7 +37,7 @@ type Users = {
   ofPrefix: Turn | undefined;
   /** The last change of the key, and the additions since. Of a hold, the calls that need it. */
   last: Turn | undefined;
-  readonly others: Set<Turn>;
+  others: Set<Turn> | undefined;
 };
 
 type Name = NameTree<Users>;
@@ -55,7 +55,9 @@ export class WriteOrder {
     const earlier = new Set<Turn>();
     const follow = (turn: Turn | undefined) => turn && earlier.add(turn);
     const followAll = ({ ofPrefix, last, others }: Users): void => {
-      for (const turn of [ofPrefix, last, ...others]) follow(turn);
+      follow(ofPrefix);
+      follow(last);
+      others?.forEach(follow);
     };
     const names: Name[] = [];
     const usersOf = (tree: Name, text: string): Users => {
@@ -63,7 +65,7 @@ export class WriteOrder {
       names.push(name);
       for (let above: Name | undefined = name; above; above = above.parent)
         follow(above.value?.ofPrefix);
-      name.value ??= { ofPrefix: undefined, last: undefined, others: new Set() };
+      name.value ??= { ofPrefix: undefined, last: undefined, others: undefined };
       return name.value;
     };
 
@@ -83,9 +85,9 @@ export class WriteOrder {
     });
     for (const users of changed) {
       users.last = turn;
-      users.others.clear();
+      users.others = undefined;
     }
-    for (const { others } of shared) others.add(turn);
+    for (const users of shared) users.others = (users.others ?? new Set<Turn>()).add(turn);
     if (range !== undefined) range.ofPrefix = turn;
     return turn;
   }
@@ -107,6 +109,6 @@ function unregister(name: Name, turn: Turn): void {
   if (users === undefined) return;
   if (users.ofPrefix === turn) users.ofPrefix = undefined;
   if (users.last === turn) users.last = undefined;
-  users.others.delete(turn);
-  if (!users.ofPrefix && !users.last && users.others.size === 0) name.clear();
+  users.others?.delete(turn);
+  if (!users.ofPrefix && !users.last && !users.others?.size) name.clear();
 }

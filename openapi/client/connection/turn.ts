@@ -11,7 +11,7 @@ const none: readonly string[] = [];
 export class Turn {
   /** Called when `isReady` or `follows` may have changed in the call's favour. */
   onChange: (() => void) | undefined;
-  readonly #onGone: () => void;
+  #onGone: (() => void) | undefined;
   readonly #ahead: Set<Turn>;
   readonly #behind: Turn[] = [];
   /**
@@ -83,15 +83,15 @@ export class Turn {
 
   /** A loop, because a chain of calls that have left can be longer than the stack is deep. */
   #notify(): void {
-    const turns = new Set<Turn>([this]);
+    const turns: Turn[] = [this];
     for (const turn of turns) {
-      turns.delete(turn);
       const isGone = turn.#hasLeft && turn.isReady;
-      if (isGone) turn.#onGone();
+      if (isGone) turn.#onGone?.();
+      if (isGone) turn.#onGone = undefined;
       for (const next of isGone ? turn.#behind.splice(0) : turn.#behind) {
         if (isGone) next.#ahead.delete(turn);
         if (!next.#hasLeft) next.onChange?.();
-        else if (next.#passOn()) turns.add(next);
+        else if (next.#passOn()) turns.push(next);
       }
     }
   }
