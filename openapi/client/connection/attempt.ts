@@ -248,9 +248,9 @@ export class Attempt implements Sendable {
   }
 
   /** Arguments that cannot be encoded in a URL or header fail as they would in a batch. */
-  async #request({ endpoint }: Slot): Promise<Fetched> {
+  async #request({ endpoint, onEnd }: Slot): Promise<Fetched> {
     if (this.isOver) throw timedOut;
-    const cancellation = cancellationOf([this]);
+    const cancellation = cancellationOf([this], onEnd);
     const headers = {
       ...idempotencyHeaders(this.idempotencyKey),
       ...(this.storeId === undefined ? {} : { "Keyhold-Store": this.storeId }),
@@ -278,12 +278,9 @@ export class Attempt implements Sendable {
   #failureOf(error: unknown): AttemptOutcome {
     if (this.#path === undefined) return { kind: "unsent" };
     const { endpoint } = this.#path;
-    if (this.#wasAbandoned) {
-      const detail = `${endpoint} did not respond within ${Math.round(this.#limitMs)} ms`;
-      return { kind: "noResponse", detail, wasSent: true, isTimeout: true };
-    }
-    const { message, ...known } = readNetworkError(error);
-    return { kind: "noResponse", detail: `${endpoint}: ${message}`, ...known };
+    if (!this.#wasAbandoned) return networkFailure(endpoint, error);
+    const detail = `${endpoint} did not respond within ${Math.round(this.#limitMs)} ms`;
+    return { kind: "noResponse", detail, wasSent: true, isTimeout: true };
   }
 }
 
@@ -297,14 +294,9 @@ function failureIn(
     const retryAfterMs = 1_000 * (Number(headers?.get("retry-after")) || 0);
     return { kind: "noResponse", detail, wasSent: true, gateway: { status, retryAfterMs } };
   }
-  if (isProblem(error)) return { kind: "rejected", problem: error };
+  const problem = error as Problem | undefined;
+  if (typeof problem?.code === "string") return { kind: "rejected", problem };
   return { kind: "badResponse", error: { code: "bad_response", detail, status } };
-}
-
-function isProblem(error: unknown): error is Problem {
-  return (
-    typeof error === "object" && error !== null && "code" in error && typeof error.code === "string"
-  );
 }
 
 /**
@@ -327,27 +319,20 @@ const failedHandshake = /^(EPROTO|ERR_SSL_(WRONG_VERSION_NUMBER|PACKET_LENGTH_TO
 /** Such as the alert of a peer that requires a client certificate. */
 const otherTlsFailure = /CERT|TLS|SSL/;
 
-function readNetworkError(error: unknown): {
-  readonly message: string;
-  readonly wasSent: boolean;
-  readonly subcode?: TlsFailure;
-} {
+function networkFailure(endpoint: string, error: unknown): FailedAttempt {
+  const failed = (why: string, wasSent: boolean, subcode?: TlsFailure) =>
+    ({ kind: "noResponse", detail: `${endpoint}: ${why}`, wasSent, subcode }) as const;
   const causes = [error, error instanceof Error ? error.cause : undefined];
   for (const cause of causes) {
     if (typeof cause !== "object" || cause === null || !("code" in cause)) continue;
     const code = String(cause.code);
     if (rejectedCertificate.test(code))
-      return {
-        message: `TLS certificate verification failed (${code})`,
-        wasSent: false,
-        subcode: "certificate_rejected",
-      };
-    if (failedHandshake.test(code))
-      return { message: code, wasSent: true, subcode: "handshake_failed" };
-    if (otherTlsFailure.test(code)) return { message: code, wasSent: true, subcode: "tls_failed" };
-    return { message: code, wasSent: !unsentCauses.includes(code) };
+      return failed(`TLS certificate verification failed (${code})`, false, "certificate_rejected");
+    if (failedHandshake.test(code)) return failed(code, true, "handshake_failed");
+    if (otherTlsFailure.test(code)) return failed(code, true, "tls_failed");
+    return failed(code, !unsentCauses.includes(code));
   }
   // The cause is more informative than "fetch failed".
   const innermost = causes.findLast((cause) => cause instanceof Error);
-  return { message: innermost?.message ?? String(error), wasSent: true };
+  return failed(innermost?.message ?? String(error), true);
 }

@@ -54,12 +54,16 @@ export function fetchedOf({ status, body }: wire.BatchAnswer, notifier?: Notifie
   return status < 300 ? { data: body, response, notifier } : { error: body, response, notifier };
 }
 
-/** Gives up the request that carries `calls`, once all of them have. */
-export function cancellationOf(calls: readonly Sendable[]): Cancellation {
+/** Gives up the request that carries `calls` once no caller waits. `onEnd` frees its slot. */
+export function cancellationOf(calls: readonly Sendable[], onEnd: () => void): Cancellation {
   const cancellation = new Cancellation();
   const onAbandoned = (reason: unknown): void => {
+    if (calls.some((call) => !call.isOver && !call.isDetached)) return;
     if (calls.every((call) => call.isOver)) cancellation.cancel(reason);
-    else if (calls.every((call) => call.isOver || call.isDetached)) cancellation.onDetach?.();
+    else cancellation.onDetach?.();
+    // At once, so that no later write follows a request that will never arrive.
+    if (cancellation.isCancelled) for (const call of calls) call.fail(reason);
+    else onEnd();
   };
   for (const call of calls) call.onAbandoned = onAbandoned;
   return cancellation;
@@ -96,9 +100,9 @@ export class Batch {
   }
 
   /** Gives each call its result, and resolves with the request's status if it had a response. */
-  async send(rest: Rest, endpoint: string): Promise<number | undefined> {
+  async send(rest: Rest, endpoint: string, onEnd: () => void): Promise<number | undefined> {
     const calls = this.#calls;
-    const cancellation = cancellationOf(calls);
+    const cancellation = cancellationOf(calls, onEnd);
     const timeoutMs = Math.min(...calls.map((call) => call.start({ endpoint })));
     const body = `{"inOrder":false,"operations":[${calls.map(operationText).join(",")}]}`;
     try {

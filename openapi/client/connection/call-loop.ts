@@ -103,6 +103,8 @@ class CallRun {
   readonly #cancellation = new Cancellation();
   readonly #retries = newRetryState();
   readonly #turn: Turn | undefined;
+  /** Delays the release of its guard, until its caller aborts. From then on, the guard suffices. */
+  readonly #claim: Turn | undefined;
   readonly #servedBefore: number;
   /** The attempts that have failed, other than at a node that may only be slow. */
   #failures = 0;
@@ -131,7 +133,11 @@ class CallRun {
     this.#storeId = call.storeId ?? (isPinned ? parts.seen.storeId : undefined);
     this.#mayRefreshPosition = call.idempotencyKey?.since === undefined;
     this.#servedBefore = parts.queue.served;
-    const { footprint = "unordered" } = call;
+    let { footprint = "unordered" } = call;
+    if (footprint !== "unordered" && footprint.needs?.length && call.signal) {
+      this.#claim = parts.order.enter({ needs: footprint.needs });
+      footprint = { ...footprint, needs: [] };
+    }
     this.#turn = footprint === "unordered" ? undefined : parts.order.enter(footprint);
     this.#mayFollow = call.operation in following;
     parts.connection.noteCall(call.batched !== undefined);
@@ -146,6 +152,7 @@ class CallRun {
       this.#noteUnanswered(signal?.reason);
       if (this.#latest?.detach()) resolve(err(this.#aborted(true)));
       else this.#cancellation.cancel(signal?.reason);
+      this.#claim?.leave();
     };
     const close = () => (isCleanup ? unlinks.push(clock.setTimer(cleanupMsMax, cancel)) : cancel());
     const unlinks: (() => void)[] = [];
@@ -158,6 +165,7 @@ class CallRun {
     }
     for (const unlink of unlinks) unlink();
     this.#turn?.leave();
+    this.#claim?.leave();
   }
 
   async #result(): Promise<CallResult> {

@@ -161,7 +161,7 @@ export class Health<Link extends LinkStatus> {
   takesCalls: boolean | undefined;
   readonly #options: Options;
   readonly #endpoints = new Map<string, Endpoint>();
-  #effects: Effect<Link>[] = [];
+  readonly #effects: Effect<Link>[] = [];
   /** A link that broke while it took calls, until the next handshake has an outcome. */
   #broken: Link | undefined;
   /** How long the latest attempt that was served took, or one that has failed since. */
@@ -274,7 +274,7 @@ export class Health<Link extends LinkStatus> {
       const isExpected = path.link !== undefined && path.link.reviews < path.link.backlogUntil;
       if (kind === "served" && isLate && !isExpected) this.#fail(path.endpoint, "busy", nowMs);
     } else if (observation.link.state !== "closed") this.#observeLink(observation, nowMs);
-    return this.#takeEffects();
+    return this.#effects.splice(0);
   }
 
   /** Call it every `reviewMs`, from the client's first work until the effect `rest`. */
@@ -311,7 +311,7 @@ export class Health<Link extends LinkStatus> {
     if (wantsLink && !hasLink && !isDialling && this.mayDial(this.current, "forCalls", nowMs))
       this.#effects.push({ kind: "dial", endpoint: this.current });
     if (watches !== "none") this.#planReturn(watches === "home", nowMs);
-    return this.#takeEffects();
+    return this.#effects.splice(0);
   }
 
   #weigh(evidence: Evidence, { endpoint, link }: Path<Link>, nowMs: number): void {
@@ -389,11 +389,9 @@ export class Health<Link extends LinkStatus> {
         return;
       case "greeted":
         this.#revive(link);
-        Object.assign(link, {
-          state: "open",
-          takesCalls: observation.takesCalls,
-          silentReviews: 0,
-        });
+        link.state = "open";
+        link.takesCalls = observation.takesCalls;
+        link.silentReviews = 0;
         if (link.isStream) break;
         this.takesCalls = link.takesCalls;
         this.#broken = undefined;
@@ -568,12 +566,6 @@ export class Health<Link extends LinkStatus> {
   #oneOf(endpoints: readonly string[]): string | undefined {
     if (endpoints.length === 0) return undefined;
     return endpoints[Math.floor(this.#options.random() * endpoints.length) % endpoints.length];
-  }
-
-  #takeEffects(): readonly Effect<Link>[] {
-    const effects = this.#effects;
-    this.#effects = [];
-    return effects;
   }
 }
 

@@ -298,10 +298,10 @@ function sendByNode(origin: Origin, agent: Agent, request: HttpRequest): Promise
       else sent.destroy();
     };
     // A handshake or an upload would keep the process alive, and cannot have taken effect.
-    cancellation.onDetach = () =>
-      sent.writableEnded && sent.socket?.connecting === false
-        ? sent.socket.unref()
-        : sent.destroy();
+    cancellation.onDetach = () => {
+      if (sent.writableEnded && sent.socket && !isDialing(sent.socket)) sent.socket.unref();
+      else cancellation.cancel(undefined);
+    };
     sent.on("response", (response) => {
       const parts: Buffer[] = [];
       response.on("data", (part: Buffer) => {
@@ -326,6 +326,11 @@ function sendByNode(origin: Origin, agent: Agent, request: HttpRequest): Promise
     if (body === undefined || body.length <= partBytes) sent.end(body);
     else writeInParts(sent, typeof body === "string" ? Buffer.from(body) : body, onProgress);
   });
+}
+
+/** Whether a socket's TCP or TLS handshake is still under way. */
+export function isDialing(socket: { connecting?: boolean; secureConnecting?: boolean }): boolean {
+  return socket.connecting === true || socket.secureConnecting === true;
 }
 
 const partBytes = 64 * 1024;

@@ -18,6 +18,8 @@ export type Footprint = {
   readonly needs?: readonly string[];
   /** It ends these holds and leases. */
   readonly ends?: readonly string[];
+  /** It is one request of the call with this turn, which lasts until that request has ended. */
+  readonly partOf?: Turn | undefined;
 };
 
 type Fenced = { readonly name: string; readonly fence: number };
@@ -52,19 +54,21 @@ export class WriteOrder {
   enter(footprint: Footprint, onGone?: () => void): Turn {
     const { keys = [], counter, prefix, needs = [], ends = [] } = footprint;
     if (ends.length > 0) this.#skipCallingUpdates(ends);
-    const earlier = new Set<Turn>();
-    const follow = (turn: Turn | undefined) => turn && earlier.add(turn);
-    const followAll = ({ ofPrefix, last, others }: Users): void => {
-      follow(ofPrefix);
-      follow(last);
-      others?.forEach(follow);
-    };
     const names: Name[] = [];
+    const turn: Turn = new Turn(() => {
+      for (const name of names) unregister(name, turn);
+      onGone?.();
+    });
+    const followAll = ({ ofPrefix, last, others }: Users): void => {
+      turn.waitFor(ofPrefix);
+      turn.waitFor(last);
+      for (const other of others ?? []) turn.waitFor(other);
+    };
     const usersOf = (tree: Name, text: string): Users => {
       const name = tree.nodeOf(text);
       names.push(name);
       for (let above: Name | undefined = name; above; above = above.parent)
-        follow(above.value?.ofPrefix);
+        turn.waitFor(above.value?.ofPrefix);
       name.value ??= { ofPrefix: undefined, last: undefined, others: undefined };
       return name.value;
     };
@@ -76,19 +80,16 @@ export class WriteOrder {
     if (range !== undefined) changed.push(range);
     if (prefix !== undefined) this.#keys.nodeOf(prefix).takeBelow().forEach(followAll);
     for (const users of changed) followAll(users);
-    for (const { last } of shared) follow(last);
+    for (const { last } of shared) turn.waitFor(last);
     for (const hold of ends) followAll(usersOf(this.#holds, hold));
 
-    const turn: Turn = new Turn(earlier, () => {
-      for (const name of names) unregister(name, turn);
-      onGone?.();
-    });
     for (const users of changed) {
       users.last = turn;
       users.others = undefined;
     }
     for (const users of shared) users.others = (users.others ?? new Set<Turn>()).add(turn);
     if (range !== undefined) range.ofPrefix = turn;
+    footprint.partOf?.waitFor(turn);
     return turn;
   }
 

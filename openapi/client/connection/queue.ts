@@ -182,7 +182,7 @@ export class Queue {
 
   async #send(batch: Batch, endpoint: string, onEnd: () => void): Promise<void> {
     if (batch.only !== undefined) return batch.only.sendAlone(endpoint, onEnd);
-    const status = await batch.send(this.#rest, endpoint);
+    const status = await batch.send(this.#rest, endpoint, onEnd);
     const { batchRetries } = this.#httpOf(endpoint);
     // An older node has no batch route, nor has a gateway that blocks it or is still starting.
     if (status === 404 || status === 405)
@@ -191,10 +191,12 @@ export class Queue {
     onEnd();
   }
 
-  /** Counts a request as in flight. Returns the function to call at its end. */
+  /** Counts a request as in flight. Returns the function that ends that, once. */
   #occupy({ inFlight }: Http, lane: Lane): () => void {
     inFlight[lane] += 1;
+    let ends = 0;
     return () => {
+      if (ends++ > 0) return;
       inFlight[lane] -= 1;
       if (lane === "following") this.#followingMax += 1;
       this.wake();

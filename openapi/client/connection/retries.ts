@@ -19,7 +19,7 @@ export type FailedAttempt =
       readonly wasSent: boolean;
       readonly gateway?: GatewayFailure;
       readonly isTimeout?: true;
-      readonly subcode?: TlsFailure;
+      readonly subcode?: TlsFailure | undefined;
     };
 
 export type TlsFailure = "certificate_rejected" | "handshake_failed" | "tls_failed";

@@ -1,7 +1,8 @@
 import type { Socket } from "socket.io-client";
 import type * as wire from "../../generated/types.ts";
 import type { JsonForm } from "../config/value.ts";
-import { avoidBundledAddon, type ClientTls, hasUnrefTimers, socketAgentFor } from "./host-fetch.ts";
+import type { ClientTls } from "./host-fetch.ts";
+import { avoidBundledAddon, hasUnrefTimers, isDialing, socketAgentFor } from "./host-fetch.ts";
 import { type PacketSocket, Packets } from "./packets.ts";
 
 /** The events that a node sends to a watch. */
@@ -147,10 +148,7 @@ export function openWatchSocket(options: WatchSocketOptions): WatchSocket {
       failed = handler;
     },
     isUpgraded: () => connection?.readyState === 1,
-    isDialing: () => {
-      const { connecting, secureConnecting } = connection?._req?.socket ?? {};
-      return connecting === true || secureConnecting === true;
-    },
+    isDialing: () => isDialing(connection?._req?.socket ?? {}),
     bytesReceived: () => connection?._socket?.bytesRead ?? 0,
     close: () => {
       isClosed = true;
@@ -224,9 +222,7 @@ function failureIn(error: ConnectError): ConnectFailure | undefined {
 type Connection = PacketSocket & {
   readonly close: () => void;
   readonly terminate?: () => void;
-  readonly _req?: {
-    readonly socket: { readonly connecting?: boolean; readonly secureConnecting?: boolean } | null;
-  } | null;
+  readonly _req?: { readonly socket: object | null } | null;
   readonly _socket?: { readonly bytesRead: number; readonly unref?: () => void } | null;
 };
 

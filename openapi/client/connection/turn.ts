@@ -12,7 +12,7 @@ export class Turn {
   /** Called when `isReady` or `follows` may have changed in the call's favour. */
   onChange: (() => void) | undefined;
   #onGone: (() => void) | undefined;
-  readonly #ahead: Set<Turn>;
+  readonly #ahead = new Set<Turn>();
   readonly #behind: Turn[] = [];
   /**
    * If the requests with these keys have been executed, then so have this call and all unfinished
@@ -22,10 +22,14 @@ export class Turn {
   #hasLeft = false;
 
   /** `onGone` is called when this call and all that are ahead of it have left. */
-  constructor(ahead: Set<Turn>, onGone: () => void) {
-    this.#ahead = ahead;
+  constructor(onGone: () => void) {
     this.#onGone = onGone;
-    for (const other of ahead) other.#behind.push(this);
+  }
+
+  waitFor(other: Turn | undefined): void {
+    if (other === undefined || this.#ahead.has(other)) return;
+    this.#ahead.add(other);
+    other.#behind.push(this);
   }
 
   get isReady(): boolean {

@@ -1,3 +1,5 @@
+import { once } from "node:events";
+import { createServer } from "node:http";
 import fc from "fast-check";
 import { expect, onTestFinished, test } from "vitest";
 import { NameTree } from "../../../openapi/client/connection/name-tree.ts";
@@ -280,6 +282,43 @@ test("a write that was aborted at a silent node holds a later one back until its
   // The aborted write is not retried, and the later one avoids its node.
   expect((await finish(later)).ok).toBe(true);
   expect(calls.map(({ method }) => method)).toEqual(["PUT", "PUT", "POST"]);
+});
+
+test.each([1, 2])(
+  "aborted writes, %i in each request, delay no release and no other key",
+  async (size) => {
+    const { client, nodes, pass, finish, calls } = startSocketNodes(
+      { a: {} },
+      { callsOver: "rest" },
+    );
+    const guard = (await finish(client.locks.acquire("x", { ttlMs: 15_000 }))).value;
+    nodes.a.commitMs = 60_000;
+    for (const key of ["a", "b"]) {
+      for (let i = 0; i < size; i++)
+        void client.config.put(key, i, { guard, signal: guard.signal });
+      await pass(50);
+    }
+    void guard.release();
+    void client.config.put("other", 1);
+    await pass(50);
+    const later = calls.slice(3).map(({ operation }) => operation);
+    expect(later.sort()).toEqual(["/v1/config/other", "/v1/locks/x/release"]);
+  },
+);
+
+test("a write does not follow one that was aborted before its upload had ended", async () => {
+  const task = new AbortController();
+  const urls = [];
+  const node = createServer(({ method, url }, response) => {
+    if (method === "PUT" && urls.push(url) === 1) task.abort();
+    else response.writeHead(200, { "keyhold-position": "s.1" }).end("{}");
+  });
+  await once(node.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => node.close().closeAllConnections());
+  const { config } = createClient(`http://127.0.0.1:${node.address().port}`);
+  await config.put("k", Buffer.alloc(2 ** 25), { signal: task.signal });
+  await config.put("k", 1);
+  expect(urls).toEqual(["/v1/config/k", "/v1/config/k"]);
 });
 
 test("aborted writes are not sent again when their batch is rejected", async () => {
