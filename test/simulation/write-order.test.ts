@@ -75,6 +75,9 @@ const abortable = {
   "puts of bytes": (config, options) =>
     upTo(20).map((i) => config.put("k", Buffer.from([i]), options)),
   "a prefix delete": (config, options) => [config.deletePrefix("k", options)],
+  "a patch": (config, options, revision) => [
+    config.patch("k", { a: 1 }, { ...options, expect: { revision } }),
+  ],
 };
 
 test.each(Object.keys(abortable))("a write does not pass %s aborted in flight", async (name) => {
@@ -92,6 +95,19 @@ test.each(Object.keys(abortable))("a write does not pass %s aborted in flight", 
   await pass(1_000);
   expect(last.modRevision).toBeGreaterThan(modRevision + 1);
   expect((await resultOf(config.get("k"))).value?.value).toBe("cancelled");
+});
+
+test("a write does not pass a prefix rollback that was aborted after its plan", async () => {
+  const { config, network, resultOf, pass } = await start({ options: { callsOver: "rest" } });
+  const { modRevision: toRevision } = unwrap(await resultOf(config.put("k", 1)));
+  await resultOf(config.put("k", 2));
+  const task = new AbortController();
+  network.delayMs = () => 200;
+  void config.rollbackPrefix("k", { toRevision, signal: task.signal });
+  await pass(500);
+  network.delayMs = () => 1;
+  task.abort();
+  expect(unwrap(await resultOf(config.put("k", "cancelled"))).version).toBe(4);
 });
 
 test("writes keep their order when a balancer spreads them over the nodes", async () => {

@@ -1,3 +1,4 @@
+import { idleClock } from "../environment.ts";
 import { isRetryable, lastErrorIn } from "../errors.ts";
 import type { Settings } from "../options.ts";
 import { callSafely } from "./listeners.ts";
@@ -96,7 +97,7 @@ export class Cleanups {
     const { settings, stopped } = this.#parts;
     const { clock } = settings.environment;
     // A program that has nothing else to do may exit during a pause.
-    const idle = { ...clock, setTimer: (clock.setIdleTimer ?? clock.setTimer).bind(clock) };
+    const idle = idleClock(clock);
     this.#isRunning = true;
     for (let size = roundMin; this.#pending.length > 0; ) {
       const round = this.#pending.splice(0, size);

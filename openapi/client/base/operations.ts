@@ -9,7 +9,7 @@
  * A trace ends at a callback, and at a promise that has two handlers. The wait then lasts as it does
  * for any other caller. So between a user's function and `add`, give each promise only one handler.
  */
-import { type Clock, hostEnvironment } from "../environment.ts";
+import { type Clock, hostEnvironment, idleClock } from "../environment.ts";
 import { pause } from "./signals.ts";
 
 /** A pending wait for the operations named `target`, and the names of those that await it. */
@@ -72,7 +72,7 @@ export class Operations {
    * only until `mayReturn` holds.
    */
   async waitFor(clock: Clock, end: Promise<void>, mayReturn = () => true): Promise<void> {
-    const idle = { ...clock, setTimer: (clock.setIdleTimer ?? clock.setTimer).bind(clock) };
+    const idle = idleClock(clock);
     const ended = new AbortController();
     const onEnd = () => ended.abort();
     end.then(onEnd, onEnd);

@@ -265,9 +265,6 @@ export function createRollbacks(transport: Transport): {
             body,
           }),
       });
-      // With both revisions fixed, every retry is the same transaction. The whole call has a turn.
-      const execute: Step = (body) =>
-        mutate(transport, options, { ...call(body), footprint: "unordered" });
       const plan: Step = (body) => read(transport, options, call({ ...body, dryRun: true }));
 
       if (inParts === true) checkPartsOptions(options);
@@ -287,7 +284,9 @@ export function createRollbacks(transport: Transport): {
         if (inParts !== true) {
           const planned = await plan(request);
           if (!planned.ok) return planned;
-          return await execute({ ...request, fromRevision: planned.value.fromRevision });
+          // With both revisions fixed, every retry is the same transaction.
+          const body = { ...request, fromRevision: planned.value.fromRevision };
+          return await mutate(transport, options, { ...call(body), footprint: { partOf: turn } });
         }
       } finally {
         turn.leave();

@@ -5,6 +5,8 @@ import type { Unsent } from "../connection/backlog.ts";
 import { mutate, overrideHeader } from "../connection/calls.ts";
 import { claimsOf } from "../connection/order.ts";
 import type { Transport } from "../connection/transport.ts";
+import type { Turn } from "../connection/turn.ts";
+import { idleClock } from "../environment.ts";
 import { type ProblemOf, withCause } from "../errors.ts";
 import { callTimeoutMs, defined } from "../options.ts";
 import { err, ok, type Result } from "../result.ts";
@@ -121,7 +123,7 @@ export function createPatch(transport: Transport, get: PlainGet): Patch {
     return retryOnConflict<GetError | ProblemOf<"patchConfig">>(
       { transport, queues, key, callsUser: false },
       rounds,
-      async (callOptions) => {
+      async (callOptions, _, partOf) => {
         // A patch can be retried after a lost response only if it names a version.
         const read = isPinned ? ok({ modRevision: expect }) : await get(key, callOptions());
         if (!read.ok) return read;
@@ -137,7 +139,7 @@ export function createPatch(transport: Transport, get: PlainGet): Patch {
         return mutate(transport, callOptions(), {
           operation: "patchConfig",
           // All rounds share one turn.
-          footprint: "unordered",
+          footprint: { partOf },
           name: key,
           storeId: options.guard?.storeId,
           send: (target) => {
@@ -183,6 +185,7 @@ async function retryOnConflict<Failure extends { readonly code: string; readonly
   readAndWrite: (
     callOptions: () => Limits,
     callUser: (compute: () => unknown) => unknown,
+    turn: Turn | undefined,
   ) => Promise<Result<wire.ConfigWritten, Failure>>,
 ): Promise<Result<wire.ConfigWritten, Failure | Unsent>> {
   const { clock } = transport.settings.environment;
@@ -198,9 +201,7 @@ async function retryOnConflict<Failure extends { readonly code: string; readonly
   const callUser = (compute: () => unknown): unknown => {
     if (needs.length === 0) return compute();
     // A released hold is renewed for this call, which must end even if the function hangs.
-    const cancel = (clock.setIdleTimer ?? clock.setTimer).call(clock, leftMs(), () =>
-      guarded.leave(),
-    );
+    const cancel = idleClock(clock).setTimer(leftMs(), () => guarded.leave());
     return order.updates.run({ needs, turn: guarded }, compute).finally(cancel);
   };
   const footprint = { keys: [String(key)] };
@@ -213,7 +214,7 @@ async function retryOnConflict<Failure extends { readonly code: string; readonly
     const unsent = await transport.awaitTurn({ start, timeoutMs: leftMs(), signal });
     if (unsent !== undefined) return err(unsent);
     for (let round = 0; ; round++) {
-      const written = await readAndWrite(callOptions, callUser);
+      const written = await readAndWrite(callOptions, callUser, turn);
       if (written.ok) return written;
       const { code, detail } = written.error;
       if (code === "aborted") return err({ ...written.error, detail: withCause(detail, conflict) });
