@@ -118,6 +118,7 @@ bench
   .option("--learners <count>", "further nodes that take their share of the applications", count)
   .option("--no-socket-renewals", "renew every lease over REST")
   .option("--sdk", "with the SDK's own sockets and whole configs; for up to 1,000 applications")
+  .option("--minimal", "only parse each change, as the applications on etcd do")
   .addOption(
     new Option("--etcd", "the same fleet on etcd, without TLS and tokens")
       .conflicts(["sdk", "learners", "principals", "socketRenewals", "memoryMib"])
@@ -132,7 +133,7 @@ bench
 bench
   .command("fan-out")
   .description(
-    "the first change and two changes a second to the applications of `fleet`, on Keyhold and etcd in turn; two minutes for each pair",
+    "the first change and two changes a second to the applications of `fleet`, on etcd and with two clients of Keyhold; three minutes for each pair",
   )
   .option("--applications <count>", "size of the fleet", count, 1_000)
   .option("--pairs <count>", "runs of each system, on new clusters", count, 3)
