@@ -11,7 +11,6 @@ import { groupPrefix } from "../../contract/watch.ts";
 import {
   fail,
   json,
-  neverAborted,
   pageLimitOf,
   pageShape,
   type RouteResult,
@@ -39,7 +38,7 @@ export function bindElectionRoutes(router: Router, context: LockRouteContext): v
   });
   router.bind("joinGroup", (exchange) => {
     const name = lockOfMember(exchange);
-    const options = { ...writeOptionsOf(exchange), holdMs: 0, signal: neverAborted };
+    const options = writeOptionsOf(exchange);
     return name.ok
       ? acquire({ name: name.value, body: asAcquire(exchange.body) }, options, context)
       : name;
