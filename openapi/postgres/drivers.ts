@@ -40,6 +40,7 @@ export function tagOf(transaction: OpenTransaction): AnyTag {
 
 /** What a client of `pg` has, but a compatible one may lack. */
 export type PgExtras = {
+  readonly pipeline?: boolean;
   readonly readyForQuery?: boolean;
   readonly connection?: { readonly stream?: { destroy?(): void } };
   getTransactionStatus?(): string | null;

@@ -5,6 +5,7 @@ type Method = (...args: unknown[]) => unknown;
 /** The first argument of `query`. A cursor or a stream has `submit` and `handleError`. */
 export type Statement = {
   readonly text?: unknown;
+  readonly values?: unknown;
   readonly submit?: unknown;
   readonly read?: unknown;
   readonly on?: Method;

@@ -116,7 +116,12 @@ export class Statements {
     }
 
     const statement = args[0] as Statement | undefined;
+    // PostgreSQL takes parameters only with a single statement, and not with COMMIT or ROLLBACK.
+    const values = Array.isArray(args[1]) ? args[1] : statement?.values;
+    const isPipelined = this.#client.pipeline && Array.isArray(values) && values.length > 0;
+    if (isPipelined) next();
     const finish = (error?: unknown, result?: unknown) => {
+      if (isPipelined) return this.#onProgress();
       this.#record(statement?.text ?? statement, error, result);
       next();
     };

@@ -75,6 +75,31 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("a fenced transaction", () => {
     },
   );
 
+  test("keeps the pipeline of statements that have parameters, and stops it at a rollback", async () => {
+    const { address, payments } = await setUp();
+    const db = fencedPostgres(openPool({ ...address, pipeline: true }));
+    const text = "INSERT INTO payments VALUES ($1)";
+    using query = vi.spyOn(Client.prototype, "query");
+    const sent = db.transaction(holdOf(1), (tx) => {
+      query.mockClear();
+      void [tx.query(text, ["a"]), tx.query({ text, values: ["b"] }), tx.query(text, ["c"])];
+      return query.mock.calls.length;
+    });
+    expect(await unwrap(sent)).toBe(3);
+
+    for (const values of [[], [1]]) {
+      const done = await db.transaction(holdOf(1), (tx) =>
+        Promise.allSettled([
+          tx.query(text, ["d"]),
+          tx.query("ROLLBACK", values),
+          tx.query(text, ["e"]),
+        ]),
+      );
+      expect(done).toMatchObject(failure("postgres_failed"));
+    }
+    expect(await payments()).toEqual(["a", "b", "c"]);
+  });
+
   test("rejects every form of query after its commit", async () => {
     const { db, payments } = await setUp();
     const tx = await unwrap(db.transaction(holdOf(1), (tx) => tx.on("notice", () => {})));
