@@ -185,7 +185,7 @@ bench
     new Option("--candidate <commit>", "a release in place of the working tree").choices(releases),
   )
   .option("--only <part...>", "programs whose name has one of these parts, such as put- or pause")
-  .option("--applications <count>", "the first load of the pause", count, 600)
+  .option("--applications <count>", "the first load of the pause and of the kill", count, 600)
   .option("--rate <count>", "the first load of the surge, in requests a second", count, 1_500)
   .action(runRegressions);
 
