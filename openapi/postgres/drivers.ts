@@ -38,11 +38,17 @@ export function tagOf(transaction: OpenTransaction): AnyTag {
   );
 }
 
+export type OnReady = (message: { readonly status?: string }) => void;
+
 /** What a client of `pg` has, but a compatible one may lack. */
 export type PgExtras = {
   readonly pipeline?: boolean;
   readonly readyForQuery?: boolean;
-  readonly connection?: { readonly stream?: { destroy?(): void } };
+  readonly connection?: {
+    readonly stream?: { destroy?(): void };
+    prependListener?(event: "readyForQuery", listener: OnReady): unknown;
+    off?(event: "readyForQuery", listener: OnReady): unknown;
+  };
   getTransactionStatus?(): string | null;
 };
 

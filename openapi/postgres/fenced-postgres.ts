@@ -274,6 +274,7 @@ class Session<Client extends PostgresPoolClient> {
 
   release(): void {
     this.#client.release(this.#broken !== undefined);
+    this.#statements.release();
     this.#client.off("error", this.#onError);
   }
 

@@ -3,7 +3,7 @@
  * that rolls back, and so does its ROLLBACK. Any later statement would commit alone, without a fence.
  * So statements queue here and not in the driver, and each is sent only if the transaction is open.
  */
-import { type PgExtras, rowsOf, sqlStateOf } from "./drivers.ts";
+import { type OnReady, type PgExtras, rowsOf, sqlStateOf } from "./drivers.ts";
 import { callbackOf, fail, isSubmittable, type Statement } from "./scoped-client.ts";
 
 const noCommit = "do not commit inside a fenced transaction";
@@ -40,10 +40,20 @@ export class Statements {
   /** A cursor or a stream that may still occupy the connection. */
   #stream: Statement | undefined;
   #isClosed = false;
+  /** For the versions of `pg` that lack `getTransactionStatus`. */
+  #lastStatus: string | undefined;
+  readonly #onReady: OnReady = ({ status }) => {
+    this.#lastStatus = status;
+  };
 
   constructor(client: Driver, onProgress: () => void) {
     this.#client = client;
     this.#onProgress = onProgress;
+    client.connection?.prependListener?.("readyForQuery", this.#onReady);
+  }
+
+  release(): void {
+    this.#client.connection?.off?.("readyForQuery", this.#onReady);
   }
 
   get hasStream(): boolean {
@@ -54,7 +64,7 @@ export class Statements {
   send(args: readonly unknown[]): unknown {
     const statement = args[0] as Statement | undefined;
     const previous = this.#last;
-    const canStart = this.#pending++ === 0 && !this.#needsCheck(statement);
+    const canStart = this.#pending++ === 0 && !this.#needsCheck(args);
     let next = () => {};
     this.#last = new Promise((resolve) => {
       next = () => {
@@ -100,10 +110,14 @@ export class Statements {
     this.#client.connection?.stream?.destroy?.();
   }
 
-  /** A cursor must not wait on an idle connection, because it ignores a `close` until it is sent. */
-  #needsCheck(statement: Statement | undefined): boolean {
+  /**
+   * Two kinds must not wait on an idle connection, and commit nothing while any transaction is open.
+   * A cursor ignores a `close` until it is sent, and a caller may change parameters after the call.
+   */
+  #needsCheck(args: readonly unknown[]): boolean {
     if (this.#unchecked === undefined) return false;
-    return typeof statement?.read !== "function" || this.#status() !== "T";
+    const isCursor = typeof (args[0] as Statement | undefined)?.read === "function";
+    return !(isCursor || hasParameters(args)) || this.#status() !== "T";
   }
 
   #start(args: readonly unknown[], next: () => void): unknown {
@@ -116,9 +130,7 @@ export class Statements {
     }
 
     const statement = args[0] as Statement | undefined;
-    // PostgreSQL takes parameters only with a single statement, and not with COMMIT or ROLLBACK.
-    const values = Array.isArray(args[1]) ? args[1] : statement?.values;
-    const isPipelined = this.#client.pipeline && Array.isArray(values) && values.length > 0;
+    const isPipelined = this.#client.pipeline && hasParameters(args);
     if (isPipelined) next();
     const finish = (error?: unknown, result?: unknown) => {
       if (isPipelined) return this.#onProgress();
@@ -187,7 +199,8 @@ export class Statements {
 
   /** "T" in a transaction, "E" in a failed one and "I" outside, if the driver knows. */
   #status(): string | null | undefined {
-    return this.#client.readyForQuery ? this.#client.getTransactionStatus?.() : undefined;
+    if (!this.#client.readyForQuery) return undefined;
+    return this.#client.getTransactionStatus?.() ?? this.#lastStatus;
   }
 
   #end(committed: Committed): void {
@@ -198,6 +211,12 @@ export class Statements {
     if (this.#isClosed) ignoreErrors(args[0] as Statement | undefined);
     return fail(args, error, this.#client.connection);
   }
+}
+
+/** PostgreSQL takes parameters only with a single statement, and not with COMMIT or ROLLBACK. */
+function hasParameters([statement, given]: readonly unknown[]): boolean {
+  const values = Array.isArray(given) ? given : (statement as Statement | undefined)?.values;
+  return Array.isArray(values) && values.length > 0;
 }
 
 /** A stream that the function has abandoned has no listener, so its error would crash the process. */

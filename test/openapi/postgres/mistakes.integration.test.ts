@@ -100,6 +100,30 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("a fenced transaction", () => {
     expect(await payments()).toEqual(["a", "b", "c"]);
   });
 
+  test.each([
+    ["pg", {}],
+    ["an older pg", { getTransactionStatus: undefined }],
+  ])(
+    "with %s, reads a statement's values at once after a rollback to a savepoint",
+    async (_, fields) => {
+      const { address, payments } = await setUp();
+      const pool = openPool(address).on("connect", (client) => Object.assign(client, fields));
+      const listeners = [];
+      for (const batch of [["a"], ["b"]]) {
+        const done = fencedPostgres(pool).transaction(holdOf(1), async (tx) => {
+          listeners.push(tx.connection.listenerCount("readyForQuery"));
+          await tx.query("SAVEPOINT s; ROLLBACK TO s");
+          const inserted = tx.query("INSERT INTO payments SELECT unnest($1::text[])", [batch]);
+          batch.length = 0;
+          await inserted;
+        });
+        await unwrap(done);
+      }
+      expect(await payments()).toEqual(["a", "b"]);
+      expect(listeners[1]).toBe(listeners[0]);
+    },
+  );
+
   test("rejects every form of query after its commit", async () => {
     const { db, payments } = await setUp();
     const tx = await unwrap(db.transaction(holdOf(1), (tx) => tx.on("notice", () => {})));
