@@ -73,8 +73,8 @@ export type KeyholdClient = {
    * exist may finish as jobs do, and the call waits for their release. A hold that is acquired
    * later must stop when they have ended.
    *
-   * If a job, or a function under a lock, awaits this call, it waits only for the other work, for
-   * about half of `timeoutMs` at most. The client closes after that function has returned, so do not
+   * If a job, or a function under a lock, awaits this call, it waits only for the other work. A job
+   * waits at most half of `timeoutMs`. The client closes after that function has returned, so do not
    * exit inside it. The limits of `schedule.stop` apply.
    *
    * @example
@@ -152,12 +152,13 @@ export function createClient(given: Partial<ClientOptions> | string = {}): Keyho
     watch: (watchOptions) => openWatch(transport, watchOptions),
     close,
     shutdown: async (shutdownOptions = {}) => {
-      const { operations } = lifecycle;
+      const { operations, runs } = lifecycle;
       const beganMs = clock.monotonicMs();
-      // Other work may in turn wait for the caller, which must return before jobs are handed over.
+      // Other work may in turn wait for a job, which must return before it is handed over.
       const mayReturn = () =>
         (operations.areAllWaiting && transport.unfinished.isEmpty) ||
-        clock.monotonicMs() - beganMs >= callTimeoutMs(settings, shutdownOptions.timeoutMs) / 2;
+        (runs.awaits(operations) &&
+          clock.monotonicMs() - beganMs >= callTimeoutMs(settings, shutdownOptions.timeoutMs) / 2);
       await operations.waitFor(clock, shutDown(shutdownOptions), mayReturn);
     },
   };

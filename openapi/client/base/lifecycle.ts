@@ -37,6 +37,8 @@ export class Lifecycle {
   waits = 0;
   /** The calls that may run a user's function. A shutdown waits for them. */
   readonly operations = new Operations();
+  /** The runs of jobs within those. */
+  readonly runs = new Operations();
   readonly #running = new LinkedList<Work>();
   #jobCount = 0;
   /** During a shutdown, the work that may still finish. */

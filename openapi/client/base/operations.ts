@@ -56,6 +56,11 @@ export class Operations {
     return callersOf(this.#name).filter((name) => name === this.#name).length >= this.#count;
   }
 
+  /** Whether one of them awaits a call of `waitFor` on `other`. */
+  awaits(other: Operations): boolean {
+    return callersOf(other.#name).includes(this.#name);
+  }
+
   /** Use the result in place of `operation`. Its rejection counts as handled. */
   add<Value>(operation: Promise<Value>): Promise<Value> {
     const added: Promise<Value> = this.#frame(operation, () => void added.catch(() => {}));

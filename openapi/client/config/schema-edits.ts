@@ -24,6 +24,13 @@ export function schemaEdits(
   path: readonly string[] = [],
 ): Edits | undefined {
   if (stored === shown) return undefined;
+  // A Date is written with its milliseconds, which loses nothing.
+  if (
+    shown instanceof Date &&
+    typeof stored === "string" &&
+    stored.replace(/:\d\d(?=Z$)/, "$&.000") === shown.toJSON()
+  )
+    return undefined;
   if (path.length < depthMax) {
     if (isPlainObject(stored) && hasFields(shown)) return fieldEdits(stored, shown, json, path);
     if (Array.isArray(stored) && Array.isArray(shown) && stored.length === shown.length)
@@ -68,9 +75,10 @@ function itemEdits(
   return (written) => {
     if (!Array.isArray(written)) return [];
     const origins = written.map((item) => byIdentity.get(item) ?? byText.get(textOf(item, json)));
-    const isInPlace =
-      written.length === edits.length && origins.every((origin, at) => (origin ?? at) === at);
-    return written.flatMap((item, at) => edits[isInPlace ? at : (origins[at] ?? -1)]?.(item) ?? []);
+    // An unknown item counts as an edit of the one in its position, unless that one has moved.
+    const kept = new Set(origins);
+    const originOf = (at: number): number => origins[at] ?? (kept.has(at) ? -1 : at);
+    return written.flatMap((item, at) => edits[originOf(at)]?.(item) ?? []);
   };
 }
 

@@ -76,7 +76,7 @@ function warnOfEdits({ settings }: Transport, key: string, paths: readonly strin
   warnOnce(
     settings.environment,
     fields,
-    `config.update of ${JSON.stringify(String(key))} removed or changed ${fields}, because its function gets the schema's output. Use a schema that keeps unknown fields and converts nothing, such as z.looseObject, or use config.patch.`,
+    `config.update of ${JSON.stringify(String(key))} removed or changed ${fields}, because its function gets the schema's output. Use a schema that keeps unknown fields and converts nothing, such as z.looseObject, or use config.patch. Other keys may be affected too.`,
   );
 }
 

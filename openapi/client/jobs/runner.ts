@@ -173,8 +173,9 @@ export class JobRunner<Value> {
     record: wire.Job | undefined,
     options: TakeOptions<Value> = {},
   ): Promise<TickOutcome<Value>> {
-    const work = this.#transport.lifecycle.begin("job");
-    return this.#take(tick, record, options).finally(work.end);
+    const { lifecycle } = this.#transport;
+    const work = lifecycle.begin("job");
+    return lifecycle.runs.add(this.#take(tick, record, options).finally(work.end));
   }
 
   async #take(

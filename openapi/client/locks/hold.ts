@@ -292,7 +292,7 @@ export class Hold {
       storeId,
       leaseId,
       ttlMs,
-      ...(otherLocks.length > 0 && { otherLocks }),
+      ...("fences" in this && { otherLocks }),
     });
   }
 

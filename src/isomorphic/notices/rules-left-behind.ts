@@ -27,7 +27,7 @@ const hiddenCodes = ["permission_denied", "not_found", "invalid_request"];
 
 /**
  * Returns a warning for each policy and schema, among those that the caller may see. A rule is not
- * left behind if an equal one governs the copy.
+ * left behind if an equal or stricter one governs the copy.
  */
 export async function rulesLeftBehind(
   client: KeyholdClient,
@@ -53,7 +53,7 @@ function warningsOf(rules: readonly Rule[], copies: readonly CopiedKey[]): reado
     const governed = copies.filter(({ from }) => applies(rule, from)).map(({ to }) => to);
     if (governed.length === 0) return [];
     const equal = rules.filter(
-      ({ name, setting }) => name === rule.name && isEqual(setting, rule.setting),
+      ({ name, setting }) => name === rule.name && isAsStrict(setting, rule),
     );
     const keys = governed.filter((key) => !equal.some((other) => applies(other, key)));
     return keys.length === 0 ? [] : [{ ...rule, keys }];
@@ -69,6 +69,12 @@ function warningsOf(rules: readonly Rule[], copies: readonly CopiedKey[]): reado
         : [`policy for ${prefix || "all keys"} (${names})`, "policy update"];
     return `The ${what} does not apply to ${keys}. To set it for the destination, use \`keyhold ${command}\`.`;
   });
+}
+
+/** A shorter retention does not count, because it loses versions. */
+function isAsStrict(setting: unknown, rule: Rule): boolean {
+  const isLimit = rule.name.endsWith("Max") && kinds[rule.name] === undefined;
+  return isLimit ? Number(setting) <= Number(rule.setting) : isEqual(setting, rule.setting);
 }
 
 async function policyRules(client: KeyholdClient): Promise<Rules> {

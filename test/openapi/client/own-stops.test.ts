@@ -185,6 +185,24 @@ test("a job that awaits shutdown succeeds although other work outlasts it, and t
   expect(await client.config.get(name)).toMatchObject({ error: { code: "aborted" } });
 });
 
+test("a function under a lock that awaits shutdown leaves a job all of its time", async () => {
+  const { name, replicas, outcomes } = setUp();
+  const { client } = replicas.connect();
+  const { open, opened } = gate();
+  void client.jobs.run(name, { ttlMs, tick: 1 }, () => opened);
+  await replicas.pass(10);
+  let atExit: Promise<string[]> | undefined;
+  void client.locks.using(`${name}/a`, { ttlMs }, async () => {
+    await client.shutdown();
+    atExit = outcomes();
+  });
+  await replicas.pass(6_000);
+  expect(atExit).toBeUndefined();
+  open();
+  await replicas.pass(200);
+  expect(await atExit).toEqual(["succeeded"]);
+});
+
 test("a stopped schedule reports the tick that its stuck run blocks", async () => {
   const { replicas } = setUp();
   const ada = await replicas.start("ada", { cron: "*/5 * * * * *" }, () => gate().opened);

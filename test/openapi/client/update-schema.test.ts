@@ -40,6 +40,7 @@ test.each<[...Case, string]>([
   ["a moved item", list, z.array(sized), (v) => [{ size: 0 }, ...v], '"*.host"'],
   ["a cloned item", list, z.array(sized), (v) => [structuredClone(v[0])], '"*.host"'],
   ["an edited item", list, z.array(sized), (v) => v.map(resize), '"*.host"'],
+  ["edited and added items", list, z.array(sized), (v) => [...v, {}].map(resize), '"*.host"'],
   ["a whole value", " a ", z.string().trim(), (v) => v, "the value"],
 ])("an update warns of %s", async (_, stored, schema, compute, fields) => {
   const { warnings, update } = setUp();
@@ -54,7 +55,7 @@ test.each<Case>([
   ["a removed object", { db: pool }, z.object({ db: sized.optional() }), () => ({})],
   ["a removed item", list, z.array(sized), (v) => [{ size: 3 }, v[1]].reverse()],
   ["a default", {}, z.object({ tls: z.boolean().default(true) }), resize],
-  ["a date", { at: "2021-03-01T00:00:00.000Z" }, z.object({ at: z.coerce.date() }), resize],
+  ["a date", { at: "2021-03-01T00:00:00Z" }, z.object({ at: z.coerce.date() }), resize],
   ["a conversion that its function undoes", "7", z.coerce.bigint(), String],
   ["a converted field that it sets", { size: "1" }, z.object({ size: z.coerce.number() }), resize],
 ])("an update does not warn of %s", async (_, stored, schema, compute) => {

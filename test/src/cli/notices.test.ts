@@ -191,6 +191,13 @@ test("a user who may see no rule still moves a key, and learns that it was maske
   });
 });
 
+test("a limit is left behind only if the destination's is higher", async () => {
+  await put("limit20/k", 1);
+  for (const keys of [10, 20, 30]) await run(`policy set limit${keys}/ --keys ${keys}`);
+  expect(await run("mv limit20/k limit10/ --dry-run")).toMatchObject({ status: 0, stderr: "" });
+  expect((await run("mv limit20/k limit30/ --dry-run")).stderr).toContain("policy for limit20/");
+});
+
 test("a failure to read the rules is reported", async () => {
   const failing = async () => ({ ok: false, error: { code: "no_leader" } });
   const config = { policies: { usage: failing }, schemas: { list: failing } };
