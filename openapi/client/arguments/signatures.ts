@@ -162,9 +162,11 @@ const scheduling = {
 };
 const tick = kind("a number or a Date", (given) => /^(number|object)$/.test(typeof given));
 
+/** A program may pass a whole principal, so other fields are no mistake. */
 const limits = {
   ...having("an object such as { leasesMax }", "leasesMax"),
-  check: object({ leasesMax: ceiling }).check,
+  check: (given: unknown) =>
+    object({ leasesMax: ceiling }).check({ leasesMax: Object(given).leasesMax }),
 };
 const forced = object({ force: flag, ...calling });
 const ofNode = read({ options: object({ endpoint: text, ...calling }) });

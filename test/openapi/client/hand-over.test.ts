@@ -191,3 +191,10 @@ test("tryAcquire on a held lock succeeds with null and does not wait", async () 
     error: { code: "limit_reached" },
   });
 });
+
+test("a set of one lock keeps its fences through a handover", async () => {
+  const { locks } = await connect({ verify: verified, keepalive: renewed });
+  const { value: hold } = await locks.resume({ ...token, otherLocks: [] });
+  expect([...hold.fences]).toEqual([["a", 44]]);
+  expect(hold.handOver().value.otherLocks).toEqual([]);
+});

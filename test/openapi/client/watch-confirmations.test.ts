@@ -73,7 +73,10 @@ function start(nodes: Record<string, Node> = { a: {}, b: {} }) {
     if (restMs !== undefined) await new Promise((resolve) => clock.setTimer(restMs, resolve));
     const broken = { name: "x", by: "ann", reason: null };
     if (lease.isGone)
-      return Response.json({ code: "lease_not_found", broken }, { status: 404, headers });
+      return Response.json(
+        { type: "urn:keyhold:problem:lease_not_found", code: "lease_not_found", broken },
+        { status: 404, headers },
+      );
     const { ttlMs, releaseAsked } = lease;
     const grant = { name: "x", fence: 7, storeId: "s1", leaseId: "l1", ttlMs, ticket: null };
     return Response.json({ ...grant, releaseAsked }, { headers });
