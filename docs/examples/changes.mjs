@@ -1,7 +1,8 @@
 import { io } from "socket.io-client";
 
+const [node] = (process.env.KEYHOLD_ENDPOINTS ?? "http://127.0.0.1:7001").split(",");
 const options = { path: "/v1/socket.io", transports: ["websocket"] };
-const socket = io("http://127.0.0.1:7001/watch", options);
+const socket = io(`${node}/watch`, options);
 const watch = { watchId: "app", targets: [{ kind: "config", prefix: "app/" }], from: "now" };
 const retry = (error) => {
   console.error(error);

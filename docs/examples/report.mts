@@ -1,9 +1,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { createClient, unwrap } from "@keyhold/client";
 
-const client = createClient({
-  endpoints: ["http://127.0.0.1:7001", "http://127.0.0.1:7002", "http://127.0.0.1:7003"],
-});
+const local = "http://127.0.0.1:7001,http://127.0.0.1:7002,http://127.0.0.1:7003";
+const client = createClient({ endpoints: (process.env.KEYHOLD_ENDPOINTS ?? local).split(",") });
 
 // Every ten seconds, one replica runs this. A failure is printed, and recorded in the cluster.
 const schedule = { cron: "*/10 * * * * *", ttlMs: 5_000, timeLimitMs: 60_000 };

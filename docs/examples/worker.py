@@ -1,4 +1,7 @@
-"""Works under a Keyhold lock, renews it, and fails over. Usage: python3 worker.py URL..."""
+"""Works under a Keyhold lock, renews it, and fails over.
+
+Usage: python3 worker.py URL..., or set KEYHOLD_ENDPOINTS.
+"""
 import http.client
 import json
 import os
@@ -10,7 +13,8 @@ import urllib.error
 import urllib.request
 import uuid
 
-NODES = sys.argv[1:] or sys.exit(__doc__)
+LISTED = os.environ.get("KEYHOLD_ENDPOINTS", "").replace(",", " ").split()
+NODES = sys.argv[1:] or LISTED or sys.exit(__doc__)
 LOCK = "exports/nightly"
 TTL_S = 15
 node = 0

@@ -49,6 +49,7 @@ export function startExamples<Given extends Placed>(
   });
   const env = {
     ...process.env,
+    KEYHOLD_ENDPOINTS: undefined,
     EXAMPLE_PORTS: examples.map(({ url }) => new URL(url).port).join(),
   };
   const child = fork(scope, files, { cwd, env, execArgv: [], silent: true });

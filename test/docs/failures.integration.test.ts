@@ -193,12 +193,8 @@ test("every example that keeps running still works after a graceful restart of i
   await until(() =>
     runs.every((run) => run.isEvaluated || run.wire.received !== "" || run.failure),
   );
-  // These end by themselves, which can take more than a second.
-  const finite = runs.filter(
-    ({ place, code }) =>
-      place === "openapi/example.ts" ||
-      (place.startsWith("README.md") && code.includes("client.close()")),
-  );
+  // This one ends by itself, which can take more than a second.
+  const finite = runs.filter(({ place }) => place === "openapi/example.ts");
   await until(() => finite.every((run) => run.isEvaluated || run.failure !== undefined));
   let before = await observe("first");
   let round = 0;

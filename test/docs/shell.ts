@@ -78,7 +78,9 @@ export class Shell {
 
   /** Starts a program beside the shell. */
   start(command: string, args: readonly string[], env: NodeJS.ProcessEnv = {}): Running {
-    const options = { cwd: this.directory, env: { ...process.env, NO_COLOR: "1", ...env } };
+    // The developer's own cluster must not receive an example's writes.
+    const inherited = { ...process.env, KEYHOLD_ENDPOINTS: undefined, NO_COLOR: "1" };
+    const options = { cwd: this.directory, env: { ...inherited, ...env } };
     const program = new Running(command, args, options);
     this.#programs.push(program);
     return program;

@@ -75,9 +75,10 @@ test("the map of the Socket.IO example equals the store through snapshots, delet
 const hasPython = process.env["CI"] === "true" || spawnSync("python3", ["-V"]).status === 0;
 
 describe.skipIf(!hasPython)("the Python worker", () => {
-  const start = (urls) =>
+  const start = (urls, env = {}) =>
     new Shell(urls[0]).start("python3", [join(root, "docs/examples/worker.py"), ...urls], {
       no_proxy: "*",
+      ...env,
     });
   const lock = "/v1/locks/exports/nightly";
 
@@ -101,6 +102,13 @@ describe.skipIf(!hasPython)("the Python worker", () => {
       version: 20,
     });
     expect((await call("GET", lock)).holders).toEqual([]);
+  });
+
+  test("takes KEYHOLD_ENDPOINTS if it has no arguments", async () => {
+    const { url } = await startExampleNode();
+    const worker = start([], { KEYHOLD_ENDPOINTS: `${url},${url}` });
+    await until(() => worker.output.includes("\n") || worker.isClosed);
+    expect(worker.output, worker.errors).toContain("step 1 ");
   });
 
   test("waits for the lock, and fails when its hold is broken", async () => {

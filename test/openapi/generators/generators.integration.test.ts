@@ -98,9 +98,16 @@ test.each([
   await run(blocks.find((block) => block.includes(`npx ${generator}`)));
   const head = 'import assert from "node:assert";\nconst name = "a/b?c", key = "d/e #f";';
   writeFileSync(join(shell.directory, "use.ts"), head + placed(code));
+  const [shown] = readPage("docs/guides/rest.md").match(/(?<=^```ts\n)[^`]*/m);
+  const isShown = generator === "openapi-typescript";
+  if (isShown) writeFileSync(join(shell.directory, "shown.ts"), placed(shown));
   const tsc = join(root, "node_modules/typescript-native/bin/tsc");
   await run(
-    `node "${tsc}" --ignoreConfig --strict --skipLibCheck --module nodenext --types node use.ts`,
+    `node "${tsc}" --ignoreConfig --strict --skipLibCheck --module nodenext --types node *.ts`,
   );
   expect(await run("node use.js")).toBe('{"size":2}\n');
+  if (isShown) {
+    expect(await run("node shown.js")).toMatch(/^\d+\n$/);
+    expect(await run("! node shown.js 2>&1")).toContain("Error: The lock is held");
+  }
 });
