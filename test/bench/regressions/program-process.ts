@@ -10,7 +10,7 @@ import { operations } from "./operations.ts";
 import type { Plan, Progress } from "./program.ts";
 
 const plan: Plan = JSON.parse(at(process.argv, 2));
-const { endpoints, ca, prefix, names, perSecond, ttlMs } = plan;
+const { endpoints, ca, prefix, names, perSecond, ttlMs, requestTimeoutMs = 10_000 } = plan;
 const { createClient, unwrap } = await loadSdk(plan.root);
 const progress: Progress = {
   calls: plan.calls ?? 0,
@@ -25,7 +25,7 @@ const report = () => writeSync(1, `${JSON.stringify(progress)}\n`);
 
 /** Each application holds a lock beside its calls, as a leader does. */
 async function startApplication(number: number) {
-  const client = createClient({ endpoints, ca });
+  const client = createClient({ endpoints, ca, requestTimeoutMs });
   const hold = await unwrap(client.locks.acquire(`${prefix}held/${number}`, { ttlMs }));
   hold.onState((state) => {
     if (state === "lost") progress.lost++;

@@ -27,6 +27,7 @@ export type Shape = {
   readonly applications?: number;
   /** Of the lock that each application holds throughout. */
   readonly ttlMs?: number;
+  readonly requestTimeoutMs?: number;
 };
 
 /** The only argument of the process, as JSON. */

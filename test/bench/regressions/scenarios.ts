@@ -91,6 +91,8 @@ const fleet = {
   keys: 400,
   applications: 9,
   ttlMs: 15_000,
+  // Three nodes on one core can take the default timeout to restart, which fails calls by chance.
+  requestTimeoutMs: 30_000,
 } as const;
 
 function during(name: string, fault: (cluster: System) => Promise<void>): Scenario {
