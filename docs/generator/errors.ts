@@ -95,41 +95,57 @@ const limitsReached: Record<LimitName | ConcurrencyLimit["limit"] | WatchLimit, 
 };
 
 // `retryable` marks what a node sends. `unreachable` ends the SDK's retries of failed connections.
-const retry = (name: KeyholdErrorCode): string =>
-  errorTable[name].retryable || name === "unreachable" ? "yes" : "no";
+const isRetryable = (name: KeyholdErrorCode) =>
+  errorTable[name].retryable || name === "unreachable";
 const byLimit = (texts: Record<string, string>) =>
   Object.entries(texts).map(([limit, text]) => [code(limit), text]);
 
-const httpRows = (Object.keys(problems) as HttpCode[])
-  .toSorted((a, b) => problems[a].status - problems[b].status || (a < b ? -1 : 1))
-  .map((name) => [
-    String(problems[name].status),
-    code(name),
-    retry(name),
-    `${problems[name].title}. ${advice[name] ?? ""}`.trim(),
-  ]);
+const httpCodes = (Object.keys(problems) as HttpCode[]).toSorted(
+  (a, b) => problems[a].status - problems[b].status || (a < b ? -1 : 1),
+);
 
-const otherRows = (Object.keys(errorTable) as KeyholdErrorCode[])
-  .filter((name) => !Object.hasOwn(problems, name))
-  .map((name) => [code(name), retry(name), errorTable[name].meaning]);
+/** The titles of codes such as `key_not_found` only repeat them, so they share a row. */
+const notFound = httpCodes.filter((name) => name.endsWith("_not_found") && !(name in advice));
+
+function httpTable(names: readonly HttpCode[]): string {
+  const rows = names.flatMap((name) => {
+    const { status, title } = problems[name];
+    if (!notFound.includes(name))
+      return [[String(status), code(name), `${title}. ${advice[name] ?? ""}`.trim()]];
+    return name === notFound[0]
+      ? [[String(status), notFound.map(code).join(", "), "The resource does not exist."]]
+      : [];
+  });
+  return table(["Status", "Code", "Meaning"], rows);
+}
+
+const otherCodes = (Object.keys(errorTable) as KeyholdErrorCode[]).filter(
+  (name) => !Object.hasOwn(problems, name),
+);
+const otherRows = otherCodes.map((name) => [code(name), errorTable[name].meaning]);
 
 export const errorsPage: string = `# Errors
 
 Every error is \`application/problem+json\`. Match on \`code\`, which never changes; \`title\` and \`detail\` may be reworded.
 
-**Retry** says whether to send the same request again. The SDK does so itself until its deadline. Keep the \`Idempotency-Key\`, wait for
+## HTTP errors to retry
+
+The SDK retries these until its deadline. Keep the \`Idempotency-Key\`, wait for
 \`retryAfterMs\` if it is present, and prefer another node. A 503 means that nothing was written. After \`outcome_unknown\` the write may
 have happened.
 
-## HTTP errors
+${httpTable(httpCodes.filter(isRetryable))}
 
-${table(["Status", "Code", "Retry", "Meaning"], httpRows)}
+## HTTP errors not to retry
+
+${httpTable(httpCodes.filter((name) => !isRetryable(name)))}
 
 ## Watch and SDK errors
 
-These have no HTTP status. A watch that fails with \`slow_consumer\` can be reopened after the last revision that it received.
+These have no HTTP status. Retry only ${otherCodes.filter(isRetryable).map(code).join(" and ")}.
+A watch that fails with \`slow_consumer\` can be reopened after the last revision that it received.
 
-${table(["Code", "Retry", "Meaning"], otherRows)}
+${table(["Code", "Meaning"], otherRows)}
 
 ## overloaded
 
