@@ -192,9 +192,14 @@ test("tryAcquire on a held lock succeeds with null and does not wait", async () 
   });
 });
 
-test("a set of one lock keeps its fences through a handover", async () => {
-  const { locks } = await connect({ verify: verified, keepalive: renewed });
-  const { value: hold } = await locks.resume({ ...token, otherLocks: [] });
-  expect([...hold.fences]).toEqual([["a", 44]]);
-  expect(hold.handOver().value.otherLocks).toEqual([]);
+test.each([
+  ["a lock", undefined, undefined],
+  ["a set of one lock", [], { a: 44 }],
+  ["a set of two locks", [{ name: "b", fence: 45 }], { a: 44, b: 45 }],
+])("%s keeps its fences through a handover", async (_, otherLocks, fences) => {
+  const batch = json(200, { answers: Array(2).fill({ status: 200, body: verified.body }) });
+  const { locks } = await connect({ verify: verified, keepalive: renewed, batch });
+  const { value: hold } = await locks.resume({ ...token, otherLocks });
+  expect(hold.fences && Object.fromEntries(hold.fences)).toEqual(fences);
+  expect(hold.handOver().value.otherLocks).toEqual(otherLocks);
 });
