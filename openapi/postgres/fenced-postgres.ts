@@ -25,10 +25,11 @@ import {
 } from "./drivers.ts";
 import { fail, scopedClient } from "./scoped-client.ts";
 import {
-  allowCommit,
   endedByWork,
   failedTransaction,
   forbidCommit,
+  isGuardMissing,
+  noTransaction,
   Statements,
 } from "./statements.ts";
 
@@ -192,9 +193,7 @@ export async function claimFence(hold: FencedHold, transaction: OpenTransaction)
 }
 
 // SQLSTATE codes, from appendix A of PostgreSQL's manual.
-const noTransaction = "25P01";
 const idleTimeout = "25P03";
-const noCursor = "34000";
 const serializationFailure = "40001";
 const cancelled = "57014";
 /** A pooler or a proxy that has lost its server sends these. */
@@ -304,7 +303,7 @@ class Session<Client extends PostgresPoolClient> {
 
     this.#phase = "committing";
     try {
-      await this.#client.query(`${allowCommit}; COMMIT`);
+      await this.#statements.commit();
       return ok(value);
     } catch (cause) {
       return commitFailure(this.#explained(cause), await this.#rollBack());
@@ -401,9 +400,7 @@ class Session<Client extends PostgresPoolClient> {
  */
 function commitFailure(cause: unknown, isUsable: boolean): Failed {
   const state = sqlStateOf(cause);
-  // The error of a deferred trigger says where it was raised.
-  if (state === noCursor && (cause as { readonly where?: string }).where === undefined)
-    return unknown(endedByWork, cause);
+  if (isGuardMissing(cause)) return unknown(endedByWork, cause);
   if (state === failedTransaction)
     return notCommitted(cause, "a statement failed, and the function did not throw its error");
   if (state === idleTimeout || (isUsable && state !== undefined && !uncertain.test(state)))

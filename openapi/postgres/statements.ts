@@ -11,13 +11,17 @@ const noCommit = "do not commit inside a fenced transaction";
 /** A commit runs the query of each holdable cursor that is still open, and this query fails. */
 export const forbidCommit = `DECLARE keyhold_open NO SCROLL CURSOR WITH HOLD FOR SELECT concat('${noCommit}')::boolean`;
 /** Unlike COMMIT, this reports an error if the transaction has failed or ended. */
-export const allowCommit = "CLOSE keyhold_open";
+const allowCommit = "CLOSE keyhold_open";
 
 /** CLOSE ALL removes the cursor, and RESET ALL the claim's setting. An ended transaction has neither. */
 const readState = `SELECT CASE WHEN EXISTS (SELECT FROM pg_cursors WHERE name = 'keyhold_open') THEN 'guarded'
   WHEN current_setting('keyhold.fenced', true) = 'on' THEN 'unguarded' ELSE 'ended' END AS state`;
 
+// SQLSTATE codes, from appendix A of PostgreSQL's manual.
+export const noTransaction = "25P01";
 export const failedTransaction = "25P02";
+const noCursor = "34000";
+
 export const endedByWork =
   "The function has ended the transaction itself. It must not commit or roll back, but may use savepoints.";
 
@@ -64,7 +68,8 @@ export class Statements {
   send(args: readonly unknown[]): unknown {
     const statement = args[0] as Statement | undefined;
     const previous = this.#last;
-    const canStart = this.#pending++ === 0 && !this.#needsCheck(args);
+    const mustUnguard = mayFreeze(args);
+    const canStart = this.#pending++ === 0 && !mustUnguard && !this.#needsCheck(args);
     let next = () => {};
     this.#last = new Promise((resolve) => {
       next = () => {
@@ -83,6 +88,11 @@ export class Statements {
       try {
         await previous;
         await this.#check();
+        if (mustUnguard && this.ending === undefined) {
+          // The next check opens the cursor again.
+          this.#unchecked = "nothing";
+          await this.#client.query(allowCommit);
+        }
         return this.#start(kept, () => next());
       } catch (error) {
         next();
@@ -103,6 +113,18 @@ export class Statements {
     await this.#check();
   }
 
+  async commit(): Promise<void> {
+    try {
+      await this.#client.query(`SAVEPOINT keyhold_commit; ${allowCommit}; COMMIT`);
+    } catch (error) {
+      if (sqlStateOf(error) !== noCursor || !isGuardMissing(error)) throw error;
+      // A stored procedure may have closed all cursors, which no command tag shows.
+      await this.#client.query("ROLLBACK TO keyhold_commit");
+      if ((await this.#state()) !== "unguarded") throw error;
+      await this.#client.query("COMMIT");
+    }
+  }
+
   /** Closes the connection, which rolls back. A ROLLBACK would wait behind the statements. */
   close(): void {
     this.#isClosed = true;
@@ -116,8 +138,7 @@ export class Statements {
    */
   #needsCheck(args: readonly unknown[]): boolean {
     if (this.#unchecked === undefined) return false;
-    const isCursor = typeof (args[0] as Statement | undefined)?.read === "function";
-    return !(isCursor || hasParameters(args)) || this.#status() !== "T";
+    return !(isCursor(args) || hasParameters(args)) || this.#status() !== "T";
   }
 
   #start(args: readonly unknown[], next: () => void): unknown {
@@ -130,11 +151,13 @@ export class Statements {
     }
 
     const statement = args[0] as Statement | undefined;
-    const isPipelined = this.#client.pipeline && hasParameters(args);
+    const isPipelined =
+      this.#client.pipeline &&
+      (hasParameters(args) || (!isSubmittable(statement) && cannotEnd(args)));
     if (isPipelined) next();
     const finish = (error?: unknown, result?: unknown) => {
       if (isPipelined) return this.#onProgress();
-      this.#record(statement?.text ?? statement, error, result);
+      this.#record(textOf(args), error, result);
       next();
     };
     try {
@@ -217,6 +240,36 @@ export class Statements {
 function hasParameters([statement, given]: readonly unknown[]): boolean {
   const values = Array.isArray(given) ? given : (statement as Statement | undefined)?.values;
   return Array.isArray(values) && values.length > 0;
+}
+
+function textOf([statement]: readonly unknown[]): unknown {
+  return (statement as Statement | undefined)?.text ?? statement;
+}
+
+/**
+ * No text ends a transaction without one of these keywords, which cannot be quoted or escaped. A
+ * match proves nothing, because the word may be data.
+ */
+function cannotEnd(args: readonly unknown[]): boolean {
+  const text = textOf(args);
+  return typeof text === "string" && !/\b(ABORT|CLOSE|COMMIT|END|PREPARE|ROLLBACK)\b/i.test(text);
+}
+
+/** COPY FREEZE fails while any cursor is open. A false match costs only round trips. */
+function mayFreeze(args: readonly unknown[]): boolean {
+  if (hasParameters(args) || isCursor(args) || !cannotEnd(args)) return false;
+  return [/\bCOPY\b/i, /\bFREEZE\b/i].every((word) => word.test(textOf(args) as string));
+}
+
+function isCursor([statement]: readonly unknown[]): boolean {
+  return typeof (statement as Statement | undefined)?.read === "function";
+}
+
+/** Whether `commit` found no cursor to close. The error of a deferred trigger has a `where`. */
+export function isGuardMissing(error: unknown): boolean {
+  const state = sqlStateOf(error);
+  const isMissing = state === noCursor || state === noTransaction;
+  return isMissing && (error as { readonly where?: string }).where === undefined;
 }
 
 /** A stream that the function has abandoned has no listener, so its error would crash the process. */

@@ -193,10 +193,10 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("with other libraries", () => {
       );
   });
 
-  const copyIn = (tx, lines) =>
+  const copyIn = (tx, lines, options = "") =>
     pipeline(
       Readable.from(lines),
-      tx.query(load("pg-copy-streams").from("COPY payments FROM STDIN")),
+      tx.query(load("pg-copy-streams").from(`COPY payments FROM STDIN ${options}`)),
     );
   const copyOut = (tx) => textOf(tx.query(load("pg-copy-streams").to("COPY payments TO STDOUT")));
   const cursorOf = (tx, text = "TABLE payments") => tx.query(new (load("pg-cursor"))(text));
@@ -205,7 +205,9 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("with other libraries", () => {
     const { pool, payments } = await createDatabase();
     const tx = await unwrap(
       fencedPostgres(pool).transaction(holdOf(1), async (tx) => {
-        await copyIn(tx, ["a\n", "b\n"]);
+        await tx.query("TRUNCATE payments");
+        await copyIn(tx, ["a\n"], "(FREEZE)");
+        await copyIn(tx, ["b\n"]);
         const cursor = cursorOf(tx);
         expect(await cursor.read(1)).toEqual([{ order_id: "a" }]);
         await cursor.close();

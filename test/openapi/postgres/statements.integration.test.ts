@@ -35,6 +35,9 @@ const senders = {
     Promise.all(texts.map((text) => new Promise((done) => tx.query(text, done)))),
 };
 
+const freeze = "COPY payments FROM '/dev/null' (FREEZE)";
+const closeUnseen = "DO $$ BEGIN EXECUTE 'CLOSE ALL'; END $$";
+
 const endings = [
   ["COMMIT"],
   ["END;"],
@@ -50,6 +53,11 @@ const endings = [
   ["TABLE missing", "COMMIT AND CHAIN"],
   ["CLOSE ALL", "COMMIT"],
   ["SAVEPOINT s", "CLOSE ALL", "ROLLBACK TO s", "COMMIT"],
+  ["TRUNCATE payments", freeze, insert("loaded"), "COMMIT"],
+  ["SAVEPOINT s", freeze, "ROLLBACK TO s", "COMMIT"],
+  ["/* copy freeze */ commit"],
+  ["/* copy freeze */ end"],
+  ["ROLLBACK", freeze],
 ];
 
 const harmless = [
@@ -61,6 +69,9 @@ const harmless = [
   ["RESET ALL", "SAVEPOINT s", "ROLLBACK TO s"],
   ["PREPARE mine AS SELECT 'COMMIT; ROLLBACK'; DEALLOCATE mine", ""],
   ["SET CONSTRAINTS ALL IMMEDIATE", "TRUNCATE payments", "ALTER TABLE payments SET LOGGED"],
+  ["TRUNCATE payments", freeze],
+  [`truncate payments; ${freeze.toLowerCase()}`, "TRUNCATE payments", freeze],
+  [closeUnseen],
 ];
 
 const mapping = (address, map) =>
@@ -160,6 +171,34 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("a fenced transaction", () => {
         failure("outcome_unknown"),
       );
     expect(await payments()).toEqual([]);
+  });
+
+  test("is unknown if a method of a subclass has begun another one", async () => {
+    const { address, payments } = await setUp();
+    class Own extends Client {
+      restart() {
+        return this.query("ROLLBACK AND CHAIN");
+      }
+    }
+    const db = fencedPostgres(openPool({ ...address, Client: Own }));
+    const done = await db.transaction(holdOf(1), (tx) => tx.restart().then(() => pay("a")(tx)));
+    expect([done, await payments()]).toMatchObject([failure("outcome_unknown"), []]);
+  });
+
+  test("sends the statements of a pipeline at once, with or without parameters", async () => {
+    const { address, payments } = await setUp();
+    const order = [];
+    const pool = openPool({ ...address, pipeline: true });
+    await unwrap(
+      fencedPostgres(pool).transaction(holdOf(1), async (tx) => {
+        const write = vi.spyOn(tx.connection.stream, "write");
+        const sent = [tx.query(insert("first")), pay("second")(tx), tx.query(insert("third"))];
+        order.push(...write.mock.calls.join().match(/first|second|third/g));
+        await Promise.all(sent);
+      }),
+    );
+    expect(order).toEqual(["first", "second", "third"]);
+    expect(await payments()).toEqual(order);
   });
 
   test("leaves no cursor but the function's holdable one", async () => {
