@@ -32,9 +32,9 @@ export async function runRegressions(options: Options): Promise<void> {
     release: builtRelease(against),
     candidate: candidate ? builtRelease(candidate) : { root: projectRoot(), main: keyholdMain },
   };
-  const report = new Report((line) => process.stdout.write(`${line}\n`));
+  const report = new Report(against, (line) => process.stdout.write(`${line}\n`));
   const machine = { ...describeMachine(tmpdir()), node: process.version };
-  report.begin(against, candidate ?? "the working tree", machine);
+  report.begin(candidate ?? "the working tree", machine);
 
   if (scenarios.some(isChosen)) await compareScenarios(builds, scenarios.filter(isChosen), report);
   for (const overload of overloads.filter(isChosen))

@@ -16,14 +16,14 @@ const usual: Figures = {
 const passed = [0, "No program is clearly worse."];
 
 /** The exit code and the summary, after a round for each of the candidate's results. */
-async function verdictOf(results, margins = {}) {
+async function verdictOf(results, margins = {}, release = "9a94b97e", program = "put") {
   const lines: string[] = [];
-  const report = new Report((line) => lines.push(line));
+  const report = new Report(release, (line) => lines.push(line));
   const rounds = results.map((result) => async () => {
     if (result instanceof Error) throw result;
     return { release: usual, candidate: { ...usual, ...result } };
   });
-  await report.compare("put", margins, rounds);
+  await report.compare(program, margins, rounds);
   return [report.end(), lines.at(-1)?.trim()];
 }
 
@@ -51,6 +51,22 @@ test("one round within the margins clears a candidate, unless two were far beyon
 test("an overload that fails calls in one round and loses locks in the next is worse", async () => {
   const verdict = await verdictOf([{ failed: 42 }, { failed: 19, lost: 73 }], overloadMargins);
   expect(verdict).toEqual([1, "put is WORSE: failed calls, lost locks"]);
+});
+
+test("an intended difference passes only for its release, program, measure and size", async () => {
+  const burst = "delete-prefix-burst-one-0ms-1x";
+  const more = { connections: 65 };
+  expect(await verdictOf([more], {}, "a1f7e72d", burst)).toEqual(passed);
+  for (const [result, release, program, measure] of [
+    [more, "9a94b97e", burst, "connections"],
+    [more, "a1f7e72d", "put", "connections"],
+    [{ ...more, lost: 1 }, "a1f7e72d", burst, "lost locks"],
+    [{ connections: 800 }, "a1f7e72d", burst, "connections"],
+  ])
+    expect(await verdictOf([result], {}, release, program)).toEqual([
+      1,
+      `${program} is WORSE: ${measure}`,
+    ]);
 });
 
 test("a program that could not be measured fails the comparison", async () => {

@@ -1,4 +1,5 @@
 /** Prints the figures of both builds side by side, and collects the findings. */
+import { intendedDifferences } from "./intended.ts";
 import { type Figures, type Margins, type Pair, worseIn } from "./verdict.ts";
 
 const columns: Readonly<Record<string, (figures: Figures) => number | string | undefined>> = {
@@ -15,13 +16,15 @@ const columns: Readonly<Record<string, (figures: Figures) => number | string | u
 export class Report {
   readonly #print: (line: string) => void;
   readonly #findings: string[] = [];
+  readonly #release: string;
 
-  constructor(print: (line: string) => void) {
+  constructor(release: string, print: (line: string) => void) {
+    this.#release = release;
     this.#print = print;
   }
 
-  begin(release: string, candidate: string, machine: object): void {
-    this.#print(`${JSON.stringify(machine)}\n\nEach cell has ${release} / ${candidate}.\n`);
+  begin(candidate: string, machine: object): void {
+    this.#print(`${JSON.stringify(machine)}\n\nEach cell has ${this.#release} / ${candidate}.\n`);
     this.#line("Program", Object.keys(columns));
   }
 
@@ -34,16 +37,22 @@ export class Report {
     margins: Partial<Margins> | undefined,
     rounds: readonly (() => Promise<Pair>)[],
   ): Promise<void> {
+    const intended = intendedDifferences.filter(
+      ({ release, programs }) => release === this.#release && programs.includes(name),
+    );
     const pairs: Pair[] = [];
+    const worse = (times = 1) => worseIn(pairs, margins, times, intended);
     for (const round of rounds) {
       const pair = await round().catch((error) => this.notMeasured(name, error));
       if (pair === undefined) return;
       pairs.push(pair);
       this.row(pairs.length === 1 ? name : "  again", pair);
-      if (worseIn(pairs, margins).length === 0) return;
-      if (pairs.length > 1 && worseIn(pairs, margins, 2).length > 0) break;
+      for (const { measure, atMost, reason } of pairs.length === 1 ? intended : [])
+        this.#print(`    intended: ${measure} up to ${atMost}. ${reason}`);
+      if (worse().length === 0) return;
+      if (pairs.length > 1 && worse(2).length > 0) break;
     }
-    this.#find(`${name} is WORSE: ${worseIn(pairs, margins).join(", ")}`);
+    this.#find(`${name} is WORSE: ${worse().join(", ")}`);
   }
 
   row(name: string, pair: Partial<Pair>): void {

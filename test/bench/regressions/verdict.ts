@@ -28,7 +28,7 @@ const measures = {
   exit: ({ exitSeconds }) => exitSeconds ?? Number.NaN,
 } satisfies Record<string, (figures: Figures) => number>;
 
-type Measure = keyof typeof measures;
+export type Measure = keyof typeof measures;
 
 /** A candidate may reach `factor` times the release's figure, and `plus` more. */
 export type Margins = Record<Measure, { readonly factor: number; readonly plus: number }>;
@@ -63,11 +63,14 @@ export function worseIn(
   pairs: readonly Pair[],
   margins: Partial<Margins> = {},
   times = 1,
+  intended: readonly { readonly measure: Measure; readonly atMost: number }[] = [],
 ): Measure[] {
   const exceeded = pairs.map(({ release, candidate }) =>
     (Object.keys(measures) as Measure[]).filter((measure) => {
       const { factor, plus } = margins[measure] ?? usualMargins[measure];
-      return measures[measure](candidate) > times * (factor * measures[measure](release) + plus);
+      const figure = measures[measure](candidate);
+      if (intended.some((one) => one.measure === measure && figure <= one.atMost)) return false;
+      return figure > times * (factor * measures[measure](release) + plus);
     }),
   );
   return exceeded.every(({ length }) => length > 0) ? [...new Set(exceeded.flat())] : [];
