@@ -30,7 +30,7 @@ const count = (text: string): number => {
 
 const bench = new Command("bench")
   .description("Measures Keyhold on this machine: three nodes and the load beside each other.")
-  .option("--node <version>", "the Node.js for nodes and load: 20, 22, 24 or a path", findNode)
+  .option("--node <version>", "the Node.js for nodes and load: 20, 22, 24, 26 or a path", findNode)
   .configureHelp({ showGlobalOptions: true })
   .hook("preAction", (command) => switchToNode(command.opts()["node"]));
 

@@ -1,5 +1,5 @@
 // The tests that run on every supported Node.js version: those that use files, native code, HTTP,
-// TLS, streams or timers.
+// TLS, streams, timers or stack traces.
 import { availableParallelism } from "node:os";
 import { defineConfig } from "vitest/config";
 
@@ -8,7 +8,7 @@ export default defineConfig({
     include: [
       "test/src/{flow,security,server,storage,transport}/**/*.test.ts",
       "test/api/{etcd/watch,http/connection-errors,http/tls,library-internals,rest/rest,server,watch/watch}.test.ts",
-      "test/openapi/client/{cluster,host-fetch,transport,watch}.test.ts",
+      "test/openapi/client/{cluster,host-fetch,own-stops,transport,watch}.test.ts",
       "test/src/backup/{earlier-backups,founder-takeover,recover-store}.test.ts",
       "test/src/cli/node-options.test.ts",
       "test/cluster/kill.test.ts",
