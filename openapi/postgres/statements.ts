@@ -4,6 +4,15 @@
  * So statements queue here and not in the driver, and each is sent only if the transaction is open.
  */
 import { type OnReady, type PgExtras, rowsOf, sqlStateOf } from "./drivers.ts";
+import {
+  cannotEnd,
+  copyOf,
+  hasParameters,
+  isCursor,
+  mayCommit,
+  mayFreeze,
+  textOf,
+} from "./query-arguments.ts";
 import { callbackOf, fail, isSubmittable, type Statement } from "./scoped-client.ts";
 
 const noCommit = "do not commit inside a fenced transaction";
@@ -68,7 +77,7 @@ export class Statements {
   send(args: readonly unknown[]): unknown {
     const statement = args[0] as Statement | undefined;
     const previous = this.#last;
-    const mustUnguard = mayFreeze(args);
+    const mustUnguard = mayFreeze(args) && cannotEnd(args);
     const canStart = this.#pending++ === 0 && !mustUnguard && !this.#needsCheck(args);
     let next = () => {};
     this.#last = new Promise((resolve) => {
@@ -81,18 +90,11 @@ export class Statements {
     });
     if (canStart) return this.#start(args, () => next());
 
-    // The driver reads a config object at once, so a caller may reuse it.
-    const isConfig = statement?.constructor === Object && !isSubmittable(statement);
-    const kept = isConfig ? [{ ...statement }, ...args.slice(1)] : args;
+    const kept = copyOf(args);
     const result = (async () => {
       try {
         await previous;
-        await this.#check();
-        if (mustUnguard && this.ending === undefined) {
-          // The next check opens the cursor again.
-          this.#unchecked = "nothing";
-          await this.#client.query(allowCommit);
-        }
+        await (mustUnguard ? this.#unguard() : this.#check());
         return this.#start(kept, () => next());
       } catch (error) {
         next();
@@ -138,7 +140,7 @@ export class Statements {
    */
   #needsCheck(args: readonly unknown[]): boolean {
     if (this.#unchecked === undefined) return false;
-    return !(isCursor(args) || hasParameters(args)) || this.#status() !== "T";
+    return mayCommit(args) || !(isCursor(args) || hasParameters(args)) || this.#status() !== "T";
   }
 
   #start(args: readonly unknown[], next: () => void): unknown {
@@ -157,7 +159,7 @@ export class Statements {
     if (isPipelined) next();
     const finish = (error?: unknown, result?: unknown) => {
       if (isPipelined) return this.#onProgress();
-      this.#record(textOf(args), error, result);
+      this.#record(args, error, result);
       next();
     };
     try {
@@ -183,18 +185,20 @@ export class Statements {
    * Reads the command tags in PostgreSQL's response. That of ROLLBACK TO SAVEPOINT is ROLLBACK too, so
    * they only call for a check. "?" stands for tags that are unknown, as after an error.
    */
-  #record(text: unknown, error: unknown, result: unknown): void {
+  #record(args: readonly unknown[], error: unknown, result: unknown): void {
     const results = (Array.isArray(result) ? result : [result]) as { command?: unknown }[];
     const tags = results.map((one) => one?.command ?? "?").join(" ") || "?";
     if (!/COMMIT|ROLLBACK|CLOSE|\?/.test(tags)) return;
 
+    const text = textOf(args);
     const isRejected = String((error as Error | undefined)?.message).includes(noCommit);
     this.hasRejected ||= isRejected;
     // PostgreSQL runs the rest of a string after a ROLLBACK in it, before any check can run.
     const mayHaveContinued = tags.includes("?")
       ? !isRejected && typeof text === "string" && /;\s*\S/.test(text)
       : /ROLLBACK (?!(BEGIN|START)$)/.test(tags);
-    if (mayHaveContinued || /COMMIT|PREPARE/.test(tags)) this.#unchecked = "unknown";
+    const mayHaveCommitted = tags === "?" ? !error && mayCommit(args) : /COMMIT|PREPARE/.test(tags);
+    if (mayHaveContinued || mayHaveCommitted) this.#unchecked = "unknown";
     else this.#unchecked ??= "nothing";
   }
 
@@ -205,6 +209,15 @@ export class Statements {
     else if (state !== "guarded" && state !== "failed") this.#end(this.#unchecked);
     this.#unchecked = undefined;
     this.#stream = undefined;
+  }
+
+  /** Closes the cursor until the next check, which precedes any statement that may commit. */
+  async #unguard(): Promise<void> {
+    this.#unchecked ??= "nothing";
+    await this.#check();
+    if (this.ending !== undefined) return;
+    this.#unchecked = "nothing";
+    await this.#client.query(allowCommit);
   }
 
   async #state(): Promise<string> {
@@ -234,35 +247,6 @@ export class Statements {
     if (this.#isClosed) ignoreErrors(args[0] as Statement | undefined);
     return fail(args, error, this.#client.connection);
   }
-}
-
-/** PostgreSQL takes parameters only with a single statement, and not with COMMIT or ROLLBACK. */
-function hasParameters([statement, given]: readonly unknown[]): boolean {
-  const values = Array.isArray(given) ? given : (statement as Statement | undefined)?.values;
-  return Array.isArray(values) && values.length > 0;
-}
-
-function textOf([statement]: readonly unknown[]): unknown {
-  return (statement as Statement | undefined)?.text ?? statement;
-}
-
-/**
- * No text ends a transaction without one of these keywords, which cannot be quoted or escaped. A
- * match proves nothing, because the word may be data.
- */
-function cannotEnd(args: readonly unknown[]): boolean {
-  const text = textOf(args);
-  return typeof text === "string" && !/\b(ABORT|CLOSE|COMMIT|END|PREPARE|ROLLBACK)\b/i.test(text);
-}
-
-/** COPY FREEZE fails while any cursor is open. A false match costs only round trips. */
-function mayFreeze(args: readonly unknown[]): boolean {
-  if (hasParameters(args) || isCursor(args) || !cannotEnd(args)) return false;
-  return [/\bCOPY\b/i, /\bFREEZE\b/i].every((word) => word.test(textOf(args) as string));
-}
-
-function isCursor([statement]: readonly unknown[]): boolean {
-  return typeof (statement as Statement | undefined)?.read === "function";
 }
 
 /** Whether `commit` found no cursor to close. The error of a deferred trigger has a `where`. */

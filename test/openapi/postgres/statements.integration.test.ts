@@ -55,8 +55,9 @@ const endings = [
   ["SAVEPOINT s", "CLOSE ALL", "ROLLBACK TO s", "COMMIT"],
   ["TRUNCATE payments", freeze, insert("loaded"), "COMMIT"],
   ["SAVEPOINT s", freeze, "ROLLBACK TO s", "COMMIT"],
-  ["/* copy freeze */ commit"],
-  ["/* copy freeze */ end"],
+  [`/* done */ commit; ${freeze}`],
+  [`-- done\r\tend; ${freeze}`],
+  ["SAVEPOINT s", insert("copy freeze"), "ROLLBACK TO s; COMMIT"],
   ["ROLLBACK", freeze],
 ];
 
@@ -72,6 +73,7 @@ const harmless = [
   ["TRUNCATE payments", freeze],
   [`truncate payments; ${freeze.toLowerCase()}`, "TRUNCATE payments", freeze],
   [closeUnseen],
+  [closeUnseen, "TRUNCATE payments", `${freeze} WHERE order_id <> 'end'`],
 ];
 
 const mapping = (address, map) =>
@@ -139,9 +141,43 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("a fenced transaction", () => {
         const texts = [insert("a"), text, insert("b"), "COMMIT"];
         expect(
           await run((tx) => Promise.allSettled(texts.map((each) => send(tx, each)))),
-        ).toMatchObject(ended);
+        ).toMatchObject(text === "COMMIT" ? failure("outcome_unknown") : ended);
       }
     expect(await payments()).toEqual([]);
+  });
+
+  test("does not deny a commit whose result it did not see", async () => {
+    const { run, payments } = await setUp();
+    const done = await run(async (tx) => {
+      await senders.awaited(tx, [insert("a"), closeUnseen]);
+      await new Promise((callback) => tx.query({ text: "COMMIT", callback }));
+    });
+    expect([done, await payments()]).toMatchObject([failure("outcome_unknown"), ["a"]]);
+  });
+
+  test("lets no cursor commit after COPY FREEZE", async () => {
+    const { run, payments } = await setUp();
+    await run(async (tx) => {
+      await senders.awaited(tx, ["TRUNCATE payments", freeze]);
+      await pay("a")(tx);
+      await once(tx.query(Object.assign(new Query("COMMIT"), { read() {} })), "end").catch(String);
+    });
+    expect(await payments()).toEqual([]);
+  });
+
+  test("reads the parameters of a pipeline at the call, even if the statement waits", async () => {
+    const { address, payments } = await setUp();
+    const text = "INSERT INTO payments VALUES ($1)";
+    await unwrap(
+      fencedPostgres(openPool({ ...address, pipeline: true })).transaction(holdOf(1), (tx) => {
+        const values = ["a"];
+        void tx.query("SAVEPOINT s; ROLLBACK TO s");
+        void tx.query(text, values);
+        void tx.query({ text, values: values.fill("b") });
+        return tx.query(text, values.fill("c"));
+      }),
+    );
+    expect(await payments()).toEqual(["a", "b", "c"]);
   });
 
   test("is unknown if one string gets around the guard, even if the function throws", async () => {
