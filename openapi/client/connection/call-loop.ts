@@ -343,10 +343,15 @@ class CallRun {
     return this.#call.longPollMs || !this.#sentAt ? undefined : nowMs - this.#sentAt.monotonicMs;
   }
 
+  /** Without a link to ping, only `AbortSignal.timeout` may ever show that a node is silent. */
   #noteUnanswered(reason: unknown): void {
-    const tookMs = this.#tookMs();
-    if (this.#path && tookMs !== undefined && (reason as Error)?.name === "TimeoutError")
-      this.#unanswered = `${this.#path.endpoint} had not responded after ${Math.round(tookMs)} ms`;
+    const [path, tookMs, { connection }] = [this.#path, this.#tookMs(), this.#parts];
+    if (path === undefined || (reason as Error)?.name !== "TimeoutError") return;
+    if (tookMs !== undefined)
+      this.#unanswered = `${path.endpoint} had not responded after ${Math.round(tookMs)} ms`;
+    const isDue = this.#latest?.holdMs === 0 && this.#call.endpoint === undefined;
+    if (isDue && !path.link && !connection.route().link)
+      connection.observe({ kind: "timedOut", path });
   }
 
   /** Asks for config writes on the link, by a request that shows that HTTP may write too. */

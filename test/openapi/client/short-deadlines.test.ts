@@ -1,0 +1,64 @@
+// A signal that ends every call before its attempt's timeout must not hide a silent node.
+import { describe, expect, test } from "vitest";
+import { startSocketNodes } from "./socket-nodes.ts";
+
+const calls = {
+  get: (client, signal) => client.config.get("k", { signal }),
+  put: (client, signal) => client.config.put("k", 1, { signal }),
+  acquire: (client, signal) => client.locks.acquire("x", { ttlMs: 15_000, signal }),
+  wait: (client, signal) => client.locks.acquire("x", { ttlMs: 15_000, waitMs: 9_000, signal }),
+  status: (client, signal) => client.cluster.status({ signal }),
+};
+
+async function start(earlierCalls: number, callsOver = "socket") {
+  const scene = startSocketNodes(undefined, { callsOver });
+  const { client, clock, finish, pass } = scene;
+  for (let i = 0; i < earlierCalls; i++) await finish(calls.get(client));
+  await pass(2_000);
+  const within = (ms, call, name = "TimeoutError") => {
+    const caller = new AbortController();
+    clock.setTimer(ms, () => caller.abort(new DOMException("ended", name)));
+    return finish(call(client, caller.signal));
+  };
+  return { ...scene, within };
+}
+
+describe.each([
+  ["a new client", 0, "socket"],
+  ["a client without a socket", 1, "rest"],
+  ["a client with a socket", 20, "socket"],
+])("%s", (_, earlierCalls, callsOver) => {
+  test.each(Object.keys(calls))(
+    "leaves a silent node although each %s ends early",
+    async (name) => {
+      const { pause, within } = await start(earlierCalls, callsOver);
+      pause(1e9, ["a"]);
+      const codes = [];
+      // A socket that carries no calls is pinged after 25 s.
+      const callsMax = name === "status" && earlierCalls > 1 ? 16 : 6;
+      while (codes.length < callsMax && codes.at(-1) !== "ok")
+        codes.push((await within(2_000, calls[name])).error?.code ?? "ok");
+      expect([codes[0], codes.at(-1)]).toEqual(["aborted", "ok"]);
+    },
+  );
+});
+
+test.each([
+  ["an abort that is no timeout", calls.get, "AbortError"],
+  [
+    "a timeout during a long poll",
+    (client, signal) => client.barriers.arrive("b", { parties: 2, signal }),
+    "TimeoutError",
+  ],
+])("%s says nothing about the node", async (_, call, reason) => {
+  const { nodes, within } = await start(1, "rest");
+  nodes.a.commitMs = 500;
+  for (const _ of [1, 2]) expect((await within(100, call, reason)).ok).toBe(false);
+});
+
+test("short deadlines on slow nodes open no further socket", async () => {
+  const { nodes, within, opened } = await start(20);
+  for (const node of Object.values(nodes)) node.commitMs = 500;
+  for (let i = 0; i < 40; i++) await within(100, i % 2 ? calls.get : calls.status);
+  expect(opened()).toEqual(["a"]);
+});
