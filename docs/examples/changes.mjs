@@ -2,7 +2,7 @@ import { io } from "socket.io-client";
 
 const [node] = (process.env.KEYHOLD_ENDPOINTS ?? "http://127.0.0.1:7001").split(",");
 const options = { path: "/v1/socket.io", transports: ["websocket"] };
-const socket = io(`${node}/watch`, options);
+const socket = io(new URL("/watch", node).href, options);
 const watch = { watchId: "app", targets: [{ kind: "config", prefix: "app/" }], from: "now" };
 const retry = (error) => {
   console.error(error);

@@ -15,10 +15,10 @@ function featuresOf(page: string, tier: string): readonly string[] {
 }
 
 test.each(["Core", "Optional"])("every page lists the same features as %s", (tier) => {
-  const features = featuresOf("README.md", tier);
+  const features = featuresOf("docs/README.md", tier);
   expect(features).not.toEqual([]);
-  // The manual's index links to the README's optional features instead of repeating them.
-  expect(featuresOf("docs/README.md", tier)).toEqual(tier === "Core" ? features : []);
+  // The README links to the optional features instead of repeating them.
+  expect(featuresOf("README.md", `${tier} features`)).toEqual(tier === "Core" ? features : []);
 
   const inTable = new RegExp(`(?<=^\\| )[^|]+(?= \\| ${tier} \\|)`, "gm");
   expect(readPage("docs/internals/architecture.md").match(inTable)).toEqual(features);
