@@ -76,7 +76,7 @@ export function describeLocks(api: () => TestApi): void {
       expect(Number(refused.headers["retry-after"])).toBeLessThanOrEqual(30);
       expect(Number(refused.headers["retry-after"])).toBeGreaterThan(25);
       const wrong = await send(api(), "POST", "/v1/locks/simple/held/verify", {
-        body: { fence: 1 },
+        body: { fence: hold.body["fence"] + 1 },
       });
       expect(wrong.body).toMatchObject({ code: "not_holder", holderFence: hold.body["fence"] });
     });
