@@ -73,14 +73,15 @@ export class LoadGenerator {
     );
   }
 
-  /** Waits for the next counters, which a saturated generator prints late. */
-  async untilCurrent(giveUp?: AbortSignal): Promise<void> {
-    const before = this.#latest();
-    await until(
-      "the load generator reports",
-      startMsMax,
-      () => this.#latest() !== before || giveUp?.aborted,
-    );
+  /**
+   * Waits for counters that cover the time until now, which a saturated generator prints many seconds
+   * late. Its first report may still precede the overdue timers that end its holds.
+   */
+  async untilCurrent(): Promise<void> {
+    for (let reports = 0; reports < 2; reports++) {
+      const before = this.#latest();
+      await until("the load generator reports", startMsMax, () => this.#latest() !== before);
+    }
   }
 
   setRate(perSecond: number): void {

@@ -55,6 +55,8 @@ export const overloads: readonly Overload[] = [
 ];
 
 const waitSeconds = 12;
+/** Between two troubles, so that a saturated generator catches up. */
+const lightRate = 50;
 
 export function hasFailed({ calls, failed, lost, seconds }: Figures): boolean {
   return failed > failedShareMax * calls || lost > 0 || seconds > waitSeconds;
@@ -80,7 +82,7 @@ export async function raiseLoad(
   for (let load = first; ; load = Math.ceil(load * step)) {
     const { applications, rate } = usual(load);
     const stage = { cluster, generator, rate };
-    await generator.growTo(applications, 50);
+    await generator.growTo(applications, lightRate);
     generator.setRate(rate);
     await delay(load === first ? 5_000 : 1_000);
 
@@ -89,7 +91,8 @@ export async function raiseLoad(
     const after = await untilNormal(stage, { forSeconds: windowSeconds, waitSeconds });
     // A lease whose renewals have stopped takes a whole TTL to show as lost.
     await delay(Math.max(0, 1_000 * (before.seconds + ttlSeconds) - performance.now()));
-    await generator.untilCurrent(AbortSignal.timeout(5_000));
+    generator.setRate(lightRate);
+    await generator.untilCurrent();
 
     const { sent, failed, lost, connections } = generator.sample();
     const figures = {
