@@ -86,7 +86,7 @@ class Run {
   readonly #sdk: SdkClients | null;
   readonly #quorumLoss: QuorumLoss;
   #witness: Witness | null = null;
-  readonly #probeWrites = new ProbeWrites();
+  readonly #probeWrites = new ProbeWrites((write) => this.#records.operations.push(write));
   /** The committed entries of all clusters. */
   readonly #facts: CommittedFact[] = [];
   readonly #recreationCounts = { clustersRemade: 0, oldRequestsRepeated: 0, oldLeasesRefused: 0 };

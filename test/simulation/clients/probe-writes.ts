@@ -3,6 +3,7 @@ import { readMeta } from "../../../src/machine/state/meta.ts";
 import { requestShareBytes } from "../../../src/machine/state/usage.ts";
 import type { Cluster } from "../world/cluster.ts";
 import { isFull } from "./bulk-writers.ts";
+import type { KeyOperation } from "./history.ts";
 
 type Put = Extract<CommandBody, { readonly kind: "configPut" }>;
 
@@ -11,7 +12,13 @@ type Put = Extract<CommandBody, { readonly kind: "configPut" }>;
  * full, space is freed first, as an operator would.
  */
 export class ProbeWrites {
+  readonly #record: (operation: KeyOperation) => void;
   #count = 0;
+
+  /** `record` gets the writes to the keys of the workloads, whose history must be complete. */
+  constructor(record: (operation: KeyOperation) => void = () => {}) {
+    this.#record = record;
+  }
 
   /**
    * Writes through random nodes of `core` until one write is acknowledged, or `attemptsMax` have
@@ -27,7 +34,17 @@ export class ProbeWrites {
       if (attempts++ >= attemptsMax) return;
       const node = streams.checks.pick(nodes);
       const mark = markOf(`mark${++this.#count}`);
-      const body = (rejections >= 2 && shrinkingPut(cluster, `m${this.#count}`)) || mark;
+      const value = `m${this.#count}`;
+      const body = (rejections >= 2 && shrinkingPut(cluster, value)) || mark;
+      if (body !== mark)
+        this.#record({
+          client: -1,
+          key: body.key,
+          input: { kind: "put", value, expectation: { kind: "none" } },
+          calledAt: cluster.scheduler.nowMs,
+          output: { kind: "unknown" },
+          returnedAt: Number.POSITIVE_INFINITY,
+        });
       clients.execute<"configPut">(
         body,
         { node, requestId: null, timeoutMs: 2 * electionMs },

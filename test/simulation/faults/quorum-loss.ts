@@ -213,9 +213,14 @@ export class QuorumLoss {
       );
     };
     for (const [name, workingMs] of wanted) acquire(name, workingMs);
-    scheduler.after(random.between(0, 3000), () => random.pick(nodes).crash({ downMs: 100 }));
+    let hasCrashed = false;
+    scheduler.after(random.between(0, 3000), () => {
+      random.pick(nodes).crash({ downMs: 100 });
+      hasCrashed = true;
+    });
 
-    await runUntil(cluster, () => wanted.size === 0);
+    // Later checks call into the processes, and would wait forever for one that has crashed.
+    await runUntil(cluster, () => wanted.size === 0 && hasCrashed && cluster.leader() !== null);
     if (wanted.size > 0)
       report("recovery", `no client can acquire ${[...wanted.keys()].join(", ")}`);
   }
