@@ -32,8 +32,9 @@ test("a node warns once each time that its disk becomes nearly full, until it st
     expect([space().freeBytes / 2 ** 20, warnings.length]).toEqual([free, count]);
   }
   stop.abort();
+  statfs.mockClear();
   await aMinute();
-  expect(vi.getTimerCount()).toBe(0);
+  expect(statfs).not.toHaveBeenCalled();
 });
 
 test("a measurement that hangs is not followed by another", async () => {
