@@ -259,7 +259,9 @@ test("KEYHOLD_RECOVER_STORE keeps the best surviving log, and can stay set", asy
     environment: { KEYHOLD_ENCRYPTION_KEY_FILE: keyFile },
   });
   const [n1, n2, n3] = site.nodes;
-  await site.powerCut();
+  // A node may respond before its own log has the write, unless the quorum needs it.
+  const cutWithN3InQuorum = () => site.powerCut(() => n1.kill());
+  await cutWithN3InQuorum();
   site.lose(n1, n2);
   const lost = site.storeId;
 
@@ -295,7 +297,7 @@ test("KEYHOLD_RECOVER_STORE keeps the best surviving log, and can stay set", asy
   site.start(n1, n2, n3);
   await site.expectRecovered();
   expect((await site.send(n1, "GET", "/v1/cluster")).body.storeId).toBe(recovered);
-  await site.powerCut();
+  await cutWithN3InQuorum();
 
   // A survivor touches nothing while a peer runs the old store, and then the longer of two logs
   // wins.
