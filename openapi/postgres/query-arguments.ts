@@ -19,14 +19,46 @@ export function isCursor([statement]: Arguments): boolean {
   return typeof (statement as Statement | undefined)?.read === "function";
 }
 
-/** The driver may read a config object and parameters at once, so a caller may reuse them. */
-export function copyOf(args: Arguments): Arguments {
+/**
+ * A caller may reuse what the driver reads at the call. That is a config object, and in a pipeline
+ * also the contents of each parameter.
+ */
+export function copyOf(args: Arguments, isPipeline: boolean): Arguments {
+  const copyValues = (values: unknown[]) => (isPipeline ? values.map(copyOfValue) : [...values]);
   return args.map((arg) => {
-    if (Array.isArray(arg)) return [...arg];
-    const config = arg as Statement | undefined;
-    if (config?.constructor !== Object || isSubmittable(config)) return arg;
-    return Array.isArray(config.values) ? { ...config, values: [...config.values] } : { ...config };
+    if (Array.isArray(arg)) return copyValues(arg);
+    const config = arg as Statement | null;
+    if (typeof config !== "object" || config === null || isSubmittable(config)) return arg;
+    // Older drivers, which have no pipeline, accept a class whose private fields a copy would lack.
+    if (!isPipeline && config.constructor !== Object) return arg;
+    const { text, values } = config;
+    const current = { text, values: Array.isArray(values) ? copyValues(values) : values };
+    return Object.create(Object.getPrototypeOf(config), {
+      ...Object.getOwnPropertyDescriptors(config),
+      ...Object.getOwnPropertyDescriptors({ ...config, ...current }),
+    });
   });
+}
+
+/** Returns a value that `pg` will encode as it would encode `value` now. */
+function copyOfValue(value: unknown): unknown {
+  if (typeof value !== "object" || value === null) return value;
+  try {
+    if (ArrayBuffer.isView(value))
+      return new Uint8Array(value.buffer, value.byteOffset, value.byteLength).slice();
+    // `instanceof` would miss the dates of another realm.
+    if (Object.prototype.toString.call(value) === "[object Date]") return new Date(value as Date);
+    if (Array.isArray(value)) return value.map(copyOfValue);
+    const { toPostgres } = value as { readonly toPostgres?: unknown };
+    if (typeof toPostgres !== "function") return JSON.stringify(value);
+    // It takes the driver's encoder, which is not available here.
+    if (toPostgres.length > 0) return value;
+    const converted = copyOfValue(toPostgres.call(value));
+    return { toPostgres: () => converted };
+  } catch {
+    // The driver meets the same error, and reports it in its own way.
+    return value;
+  }
 }
 
 /**

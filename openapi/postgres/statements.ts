@@ -77,7 +77,7 @@ export class Statements {
   send(args: readonly unknown[]): unknown {
     const statement = args[0] as Statement | undefined;
     const previous = this.#last;
-    const mustUnguard = mayFreeze(args) && cannotEnd(args);
+    const mustUnguard = mayFreeze(args) && !mayCommit(args);
     const canStart = this.#pending++ === 0 && !mustUnguard && !this.#needsCheck(args);
     let next = () => {};
     this.#last = new Promise((resolve) => {
@@ -90,7 +90,7 @@ export class Statements {
     });
     if (canStart) return this.#start(args, () => next());
 
-    const kept = copyOf(args);
+    const kept = copyOf(args, Boolean(this.#client.pipeline));
     const result = (async () => {
       try {
         await previous;
@@ -217,7 +217,10 @@ export class Statements {
     await this.#check();
     if (this.ending !== undefined) return;
     this.#unchecked = "nothing";
-    await this.#client.query(allowCommit);
+    // The statement itself may repair a failed transaction, with ROLLBACK TO.
+    await (this.#client.query(allowCommit) as Promise<unknown>).catch((error) => {
+      if (sqlStateOf(error) !== failedTransaction) throw error;
+    });
   }
 
   async #state(): Promise<string> {

@@ -59,6 +59,8 @@ const endings = [
   [`-- done\r\tend; ${freeze}`],
   ["SAVEPOINT s", insert("copy freeze"), "ROLLBACK TO s; COMMIT"],
   ["ROLLBACK", freeze],
+  [`TRUNCATE payments; ${freeze}; ROLLBACK`],
+  ["SAVEPOINT s", `ROLLBACK TO s; TRUNCATE payments; ${freeze}`, insert("loaded"), "COMMIT"],
 ];
 
 const harmless = [
@@ -72,6 +74,9 @@ const harmless = [
   ["SET CONSTRAINTS ALL IMMEDIATE", "TRUNCATE payments", "ALTER TABLE payments SET LOGGED"],
   ["TRUNCATE payments", freeze],
   [`truncate payments; ${freeze.toLowerCase()}`, "TRUNCATE payments", freeze],
+  ["SAVEPOINT s", `ROLLBACK TO s; TRUNCATE payments; ${freeze}`],
+  ["SAVEPOINT s", "TABLE missing", "ROLLBACK TO s; COPY payments FROM '/dev/null' (FREEZE false)"],
+  ["DECLARE mine CURSOR FOR SELECT", `CLOSE mine; TRUNCATE payments; ${freeze}`],
   [closeUnseen],
   [closeUnseen, "TRUNCATE payments", `${freeze} WHERE order_id <> 'end'`],
 ];
@@ -178,6 +183,56 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("a fenced transaction", () => {
       }),
     );
     expect(await payments()).toEqual(["a", "b", "c"]);
+  });
+
+  test("sends what pg's own pipeline sends, whatever the caller changes after the call", async () => {
+    const { address } = await setUp();
+    const pool = openPool({ ...address, pipeline: true });
+    class Select {
+      get text() {
+        return "SELECT $1::text AS sent";
+      }
+    }
+    class Counter {
+      #count = 0;
+      raise = () => this.#count++;
+      toPostgres() {
+        return [this.#count];
+      }
+    }
+    const { text } = new Select();
+    const forms = [
+      (values) => [text, values],
+      (values) => [{ text, values }],
+      (values) => [Object.assign(new Select(), { values })],
+    ];
+    const parameters = () => [
+      [{ a: { n: 1 } }, (value) => value.a.n++],
+      [[[{ n: 1 }, null]], (value) => value[0][0].n++],
+      [Buffer.from("abc").subarray(1), (value) => value.fill("z")],
+      [new Uint16Array([0x6161]), (value) => value.fill(0x6262)],
+      [new Date(0), (value) => value.setFullYear(2000)],
+      [new URL("http://a"), (value) => value.searchParams.set("b", "c")],
+      [new Counter(), (value) => value.raise()],
+      [{ toPostgres: (prepare) => `(${prepare([1])})` }, () => {}],
+      [{ toJSON() {} }, () => {}],
+      [10n, () => {}],
+    ];
+    const work = (tx) => {
+      void tx.query("SAVEPOINT s; ROLLBACK TO s");
+      const sent = forms.flatMap((form) =>
+        parameters().map(([value, change]) => {
+          const result = tx.query(...form([value]));
+          change(value);
+          return result.then(({ rows }) => rows[0].sent);
+        }),
+      );
+      return Promise.all([...sent, tx.query(text, [{ n: 1n }]).catch(String)]);
+    };
+    const plain = await pool.connect();
+    await plain.query("BEGIN");
+    const expected = await work(plain).finally(() => plain.release(true));
+    expect(await unwrap(fencedPostgres(pool).transaction(holdOf(1), work))).toEqual(expected);
   });
 
   test("is unknown if one string gets around the guard, even if the function throws", async () => {
