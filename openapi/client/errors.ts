@@ -258,11 +258,12 @@ export function isRetryable(code: string): boolean {
  * Gateways send JSON with a `code` too, so only the problem's `type` identifies a node.
  */
 export function isGatewayFailure(status: number, body: unknown): boolean {
+  return (status === 408 || status === 429 || status >= 500) && !isKeyholdProblem(body);
+}
+
+export function isKeyholdProblem(body: unknown): boolean {
   const { type } = (body ?? {}) as { readonly type?: unknown };
-  return (
-    (status === 408 || status === 429 || status >= 500) &&
-    !String(type).startsWith("urn:keyhold:problem:")
-  );
+  return String(type).startsWith("urn:keyhold:problem:");
 }
 
 /**

@@ -35,6 +35,8 @@ export type AttemptPlan = {
   readonly cancellation: Cancellation;
   readonly storeId: string | undefined;
   readonly mayUseLink: boolean;
+  /** The endpoint whose 404 is final, because the call names it or its gateway has started. */
+  readonly routedEndpoint: string | undefined;
   readonly seen: SeenPosition;
   readonly turn: Turn | undefined;
   /** Whether it may be sent while earlier writes are in flight, and later ones while it is. */
@@ -115,8 +117,9 @@ export class Attempt implements Sendable {
       if (fetched.data !== undefined) return { kind: "succeeded", data: fetched.data };
       turn?.failed();
       // A gateway that is starting has no routes yet. Until a node has responded, the URL may be wrong.
-      const isRouted = seen.text !== undefined && this.#call.endpoint === undefined;
-      return failureIn(fetched, this.#path?.endpoint, isRouted);
+      const endpoint = this.#path?.endpoint;
+      const mayBeStarting = seen.text !== undefined && endpoint !== this.#plan.routedEndpoint;
+      return failureIn(fetched, endpoint, mayBeStarting);
     } catch (error) {
       turn?.failed();
       return error === unpositioned ? unpositioned : this.#failureOf(error);
@@ -287,10 +290,10 @@ export class Attempt implements Sendable {
 function failureIn(
   { error, response: { status, headers } }: Fetched,
   endpoint: string | undefined,
-  isRouted: boolean,
+  mayBeStarting: boolean,
 ): AttemptOutcome {
   const detail = `${endpoint} returned HTTP ${status} without a Keyhold error body`;
-  if (isGatewayFailure(status === 404 && isRouted ? 503 : status, error)) {
+  if (isGatewayFailure(status === 404 && mayBeStarting ? 503 : status, error)) {
     const retryAfterMs = 1_000 * (Number(headers?.get("retry-after")) || 0);
     return { kind: "noResponse", detail, wasSent: true, gateway: { status, retryAfterMs } };
   }

@@ -40,6 +40,7 @@ import {
   planRetry,
   type RetryBudget,
 } from "./retries.ts";
+import { hasReachedNode, mayBeBlocked, routeProbes } from "./routes.ts";
 import type { TokenGrace } from "./token-grace.ts";
 import type { Turn } from "./turn.ts";
 
@@ -52,6 +53,7 @@ export type CallParts = {
   readonly order: WriteOrder;
   /** Spaces the attempts to use `follows` with nodes that reject it. */
   readonly followsRetries: Backoff;
+  readonly servedOperations: Set<string>;
   readonly budget: RetryBudget;
   readonly tokens: TokenGrace;
   /** See `Transport.stopped`. */
@@ -170,9 +172,11 @@ class CallRun {
 
   async #result(): Promise<CallResult> {
     const call = this.#call;
-    const { seen } = this.#parts;
+    const { seen, servedOperations } = this.#parts;
     while (!this.#cancellation.isCancelled) {
       let outcome = seen.isOther(this.#storeId) ? wrongStore : await this.#attempt(call);
+      if (mayBeBlocked(call, outcome, servedOperations))
+        outcome = (await this.#repeatIfRouted()) ?? outcome;
       this.#cancelHedge?.();
       // A detached request may be closed by this client, so only a timeout is the node's fault.
       if (this.#latest?.isDetached && !("isTimeout" in outcome)) break;
@@ -186,6 +190,7 @@ class CallRun {
       const problem = outcome.kind === "rejected" ? outcome.problem : undefined;
       if (problem && this.#wasTooEarly(problem)) continue;
       this.#record(outcome);
+      if (hasReachedNode(outcome)) servedOperations.add(call.operation);
 
       if (outcome.kind === "succeeded") {
         this.#noteOlderNode();
@@ -209,7 +214,10 @@ class CallRun {
     return err(this.#aborted());
   }
 
-  #attempt(call: AnyCall): Promise<AttemptOutcome> | AttemptOutcome {
+  #attempt(
+    call: AnyCall,
+    routedEndpoint = call.endpoint,
+  ): Promise<AttemptOutcome> | AttemptOutcome {
     const { settings, queue, seen, followsRetries } = this.#parts;
     const nowMs = settings.environment.clock.monotonicMs();
     const leftMs = this.#deadlineMs - nowMs;
@@ -225,6 +233,7 @@ class CallRun {
       storeId: isProbe ? undefined : this.#storeId,
       // The links may be the cause: a proxy may break them, or tie them to a node that is cut off.
       mayUseLink: this.#failures < settings.endpoints.length,
+      routedEndpoint,
       seen,
       turn: isProbe ? undefined : this.#turn,
       mayFollow: this.#mayFollow,
@@ -287,6 +296,18 @@ class CallRun {
     const { idempotencyKey } = this.#call;
     if (idempotencyKey !== undefined && idempotencyKey.since === undefined)
       idempotencyKey.since = seen.text ?? null;
+    return undefined;
+  }
+
+  /** Sends the call once more if another route of its endpoint works, and returns that outcome. */
+  async #repeatIfRouted(): Promise<AttemptOutcome | undefined> {
+    const path = this.#path;
+    if (path === undefined || this.#latest?.isDetached) return undefined;
+    for (const probe of routeProbes(this.#parts.rest, path.endpoint)) {
+      const outcome = await this.#attempt(probe);
+      if (hasReachedNode(outcome)) return this.#attempt(this.#call, path.endpoint);
+      if (outcome.kind === "noResponse") break;
+    }
     return undefined;
   }
 

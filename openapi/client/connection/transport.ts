@@ -93,6 +93,7 @@ export function createTransport(settings: Settings, stopped: AbortSignal): Trans
     queue,
     order: new WriteOrder(),
     followsRetries: new Backoff(rareRetries, random),
+    servedOperations: new Set(),
     budget: new RetryBudget(clock),
     tokens,
     stopped,

@@ -1,4 +1,4 @@
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { type ClientOptions, createClient } from "../../../openapi/client/index.ts";
 import { type FakeNode, type FakeResponse, json, problem, startFakeNode } from "./fake-node.ts";
 import { startSocketNodes } from "./socket-nodes.ts";
@@ -32,7 +32,8 @@ test.each([404, 408, 429, 500, 502, 503, 504, 520])(
   async (status) => {
     const { node, client } = await connect((_, count) => (count === 1 ? page(status) : written));
     expect(await client.config.put("k", 1)).toMatchObject({ ok: true });
-    const [first, second] = node.received.map(({ headers }) => [
+    const writes = node.received.filter(({ method }) => method === "PUT");
+    const [first, second] = writes.map(({ headers }) => [
       headers["idempotency-key"],
       headers["keyhold-request-since"],
     ]);
@@ -68,6 +69,51 @@ test("a 404 fails at once at an endpoint that the call names", async () => {
   await client.config.put("k", 1);
   const { error } = await client.cluster.backups({ endpoint: node.url });
   expect([error.code, node.received.length]).toEqual(["bad_response", 2]);
+});
+
+const read = (client) => client.config.get("k");
+const write = (client) => client.config.put("k", 1);
+const inspect = (client) => client.locks.inspect("l");
+const lead = (client) => client.elections.lead("e", { ttlMs: 60_000 }, () => "led");
+
+test.each([
+  ["/v1/cluster", read, (client) => client.cluster.status()],
+  ["PUT", read, write],
+  ["/v1/config", inspect, write],
+  ["/v1/locks", read, lead],
+])("a call fails without a backoff if a gateway blocks %s with 404", async (rule, open, closed) => {
+  for (const answer of [written, problem(403, "permission_denied")]) {
+    const retry = vi.fn();
+    const positioned = { ...answer, headers: { "keyhold-position": "s1.7" } };
+    const { client } = await connect(
+      ({ method, path }) => (`${method} ${path}`.includes(rule) ? page(404) : positioned),
+      { hooks: { retry } },
+    );
+    await open(client);
+    expect((await closed(client)).error).toMatchObject({ code: "bad_response", status: 404 });
+    expect(retry).not.toHaveBeenCalled();
+  }
+});
+
+test.each([
+  ["a page", page(404)],
+  ["JSON with a code", json(404, { code: "no_route" })],
+])("a first write outlasts a starting gateway that sends %s, whenever that ends", async (_, no) => {
+  for (let last = 1; last <= 6; last++) {
+    const { client } = await connect((_, count) => (count <= last ? no : written));
+    expect(await write(client), `after ${last}`).toMatchObject({ ok: true });
+  }
+});
+
+test("a 404 from one gateway of several ends neither an operation that has worked nor a guarded write", async () => {
+  const { node, client } = await connect(() => written);
+  await write(client);
+  const guard = { name: "l", fence: 1, storeId: "s1" };
+  for (const call of [write, () => client.config.delete("k", { guard })]) {
+    let misses = 2;
+    node.reply = ({ method }) => (method !== "GET" && misses-- > 0 ? page(404) : written);
+    expect(await call(client)).toMatchObject({ ok: true });
+  }
 });
 
 test("a client outlasts a gateway's start on all its endpoints, and then sends batches again", async () => {

@@ -24,7 +24,10 @@ async function startTraefik(port: number) {
   onTestFinished(() => proxy[Symbol.asyncDispose]());
   const addRoutes = async () => {
     const routers = {
-      keyhold: { rule: "PathPrefix(`/v1`) || Path(`/livez`)", service: "keyhold" },
+      keyhold: {
+        rule: "(PathPrefix(`/v1`) && !Path(`/v1/cluster`)) || Path(`/livez`)",
+        service: "keyhold",
+      },
     };
     const servers = connect.endpoints().map((url) => ({ url }));
     const http = { routers, services: { keyhold: { loadBalancer: { servers } } } };
@@ -90,6 +93,7 @@ test.skipIf(lacks("traefik")).each(["socket", "rest"])(
     await until("the live config is current", () => live.revision >= modRevision);
     expect(warnings.filter((text) => /WebSocket|given up/.test(text))).toEqual([]);
 
+    expect((await client.cluster.status()).error.code).toBe("bad_response");
     const wrong = connect({ endpoints: [`${second.url}/wrong`] });
     expect((await wrong.locks.acquire(lock, long)).error.code).toBe("bad_response");
   },
