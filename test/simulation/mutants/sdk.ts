@@ -9,9 +9,9 @@ export const sdkMutants: readonly Mutant[] = [
     edits: [
       {
         file: "openapi/client/connection/attempt.ts",
-        find: "const { message, ...known } = readNetworkError(error);",
+        find: "return networkFailure(endpoint, error);",
         replace:
-          "const { message, ...known } = readNetworkError(error); known.wasSent &&= !this.#path.link;",
+          "return { ...networkFailure(endpoint, error), ...(this.#path.link && { wasSent: false }) };",
       },
     ],
   },
