@@ -130,7 +130,7 @@ function tsc(args) {
 /** A node holds these files in memory, and sends them to browsers as they are. */
 function compressPages(directory) {
   for (const file of filesIn(directory).filter((name) => /\.(html|css|js|svg)$/.test(name))) {
-    writeFileSync(`${file}.gz`, gzipSync(readFileSync(file)));
+    writeFileSync(`${file}.gz`, gzipSync(readFileSync(file), { level: 9 }));
     rmSync(file);
   }
 }
