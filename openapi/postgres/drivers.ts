@@ -79,6 +79,20 @@ export function beginningTagOf(client: PgClient, begin: string): AnyTag {
   };
 }
 
+/** Turns a parameter into what `pg` sends. */
+export type Encoder = (value: unknown) => string | Uint8Array | null;
+
+const encoders = new WeakMap<object, Encoder>();
+
+/** `pg` hands its encoder only to a parameter's `toPostgres`, so this costs each client one statement. */
+export async function encoderOf(client: {
+  query(text: string, values: unknown[]): unknown;
+}): Promise<Encoder | undefined> {
+  const toPostgres = (encode: Encoder) => void encoders.set(client, encode);
+  if (!encoders.has(client)) await client.query("SELECT $1::text", [{ toPostgres }]);
+  return encoders.get(client);
+}
+
 export function rowsOf(result: unknown): readonly unknown[] {
   const rows = (result as Fields | undefined)?.["rows"] ?? result;
   if (!Array.isArray(rows))

@@ -240,6 +240,7 @@ class Session<Client extends PostgresPoolClient> {
   async begin(isolation?: string): Promise<Result<void, FencedTransactionError>> {
     for (;;) {
       try {
+        await this.#statements.prepare();
         const begin = isolation ? `BEGIN ISOLATION LEVEL ${isolation}` : "BEGIN";
         const sql = beginningTagOf(this.#client, `${begin};${forbidCommit}`);
         const claimed = await claim(this.#hold, sql);

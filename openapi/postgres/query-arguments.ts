@@ -1,4 +1,5 @@
 /** What the arguments of the driver's `query` show before PostgreSQL has run the statement. */
+import type { Encoder } from "./drivers.ts";
 import { isSubmittable, type Statement } from "./scoped-client.ts";
 
 type Arguments = readonly unknown[];
@@ -21,52 +22,46 @@ export function isCursor([statement]: Arguments): boolean {
 
 /**
  * A caller may reuse what the driver reads at the call. That is a config object, and in a pipeline
- * also the contents of each parameter.
+ * also the contents of each parameter, for which `encode` is given.
  */
-export function copyOf(args: Arguments, isPipeline: boolean): Arguments {
-  const copyValues = (values: unknown[]) => (isPipeline ? values.map(copyOfValue) : [...values]);
+export function copyOf(args: Arguments, encode: Encoder | undefined): Arguments {
+  const copyValues = (values: unknown[]) => values.map((value) => encoded(value, encode));
   return args.map((arg) => {
     if (Array.isArray(arg)) return copyValues(arg);
-    const config = arg as Statement | null;
-    if (typeof config !== "object" || config === null || isSubmittable(config)) return arg;
-    // Older drivers, which have no pipeline, accept a class whose private fields a copy would lack.
-    if (!isPipeline && config.constructor !== Object) return arg;
-    const { text, values } = config;
-    const current = { text, values: Array.isArray(values) ? copyValues(values) : values };
-    return Object.create(Object.getPrototypeOf(config), {
-      ...Object.getOwnPropertyDescriptors(config),
-      ...Object.getOwnPropertyDescriptors({ ...config, ...current }),
-    });
+    if (typeof arg !== "object" || arg === null || isSubmittable(arg as Statement)) return arg;
+    const config: Record<string, unknown> = { ...arg };
+    // A query builder may have getters for these.
+    for (const field of configFields) if (field in arg) config[field] = Reflect.get(arg, field);
+    if (Array.isArray(config["values"])) config["values"] = copyValues(config["values"]);
+    return Object.setPrototypeOf(config, Object.getPrototypeOf(arg));
   });
 }
 
-/** Returns a value that `pg` will encode as it would encode `value` now. */
-function copyOfValue(value: unknown): unknown {
-  if (typeof value !== "object" || value === null) return value;
+const configFields = ["text", "values", "name", "rowMode", "types"];
+
+function encoded(value: unknown, encode: Encoder | undefined): unknown {
+  if (encode === undefined) return value;
   try {
-    if (ArrayBuffer.isView(value))
-      return new Uint8Array(value.buffer, value.byteOffset, value.byteLength).slice();
-    // `instanceof` would miss the dates of another realm.
-    if (Object.prototype.toString.call(value) === "[object Date]") return new Date(value as Date);
-    if (Array.isArray(value)) return value.map(copyOfValue);
-    const { toPostgres } = value as { readonly toPostgres?: unknown };
-    if (typeof toPostgres !== "function") return JSON.stringify(value);
-    // It takes the driver's encoder, which is not available here.
-    if (toPostgres.length > 0) return value;
-    const converted = copyOfValue(toPostgres.call(value));
-    return { toPostgres: () => converted };
-  } catch {
-    // The driver meets the same error, and reports it in its own way.
-    return value;
+    const sent = encode(value);
+    return ArrayBuffer.isView(sent) ? new Uint8Array(sent) : sent;
+  } catch (error) {
+    // The driver reports it, in the way that the form of the call asks for.
+    return {
+      toPostgres() {
+        throw error;
+      },
+    };
   }
 }
 
 /**
- * Only blanks separate a command's keyword from the start of a line, a semicolon or the end of a
- * comment. So no such command is missed. A match proves nothing, because it may be inside a literal.
+ * Only white space separates a command's keyword from the start of the text, a semicolon or the end
+ * of a comment. So no such command is missed. A match proves nothing, because it may be inside a literal.
  */
 function mayRun(keywords: string): (args: Arguments) => boolean {
-  const pattern = new RegExp(String.raw`(^|;|\*/)[ \t\f\v]*(${keywords})\b`, "im");
+  // It looks back from the keyword, because a search forward from each `--` would be quadratic.
+  const before = String.raw`(?<=(^|;|\*/|--[^\r\n]*[\r\n])\s*\1)`;
+  const pattern = new RegExp(String.raw`\b(${keywords})\b${before}`, "i");
   return (args) => {
     const text = textOf(args);
     return !hasParameters(args) && typeof text === "string" && pattern.test(text);

@@ -3,7 +3,14 @@
  * that rolls back, and so does its ROLLBACK. Any later statement would commit alone, without a fence.
  * So statements queue here and not in the driver, and each is sent only if the transaction is open.
  */
-import { type OnReady, type PgExtras, rowsOf, sqlStateOf } from "./drivers.ts";
+import {
+  type Encoder,
+  encoderOf,
+  type OnReady,
+  type PgExtras,
+  rowsOf,
+  sqlStateOf,
+} from "./drivers.ts";
 import {
   cannotEnd,
   copyOf,
@@ -46,6 +53,7 @@ export class Statements {
   hasRejected = false;
   readonly #client: Driver;
   readonly #onProgress: () => void;
+  #encode: Encoder | undefined;
   #pending = 0;
   #last: Promise<void> | undefined;
   /** Set if a statement since the last check may have ended the transaction. */
@@ -63,6 +71,11 @@ export class Statements {
     this.#client = client;
     this.#onProgress = onProgress;
     client.connection?.prependListener?.("readyForQuery", this.#onReady);
+  }
+
+  /** Call it before the transaction begins. */
+  async prepare(): Promise<void> {
+    if (this.#client.pipeline) this.#encode = await encoderOf(this.#client);
   }
 
   release(): void {
@@ -90,7 +103,7 @@ export class Statements {
     });
     if (canStart) return this.#start(args, () => next());
 
-    const kept = copyOf(args, Boolean(this.#client.pipeline));
+    const kept = copyOf(args, this.#encode);
     const result = (async () => {
       try {
         await previous;

@@ -58,6 +58,9 @@ const endings = [
   [`/* done */ commit; ${freeze}`],
   [`-- done\r\tend; ${freeze}`],
   ["SAVEPOINT s", insert("copy freeze"), "ROLLBACK TO s; COMMIT"],
+  [`SELECT; -- a\u2028b\n\n  COMMIT; ${freeze}`],
+  [`SELECT;\r\n\r\nCOMMIT; ${freeze}`],
+  [`\n COMMIT; ${freeze}`],
   ["ROLLBACK", freeze],
   [`TRUNCATE payments; ${freeze}; ROLLBACK`],
   ["SAVEPOINT s", `ROLLBACK TO s; TRUNCATE payments; ${freeze}`, insert("loaded"), "COMMIT"],
@@ -77,6 +80,7 @@ const harmless = [
   ["SAVEPOINT s", `ROLLBACK TO s; TRUNCATE payments; ${freeze}`],
   ["SAVEPOINT s", "TABLE missing", "ROLLBACK TO s; COPY payments FROM '/dev/null' (FREEZE false)"],
   ["DECLARE mine CURSOR FOR SELECT", `CLOSE mine; TRUNCATE payments; ${freeze}`],
+  [`TRUNCATE payments; ${freeze}; SELECT CASE WHEN true THEN 1\nEND`],
   [closeUnseen],
   [closeUnseen, "TRUNCATE payments", `${freeze} WHERE order_id <> 'end'`],
 ];
@@ -214,7 +218,15 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("a fenced transaction", () => {
       [new Date(0), (value) => value.setFullYear(2000)],
       [new URL("http://a"), (value) => value.searchParams.set("b", "c")],
       [new Counter(), (value) => value.raise()],
-      [{ toPostgres: (prepare) => `(${prepare([1])})` }, () => {}],
+      [
+        {
+          n: 1,
+          toPostgres(encode) {
+            return `(${encode([this.n])})`;
+          },
+        },
+        (value) => value.n++,
+      ],
       [{ toJSON() {} }, () => {}],
       [10n, () => {}],
     ];
@@ -300,9 +312,13 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("a fenced transaction", () => {
     expect((await pool.query("SELECT name FROM pg_cursors")).rows).toEqual([{ name: "mine" }]);
   });
 
-  test("takes its arguments as pg does, also while statements are queued", async () => {
+  test.each([
+    ["a plain object", {}],
+    ["an instance", new (class {})()],
+    ["an object without a prototype", Object.create(null)],
+  ])("takes %s as pg does, also while statements are queued", async (_, config) => {
     const { run, payments } = await setUp();
-    const config = { text: "INSERT INTO payments VALUES ($1)" };
+    config.text = "INSERT INTO payments VALUES ($1)";
     await unwrap(
       run(async (tx) => {
         expect(() => tx.query()).toThrow(TypeError);
