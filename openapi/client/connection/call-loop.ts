@@ -22,7 +22,7 @@ import { backlogError } from "./backlog.ts";
 import type { AnyCall, Call, CallOutcome, Reply } from "./call-types.ts";
 import { Cancellation } from "./cancellation.ts";
 import type { Connection } from "./connection.ts";
-import type { Evidence, Path } from "./health.ts";
+import { type Evidence, type Path, reviewMs } from "./health.ts";
 import type { SeenPosition } from "./idempotency.ts";
 import { findUnreadable } from "./json.ts";
 import type { Link } from "./link.ts";
@@ -40,7 +40,7 @@ import {
   planRetry,
   type RetryBudget,
 } from "./retries.ts";
-import { hasReachedNode, mayBeBlocked, routeProbes } from "./routes.ts";
+import { hasReachedNode, mayBeBlocked, routeProbe } from "./routes.ts";
 import type { TokenGrace } from "./token-grace.ts";
 import type { Turn } from "./turn.ts";
 
@@ -53,7 +53,6 @@ export type CallParts = {
   readonly order: WriteOrder;
   /** Spaces the attempts to use `follows` with nodes that reject it. */
   readonly followsRetries: Backoff;
-  readonly servedOperations: Set<string>;
   readonly budget: RetryBudget;
   readonly tokens: TokenGrace;
   /** See `Transport.stopped`. */
@@ -120,6 +119,7 @@ class CallRun {
   #unanswered: string | undefined;
   /** Of the latest attempt that was sent. */
   #path: Path<Link> | undefined;
+  #pathSinceMs = 0;
   #sentAt: Moment | undefined;
   #firstSentAt: Moment | undefined;
   #cancelHedge: (() => void) | undefined;
@@ -172,11 +172,10 @@ class CallRun {
 
   async #result(): Promise<CallResult> {
     const call = this.#call;
-    const { seen, servedOperations } = this.#parts;
+    const { seen } = this.#parts;
     while (!this.#cancellation.isCancelled) {
       let outcome = seen.isOther(this.#storeId) ? wrongStore : await this.#attempt(call);
-      if (mayBeBlocked(call, outcome, servedOperations))
-        outcome = (await this.#repeatIfRouted()) ?? outcome;
+      if (mayBeBlocked(call, outcome)) outcome = (await this.#repeatIfRouted()) ?? outcome;
       this.#cancelHedge?.();
       // A detached request may be closed by this client, so only a timeout is the node's fault.
       if (this.#latest?.isDetached && !("isTimeout" in outcome)) break;
@@ -190,7 +189,6 @@ class CallRun {
       const problem = outcome.kind === "rejected" ? outcome.problem : undefined;
       if (problem && this.#wasTooEarly(problem)) continue;
       this.#record(outcome);
-      if (hasReachedNode(outcome)) servedOperations.add(call.operation);
 
       if (outcome.kind === "succeeded") {
         this.#noteOlderNode();
@@ -243,6 +241,7 @@ class CallRun {
         followsRetries.isDue(settings.environment.clock.monotonicMs()),
       onSend: (path, sentAt) => {
         this.#path = path;
+        this.#pathSinceMs = sentAt.monotonicMs;
         if (isProbe) return;
         this.#sentAt = sentAt;
         this.#firstSentAt ??= sentAt;
@@ -303,12 +302,9 @@ class CallRun {
   async #repeatIfRouted(): Promise<AttemptOutcome | undefined> {
     const path = this.#path;
     if (path === undefined || this.#latest?.isDetached) return undefined;
-    for (const probe of routeProbes(this.#parts.rest, path.endpoint)) {
-      const outcome = await this.#attempt(probe);
-      if (hasReachedNode(outcome)) return this.#attempt(this.#call, path.endpoint);
-      if (outcome.kind === "noResponse") break;
-    }
-    return undefined;
+    const { rest, seen } = this.#parts;
+    const probe = await this.#attempt(routeProbe(rest, path.endpoint, seen.route));
+    return hasReachedNode(probe) ? this.#attempt(this.#call, path.endpoint) : undefined;
   }
 
   #startHedge(path: Path<Link>): void {
@@ -366,12 +362,14 @@ class CallRun {
 
   /** Without a link to ping, only `AbortSignal.timeout` may ever show that a node is silent. */
   #noteUnanswered(reason: unknown): void {
-    const [path, tookMs, { connection }] = [this.#path, this.#tookMs(), this.#parts];
+    const [path, tookMs, { connection, settings }] = [this.#path, this.#tookMs(), this.#parts];
     if (path === undefined || (reason as Error)?.name !== "TimeoutError") return;
     if (tookMs !== undefined)
       this.#unanswered = `${path.endpoint} had not responded after ${Math.round(tookMs)} ms`;
     const isDue = this.#latest?.holdMs === 0 && this.#call.endpoint === undefined;
-    if (isDue && !path.link && !connection.route().link)
+    // A link is not doubted any sooner either.
+    const isLate = settings.environment.clock.monotonicMs() - this.#pathSinceMs >= reviewMs;
+    if (isDue && isLate && !path.link && !connection.route().link)
       connection.observe({ kind: "timedOut", path });
   }
 

@@ -13,6 +13,8 @@ export type IdempotencyKey = {
 
 /** The highest store position in any response so far. */
 export class SeenPosition {
+  /** A URL path on which a node has responded: that of the latest GET, if there was one. */
+  route: string | undefined;
   #seen: { readonly storeId: string; readonly index: number; readonly text: string } | undefined;
   readonly #onOtherStore: (from: string, to: string) => void;
 

@@ -40,7 +40,9 @@ export function createRest(
     init.onSend?.();
     const response = await responding;
 
-    seen.note(response.headers.get("keyhold-position"));
+    const position = response.headers.get("keyhold-position");
+    seen.note(position);
+    if (position && (method === "GET" || seen.route === undefined)) [seen.route] = path.split("?");
 
     const { ok, text } = response;
     if (!ok) return { error: errorIn(text, wireJson), response };

@@ -8,35 +8,18 @@ import type { AnyCall } from "./call-types.ts";
 import type { Rest } from "./rest.ts";
 
 /**
- * Behind a load balancer, one gateway may start while another serves. So a call keeps retrying if its
- * operation has worked before, or if a hold or a waiter depends on it.
+ * Behind a load balancer, one gateway may start while another serves. So the calls that keep a lock,
+ * a queue position or a job's record are always retried.
  */
-export function mayBeBlocked(
-  call: AnyCall,
-  outcome: AttemptOutcome,
-  servedOperations: ReadonlySet<string>,
-): boolean {
+export function mayBeBlocked(call: AnyCall, outcome: AttemptOutcome): boolean {
   if (outcome.kind !== "noResponse" || outcome.gateway?.status !== 404) return false;
-  return call.storeId === undefined && !servedOperations.has(call.operation);
+  return !call.isWaiter && call.lane !== "renewal" && call.operation !== "finishJob";
 }
 
-/** Two reads that need no quorum. A gateway may allow only locks, or only config. */
-export function routeProbes(rest: Rest, endpoint: string): readonly AnyCall[] {
-  const name = "keyhold-route-probe";
-  const params = { path: { name, key: name }, query: { consistency: "stale" } } as const;
-  const common = { endpoint, mutates: false };
-  return [
-    {
-      ...common,
-      operation: "getLock",
-      send: (to) => rest.GET("/v1/locks/{name}", { ...to, params }),
-    },
-    {
-      ...common,
-      operation: "getConfig",
-      send: (to) => rest.GET("/v1/config/{key}", { ...to, params }),
-    },
-  ];
+/** A GET of `path` that reads nothing, because a node rejects its unknown parameter. */
+export function routeProbe(rest: Rest, endpoint: string, path = "/livez"): AnyCall {
+  const send: AnyCall["send"] = (target) => rest.GET(`${path}?probe=1` as "/livez", { ...target });
+  return { operation: "getLiveness", send, endpoint, mutates: false };
 }
 
 export function hasReachedNode(outcome: AttemptOutcome): boolean {

@@ -93,7 +93,6 @@ export function createTransport(settings: Settings, stopped: AbortSignal): Trans
     queue,
     order: new WriteOrder(),
     followsRetries: new Backoff(rareRetries, random),
-    servedOperations: new Set(),
     budget: new RetryBudget(clock),
     tokens,
     stopped,

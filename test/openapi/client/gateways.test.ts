@@ -32,8 +32,7 @@ test.each([404, 408, 429, 500, 502, 503, 504, 520])(
   async (status) => {
     const { node, client } = await connect((_, count) => (count === 1 ? page(status) : written));
     expect(await client.config.put("k", 1)).toMatchObject({ ok: true });
-    const writes = node.received.filter(({ method }) => method === "PUT");
-    const [first, second] = writes.map(({ headers }) => [
+    const [first, second] = node.received.map(({ headers }) => [
       headers["idempotency-key"],
       headers["keyhold-request-since"],
     ]);
@@ -73,46 +72,39 @@ test("a 404 fails at once at an endpoint that the call names", async () => {
 
 const read = (client) => client.config.get("k");
 const write = (client) => client.config.put("k", 1);
-const inspect = (client) => client.locks.inspect("l");
-const lead = (client) => client.elections.lead("e", { ttlMs: 60_000 }, () => "led");
+const guard = { name: "l", fence: 1, storeId: "s1" };
+const positioned = (answer) => ({ ...answer, headers: { "keyhold-position": "s1.7" } });
 
 test.each([
-  ["/v1/cluster", read, (client) => client.cluster.status()],
-  ["PUT", read, write],
-  ["/v1/config", inspect, write],
-  ["/v1/locks", read, lead],
-])("a call fails without a backoff if a gateway blocks %s with 404", async (rule, open, closed) => {
-  for (const answer of [written, problem(403, "permission_denied")]) {
-    const retry = vi.fn();
-    const positioned = { ...answer, headers: { "keyhold-position": "s1.7" } };
-    const { client } = await connect(
-      ({ method, path }) => (`${method} ${path}`.includes(rule) ? page(404) : positioned),
-      { hooks: { retry } },
-    );
-    await open(client);
-    expect((await closed(client)).error).toMatchObject({ code: "bad_response", status: 404 });
-    expect(retry).not.toHaveBeenCalled();
-  }
+  ["the status", (client) => client.cluster.status()],
+  ["another key", (client) => client.config.get("secret")],
+  ["a write", write],
+  ["a guarded write", (client) => client.config.put("k", 1, { guard })],
+  ["a campaign", (client) => client.elections.lead("e", { ttlMs: 60_000 }, () => "led")],
+])("%s fails without a backoff behind a gateway that allows one read", async (_, blocked) => {
+  const retry = vi.fn();
+  const { client } = await connect(
+    ({ method, path, query }) => {
+      if (`${method} ${path}` !== "GET /v1/config/k") return page(404);
+      return positioned(query.has("probe") ? problem(400, "invalid_request") : written);
+    },
+    { hooks: { retry } },
+  );
+  await read(client);
+  expect((await blocked(client)).error).toMatchObject({ code: "bad_response", status: 404 });
+  expect(retry).not.toHaveBeenCalled();
 });
 
 test.each([
   ["a page", page(404)],
   ["JSON with a code", json(404, { code: "no_route" })],
-])("a first write outlasts a starting gateway that sends %s, whenever that ends", async (_, no) => {
-  for (let last = 1; last <= 6; last++) {
-    const { client } = await connect((_, count) => (count <= last ? no : written));
+])("a write outlasts a starting gateway that sends %s, whenever that ends", async (_, no) => {
+  for (let last = 2; last <= 5; last++) {
+    const { client } = await connect((_, count) =>
+      count > 1 && count <= last ? no : positioned(written),
+    );
+    await read(client);
     expect(await write(client), `after ${last}`).toMatchObject({ ok: true });
-  }
-});
-
-test("a 404 from one gateway of several ends neither an operation that has worked nor a guarded write", async () => {
-  const { node, client } = await connect(() => written);
-  await write(client);
-  const guard = { name: "l", fence: 1, storeId: "s1" };
-  for (const call of [write, () => client.config.delete("k", { guard })]) {
-    let misses = 2;
-    node.reply = ({ method }) => (method !== "GET" && misses-- > 0 ? page(404) : written);
-    expect(await call(client)).toMatchObject({ ok: true });
   }
 });
 
@@ -154,7 +146,9 @@ test.each([404, 429, 500])(
       ttlMs: 60_000,
       ticket: null,
     });
-    const { client } = await connect((_, count) => (count <= 10 ? page(status) : granted));
+    const { node, client } = await connect(() => positioned(written));
+    await read(client);
+    node.reply = (_, count) => (count <= 20 ? page(status) : granted);
     expect(await client.elections.lead("e", { ttlMs: 60_000 }, () => "led")).toEqual({
       ok: true,
       value: "led",

@@ -44,21 +44,23 @@ describe.each([
 });
 
 test.each([
-  ["an abort that is no timeout", calls.get, "AbortError"],
+  ["an abort that is no timeout", calls.get, "AbortError", 1_500],
+  ["a read's timeout of under a second", calls.get, "TimeoutError", 999],
   [
     "a timeout during a long poll",
     (client, signal) => client.barriers.arrive("b", { parties: 2, signal }),
     "TimeoutError",
+    1_500,
   ],
-])("%s says nothing about the node", async (_, call, reason) => {
+])("%s says nothing about the node", async (_, call, reason, afterMs) => {
   const { nodes, within } = await start(1, "rest");
-  nodes.a.commitMs = 500;
-  for (const _ of [1, 2]) expect((await within(100, call, reason)).ok).toBe(false);
+  nodes.a.commitMs = 1_800;
+  for (const _ of [1, 2]) expect((await within(afterMs, call, reason)).ok).toBe(false);
 });
 
 test("short deadlines on slow nodes open no further socket", async () => {
   const { nodes, within, opened } = await start(20);
-  for (const node of Object.values(nodes)) node.commitMs = 500;
-  for (let i = 0; i < 40; i++) await within(100, i % 2 ? calls.get : calls.status);
+  for (const node of Object.values(nodes)) node.commitMs = 1_800;
+  for (let i = 0; i < 40; i++) await within(1_500, i % 2 ? calls.get : calls.status);
   expect(opened()).toEqual(["a"]);
 });
