@@ -2,13 +2,14 @@
  * HTTP agents for connections to peers. An https:// URL means mutual TLS, and the server's
  * certificate must identify the expected node.
  */
-import { X509Certificate } from "node:crypto";
+
 import { Agent } from "node:http";
 import { Agent as TlsAgent } from "node:https";
 import { createSecureContext, type SecureContext } from "node:tls";
 import type { NodeId } from "../raft/types.ts";
 import { identityMismatch, nodeCertificateOf } from "../security/tls/certificate-names.ts";
 import type { Credentials, ReplaceableCredentials } from "../security/tls/credentials.ts";
+import { certificateFromDer } from "../security/tls/der.ts";
 import { lookup } from "../system/lookup.ts";
 import type { PeerAccess } from "./authentication.ts";
 
@@ -63,7 +64,7 @@ export function serverCertificateError(
   { peerUrl, expected, credentials }: ConnectionOptions,
 ): string | undefined {
   const presented = nodeCertificateOf(
-    new X509Certificate(der),
+    certificateFromDer(der),
     credentials?.current.hasOnlyHosts === true,
   );
   if (!presented.ok) return `the peer's certificate ${presented.error}`;

@@ -208,6 +208,8 @@ function verifyClient(
   { certificates, peerCredentials, refuse }: TlsPortOptions,
 ): VerifiedCaller | null | string {
   if (certificates === "unasked") return null;
+  // Before Node.js 24.22, this leaks the issuers in the client's chain. `getPeerCertificate` does
+  // not, but it converts every field, and a malformed one can crash the process.
   const certificate = socket.getPeerX509Certificate();
   if (certificate === undefined)
     return certificates === "required" ? "the client presented no certificate" : null;
