@@ -247,6 +247,55 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("a fenced transaction", () => {
     expect(await unwrap(fencedPostgres(pool).transaction(holdOf(1), work))).toEqual(expected);
   });
 
+  test("sends nothing behind a pipelined ROLLBACK that has an empty list of parameters", async () => {
+    const { address, payments } = await setUp();
+    const db = fencedPostgres(openPool({ ...address, pipeline: true }));
+    const work = (tx) => Promise.allSettled([tx.query("ROLLBACK", []), pay("a")(tx)]);
+    expect([await db.transaction(holdOf(1), work), await payments()]).toMatchObject([ended, []]);
+  });
+
+  test("sends parameters and cursors at once after a rollback to a savepoint", async () => {
+    const { run } = await setUp();
+    await unwrap(
+      run(async (tx) => {
+        await tx.query("SAVEPOINT s; ROLLBACK TO s");
+        const value = { n: 1 };
+        const selected = tx.query("SELECT $1::json AS value", [value]);
+        value.n++;
+        expect((await selected).rows).toEqual([{ value: { n: 1 } }]);
+        const cursor = Object.assign(new Query("SELECT"), { read() {} });
+        const submit = vi.spyOn(cursor, "submit");
+        tx.query(cursor);
+        expect(submit).toHaveBeenCalledOnce();
+        await once(cursor, "end");
+      }),
+    );
+  });
+
+  test("reads the getters of a queued statement at the call", async () => {
+    const { run, payments } = await setUp();
+    const ids = [];
+    const builder = Object.create({
+      get text() {
+        return insert(ids.at(-1));
+      },
+    });
+    await unwrap(
+      run((tx) => Promise.all([..."abc"].map((id) => ids.push(id) && tx.query(builder)))),
+    );
+    expect(await payments()).toEqual(ids);
+  });
+
+  test("asks a pipelined connection for its encoder only once", async () => {
+    const { address } = await setUp();
+    const replied = vi.fn();
+    const pool = openPool({ ...address, pipeline: true });
+    pool.on("connect", ({ connection }) => connection.on("readyForQuery", replied));
+    for (const fence of [1, 2])
+      await unwrap(fencedPostgres(pool).transaction(holdOf(fence), () => {}));
+    expect(replied).toHaveBeenCalledTimes(1 + 2 * 2);
+  });
+
   test("is unknown if one string gets around the guard, even if the function throws", async () => {
     const { run, rows } = await setUp();
     for (const text of [
