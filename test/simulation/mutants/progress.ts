@@ -108,7 +108,7 @@ export const progressMutants: readonly Mutant[] = [
   {
     name: "closed-client-lingers",
     why: "A release keeps the process of a closed client alive for more than two seconds.",
-    caughtBy: "test/simulation/schedules.test.ts",
+    caughtBy: "test/openapi/client/closed-release.test.ts",
     edits: [
       {
         file: "openapi/client/base/cleanups.ts",
