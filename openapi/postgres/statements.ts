@@ -107,7 +107,9 @@ export class Statements {
     const result = (async () => {
       try {
         await previous;
-        await (mustUnguard ? this.#unguard() : this.#check());
+        // Without a check, it starts before the previous statement's caller resumes, as in `pg`.
+        if (mustUnguard) await this.#unguard();
+        else if (this.#unchecked !== undefined) await this.#check();
         return this.#start(kept, () => next());
       } catch (error) {
         next();
@@ -184,9 +186,20 @@ export class Statements {
           callback(error, result);
         });
       const sent = this.#client.query(...args) as Partial<Promise<unknown>> | undefined;
+      // The caller gets a new promise, so that an error that it ignores stays an unhandled rejection.
+      if (typeof sent?.then === "function")
+        return sent.then(
+          (result) => {
+            finish(undefined, result);
+            return result;
+          },
+          (error) => {
+            finish(error);
+            throw error;
+          },
+        );
       // Without a result to wait for, the next check queues behind the statement in the driver.
-      if (typeof sent?.then !== "function") finish();
-      else sent.then((result) => finish(undefined, result), finish);
+      finish();
       return sent;
     } catch (error) {
       next();

@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { drizzle } from "drizzle-orm/node-postgres";
 import { Client, Query } from "pg";
-import { describe, expect, test, vi } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { unwrap } from "../../../openapi/client/index.ts";
 import { fencedPostgres } from "../../../openapi/postgres/fenced-postgres.ts";
 import { until } from "../../kit/until.ts";
@@ -377,6 +377,36 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("a fenced transaction", () => {
       }),
     );
     expect(await payments()).toEqual(["a", "b", "c", "d", "e"]);
+  });
+
+  test.each([
+    ["with parameters", ["SELECT $1::int", [1]]],
+    ["without parameters", ["SELECT 1"]],
+  ])("reads a parameter when pg does, behind a statement %s", async (_, first) => {
+    const { run, pool, payments } = await setUp();
+    const work = async (tx) => {
+      const value = { step: 1 };
+      const sent = [tx.query(...first), pay(value)(tx)];
+      await sent[0];
+      value.step = 2;
+      await sent[1];
+    };
+    const plain = await pool.connect();
+    await work(plain).finally(() => plain.release());
+    expect(await payments()).toEqual(['{"step":1}']);
+    await pool.query("DELETE FROM payments");
+    await unwrap(run(work));
+    expect(await payments()).toEqual(['{"step":1}']);
+  });
+
+  test("does not hide the error of a statement that nobody awaits", async () => {
+    const { run } = await setUp();
+    const unhandled = vi.fn();
+    process.on("unhandledRejection", unhandled);
+    onTestFinished(() => void process.off("unhandledRejection", unhandled));
+    // The driver cannot encode it, so the transaction does not fail.
+    await run((tx) => void tx.query("INSERT INTO payments VALUES ($1)", [{ id: 1n }]));
+    expect(unhandled.mock.calls.map(([error]) => error)).toEqual([expect.any(TypeError)]);
   });
 
   test("adds a round trip after a rollback to a savepoint, and none after other statements", async () => {
