@@ -399,7 +399,7 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("a fenced transaction", () => {
     expect(await payments()).toEqual(['{"step":1}']);
   });
 
-  test("does not hide the error of a statement that nobody awaits", async () => {
+  test("does not hide the error of an unawaited statement", async () => {
     const { run } = await setUp();
     const unhandled = vi.fn();
     process.on("unhandledRejection", unhandled);
