@@ -14,6 +14,7 @@ const commands: Readonly<Record<string, string>> = {
   "944fc84b": "dist/bin/keyhold.js",
   a1f7e72d: "dist/bin/keyhold.js",
   "9a94b97e": "dist/bin/keyhold.js",
+  c979a487: "dist/bin/keyhold.js",
 };
 
 export const releases = Object.keys(commands);
