@@ -14,6 +14,7 @@ import {
   tableNames,
 } from "../machine/state/tables.ts";
 import { rowBytes } from "../machine/state/usage.ts";
+import type { LmdbTables } from "../storage/lmdb-tables.ts";
 import { encodeRow, tablesFormatOf } from "../storage/rows.ts";
 import { endLine, headLine, keyShape, lineOf, pageLines } from "../wire/snapshot-lines.ts";
 
@@ -29,9 +30,12 @@ const readableFields: ReadonlySet<string> = new Set(
   ),
 );
 
+/** Tables in a file also check that a copy reads exactly their rows. */
+type CopiedTables = TableReader & Partial<Pick<LmdbTables, "checkOrder" | "checkCount">>;
+
 /** Yields the text of a full snapshot of `tables`, which must not change, one page at a time. */
 export function* writeSnapshot(
-  tables: TableReader,
+  tables: CopiedTables,
   node: { readonly clusterId: string; readonly nodeId: string },
 ): Generator<string, void> {
   const meta = readMeta(tables);
@@ -103,21 +107,26 @@ const pageBytesMax = 128 * 1024;
 /**
  * All rows of a state that does not change, the counters first. No range is open between two pages.
  */
-export function* pagesOf(tables: TableReader): Generator<readonly Row[], void> {
+export function* pagesOf(tables: CopiedTables): Generator<readonly Row[], void> {
   // The storage derives `requestOrder` from `requests`.
   for (const table of tableNames.filter((name) => name !== "requestOrder")) {
-    for (let from = ""; ; ) {
+    let [lastKey, rows] = ["", 0];
+    while (true) {
+      const from = rows === 0 ? "" : keyAfter(lastKey);
       const page: Row[] = [];
       let bytes = 0;
       for (const [key, record] of tables.range(table, { from, limit: pageRowsMax })) {
+        tables.checkOrder?.(table, lastKey, key);
         page.push({ table, key, record } as Row);
-        from = keyAfter(key);
+        lastKey = key;
         bytes += rowBytes(table, key, record);
         if (bytes >= pageBytesMax) break;
       }
       if (page.length === 0) break;
+      rows += page.length;
       yield page;
     }
+    tables.checkCount?.(table, rows);
   }
 }
 

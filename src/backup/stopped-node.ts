@@ -1,6 +1,5 @@
 import { statSync } from "node:fs";
 import { join } from "node:path";
-import type { TableReader } from "../machine/state/tables.ts";
 import type { LogReader } from "../raft/types.ts";
 import type { Cipher, Keyring } from "../security/encryption.ts";
 import { checkDataFile } from "../storage/data-file.ts";
@@ -19,7 +18,7 @@ export type StoppedNode = {
   readonly identity: IdentityRecord;
   readonly cipher: Cipher | undefined;
   /** The last checkpoint. The log has the entries after it. */
-  readonly tables: TableReader;
+  readonly tables: LmdbTables;
   readonly log: LogReader;
   /** It has lost its log to corruption, and no leader has sent all of it again. */
   readonly isQuarantined: boolean;
@@ -77,7 +76,7 @@ export async function withOwnedNode<Value>(
           `acknowledged writes. To use it with its wrong values, move the file ${join(state.path, "DIVERGED")} out of the directory`,
       );
     }
-    checkDataFile(join(state.path, "data.mdb"));
+    checkDataFile(join(state.path, "data.mdb"), "read");
     const environment = await Environment.open(state.path, owner);
     opened.push(environment);
     const tables = new LmdbTables(environment, () => undefined);

@@ -1,44 +1,72 @@
 /**
- * Validates an LMDB data file before LMDB maps it. LMDB trusts its file: a reference beyond the end
- * of the file or of a page kills the process at some later read. This checks the two meta pages and
- * every page in use with plain reads, about 6 µs each. Row contents are verified by their checksums
- * (`LmdbTables.checkAll`).
+ * Validates an LMDB data file before LMDB maps it. LMDB has no checksums and trusts its file, so a
+ * damaged page can hide rows, let a write overwrite them, or kill the process. This checks the meta
+ * pages, the table names, every tree (`data-pages.ts`) and the free list. Row contents are verified
+ * by their checksums (`LmdbTables.checkAll`).
  */
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
-import { endianness } from "node:os";
-import { CorruptRecord, hasCode } from "./errors.ts";
+import { tableNames } from "../machine/state/tables.ts";
+import {
+  DataPages,
+  damaged,
+  littleEndian,
+  longAt,
+  pageFlags,
+  type Tree,
+  treeAt,
+  viewOf,
+  type Walk,
+} from "./data-pages.ts";
+import { hasCode } from "./errors.ts";
+import { isRowOf } from "./records.ts";
 
 const magic = 0xbeefc0de;
 /** LMDB's data format, as the version that package.json pins writes it. */
 const dataVersion = 2;
 const metaBytes = 168;
-const pageHeaderBytes = 24;
-const branchFlag = 0x01;
-const leafFlag = 0x02;
-const bigDataFlag = 0x01;
-const subDatabaseFlag = 0x02;
-/** The root of an empty tree. */
-const noPage = 0xffff_ffff_ffff_ffffn;
-const littleEndian = endianness() === "LE";
+/**
+ * The free list shares its flags with the environment. Of those that LMDB reads back (the kinds of
+ * keys, and its own encryption), only MDB_INTEGERKEY is set.
+ */
+const freeFlags = { mask: 0x207e, expected: 0x08 };
 
-/** Throws CorruptRecord unless LMDB can safely map `file`. */
-export function checkDataFile(file: string): void {
+/** The key under which LMDB keeps a table's tree. */
+export function storedNameOf(table: string): string {
+  return `table.${table}\u0000`;
+}
+
+/**
+ * Throws CorruptRecord unless LMDB can safely use `file`. Only writes need the free list, so its
+ * damage does not prevent a recovery from reading the rows.
+ */
+export function checkDataFile(file: string, use: "read" | "write"): void {
   const fd = openDataFile(file);
   try {
+    const meta = newestMeta(fd);
+    const { pageBytes } = meta;
     const { size } = fstatSync(fd);
-    const first = readMeta(fd, 0);
-    const second = readMeta(fd, first.pageBytes);
-    const newest = second.transaction > first.transaction ? second : first;
+    const filePages = Math.floor(size / pageBytes);
+    const whyMissing =
+      filePages < meta.pages
+        ? `it has ${size} bytes of ${meta.pages * pageBytes}`
+        : "a page refers to a missing page";
+    const pages = new DataPages(fd, {
+      pageBytes,
+      pages: Math.min(filePages, meta.pages),
+      whyMissing,
+    });
+    checkTrees(pages, meta);
+    if (use === "read" && meta.pages <= filePages) return;
+
     // A valid file may end before its last page: pages that are allocated and freed within one
     // transaction are never written.
-    if (!holdsAllPages(fd, size, newest)) {
-      const bytesWanted = (newest.lastPage + 1) * newest.pageBytes;
-      throw damaged(
-        size < bytesWanted
-          ? `it has ${size} bytes of ${bytesWanted}`
-          : "a page refers to a missing page",
-      );
-    }
+    let freePages = 0;
+    forEachFreeRun(pages, meta, (first, count) => {
+      if (first + count > meta.pages) throw damaged("the free list has a missing page");
+      if (first < filePages) pages.claim(first, Math.min(count, filePages - first));
+      freePages += count;
+    });
+    if (meta.pages > filePages + freePages) throw damaged(whyMissing);
   } finally {
     closeSync(fd);
   }
@@ -54,21 +82,27 @@ function openDataFile(file: string): number {
 
 type Meta = {
   readonly pageBytes: number;
-  readonly lastPage: number;
-  readonly transaction: bigint;
-  /** The roots of the free list and of the tree of named databases. */
-  readonly roots: readonly bigint[];
+  /** The pages that were ever allocated. */
+  readonly pages: number;
+  readonly transaction: number;
+  readonly free: Tree;
+  readonly names: Tree;
 };
 
-function damaged(why: string): CorruptRecord {
-  return new CorruptRecord("tables", "file", why);
+function newestMeta(fd: number): Meta {
+  const first = readMeta(fd, 0);
+  const second = readMeta(fd, first.pageBytes);
+  if (second.pageBytes !== first.pageBytes) throw damaged("its meta pages differ in the page size");
+  const transaction = Math.max(first.transaction, second.transaction);
+  if (!Number.isSafeInteger(transaction)) throw damaged(`its transaction is ${transaction}`);
+  // LMDB finds a transaction's meta page by the lowest bit of its number.
+  return { ...(transaction % 2 === 0 ? first : second), transaction };
 }
 
 function readMeta(fd: number, position: number): Meta {
-  const bytes = Buffer.alloc(metaBytes);
-  if (readSync(fd, bytes, 0, metaBytes, position) !== metaBytes)
+  const view = new DataView(new ArrayBuffer(metaBytes));
+  if (readSync(fd, view, 0, metaBytes, position) !== metaBytes)
     throw damaged("it is truncated within its meta pages");
-  const view = new DataView(bytes.buffer, bytes.byteOffset, metaBytes);
   const found = view.getUint32(24, littleEndian);
   if (found !== magic) throw damaged(`its magic number is 0x${found.toString(16)}`);
   const version = view.getUint32(28, littleEndian) & 0xffff;
@@ -76,67 +110,69 @@ function readMeta(fd: number, position: number): Meta {
   const pageBytes = view.getUint32(48, littleEndian);
   const powerOfTwo = pageBytes >= 512 && pageBytes <= 65_536 && (pageBytes & (pageBytes - 1)) === 0;
   if (!powerOfTwo) throw damaged(`its page size is ${pageBytes}`);
-  return {
-    pageBytes,
-    lastPage: Number(view.getBigUint64(144, littleEndian)),
-    transaction: view.getBigUint64(152, littleEndian),
-    roots: [view.getBigUint64(88, littleEndian), view.getBigUint64(136, littleEndian)],
+  const [free, names] = [treeAt(view, 48), treeAt(view, 96)];
+  const isMeta = (view.getUint16(18, littleEndian) & pageFlags.meta) !== 0;
+  if (!isMeta || (free.flags & freeFlags.mask) !== freeFlags.expected)
+    throw damaged("a meta page has the wrong flags");
+  return { pageBytes, pages: longAt(view, 144) + 1, transaction: longAt(view, 152), free, names };
+}
+
+function checkTrees(pages: DataPages, { names, transaction }: Meta): void {
+  const known = new Set(tableNames.map(storedNameOf));
+  const onRow = (name: Buffer, value: Buffer, writtenIn: number): void => {
+    walks.push({
+      kind: "table",
+      tree: treeAt(viewOf(value), 0),
+      transaction: writtenIn,
+      onRow: known.has(name.toString()) ? undefined : renamedTableCheck(),
+    });
+  };
+  // The first walk adds the others.
+  const walks: Walk[] = [{ kind: "names", tree: names, transaction, onRow }];
+  for (const walk of walks) {
+    if (walk.tree.flags !== 0) throw damaged(`a tree has the flags ${walk.tree.flags}`);
+    pages.walk(walk);
+  }
+}
+
+/**
+ * A table with an unknown name may belong to another release, as after a downgrade. But a row's
+ * checksum covers its table's name, so the first row shows whether a known table has lost its name.
+ * LMDB would create that table again, empty.
+ */
+function renamedTableCheck(): Walk["onRow"] {
+  let isFirst = true;
+  return (key, value) => {
+    if (!isFirst) return;
+    isFirst = false;
+    const table = tableNames.find((name) => isRowOf(value, name, key.toString()));
+    if (table !== undefined) throw damaged(`the table ${table} has lost its name`);
   };
 }
 
-/** Whether every page that is reachable from a root lies within the file. */
-function holdsAllPages(fd: number, size: number, meta: Meta): boolean {
-  const { pageBytes } = meta;
-  const pages = Math.floor(size / pageBytes);
-  const page = new DataView(new ArrayBuffer(pageBytes));
-  const pending = meta.roots.filter((root) => root !== noPage);
-  let visited = 0;
-  for (let next = pending.pop(); next !== undefined; next = pending.pop()) {
-    if (next >= BigInt(pages) || visited++ > pages) return false;
-    readSync(fd, page, 0, pageBytes, Number(next) * pageBytes);
-    const named = pagesNamedBy(page);
-    if (named === undefined) return false;
-    for (const { first, count } of named.runs) if (first + count > BigInt(pages)) return false;
-    pending.push(...named.trees);
-  }
-  return true;
-}
-
-type NamedPages = {
-  readonly trees: readonly bigint[];
-  /** Overflow pages of large values. */
-  readonly runs: readonly { readonly first: bigint; readonly count: bigint }[];
-};
-
-/** The pages that a tree page refers to, or undefined if it is not a valid tree page. */
-function pagesNamedBy(page: DataView): NamedPages | undefined {
-  const flags = page.getUint16(18, littleEndian);
-  const trees: bigint[] = [];
-  const runs: { first: bigint; count: bigint }[] = [];
-  if ((flags & (branchFlag | leafFlag)) === 0) return undefined;
-  const nodes = page.getUint16(20, littleEndian) >> 1;
-  try {
-    for (let i = 0; i < nodes; i++) {
-      const node = pageHeaderBytes + page.getUint16(pageHeaderBytes + 2 * i, littleEndian);
-      const nodeFlags = page.getUint16(node + 4, littleEndian);
-      const data = node + 8 + page.getUint16(node + 6, littleEndian);
-      if ((flags & branchFlag) !== 0) {
-        const low = page.getUint32(node, littleEndian);
-        trees.push(BigInt(low) + BigInt(nodeFlags) * 0x1_0000_0000n);
-      } else if ((nodeFlags & bigDataFlag) !== 0) {
-        runs.push({
-          first: page.getBigUint64(data, littleEndian),
-          count: page.getBigUint64(data + 16, littleEndian),
-        });
-      } else if ((nodeFlags & subDatabaseFlag) !== 0) {
-        const root = page.getBigUint64(data + 40, littleEndian);
-        if (root !== noPage) trees.push(root);
-      } else if (data + page.getUint32(node, littleEndian) > page.byteLength) return undefined;
+/**
+ * A row of the free list has the number of its entries, and then the entries. An entry is a page,
+ * 0 for none, or the negated length of a run whose first page follows.
+ */
+function forEachFreeRun(
+  pages: DataPages,
+  { free, transaction }: Meta,
+  onRun: (first: number, count: number) => void,
+): void {
+  const invalid = () => damaged("the free list has an invalid row");
+  const onRow = (key: Buffer, value: Buffer): void => {
+    const freedIn = key.length === 8 ? longAt(viewOf(key), 0) : 0;
+    if (freedIn === 0 || freedIn > transaction || value.length < 8) throw invalid();
+    const view = viewOf(value);
+    const offsetOf = (index: number): number => {
+      if (8 * (index + 1) > value.length) throw invalid();
+      return 8 * index;
+    };
+    for (let index = 1, entries = longAt(view, 0); index <= entries; index++) {
+      const entry = Number(view.getBigInt64(offsetOf(index), littleEndian));
+      if (entry > 0) onRun(entry, 1);
+      if (entry < 0) onRun(longAt(view, offsetOf(++index)), -entry);
     }
-  } catch (error) {
-    // An offset beyond the page: damaged.
-    if (error instanceof RangeError) return undefined;
-    throw error;
-  }
-  return { trees, runs };
+  };
+  pages.walk({ kind: "free", tree: free, transaction, onRow });
 }

@@ -79,8 +79,8 @@ export function hasCode(error: unknown, code: string): boolean {
   return error instanceof Error && "code" in error && error.code === code;
 }
 
-/** LMDB's codes for missing or corrupt pages. */
-const lmdbDamageCodes: readonly unknown[] = [-30797, -30796, -30793];
+/** MDB_PAGE_NOTFOUND, MDB_CORRUPTED, MDB_INVALID, MDB_CURSOR_FULL, MDB_INCOMPATIBLE, MDB_PROBLEM */
+const lmdbDamageCodes: readonly unknown[] = [-30797, -30796, -30793, -30787, -30784, -30779];
 
 /** Whether an error indicates corruption on disk. */
 export function isDamage(error: unknown): error is Error {

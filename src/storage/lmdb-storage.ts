@@ -142,7 +142,7 @@ export class LmdbStorage {
       });
       opened.push(log);
       held.highWater.check(endIn(state, log.end));
-      checkDataFile(join(state.path, "data.mdb"));
+      checkDataFile(join(state.path, "data.mdb"), "write");
       const environment = await Environment.open(state.path, options);
       opened.push(environment);
       const tables = new LmdbTables(environment, onFailedRead);
@@ -402,6 +402,7 @@ export class LmdbStorage {
         "full",
         `the database has ${bytes} bytes, and its limit is ${limit}. Raise KEYHOLD_MAP_BYTES_MAX.`,
       );
+    this.#tables.checkNames();
     await commitTableWrites(this.#environment, writes);
   }
 

@@ -1,6 +1,7 @@
 import { setImmediate as nextIteration } from "node:timers/promises";
 import { assert } from "../base/assert.ts";
 import {
+  compareKeys,
   type KeyRange,
   type TableName,
   type TableReader,
@@ -8,6 +9,8 @@ import {
   type TableWrite,
   tableNames,
 } from "../machine/state/tables.ts";
+import { storedNameOf } from "./data-file.ts";
+import { treeAt, treeBytes, viewOf } from "./data-pages.ts";
 import type { Environment, Reading } from "./environment.ts";
 import { asCorruptRecord, CorruptRecord } from "./errors.ts";
 import { decodedIn, encodedIn, RecordEncoder, verifyChecksum } from "./records.ts";
@@ -20,7 +23,7 @@ const lowestKey = "\u0000";
 const rangePageRowsMax = 128;
 const rangePageBytesMax = 64 * 1024;
 
-type Readable = Pick<Environment, "tables" | "pin" | "cipher" | "beginReading">;
+type Readable = Pick<Environment, "root" | "tables" | "pin" | "cipher" | "beginReading">;
 
 type RangeOptions = {
   readonly start?: string;
@@ -64,13 +67,48 @@ export class LmdbTables implements TableReader {
           verifyChecksum(value, table, key);
           rows += 1;
         }
-        // lmdb's types do not describe its statistics.
-        const { entryCount } = tables[table].getStats() as { readonly entryCount: number };
-        if (rows !== entryCount)
-          throw new CorruptRecord(table, "end", `found ${rows} rows, expected ${entryCount}`);
       } catch (error) {
         throw this.#failed(error, table, lastKey);
       }
+      this.checkCount(table, rows);
+    }
+  }
+
+  /**
+   * Throws CorruptRecord if a table has lost its name while it was open. LMDB then finds no row in
+   * it without reporting an error, and a put crashes the process.
+   */
+  checkNames(): void {
+    for (const table of tableNames) this.#claimedRows(table);
+  }
+
+  /**
+   * Throws CorruptRecord unless `key` sorts after `previous`. A file can change while it is open, so
+   * a copy calls this for each row, and `checkCount` at the end of each table.
+   */
+  checkOrder(table: TableName, previous: string, key: string): void {
+    if (compareKeys(previous, key) >= 0)
+      throw this.#failed(new CorruptRecord(table, key, "it is out of order"), table, key);
+  }
+
+  /** Throws CorruptRecord unless LMDB's own count of the table's rows is `rows`. */
+  checkCount(table: TableName, rows: number): void {
+    const claimed = this.#claimedRows(table);
+    if (rows === claimed) return;
+    const error = new CorruptRecord(table, "end", `found ${rows} rows, expected ${claimed}`);
+    throw this.#failed(error, table, "end");
+  }
+
+  /** `getStats` would not do: it ignores the pin, and does not report a missing table. */
+  #claimedRows(table: TableName): number {
+    const { root, pin } = this.#environment;
+    try {
+      const tree = (root as FastReads).getBinaryFast(storedNameOf(table), pin);
+      if (tree?.length !== treeBytes)
+        throw new CorruptRecord(table, "start", "the table is missing");
+      return treeAt(viewOf(tree), 0).rows;
+    } catch (error) {
+      throw this.#failed(error, table, "start");
     }
   }
 

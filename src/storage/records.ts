@@ -158,6 +158,12 @@ export function verifyChecksum(bytes: Uint8Array, table: string, key: number | s
   return body;
 }
 
+/** Whether `bytes` has the checksum of a row with this table and key. */
+export function isRowOf(bytes: Buffer, table: string, key: string): boolean {
+  if (bytes.length <= checksumBytes) return false;
+  return bytes.readUInt32BE(0) === crc32(bytes.subarray(checksumBytes), keyChecksum(table, key));
+}
+
 /**
  * The seed of a record's checksum. A table row does not contain its key, so the checksum covers it.
  * The receiver of a chunk checks its number.

@@ -4,7 +4,7 @@
  * one chunk in memory, and one key for each chunk.
  */
 import { assert, at } from "../base/assert.ts";
-import { type TableName, type TableReader, tableNames } from "../machine/state/tables.ts";
+import { type TableName, tableNames } from "../machine/state/tables.ts";
 import type { SnapshotMeta } from "../raft/types.ts";
 import type { Environment } from "./environment.ts";
 import { asCorruptRecord } from "./errors.ts";
@@ -13,12 +13,18 @@ import { encodedIn, RecordEncoder } from "./records.ts";
 import type { TablesFormat } from "./rows.ts";
 import type { SnapshotChunk } from "./snapshot-format.ts";
 
-/**
- * Where a chunk starts: at the head, at the row after `after` in a table, or after the last table.
- */
+/** The row after `after` in a table. `rows` precede it, of which `tableRows` are in that table. */
+type RowPosition = {
+  readonly table: number;
+  readonly after: string;
+  readonly tableRows: number;
+  readonly rows: number;
+};
+
+/** Where a chunk starts: at the head, at a row, or after the last table. */
 type ReadPosition =
   | { readonly kind: "head" }
-  | { readonly kind: "rows"; readonly table: number; readonly after: string; readonly rows: number }
+  | ({ readonly kind: "rows" } & RowPosition)
   | { readonly kind: "end"; readonly rows: number };
 
 export type SnapshotSourceOptions = {
@@ -60,7 +66,7 @@ export class SnapshotSource {
   /**
    * Returns chunk `sequence` (from 0) for a SnapshotSink, or null after the last. Read chunks in
    * order, or reread them. Throws an Error if the snapshot was aborted, and CorruptRecord rather
-   * than send a corrupt row.
+   * than send a corrupt row or an incomplete table.
    */
   read(sequence: number): Uint8Array | null {
     this.#throwIfAborted();
@@ -79,14 +85,15 @@ export class SnapshotSource {
    * The same state, decoded. A read throws once the source is closed, and no range may be open at
    * that time.
    */
-  get tables(): TableReader {
-    const { tables, cipher } = this.#environment;
+  get tables(): LmdbTables {
+    const { root, tables, cipher } = this.#environment;
     const pinned = () => {
       this.#throwIfAborted();
       if (this.#closed) throw new Error("the state was closed or replaced while it was read");
       return this.#pin;
     };
     const environment = {
+      root,
       tables,
       cipher,
       get pin() {
@@ -146,7 +153,7 @@ export class SnapshotSource {
       const { clusterId, formatVersion, meta } = this.#options;
       return {
         chunk: { kind: "head", formatVersion, clusterId, meta },
-        next: this.#positionFrom({ table: 0, after: "", rows: 0 }),
+        next: this.#positionFrom({ table: 0, after: "", tableRows: 0, rows: 0 }),
       };
     }
     if (position.kind === "end")
@@ -155,31 +162,37 @@ export class SnapshotSource {
     const rows: [string, Uint8Array][] = [];
     const { cipher } = this.#environment;
     const encoder = new RecordEncoder();
+    const { tables } = this;
+    let { after } = position;
     let bytes = 0;
     for (const [key, checksummed] of this.#rows(table, position.after)) {
       const encoded = encodedIn(checksummed, table, key, cipher);
+      tables.checkOrder(table, after, key);
+      after = key;
       rows.push([key, cipher === undefined ? checksummed : encoder.wrap(encoded, table, key)]);
       bytes += key.length + checksummed.byteLength;
       if (bytes >= this.#options.chunkBytesMax) break;
     }
-    const after = rows.at(-1)?.[0] ?? "";
     return {
       chunk: { kind: "rows", table, rows },
-      next: this.#positionFrom({ table: position.table, after, rows: position.rows + rows.length }),
+      next: this.#positionFrom({
+        table: position.table,
+        after,
+        tableRows: position.tableRows + rows.length,
+        rows: position.rows + rows.length,
+      }),
     };
   }
 
   /** The first position at or after `start` where there is something to read. */
-  #positionFrom(start: {
-    readonly table: number;
-    readonly after: string;
-    readonly rows: number;
-  }): ReadPosition {
-    let { table, after } = start;
+  #positionFrom(start: RowPosition): ReadPosition {
+    let { table, after, tableRows } = start;
     for (; table < tableNames.length; table++) {
-      for (const _ of this.#rows(at(tableNames, table), after))
-        return { kind: "rows", table, after, rows: start.rows };
-      after = "";
+      const name = at(tableNames, table);
+      for (const _ of this.#rows(name, after))
+        return { kind: "rows", table, after, tableRows, rows: start.rows };
+      this.tables.checkCount(name, tableRows);
+      [after, tableRows] = ["", 0];
     }
     return { kind: "end", rows: start.rows };
   }

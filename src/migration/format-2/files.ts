@@ -66,7 +66,7 @@ export class Format2State implements RowReader {
   readonly #databases = new Map<string, Bytes | undefined>();
 
   constructor(path: string) {
-    checkDataFile(join(path, "data.mdb"));
+    checkDataFile(join(path, "data.mdb"), "read");
     this.#root = open<Uint8Array, Buffer>(path, {
       ...binary,
       readOnly: true,

@@ -1,58 +1,24 @@
-/** The check of LMDB's file, on a small tree that is built here so that each reference is known. */
-
-import { writeFileSync } from "node:fs";
+/** The check of LMDB's file, with one chosen damage for each rule. `damage/` draws it at random. */
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { open } from "lmdb";
 import { expect, test } from "vitest";
 import { checkDataFile } from "../../../src/storage/data-file.ts";
 import { CorruptRecord } from "../../../src/storage/errors.ts";
+import { RecordEncoder } from "../../../src/storage/records.ts";
+import { baseAt } from "../../contracts/entries.ts";
+import { seed } from "../../kit/replay.ts";
+import { sized } from "../../kit/size.ts";
 import { memoryDirectory } from "../../kit/temporary-directory.ts";
+import { randomStreams } from "../../simulation/world/random.ts";
+import { pageBytesOf, pagesIn } from "./damage/pages.ts";
+import { checkpoint, createSample, dataFileIn, openSample } from "./damage/sample-store.ts";
 
-const noPage = 2n ** 64n - 1n;
-/** Where node 0, 1 or 2 of a page begins. Its data follows 8 bytes of header and 2 of key. */
-const nodeAt = (page: number, node: number, pageBytes = 512) => page * pageBytes + 100 * (node + 1);
-
-/**
- * Page 2 names three tables, of which the last has the branch page 3. Its leaves are 4 and 6, with
- * small rows, and 5, whose rows are on the last two pages. Page 7 is the free list.
- */
-function validFile(pageBytes = 512): Buffer {
-  const bytes = Buffer.alloc(10 * pageBytes);
-  for (const meta of [0, pageBytes])
-    for (const [at, value] of [
-      [24, 0xbeefc0de],
-      [28, 2],
-      [48, pageBytes],
-      [88, 7],
-      [136, 2],
-      [144, 9],
-    ])
-      bytes.writeUInt32LE(value, meta + at);
-  for (let page = 2; page <= 7; page++) {
-    const start = page * pageBytes;
-    bytes.writeUInt16LE(page === 3 ? 1 : 2, start + 18);
-    bytes.writeUInt16LE(6, start + 20);
-    bytes.fill(0xff, start + 30, start + 40);
-    for (const node of [0, 1, 2]) {
-      const at = nodeAt(page, node, pageBytes);
-      bytes.writeUInt16LE(at - start - 24, start + 24 + 2 * node);
-      bytes.writeUInt32LE(page === 3 ? 4 + node : start + pageBytes - at - 10, at);
-      bytes.writeUInt16LE({ 2: 2, 5: 1 }[page] ?? 0, at + 4);
-      bytes.writeUInt16LE(2, at + 6);
-      bytes.writeUInt32LE(8, at + 10);
-      bytes.writeUInt32LE(2, at + 26);
-      bytes.writeBigUInt64LE(node === 2 ? 3n : noPage, at + 50);
-    }
-  }
-  return bytes;
-}
-
-/** The verdict on `bytes`, after 16-bit numbers were written at these offsets. */
-function verdict(changes: Record<number, number>, bytes = validFile()): string {
+function verdictOn(bytes: Buffer, use = "write"): string {
   const path = join(memoryDirectory(), "data.mdb");
-  for (const [at, value] of Object.entries(changes)) bytes.writeUInt16LE(value, Number(at));
   writeFileSync(path, bytes);
   try {
-    checkDataFile(path);
+    checkDataFile(path, use);
     return "valid";
   } catch (error) {
     if (!(error instanceof CorruptRecord)) throw error;
@@ -60,43 +26,198 @@ function verdict(changes: Record<number, number>, bytes = validFile()): string {
   }
 }
 
-const missing = "a page refers to a missing page";
+let sample: Promise<{ files: Buffer[] }> | undefined;
 
-test.each([512, 16_384, 65_536])("a file with pages of %i bytes is valid", (pageBytes) => {
-  expect(verdict({}, validFile(pageBytes))).toBe("valid");
-});
-
-test.each([0, 256, 768, 131_072])("a page size of %i is damage", (size) => {
-  expect(verdict({ 48: size % 65_536, 50: size >> 16 })).toBe(`its page size is ${size}`);
-});
-
-test("a file that lacks its last byte is damaged", () => {
-  expect(verdict({}, validFile().subarray(0, -1))).toBe("it has 5119 bytes of 5120");
-});
+/** A copy of a sound file, with one page of each kind and the means to change its numbers. */
+async function soundFile() {
+  sample ??= createSample(memoryDirectory(), false, randomStreams(1).workload);
+  const file = Buffer.from((await sample).files.at(-1));
+  const pages = pagesIn(file);
+  const [meta, olderMeta] = pages;
+  const find = (kind: string, tree: string) =>
+    pages.find((page) => page.kind === kind && page.tree === tree);
+  const [names, size] = [find("names", "names"), pageBytesOf(file)];
+  const rows = pages.flatMap(({ kind, nodes }) => (kind === "leaf" ? nodes : []));
+  const large = rows.find(({ at }) => file[at + 4] === 1);
+  return {
+    file,
+    size,
+    pages,
+    meta: meta.at,
+    olderMeta: olderMeta.at,
+    branch: find("branch", "locks"),
+    leaf: find("leaf", "locks"),
+    free: find("free", "free").nodes.at(-1),
+    table: (name: string) => names.nodes.find(({ key }) => key === `table.${name}\0`),
+    large,
+    overflow: file.readUInt32LE(large.dataAt) * size,
+    set: (at: number, value: number) => file.writeUInt16LE(value, at),
+    add: (at: number, by: number) => file.writeUInt16LE(file.readUInt16LE(at) + by, at),
+  };
+}
 
 test.each([
-  ["a table's root beyond the file", (node) => ({ [nodeAt(2, node) + 50]: 10 })],
-  ["a child just beyond the file", (node) => ({ [nodeAt(3, node)]: 10 })],
-  ["a child far beyond the file", (node) => ({ [nodeAt(3, node) + 4]: 1 })],
-  ["a child that is no tree page", (node) => ({ [nodeAt(3, node)]: 8 })],
-  ["a cycle", (node) => ({ [nodeAt(3, node)]: 3 })],
-  ["a large row that ends beyond the file", (node) => ({ [nodeAt(5, node) + 26]: 3 })],
-  ["a small row that ends beyond its page", (node) => ({ [nodeAt(4, node) + 6]: 3 })],
+  ["nothing", /^valid$/, () => undefined],
+  ["the roots in the older meta page", /^valid$/, (f) => f.set(f.olderMeta + 136, 1)],
+  ["the name of an empty table", /^valid$/, (f) => f.add(f.table("audit").keyAt + 9, 1)],
   [
-    "a row of the free list that begins beyond its page",
-    (node) => ({ [7 * 512 + 24 + 2 * node]: 500 }),
+    "the name of a table with rows",
+    /locks has lost its name/,
+    (f) => f.add(f.table("locks").keyAt + 9, 1),
   ],
-])("%s is found in the first, a middle and the last node", (_, change) => {
-  expect([0, 1, 2].map((node) => verdict(change(node)))).toEqual([missing, missing, missing]);
+  [
+    "the end of a table's name",
+    /locks has lost its name/,
+    (f) => f.add(f.table("locks").dataAt - 1, 1),
+  ],
+  ["the order of the names", /out of order/, (f) => f.add(f.table("audit").keyAt, 1)],
+  ["the flags of a table's row", /wrong kind/, (f) => f.set(f.table("locks").at + 4, 0)],
+  ["the size of a table's row", /wrong kind/, (f) => f.set(f.table("locks").at, 47)],
+  ["a table's flags", /flags 4/, (f) => f.set(f.table("locks").dataAt + 4, 4)],
+  ["a table's depth", /wrong header/, (f) => f.add(f.table("locks").dataAt + 6, 1)],
+  ["the depth of a table with one page", /layout/, (f) => f.set(f.table("meta").dataAt + 6, 0)],
+  ["an empty table's depth", /1 levels/, (f) => f.set(f.table("audit").dataAt + 6, 1)],
+  ...["branches", "leaves", "overflows", "rows"].map((name, i) => [
+    `a table's count of ${name}`,
+    new RegExp(`${name}, but claims`),
+    (f) => f.add(f.table("locks").dataAt + 8 * (i + 1), 1),
+  ]),
+  ["a table's root", /missing page/, (f) => f.set(f.table("locks").dataAt + 42, 1)],
+  ["a meta page's flags", /wrong flags/, (f) => f.set(18, 0)],
+  ["the free list's flags", /wrong flags/, (f) => f.add(f.meta + 52, 4)],
+  ["the flag for LMDB's encryption", /wrong flags/, (f) => f.add(52, 0x2000)],
+  ["the second page size", /differ in the page size/, (f) => f.set(f.size + 48, 512)],
+  ["the transaction", /its transaction is/, (f) => f.set(f.meta + 158, 0x100)],
+  ["the last page, upward", /^it has \d+ bytes of \d+$/, (f) => f.set(f.meta + 146, 1)],
+  ["the last page, downward", /missing page/, (f) => f.add(f.meta + 144, -1)],
+  ["a page's number", /wrong header/, (f) => f.add(f.leaf.at, 1)],
+  ["a page's transaction", /wrong header/, (f) => f.add(f.leaf.at + 8, 100)],
+  ["a page's flags", /wrong header/, (f) => f.add(f.leaf.at + 18, 0x20)],
+  ...[-2, -1, 2, 0x8000].flatMap((by) => [
+    [`the start of a page's gap, by ${by}`, /layout/, (f) => f.add(f.leaf.at + 20, by)],
+    [`the end of a page's gap, by ${by}`, /layout/, (f) => f.add(f.leaf.at + 22, by)],
+  ]),
+  ["a node's offset", /layout/, (f) => f.set(f.leaf.at + 24, f.size - 26)],
+  ["a large row's size", /does not match/, (f) => f.add(f.large.at + 2, 1)],
+  ["a large row's length in pages", /missing page/, (f) => f.add(f.large.dataAt + 18, 1)],
+  ["an overflow page's transaction", /does not match/, (f) => f.add(f.overflow + 8, -1)],
+  ["an overflow page's length", /does not match/, (f) => f.add(f.overflow + 20, 1)],
+  ["a free row's transaction", /invalid row/, (f) => f.add(f.free.keyAt, 1)],
+  ["a free row's length", /invalid row/, (f) => f.add(f.free.dataAt, 1)],
+  ["a free page, to a used one", /two uses/, (f) => f.set(f.free.dataAt + 8, f.leaf.at / f.size)],
+  ["a free page, to a meta page", /two uses/, (f) => f.set(f.free.dataAt + 8, 1)],
+  ["a free page, to a missing one", /missing page/, (f) => f.set(f.free.dataAt + 10, 1)],
+  [
+    "a free page, to a run",
+    /two uses|missing page/,
+    (f) => f.file.writeBigInt64LE(-99n, f.free.dataAt + 8),
+  ],
+  ["a free page, to none", /^valid$/, (f) => f.set(f.free.dataAt + 8, 0)],
+])("after a change of %s, the verdict is %s", async (_, verdict, change) => {
+  const sound = await soundFile();
+  change(sound);
+  expect(verdictOn(sound.file)).toMatch(verdict);
 });
 
 test.each([
-  { first: 2, second: 1, found: "valid" },
-  { first: 1, second: 1, found: "valid" },
-  { first: 1, second: 2, found: missing },
+  ["a child beyond the file", "branch", /missing page/, (f, { at }) => f.set(at + 2, 1)],
+  ["a child far beyond the file", "branch", /missing page/, (f, { at }) => f.set(at + 4, 1)],
+  ["a cycle", "branch", /two uses/, (f, { at }) => f.set(at, f.branch.at / f.size)],
+  [
+    "a separator that is too high",
+    "branch",
+    /out of order/,
+    (f, { dataAt }) => f.file[dataAt - 1]++,
+  ],
+  ["a separator that is too low", "branch", /out of order/, (f, { keyAt }) => f.set(keyAt, 1)],
+  ["a key out of order", "leaf", /out of order/, (f, { keyAt }) => f.set(keyAt, 0xff)],
+  ["a row that overlaps another", "leaf", /layout/, (f, { at }) => f.add(at + 6, 2)],
+  ["a row with duplicates", "leaf", /wrong kind|layout/, (f, { at }) => f.add(at + 4, 4)],
+])("%s is found in each node of a %s page", async (_, kind, verdict, change) => {
+  for (const node of (await soundFile())[kind].nodes.filter(({ key }) => key !== "")) {
+    const sound = await soundFile();
+    change(sound, node);
+    expect(verdictOn(sound.file)).toMatch(verdict);
+  }
+});
+
+test.each([0, 256, 768, 131_072])("a page size of %i is damage", async (size) => {
+  const { file } = await soundFile();
+  file.writeUInt32LE(size, 48);
+  expect(verdictOn(file)).toBe(`its page size is ${size}`);
+});
+
+test("a file may end after its last used page, and not a byte earlier", async () => {
+  const { file, pages, size, meta, free, set, add } = await soundFile();
+  add(meta + 144, 1);
+  set(free.dataAt + 8, file.readUInt16LE(meta + 144));
+  const end = Math.max(...pages.map(({ at }) => at)) + size;
+  expect(verdictOn(file.subarray(0, end))).toBe("valid");
+  expect(verdictOn(file.subarray(0, end - 1))).toMatch(`it has ${end - 1} bytes of`);
+});
+
+test("a recovery may read a file with a damaged free list, but none that is too large to map", async () => {
+  const { file, free, meta, set } = await soundFile();
+  set(free.dataAt + 8, 1);
+  expect(verdictOn(file, "read")).toBe("valid");
+  set(meta + 148, 0x100);
+  expect(verdictOn(file, "read")).not.toBe("valid");
+});
+
+test.each([
+  { ahead: -1, verdict: "valid" },
+  { ahead: 0, verdict: "valid" },
+  { ahead: 1, verdict: "page 1 has two uses" },
+  { ahead: 2, verdict: "valid" },
 ])(
-  "of transactions $first and $second, the tree that LMDB will use is checked",
-  ({ first, second, found }) => {
-    expect(verdict({ 152: first, [512 + 152]: second, [512 + 136]: 10 })).toBe(found);
+  "the tree that LMDB will use is checked if the other meta page is $ahead ahead",
+  async ({ ahead, verdict }) => {
+    const { file, meta, olderMeta, set } = await soundFile();
+    set(olderMeta + 152, file.readUInt16LE(meta + 152) + ahead);
+    set(olderMeta + 136, 1);
+    expect(verdictOn(file)).toBe(verdict);
   },
 );
+
+test.each([4096, 16_384, 32_768])(
+  "a file with pages of %i bytes, without most tables and with those of a later release, is valid",
+  async (pageSize) => {
+    const directory = memoryDirectory();
+    const root = open(directory, { pageSize, overlappingSync: false, noSubdir: false });
+    const binary = { encoding: "binary", keyEncoding: "binary" };
+    root.openDB("table.unused", binary);
+    await root.openDB("table.short", binary).put(Buffer.from("k"), Buffer.of(1));
+    for (const table of ["locks", "later"]) {
+      const row = new RecordEncoder().encode("x".repeat(40_000), table, "k");
+      await root.openDB(`table.${table}`, binary).put(Buffer.from("k"), row);
+    }
+    await root.close();
+    const file = readFileSync(join(directory, "data.mdb"));
+    expect([pageBytesOf(file), verdictOn(file)]).toEqual([pageSize, "valid"]);
+    const renamed = file.toString("latin1").replaceAll("table.locks", "table.lockz");
+    expect(verdictOn(Buffer.from(renamed, "latin1"))).toBe("the table locks has lost its name");
+  },
+);
+
+test("every file that LMDB writes is valid, as it grows and shrinks under readers and restarts", async () => {
+  const random = randomStreams(seed).workload;
+  const directory = memoryDirectory();
+  const limits = { mapSizeBytes: 2 ** 30, pinnedFileBytesMax: 2 ** 30 };
+  let rows = {};
+  for (let start = 0; start < sized(2, 10); start++) {
+    await using storage = await openSample(directory, false, limits);
+    const deleteShare = start % 2 === 0 ? 0.1 : 0.95;
+    let reader: { close(): void } | undefined;
+    for (let round = 0; round < sized(20, 80); round++) {
+      if (random.chance(0.1)) {
+        reader?.close();
+        reader = reader
+          ? undefined
+          : storage.openSnapshot({ meta: baseAt(0, 0), chunkBytesMax: 1 });
+      }
+      const changes = Math.round(random.magnitude(1, 4_000));
+      rows = await checkpoint(storage, rows, random, { changes, deleteShare, scale: 10 });
+      expect(() => checkDataFile(dataFileIn(directory), "write")).not.toThrow();
+    }
+  }
+}, 240_000);

@@ -511,7 +511,7 @@ test("a table that has fewer rows than LMDB has counted is found at the start", 
   const { storage, events } = await open(directory);
   await storage.close();
   expect(events).toMatchObject([
-    { damage: { table: "requestOrder", why: "found 1 rows, expected 5" } },
+    { damage: { table: "tables", why: "a tree has 1 rows, but claims to have 5" } },
   ]);
 });
 

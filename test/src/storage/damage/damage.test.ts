@@ -1,0 +1,78 @@
+import { expect, test } from "vitest";
+import { seed } from "../../../kit/replay.ts";
+import { sized } from "../../../kit/size.ts";
+import { memoryDirectory } from "../../../kit/temporary-directory.ts";
+import { randomStreams } from "../../../simulation/world/random.ts";
+import { pageKinds, pagesIn } from "./pages.ts";
+import { checkpoint, createSample, openSample } from "./sample-store.ts";
+import { searchDamage } from "./search.ts";
+import { copiers, copyAfter, inflict, startOn } from "./trial.ts";
+
+test.each([
+  { when: "stopped", cases: sized(48, 720), found: pageKinds },
+  { when: "running", cases: sized(12, 144), found: ["names", "branch", "leaf", "overflow"] },
+])(
+  "random damage to the file of a $when node never becomes data",
+  async ({ when, cases, found }) => {
+    const trials = await searchDamage({ parent: memoryDirectory(), seed, when, cases });
+    expect(trials.filter(({ outcome }) => outcome === "failed")).toEqual([]);
+    const quarantined = trials.filter(({ outcome }) => outcome.endsWith("quarantined"));
+    expect(quarantined.map(({ kind }) => kind)).toEqual(expect.arrayContaining([...found]));
+  },
+  600_000,
+);
+
+async function sampled() {
+  const random = randomStreams(1).workload;
+  const sample = await createSample(memoryDirectory(), false, random);
+  const file = sample.files.at(-1);
+  const pages = pagesIn(file);
+  const renamed = (table: string) => {
+    const { nodes } = pages.find(({ kind }) => kind === "names");
+    const { dataAt } = nodes.find(({ key }) => key === `table.${table}\0`);
+    return { at: dataAt - 2, bytes: Buffer.of(file[dataAt - 2] ^ 1) };
+  };
+  const leaf = pages.find(({ kind, tree }) => kind === "leaf" && tree === "locks").at;
+  return { sample, directory: sample.directory, random, file, renamed, leaf };
+}
+
+const quietDamage = {
+  "a table has lost its name": ({ renamed }) => renamed("locks"),
+  "a page has lost a row": ({ file, leaf }) => ({
+    at: leaf + 20,
+    bytes: Buffer.of(file[leaf + 20] - 2),
+  }),
+  "one row has replaced another": ({ file, leaf }) => ({
+    at: leaf + 26,
+    bytes: file.subarray(leaf + 24, leaf + 26),
+  }),
+};
+
+test.each(
+  Object.keys(copiers).flatMap((copy) => Object.keys(quietDamage).map((what) => [copy, what])),
+)("a %s fails and leads to quarantine if, under the running node, %s", async (copy, what) => {
+  const store = await sampled();
+  const { sample, directory, random } = store;
+  expect(await copyAfter(sample, directory, quietDamage[what](store), copiers[copy])).toBe(
+    "stopped",
+  );
+  expect(await startOn(sample, directory, random)).toBe("quarantined");
+});
+
+test.each(["locks", "audit"])(
+  "a checkpoint fails and leads to quarantine if the table %s has lost its name",
+  async (table) => {
+    const { sample, directory, random, renamed } = await sampled();
+    let onFatal: unknown;
+    const failure = new Promise((resolve) => {
+      onFatal = resolve;
+    });
+    {
+      await using storage = await openSample(directory, false, { onFatal });
+      inflict(directory, renamed(table));
+      const result = await Promise.race([failure, checkpoint(storage, {}, random)]);
+      expect(result.message).toContain("the table is missing");
+    }
+    expect(await startOn(sample, directory, random)).toBe("quarantined");
+  },
+);

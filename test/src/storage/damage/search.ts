@@ -1,0 +1,51 @@
+import { execFile } from "node:child_process";
+import { join } from "node:path";
+import { oneScript } from "../../../kit/one-script.ts";
+
+export type Trial = { number: number; kind: string; what: string; outcome: string; why?: string };
+
+/**
+ * Runs `cases` trials of damage to the file of a stopped or a running node, in child processes. A
+ * running node may crash inside LMDB, but a start may not.
+ */
+export async function searchDamage(options: {
+  parent: string;
+  seed: number;
+  when: "stopped" | "running";
+  cases: number;
+}): Promise<Trial[]> {
+  const script = oneScript(join(import.meta.dirname, "trials-process.ts"));
+  const trials: Trial[] = [];
+  let hasCrashed = false;
+  while (trials.length < options.cases) {
+    const from = trials.length;
+    const order = { ...options, from, below: Math.min(options.cases, from + 240), hasCrashed };
+    const { error, output } = await new Promise((resolve) =>
+      execFile(
+        process.execPath,
+        [script, JSON.stringify(order)],
+        { timeout: 300_000 },
+        (error, output) => resolve({ error, output }),
+      ),
+    );
+    const lines = output
+      .split("\n")
+      .filter(Boolean)
+      .map((line) => JSON.parse(line));
+    trials.push(...lines.filter(({ outcome }) => outcome !== undefined));
+    const wasRestart = hasCrashed && trials.length === from;
+    hasCrashed = false;
+    if (error === null) continue;
+
+    const last = lines.at(-1);
+    if (last === undefined || last.outcome !== undefined) throw error;
+    hasCrashed = options.when === "running" && !wasRestart && !error.killed;
+    if (!hasCrashed)
+      trials.push({
+        ...last,
+        outcome: "failed",
+        why: `it exited with ${error.signal ?? error.code}`,
+      });
+  }
+  return trials;
+}
