@@ -610,6 +610,7 @@ export class KeyholdNode implements KeyholdService {
       clock,
       network,
       service: this,
+      stateCheck: this.#store.stateCheck,
       nextTick: () => new Promise<void>((resume) => this.#tickWaits.push(resume)),
     };
   }

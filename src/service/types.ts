@@ -95,7 +95,9 @@ export type MembershipError =
    * The learner has not published its instance ID. If it voted and then lost its data directory, no
    * node would notice.
    */
-  | { readonly kind: "instanceUnknown" };
+  | { readonly kind: "instanceUnknown" }
+  /** All of the remaining `voters` may need a repair, which none of them could provide. */
+  | { readonly kind: "lastHealthyVoter"; readonly voters: readonly NodeId[] };
 
 export type MembershipResult = ChangeResult<MembershipError>;
 

@@ -110,7 +110,7 @@ export type ClusterClient = {
   readonly promote: (id: string, options?: VoterChangeOptions) => CallResult<"promoteMember">;
   /**
    * Removes a member, even one that is down. Its id can never be reused. Fails with `last_voter`
-   * for the only voter.
+   * for the only voter, and if all other voters await a repair.
    *
    * @example
    * ```ts

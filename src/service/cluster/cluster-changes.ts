@@ -10,6 +10,7 @@ import type { LeadershipTransferResult } from "../../replica/leadership-transfer
 import type { Clock, Network } from "../../replica/ports.ts";
 import type { Authorizer } from "../authorization.ts";
 import type { CallOptions, KeyholdService, MembershipError, MembershipResult } from "../types.ts";
+import type { StateCheck } from "./state-check.ts";
 
 type Node = {
   readonly authorizer: Authorizer;
@@ -20,6 +21,7 @@ type Node = {
   readonly clock: Clock;
   readonly network: Pick<Network, "probe">;
   readonly service: Pick<KeyholdService, "execute">;
+  readonly stateCheck: Pick<StateCheck, "mayNeedRepair" | "startPass">;
   /** Resolves at the node's next tick, or when it stops. */
   readonly nextTick: () => Promise<void>;
 };
@@ -91,6 +93,12 @@ async function propose(
     timeoutMs: deadlineMs - node.clock.monotonicMs(),
   });
   if (!recorded.ok) return recorded.error;
+  // No wait may follow this check, because another change could complete meanwhile.
+  const unsafe = repairError(node, change);
+  if (unsafe !== undefined) {
+    node.stateCheck.startPass();
+    return { kind: "refused", refusal: unsafe };
+  }
   return new Promise((settle) => node.driver.changeMembership({ change, deadlineMs, settle }));
 }
 
@@ -144,6 +152,23 @@ function learnerError(
   if (change.kind === "replace" && !membership.voters.includes(change.id)) return undefined;
   const isRegistered = tables.get("nodes", learner) !== undefined;
   return raft.promotionError(learner) ?? (isRegistered ? undefined : { kind: "instanceUnknown" });
+}
+
+/**
+ * Rejects a change that leaves only diverged voters. A repair needs the snapshot of a healthy
+ * leader, so they would never serve again. Nothing could undo that, so `force` does not allow it.
+ */
+function repairError(
+  { driver, stateCheck }: Node,
+  change: MembershipChange,
+): MembershipError | undefined {
+  if (change.kind !== "remove" && change.kind !== "replace") return undefined;
+  const { role, membership } = driver.raft.status;
+  if (role !== "leader" || !membership.voters.includes(change.id)) return undefined;
+  const voters = membership.voters.filter((id) => id !== change.id);
+  if (change.kind === "replace") voters.push(change.by);
+  const isStranded = voters.length > 0 && voters.every((id) => stateCheck.mayNeedRepair(id));
+  return isStranded ? { kind: "lastHealthyVoter", voters } : undefined;
 }
 
 /**

@@ -17,7 +17,10 @@ type Replica = {
   /** The state from which a restart would begin. */
   readonly checkpoint: () => TableReader;
   readonly clock: Pick<Clock, "monotonicMs">;
-  readonly status: () => Pick<RaftStatus, "id" | "role" | "membership" | "diverged">;
+  readonly status: () => Pick<
+    RaftStatus,
+    "id" | "role" | "currentTerm" | "membership" | "diverged"
+  >;
   readonly propose: (command: StateCommand, deadlineMs: number, settle?: () => void) => void;
   /** A majority has contradicted this node's state. */
   readonly diverge: () => void;
@@ -81,11 +84,14 @@ export class StateCheck {
   readonly #comparisons = new Map<LogIndex, Comparison>();
   /** Each waits for a pass that begins after its index. */
   #awaited: { readonly index: LogIndex; readonly settle: (verdict: StateVerdict) => void }[] = [];
+  /** The members that a quorum has contradicted, until one confirms a whole pass of theirs. */
+  readonly #contradicted = new Set<NodeId>();
   #isPassWanted = false;
   /** The latest entry that this node has skipped, until a whole pass has followed it. */
   #skippedIndex: LogIndex | null = null;
   #lastActiveMs: number;
   #nextRequestMs = 0;
+  #requestedInTerm = 0;
   #isProposing = false;
 
   /**
@@ -102,8 +108,12 @@ export class StateCheck {
   tick({ isReceivingSnapshot }: { readonly isReceivingSnapshot: boolean }): void {
     const status = this.#replica.status();
     const nowMs = this.#replica.clock.monotonicMs();
-    if (status.diverged && status.role === "follower" && !isReceivingSnapshot)
-      this.#requestSnapshot(status.id, nowMs);
+    if (status.diverged && status.role === "follower") {
+      // A new leader may not know of this node's state, and must not leave it as the last voter.
+      const isNewTerm = status.currentTerm > this.#requestedInTerm;
+      if (isNewTerm || (!isReceivingSnapshot && nowMs >= this.#nextRequestMs))
+        this.#requestSnapshot(status, nowMs);
+    }
     if (status.diverged || this.#isProposing || !this.#isEnabled) return;
     if (this.#skippedIndex !== null && this.#pass === null)
       this.#proposeCheck({ member: status.id, previous: null, slice: firstSlice }, nowMs);
@@ -128,15 +138,32 @@ export class StateCheck {
     if (this.#intervalMs === 0 || membersOf(this.#replica.status().membership).length === 1)
       return false;
     this.#awaited.push({ index: readMeta(this.#replica.tables).appliedIndex, settle });
-    this.#isPassWanted = true;
+    this.startPass();
     return true;
+  }
+
+  /**
+   * Whether a member may still need a repair. Another member's repair shows only in the next pass,
+   * which `startPass` brings forward.
+   */
+  mayNeedRepair(member: NodeId): boolean {
+    const { id, diverged } = this.#replica.status();
+    return member === id ? diverged : this.#contradicted.has(member);
+  }
+
+  /** Makes a leader start the next pass without the usual pause. */
+  startPass(): void {
+    this.#isPassWanted = true;
   }
 
   /** Call it while the tables show exactly the entry that holds `command`. */
   applied(command: StateCommand): void {
     if (command.kind === "stateCheck") this.#check(command);
-    else if (command.hashed === null) this.#replica.sendSnapshot(command.member);
-    else this.#compare(command.member, command.hashed);
+    else if (command.hashed !== null) this.#compare(command.member, command.hashed);
+    else {
+      this.#contradicted.add(command.member);
+      this.#replica.sendSnapshot(command.member);
+    }
   }
 
   /** A snapshot has replaced the state to which the results belong. */
@@ -175,8 +202,11 @@ export class StateCheck {
     });
   }
 
-  #requestSnapshot(member: NodeId, nowMs: number): void {
-    if (nowMs < this.#nextRequestMs) return;
+  #requestSnapshot(
+    { id: member, currentTerm }: Pick<RaftStatus, "id" | "currentTerm">,
+    nowMs: number,
+  ): void {
+    this.#requestedInTerm = currentTerm;
     this.#nextRequestMs = nowMs + requestPauseMs;
     this.#replica.propose({ kind: "stateReport", member, hashed: null }, this.#nextRequestMs);
   }
@@ -246,7 +276,15 @@ export class StateCheck {
     reported.set(member, hash);
     if (member === id) comparison.isReported = true;
     if (hash !== own) this.#report(index, comparison);
-    if (!hasQuorum(membership, (voter) => reported.get(voter) === hash)) return;
+    const agreed = [...reported.values()].find((each) =>
+      hasQuorum(membership, (voter) => reported.get(voter) === each),
+    );
+    if (agreed === undefined) return;
+    for (const [other, its] of reported) {
+      if (its !== agreed) this.#contradicted.add(other);
+      else if (passFrom !== null) this.#contradicted.delete(other);
+    }
+    if (hash !== agreed) return;
 
     if (hash !== own) {
       this.#settle("contradicted");

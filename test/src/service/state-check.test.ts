@@ -225,6 +225,51 @@ describe("a replica that a majority contradicts", () => {
       expect(["a", "b", "c"].map((key) => valueAt(node, key))).toEqual(["good", "59", "later"]);
   });
 
+  async function changed(test, change) {
+    const leaderOf = () =>
+      [0, 1, 2]
+        .map((i) => test.cluster.member(i).node)
+        .find((node) => node.status().role === "leader");
+    await test.runUntil(() => leaderOf() !== undefined);
+    const result = leaderOf().changeMembership(change, call);
+    await test.cluster.tick(5);
+    return result;
+  }
+  const remove = (test, id: string, force = false) => changed(test, { kind: "remove", id, force });
+  const stranding = { kind: "refused", refusal: { kind: "lastHealthyVoter", voters: ["n3"] } };
+
+  test("is not left as the last voter, even by force, until its repair is confirmed", async () => {
+    using test = await diverged();
+    expect(await remove(test, "n2")).toMatchObject({ kind: "made" });
+    for (const force of [false, true]) expect(await remove(test, "n1", force)).toEqual(stranding);
+    test.cluster.member(2).losesSnapshots = false;
+    await test.runUntil(() => !test.nodes[2].status().diverged);
+    await test.pass([test.nodes[0], test.nodes[2]]);
+    expect(await remove(test, "n1")).toMatchObject({ kind: "made" });
+    await test.runUntil(() => test.nodes[2].status().role === "leader");
+    await test.put("b", "v", test.nodes[2]);
+  });
+
+  test("is not left as the last voter by a leader that has restarted", async () => {
+    using test = await diverged();
+    await remove(test, "n2");
+    // The leader must not find the verdict again in its log.
+    for (let i = 0; i < 60; i++) await test.put("b", `${i}`);
+    test.cluster.member(0).restart();
+    await test.runUntil(() => test.cluster.member(0).node.status().role === "leader");
+    await test.cluster.tick(12);
+    expect(await remove(test, "n1")).toEqual(stranding);
+  });
+
+  test.each(["n1", "n3"])(
+    "allows the removal of %s, because a healthy voter remains",
+    async (id) => {
+      using test = await diverged();
+      test.cluster.member(2).away = id === "n3";
+      expect(await remove(test, id)).toMatchObject({ kind: "made" });
+    },
+  );
+
   test("is left alone, and confirms nothing, while no majority agrees", async () => {
     using test = await started();
     await test.put("a");
@@ -277,6 +322,30 @@ test.each([
       slice: null,
     });
     expect([check.mismatch?.leaderId, hasDiverged]).toEqual(["n1", diverges]);
+  },
+);
+
+test.each([
+  { reports: ["n3", "n1", "n2"], suspects: ["n3"] },
+  { reports: ["n1", "n2", "n3"], suspects: ["n3"] },
+  { reports: ["n1", "n3"], suspects: [] },
+])(
+  "after the reports of $reports, and before any request, $suspects may need a repair",
+  ({ reports, suspects }) => {
+    const tables = { get: () => ({ clusterVersion: 7, appliedIndex: 5 }), range: () => [] };
+    const membership = { voters: ["n1", "n2", "n3"], votersOutgoing: [] };
+    const status = () => ({ id: "n1", membership, diverged: false });
+    const check = new StateCheck(
+      { tables, clock: { monotonicMs: () => 0 }, status, propose() {} },
+      100,
+    );
+    const report = (member, hash = hashSlice(tables, firstSlice).hash) =>
+      check.applied({ kind: "stateReport", member, hashed: { index: 5, hash } });
+    check.applied({ kind: "stateCheck", member: "n1", previous: null, slice: firstSlice });
+    for (const member of reports) report(member, member === "n3" ? "another" : undefined);
+    // One equal slice does not show a repair.
+    report("n3");
+    expect(membership.voters.filter((id) => check.mayNeedRepair(id))).toEqual(suspects);
   },
 );
 
