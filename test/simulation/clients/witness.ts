@@ -55,6 +55,18 @@ export const perBadNodeMs = 4000;
 const deadLinkMs = 6000;
 const promptReadMs = 600;
 
+/**
+ * The time that a watch may spend on a silent node or connection after it has been away for
+ * `awayMs`. By docs/reference/watches.md, the wait doubles after as many silent attempts as there
+ * are endpoints, up to 25 s. The first of them can begin while the watch is live.
+ */
+function silentWaitMs(awayMs: number, endpoints: number): number {
+  let waitMs = 3000;
+  for (let leftMs = awayMs + waitMs; waitMs < 24_000 && leftMs >= endpoints * waitMs; waitMs *= 2)
+    leftMs -= endpoints * waitMs;
+  return waitMs + 1000;
+}
+
 export class Witness {
   readonly #world: World;
   readonly #process: SdkProcess;
@@ -92,7 +104,7 @@ export class Witness {
     this.#network = network;
     this.#process = new SdkProcess(machine, { network, random, name: "witness", endpoints });
     scheduler.touched();
-    this.#config = new ConfigWitness(world, this.#process);
+    this.#config = new ConfigWitness(world, this.#process, endpoints.length);
     this.#lock = new LockWitness(world, this.#process, options);
     this.#tick();
     if (options.mustKeepLock) void this.#readWhenFull();
@@ -199,8 +211,12 @@ class ConfigWitness {
   readonly #process: SdkProcess;
   /** When the client last had a broken socket that it had not been told of. */
   #deadLinkAtMs = Number.NEGATIVE_INFINITY;
+  /** When a node was last silent toward clients. */
+  #silenceAtMs = Number.NEGATIVE_INFINITY;
+  readonly #endpoints: number;
 
-  constructor(world: World, process: SdkProcess) {
+  constructor(world: World, process: SdkProcess, endpoints: number) {
+    this.#endpoints = endpoints;
     const { cluster, options, trace } = world;
     const live = process.client.config.live(prefix);
     this.#world = world;
@@ -265,11 +281,16 @@ class ConfigWitness {
       const awayMs = nowMs - this.#liveAtMs;
       const sinceMs = cluster.nodes.map((node) => this.#currentSinceMs(node));
       if ([...this.#process.sockets].some(({ broken }) => broken)) this.#deadLinkAtMs = nowMs;
+      if (running.some(({ index }) => cluster.halfBroken.isSilent(index)))
+        this.#silenceAtMs = nowMs;
+      const silentMs = silentWaitMs(awayMs, this.#endpoints);
+      const perNodeMs = nowMs - this.#silenceAtMs < silentMs ? silentMs : perBadNodeMs;
+      const onDeadLinkMs = Math.max(deadLinkMs, silentMs);
       // With fewer current nodes, the client has more others to try.
       for (let current = 1; current <= running.length; current++) {
-        const othersMs = (running.length - current) * perBadNodeMs + 6 * this.#linkMs;
-        const hadDeadLink = nowMs - this.#deadLinkAtMs < othersMs + deadLinkMs;
-        const withinMs = othersMs + (hadDeadLink ? deadLinkMs : perBadNodeMs);
+        const othersMs = (running.length - current) * perNodeMs + 6 * this.#linkMs;
+        const hadDeadLink = nowMs - this.#deadLinkAtMs < othersMs + onDeadLinkMs;
+        const withinMs = othersMs + (hadDeadLink ? onDeadLinkMs : perBadNodeMs);
         if (awayMs > withinMs && sinceMs.filter((ms) => ms <= nowMs - withinMs).length >= current)
           report(
             "live again",
