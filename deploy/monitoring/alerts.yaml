@@ -311,10 +311,10 @@ groups:
 
       - alert: KeyholdBackupOverdue
         expr: |
-          time() - max by (namespace, cluster_id) (
+          abs(time() - max by (namespace, cluster_id) (
             keyhold_backup_last_success_timestamp_seconds
             * on (namespace, job, instance) group_left (cluster_id, node_id) keyhold_node_info
-          ) > 2 * max by (namespace, cluster_id) (
+          )) > 2 * max by (namespace, cluster_id) (
             keyhold_backup_interval_seconds
             * on (namespace, job, instance) group_left (cluster_id, node_id) keyhold_node_info
           )
@@ -322,7 +322,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'Cluster {{ $labels.cluster_id }} has no backup from the last two backup intervals.'
+          summary: 'Cluster {{ $labels.cluster_id }} has no backup from the last two backup intervals, or its newest is dated in the future.'
           runbook: docs/operations/troubleshooting.md#backups-are-overdue
 
       - alert: KeyholdMasterKeysDiffer

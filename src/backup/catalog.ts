@@ -10,6 +10,7 @@
 // `lineage.ts` has the names that relate the stores to each other.
 import { basename, dirname } from "node:path";
 import { messageOf } from "../base/assert.ts";
+import { isFromFuture } from "../base/future.ts";
 import { directoryLocation, isDirectory } from "./directory-location.ts";
 import { firstRevision, type RevisionFloors } from "./first-revision.ts";
 import { isLineageName } from "./lineage.ts";
@@ -158,7 +159,10 @@ export async function removeBackup(
 export type FoundSnapshot = {
   readonly location: Location;
   readonly name: string;
-  /** Set if the location has backups of other stores that are not replaced. Show it to the user. */
+  /**
+   * Set if the location has backups of other stores that are not replaced, or if this backup is from
+   * the future. Show it to the user.
+   */
   readonly choice?: string | undefined;
   /** Set if the choice is open: the newest backups of the other candidates. */
   readonly rivals?: readonly string[] | undefined;
@@ -221,7 +225,16 @@ export function findInCatalog(location: Location, catalog: Catalog, chosen: stri
       `it is not a file, and holds no verified backup${whose}${choice === undefined ? "" : `. ${choice}`}`,
     );
   }
-  return { location, name, choice, rivals: candidates.length > 1 ? rivals : undefined };
+  if (candidates.length > 1) return { location, name, choice, rivals };
+  const warnings = [choice, futureWarning(catalog, name)].filter((text) => text !== undefined);
+  return { location, name, choice: warnings.join(". ") || undefined, rivals: undefined };
+}
+
+/** Between equal revisions the date decides, and a change of access raises no revision. */
+function futureWarning({ backups }: Catalog, name: string): string | undefined {
+  return backups.some((each) => each.name === name && isFromFuture(each.createdAtMs, Date.now()))
+    ? "This backup is dated in the future, so another with the same revision may be newer, and have later revocations. To restore that one, name its file"
+    : undefined;
 }
 
 /**

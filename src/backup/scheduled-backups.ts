@@ -3,6 +3,7 @@ import { setTimeout as delay, setImmediate as nextIteration } from "node:timers/
 import type { BackupStatus } from "../../openapi/generated/types.ts";
 import { messageOf } from "../base/assert.ts";
 import { backoffMs } from "../base/backoff.ts";
+import { isFromFuture } from "../base/future.ts";
 import type { Logger } from "../base/logger.ts";
 import { encryptStream } from "../security/encrypted-stream.ts";
 import type { Keyring } from "../security/encryption.ts";
@@ -132,7 +133,7 @@ export class ScheduledBackups {
       delay(listingAgeMsMax, undefined, { ref: false }),
     ]);
     const { lastSuccessAtMs } = this;
-    const isSuperseded = (lastSuccessAtMs ?? 0) > (this.#backupFailure?.atMs ?? 0);
+    const isSuperseded = trustedDateOf(this.#own[0]) > (this.#backupFailure?.atMs ?? 0);
     const lastFailure = (isSuperseded ? undefined : this.#backupFailure) ?? this.#listFailure;
     return {
       enabled: true,
@@ -194,7 +195,7 @@ export class ScheduledBackups {
     const [newest] = this.#own;
     if (signal.aborted || newest === undefined || !isLeader()) return false;
     const atMs = purgedAtMs();
-    if (atMs !== this.#savedPurgeAtMs && newest.createdAtMs < atMs + extraDelayMs) return true;
+    if (atMs !== this.#savedPurgeAtMs && trustedDateOf(newest) < atMs + extraDelayMs) return true;
 
     const current = this.#options.masterKeys()?.keyId;
     if (current === undefined) return false;
@@ -377,6 +378,13 @@ export class ScheduledBackups {
         await removeBackup(location, backup.name, backup);
     }
   }
+}
+
+/** A backup from the future counts as older than every failure and every purge. */
+function trustedDateOf(backup: Backup | undefined): number {
+  return backup === undefined || isFromFuture(backup.createdAtMs, Date.now())
+    ? 0
+    : backup.createdAtMs;
 }
 
 /** Serializes one page in each event-loop iteration, so that the node keeps serving. */

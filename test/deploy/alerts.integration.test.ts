@@ -160,6 +160,9 @@ const cases: Case[] = [
   { n1: { keyhold_backup_rival_stores: constant(1) }, fires: { KeyholdRivalStore: [""] } },
   onNode("KeyholdCertificateExpiring", { keyhold_certificate_days_left: constant(0) }),
   onCluster("KeyholdBackupOverdue", { keyhold_backup_last_success_timestamp_seconds: constant(0) }),
+  onCluster("KeyholdBackupOverdue", {
+    keyhold_backup_last_success_timestamp_seconds: constant(4e9),
+  }),
   onCluster("KeyholdJobUnhealthy", { 'keyhold_jobs{health="failing"}': constant(1) }),
 ];
 

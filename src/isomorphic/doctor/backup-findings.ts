@@ -2,6 +2,7 @@
 import type { BackupStatus } from "../../../openapi/client/index.ts";
 import { takeOverCommand } from "../../backup/ownership.ts";
 import { formatAge } from "../../base/age.ts";
+import { isFromFuture } from "../../base/future.ts";
 import type { Finding } from "./finding.ts";
 import type { ClusterView } from "./view.ts";
 
@@ -16,6 +17,16 @@ export function backupFindings(
   if (status?.enabled !== true) return [];
   const { destination, intervalMs = 0, lastSuccessAtMs, lastFailure } = status;
   const help = `check the leader's log, and that it can list, write, read and delete files in ${destination}`;
+  if (lastSuccessAtMs !== undefined && isFromFuture(lastSuccessAtMs, nowMs)) {
+    const failure = lastFailure === undefined ? "" : `; ${lastFailure.message}`;
+    return [
+      {
+        level: "warning",
+        what: `the backup that a restore would choose is dated ${formatAge(lastSuccessAtMs - nowMs)} in the future, and may be out of date${failure}`,
+        help: "correct the clocks of the nodes and of this machine, then write any key, so that the next backup ranks above it",
+      },
+    ];
+  }
   const ageMs = lastSuccessAtMs === undefined ? undefined : nowMs - lastSuccessAtMs;
   const age =
     ageMs === undefined

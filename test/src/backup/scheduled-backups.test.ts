@@ -3,7 +3,7 @@ import { syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
 import timers from "node:timers/promises";
 import { beforeAll, expect, onTestFinished, test, vi } from "vitest";
-import { backupName } from "../../../src/backup/catalog.ts";
+import { backupName, findSnapshot } from "../../../src/backup/catalog.ts";
 import { directoryLocation } from "../../../src/backup/directory-location.ts";
 import { ScheduledBackups } from "../../../src/backup/scheduled-backups.ts";
 import { backupFindings } from "../../../src/isomorphic/doctor/backup-findings.ts";
@@ -182,6 +182,32 @@ test("a backup with a date in the future does not suspend the schedule, and a ke
   expect(text).not.toContain("private");
 });
 
+test("a backup from the future is reported by doctor and by a restore, and hides no failure", async () => {
+  const directory = memoryDirectory();
+  const [name] = plant(directory, { revision: 10, day: "21000101" });
+  plant(directory, { revision: 10 });
+  const { backups } = schedule(directory, { openSnapshot: () => Promise.reject(new Error("no")) });
+  await eventually(() => expect(backups.failures).toBe(1));
+  expect(backupFindings(await backups.status(), Date.parse("2099-12-31"))).toMatchObject([
+    { level: "warning", what: expect.stringMatching(/24 h in the future.*; backup failed: no$/) },
+  ]);
+  expect(await findSnapshot(directory, {})).toMatchObject({
+    name,
+    choice: expect.stringContaining("in the future"),
+  });
+
+  const [next] = plant(directory, { revision: 11 });
+  expect(await findSnapshot(directory, {})).toMatchObject({ name: next, choice: undefined });
+});
+
+test("a backup from the future does not count as one after a purge", async () => {
+  const directory = memoryDirectory();
+  plant(directory, { revision: 1, day: "21000101" });
+  const atMs = Date.now();
+  schedule(directory, { intervalMs: 1e6 * hourMs, purgedAtMs: () => atMs });
+  await eventually(() => expect(filesEndingIn(directory, ".extra")).toHaveLength(1));
+});
+
 const filesEndingIn = (directory, suffix) =>
   readdirSync(directory)
     .filter((name) => name.endsWith(suffix))
@@ -283,4 +309,8 @@ test("doctor warns about a missing or late backup, and says nothing without a sc
       levels,
     ),
   ).toEqual([[], ["warning"], ["warning"], ["ok"]]);
+  expect([60_000, 60_001].map((ms) => levels({ lastSuccessAtMs: 10 * hourMs + ms }))).toEqual([
+    ["ok"],
+    ["warning"],
+  ]);
 });
