@@ -428,7 +428,7 @@ export const membershipErrors: Table<RejectedChange> = {
   lastHealthyVoter: define(
     "last_voter",
     (error) =>
-      `${error.id} is the last healthy voter. The state of ${error.voters.join(", ")} was found to be wrong, and only a healthy voter can repair it. Retry when a replica comparison has confirmed the repair, or add and promote another node first.`,
+      `${error.id} is the last healthy voter. The state of ${error.voters.join(", ")} was found to be wrong, and only a healthy voter can repair it. When a repaired node is ready, transfer the leadership to it and retry. Or add and promote another node first.`,
   ),
   noLiveMajority: define("no_live_majority", (error) => ({
     detail: `The cluster would lose its quorum: the voters would be ${error.voters.join(", ")}, and the leader cannot reach ${error.unreachable.join(", ")}. Start or remove the unreachable voters first. With force, the cluster stops until they return.`,

@@ -66,7 +66,9 @@ export function recoverCluster(directory: string, plan: RecoveryPlan): Promise<S
     if (standing.kind !== "established")
       throw unusable("does not belong to a member of a cluster: use another node or a backup");
     if (node.isQuarantined)
-      throw unusable("is quarantined and lacks part of the data: use another node or a backup");
+      throw unusable(
+        "is quarantined and lacks part of the data: use another node or a backup, or see docs/operations/troubleshooting.md#get-keys-back-from-a-state-that-was-set-aside",
+      );
     const survivor = { nodeId, term: log.term(log.lastIndex) ?? 0, index: log.lastIndex };
     if (plan.isDryRun) return survivor;
     if (!plan.isNameGiven && clusterIdOf(plan.clusterName, standing.first) !== standing.clusterId)

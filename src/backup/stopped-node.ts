@@ -6,7 +6,7 @@ import { checkDataFile } from "../storage/data-file.ts";
 import { openDataKeys } from "../storage/data-keys.ts";
 import { currentState, isDiverged, logDirectory } from "../storage/directory.ts";
 import { Environment } from "../storage/environment.ts";
-import { StorageError } from "../storage/errors.ts";
+import { isDamage, StorageError } from "../storage/errors.ts";
 import { type IdentityRecord, readIdentity } from "../storage/identity-file.ts";
 import { LmdbTables } from "../storage/lmdb-tables.ts";
 import { SegmentedLog } from "../storage/log/segmented-log.ts";
@@ -17,7 +17,10 @@ import { offlineStorage } from "./restore.ts";
 export type StoppedNode = {
   readonly identity: IdentityRecord;
   readonly cipher: Cipher | undefined;
-  /** The last checkpoint. The log has the entries after it. */
+  /**
+   * The last checkpoint. The log has the entries after it. Its index is not checked, so read a table
+   * with more than one row only through `pagesOf`.
+   */
   readonly tables: LmdbTables;
   readonly log: LogReader;
   /** It has lost its log to corruption, and no leader has sent all of it again. */
@@ -41,7 +44,13 @@ export async function withStoppedNode<Value>(
   if (user !== (process.getuid?.() ?? user))
     throw unusable("belongs to another user: run this command as the user that runs the node");
   const ownership = await takeOwnership(directory);
-  return withOwnedNode(directory, masterKeys, use).finally(() => ownership.release());
+  return withOwnedNode(directory, masterKeys, use)
+    .catch((error: unknown) => {
+      throw isDamage(error)
+        ? unusable(`is damaged (${error.message}): use another node or a backup`)
+        : error;
+    })
+    .finally(() => ownership.release());
 }
 
 /** `withStoppedNode` for a directory that the caller has locked. */
@@ -76,7 +85,7 @@ export async function withOwnedNode<Value>(
           `acknowledged writes. To use it with its wrong values, move the file ${join(state.path, "DIVERGED")} out of the directory`,
       );
     }
-    checkDataFile(join(state.path, "data.mdb"), "read");
+    checkDataFile(join(state.path, "data.mdb"), "scan");
     const environment = await Environment.open(state.path, owner);
     opened.push(environment);
     const tables = new LmdbTables(environment, () => undefined);

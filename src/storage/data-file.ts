@@ -36,10 +36,14 @@ export function storedNameOf(table: string): string {
 }
 
 /**
- * Throws CorruptRecord unless LMDB can safely use `file`. Only writes need the free list, so its
- * damage does not prevent a recovery from reading the rows.
+ * A file may be the last copy of its rows, so damage counts only if it matters for the use. Only
+ * `write` needs the free list. `scan` needs no index, and must itself check the order and the number
+ * of the rows.
  */
-export function checkDataFile(file: string, use: "read" | "write"): void {
+type Use = "scan" | "read" | "write";
+
+/** Throws CorruptRecord unless LMDB can safely use `file`. */
+export function checkDataFile(file: string, use: Use): void {
   const fd = openDataFile(file);
   try {
     const meta = newestMeta(fd);
@@ -55,8 +59,8 @@ export function checkDataFile(file: string, use: "read" | "write"): void {
       pages: Math.min(filePages, meta.pages),
       whyMissing,
     });
-    checkTrees(pages, meta);
-    if (use === "read" && meta.pages <= filePages) return;
+    checkTrees(pages, meta, use);
+    if (use !== "write" && meta.pages <= filePages) return;
 
     // A valid file may end before its last page: pages that are allocated and freed within one
     // transaction are never written.
@@ -117,13 +121,14 @@ function readMeta(fd: number, position: number): Meta {
   return { pageBytes, pages: longAt(view, 144) + 1, transaction: longAt(view, 152), free, names };
 }
 
-function checkTrees(pages: DataPages, { names, transaction }: Meta): void {
+function checkTrees(pages: DataPages, { names, transaction }: Meta, use: Use): void {
   const known = new Set(tableNames.map(storedNameOf));
   const onRow = (name: Buffer, value: Buffer, writtenIn: number): void => {
     walks.push({
       kind: "table",
       tree: treeAt(viewOf(value), 0),
       transaction: writtenIn,
+      isOnlyScanned: use === "scan",
       onRow: known.has(name.toString()) ? undefined : renamedTableCheck(),
     });
   };

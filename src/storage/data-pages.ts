@@ -64,6 +64,8 @@ export type Walk = {
   readonly tree: Tree;
   /** The transaction that wrote the reference to the tree. */
   readonly transaction: number;
+  /** Skips the order of the keys, because the scan itself checks that of the rows. */
+  readonly isOnlyScanned?: boolean;
   /** The bytes are valid during the call. `transaction` wrote the row's page. */
   readonly onRow?: ((key: Buffer, value: Buffer, transaction: number) => void) | undefined;
 };
@@ -134,7 +136,8 @@ export class DataPages {
     if (keys === undefined || level > walk.tree.depth)
       throw damaged(`page ${number} has an invalid layout`);
     // LMDB ignores the first key of a branch page.
-    if (!isSorted(isLeaf ? keys : keys.slice(1), link, walk.kind === "free" ? byNumber : byBytes))
+    const compared = isLeaf ? keys : keys.slice(1);
+    if (!walk.isOnlyScanned && !isSorted(compared, link, walk.kind === "free" ? byNumber : byBytes))
       throw damaged(`the keys of page ${number} are out of order`);
 
     found[isLeaf ? "leaves" : "branches"] += 1;

@@ -169,6 +169,7 @@ export function unrecoverableLogAdvice({
   return (
     "part of the log was lost, and no other node can restore it, because this node knows no other voter. It will never be ready unless a " +
     "member that was added later connects. Move its data directory away, and start it with KEYHOLD_RESTORE_FROM to restore a " +
-    "snapshot, or with KEYHOLD_ABANDON_STORE to start empty. Both keep fencing tokens rising"
+    "snapshot, or with KEYHOLD_ABANDON_STORE to start empty. Both keep fencing tokens rising. Keep the old directory: " +
+    "see docs/operations/troubleshooting.md#get-keys-back-from-a-state-that-was-set-aside"
   );
 }

@@ -19,6 +19,9 @@ import { currentState, markDiverged } from "../../../src/storage/directory.ts";
 import { readIdentity, writeIdentity } from "../../../src/storage/identity-file.ts";
 import { memoryDirectory } from "../../kit/temporary-directory.ts";
 import { make } from "../machine/machine-fixture.ts";
+import { pagesIn } from "../storage/damage/pages.ts";
+import { dataFileIn } from "../storage/damage/sample-store.ts";
+import { inflict } from "../storage/damage/trial.ts";
 import { newStore, noS3, snapshotOf } from "./saved-store.ts";
 
 const revision = 1_800_000_000_000_000;
@@ -277,6 +280,28 @@ test("a diverged survivor is rejected with the end of its log, and with what a r
   await expect(recoverCluster(directory, { isDryRun: true })).rejects.toThrow(
     new RegExp(`ends at term ${term}, index ${index}\\..*may lose acknowledged writes`),
   );
+});
+
+test.each([
+  ["branch", "200 keys"],
+  ["free", "200 keys"],
+  ["leaf", "): use another node or a backup"],
+])("a recovery after damage to a key in a %s page ends with %j", async (kind, outcome) => {
+  const machine = newStore();
+  for (let i = 0; i < 200; i++) machine.do(make.put(`k/${i}`, "x".repeat(200)));
+  const snapshot = await checked(Buffer.from(snapshotOf(machine).join("")));
+  const plan = { directory: memoryDirectory(), clusterName: "c", members, revision, wallTimeMs: 9 };
+  const [directory] = (await restoreCluster(snapshot, plan)).directories;
+  const { nodes } = pagesIn(readFileSync(dataFileIn(directory))).find(
+    (page) => page.kind === kind && ["config", "free"].includes(page.tree),
+  );
+  inflict(directory, { at: nodes[kind === "free" ? 0 : 1].keyAt + 1, bytes: Buffer.from("!") });
+  const count = async ({ tables }) => `${[...tables.range("config", {})].length} keys`;
+  const result = await recoverCluster(directory, { clusterName: "c" }).then(
+    () => withStoppedNode(directory, undefined, count),
+    ({ message }) => message,
+  );
+  expect(result).toContain(outcome);
 });
 
 test("S3 credentials that cannot go into a header are refused without being repeated", () => {

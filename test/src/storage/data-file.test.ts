@@ -156,6 +156,13 @@ test("a file may end after its last used page, and not a byte earlier", async ()
   expect(verdictOn(file.subarray(0, end - 1))).toMatch(`it has ${end - 1} bytes of`);
 });
 
+test("a damaged index rules out lookups, but no scan", async () => {
+  const { file, branch, set } = await soundFile();
+  set(branch.nodes[1].keyAt, 1);
+  expect(verdictOn(file, "scan")).toBe("valid");
+  expect(verdictOn(file, "read")).toMatch("out of order");
+});
+
 test("a recovery may read a file with a damaged free list, but none that is too large to map", async () => {
   const { file, free, meta, set } = await soundFile();
   set(free.dataAt + 8, 1);

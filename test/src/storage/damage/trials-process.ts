@@ -34,7 +34,7 @@ for (let number = from; number < below; number++) {
     // Only a start reads the headers of pages.
     const isLimit = damage.isStaleLeaf && (when === "running" || !damage.isMoved);
     const outcome = isLimit && error.code === "ERR_ASSERTION" ? "stale" : "failed";
-    print({ ...trial, outcome, why: String(error).slice(0, 200) });
+    print({ ...trial, outcome, why: String(error).split("\n")[0] });
   }
 }
 
