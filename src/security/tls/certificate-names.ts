@@ -116,12 +116,14 @@ function isValidFor(certificate: X509Certificate, host: string): boolean {
 }
 
 /**
- * What a connection's client certificate says. `node` is an error if it is not the certificate of a
- * node.
+ * What a connection's client certificate says. `node` is an error if it does not have the names of
+ * a node.
  */
 export type VerifiedCaller = {
   readonly uris: readonly string[];
   readonly node: Result<NodeCertificate, string>;
+  /** Checks the issuer of a node's names on a port that trusts other CAs too. Otherwise null. */
+  readonly isFromClusterCa: (() => boolean) | null;
 };
 
 const callers = new WeakMap<object, VerifiedCaller>();
@@ -149,10 +151,10 @@ export function callerClientOf(connection: object): string | undefined {
 }
 
 /**
- * The connection's certificate, if it is that of a node. `identityMismatch` checks which node it
- * identifies.
+ * The connection's certificate, if the cluster's CA has issued it to a node. `identityMismatch`
+ * checks which node it identifies.
  */
 export function callerNodeOf(connection: object): NodeCertificate | undefined {
-  const node = callers.get(connection)?.node;
-  return node?.ok ? node.value : undefined;
+  const caller = callers.get(connection);
+  return caller?.node.ok && caller.isFromClusterCa?.() !== false ? caller.node.value : undefined;
 }

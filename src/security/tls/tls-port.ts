@@ -17,6 +17,7 @@ import {
   urisIn,
   type VerifiedCaller,
 } from "./certificate-names.ts";
+import { clusterChainCheck } from "./cluster-chain.ts";
 import type { Credentials, ReplaceableCredentials } from "./credentials.ts";
 import { HandshakeLimiter } from "./handshake-limiter.ts";
 import { detectProtocol } from "./protocol-detection.ts";
@@ -32,8 +33,8 @@ export type TlsPortOptions = {
    */
   readonly certificates: "unasked" | "optional" | "required";
   /**
-   * This node's peer certificate, which decides whether other nodes may identify themselves by host
-   * name.
+   * This node's peer certificate and the cluster's CA. Only that CA makes a caller a node, and the
+   * certificate decides whether other nodes may identify themselves by host name.
    */
   readonly peerCredentials?: ReplaceableCredentials | undefined;
   /** Returns why a client with this valid certificate is rejected, or undefined to accept it. */
@@ -205,7 +206,7 @@ function tlsOptions(
  */
 function verifyClient(
   socket: TLSSocket,
-  { certificates, peerCredentials, refuse }: TlsPortOptions,
+  { certificates, credentials, peerCredentials, refuse }: TlsPortOptions,
 ): VerifiedCaller | null | string {
   if (certificates === "unasked") return null;
   // Before Node.js 24.22, this leaks the issuers in the client's chain. `getPeerCertificate` does
@@ -216,7 +217,12 @@ function verifyClient(
   if (!socket.authorized)
     return `the client certificate was rejected: ${String(socket.authorizationError)}`;
   const node = nodeCertificateOf(certificate, peerCredentials?.current.hasOnlyHosts === true);
-  const caller = { uris: urisIn(certificate.subjectAltName), node };
+  // On the peer port, the handshake has trusted no CA but the cluster's.
+  const isFromClusterCa =
+    node.ok && credentials !== peerCredentials
+      ? clusterChainCheck(certificate, peerCredentials)
+      : null;
+  const caller = { uris: urisIn(certificate.subjectAltName), node, isFromClusterCa };
   return refuse(caller) ?? caller;
 }
 
