@@ -1,5 +1,6 @@
 /** In-memory tables, used by the in-memory storage and the state machine's tests. */
 import { assert } from "../../src/base/assert.ts";
+import { Identities } from "../../src/machine/state/identities.ts";
 import { OrderedMap } from "../../src/machine/state/ordered-map.ts";
 import { RequestIds } from "../../src/machine/state/request-ids.ts";
 import {
@@ -17,6 +18,11 @@ export class MemoryTables implements TableWriter {
   readonly #maps: ReadonlyMap<TableName, unknown> = new Map(
     tableNames.map((table) => [table, new OrderedMap<unknown>()]),
   );
+
+  /** Derived anew for each use, so it cannot be stale. */
+  get identities(): Identities {
+    return new Identities(this);
+  }
 
   get<Name extends TableName>(table: Name, key: string): Tables[Name] | undefined {
     return this.#rowsOf(table).get(key);

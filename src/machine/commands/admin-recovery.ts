@@ -12,6 +12,7 @@ import type { Draft } from "../state/draft.ts";
 import { membersKey } from "../state/keys.ts";
 import type { CommandDefinition } from "./definition.ts";
 import * as field from "./fields.ts";
+import { dropTokens } from "./identity-commands.ts";
 
 export const identityRecover: CommandDefinition<"identityRecover"> = {
   tag: 20,
@@ -62,8 +63,7 @@ function approve(
   meta.recoveryApprovals = [];
   if (tables.get("principals", principal)?.roles.includes(adminRole) !== true) {
     // Older tokens of this principal must not become those of an admin.
-    for (const [other, token] of [...tables.range("tokens", {})])
-      if (token.principal === principal) tables.delete("tokens", other);
+    dropTokens(draft, tables.identities.tokensOf(principal));
     tables.put("principals", principal, { roles: [adminRole] });
   }
   tables.put("tokens", id, {

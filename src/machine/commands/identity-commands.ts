@@ -1,13 +1,13 @@
 // Changes to roles, principals and tokens have no revision, and watches do not report them. None
 // may remove the last valid token of a principal with the role `admin`.
 
+import { violated } from "../../base/assert.ts";
 import { err, ok } from "../../base/result.ts";
 import { putFlag, takeFlag } from "../../bytes/cursor.ts";
 import type { AuditEvent } from "../audit.ts";
 import { adminRole, type Grant, resourceKinds, verbs } from "../caller.ts";
 import type { BodyOf, CommandError, IdentityWritten, OutcomeOf } from "../command.ts";
 import { audit } from "../identity/audit-trail.ts";
-import { type Excluded, findAdminToken, isExpired } from "../identity/authorize.ts";
 import { all } from "../identity/permissions.ts";
 import {
   grantsPerRoleMax,
@@ -20,7 +20,8 @@ import {
   tokensMax,
 } from "../limits.ts";
 import type { Draft } from "../state/draft.ts";
-import type { TableName } from "../state/tables.ts";
+import { compareKeys, type IdentityTable } from "../state/tables.ts";
+import { rowBytes } from "../state/usage.ts";
 import { overridesSinceVersion } from "../versions.ts";
 import type { Definitions } from "./definition.ts";
 import * as field from "./fields.ts";
@@ -155,8 +156,8 @@ function roleDelete(draft: Draft, { name }: BodyOf<"roleDelete">): Written {
   if (name === adminRole) return err({ kind: "roleFixed", role: name });
   if (draft.tables.get("roles", name) === undefined)
     return err({ kind: "roleNotFound", role: name });
-  for (const [principal, { roles }] of draft.tables.range("principals", {}))
-    if (roles.includes(name)) return err({ kind: "roleInUse", role: name, principal });
+  const principal = draft.tables.identities.firstWithRole(name);
+  if (principal !== undefined) return err({ kind: "roleInUse", role: name, principal });
   draft.tables.delete("roles", name);
   return changed(draft, { created: false }, { action: "roleDeleted", target: name, about: [] });
 }
@@ -194,7 +195,7 @@ function principalDelete(draft: Draft, { name }: BodyOf<"principalDelete">): Wri
     return err({ kind: "principalNotFound", principal: name });
   if (removesLastAdmin(draft, { principal: name })) return err({ kind: "lastAdmin" });
   tables.delete("principals", name);
-  dropTokens(draft, (token) => token.principal === name);
+  dropTokens(draft, tables.identities.tokensOf(name));
   return changed(
     draft,
     { created: false },
@@ -212,7 +213,7 @@ function tokenCreate(draft: Draft, command: BodyOf<"tokenCreate">): Written {
   // The id collides with an existing token, which stays.
   if (tables.get("tokens", id) !== undefined) return ok({ created: false });
   if (checkCount(draft, "tokens", tokensMax) !== undefined)
-    dropTokens(draft, (token) => isExpired(token, wallTimeMs));
+    dropTokens(draft, tables.identities.expiredTokens(wallTimeMs));
   const full = checkCount(draft, "tokens", tokensMax);
   if (full !== undefined) return err(full);
   tables.put("tokens", id, { ...record, createdAtMs: wallTimeMs });
@@ -226,7 +227,8 @@ function tokenCreate(draft: Draft, command: BodyOf<"tokenCreate">): Written {
 function tokenRevoke(draft: Draft, { id }: BodyOf<"tokenRevoke">): Written {
   const token = draft.tables.get("tokens", id);
   if (token === undefined) return err({ kind: "tokenNotFound", tokenId: id });
-  if (removesLastAdmin(draft, { token: id })) return err({ kind: "lastAdmin" });
+  if (removesLastAdmin(draft, { principal: token.principal, id }))
+    return err({ kind: "lastAdmin" });
   draft.tables.delete("tokens", id);
   return changed(
     draft,
@@ -242,11 +244,13 @@ function tokenRevoke(draft: Draft, { id }: BodyOf<"tokenRevoke">): Written {
 function identityBegin(draft: Draft, command: BodyOf<"identityBegin">): OutcomeOf<"identityBegin"> {
   const { id, digest, label } = command;
   const { tables, wallTimeMs } = draft;
-  const found = findAdminToken(tables, { wallTimeMs });
-  if (found !== undefined) return ok(found);
+  const valid = Array.from(tables.identities.adminTokens(wallTimeMs), (token) => token.id);
+  const [first] = valid.sort(compareKeys);
+  if (first !== undefined)
+    return ok({ id: first, label: tables.get("tokens", first)?.label ?? null });
   // A principal with this name may exist without being an admin. Its tokens must not become admin
   // tokens.
-  dropTokens(draft, (token) => token.principal === firstAdmin);
+  dropTokens(draft, tables.identities.tokensOf(firstAdmin));
   tables.put("principals", firstAdmin, { roles: [adminRole] });
   tables.put("tokens", id, {
     principal: firstAdmin,
@@ -265,31 +269,39 @@ function changed(draft: Draft, written: IdentityWritten, event: AuditEvent): Wri
   return ok(written);
 }
 
-/** Whether a valid admin token exists, and none would remain without this principal or token. */
-function removesLastAdmin({ tables, wallTimeMs }: Draft, without: Excluded): boolean {
-  return (
-    findAdminToken(tables, { wallTimeMs, without }) === undefined &&
-    findAdminToken(tables, { wallTimeMs }) !== undefined
-  );
+/**
+ * Whether a valid admin token exists, and none would remain without the principal's token `id`.
+ * Without an `id`, all of its tokens are removed.
+ */
+function removesLastAdmin(
+  { tables, wallTimeMs }: Draft,
+  { principal, id }: { readonly principal: string; readonly id?: string },
+): boolean {
+  if (tables.get("principals", principal)?.roles.includes(adminRole) !== true) return false;
+  let exists = false;
+  for (const token of tables.identities.adminTokens(wallTimeMs)) {
+    if (id === undefined ? token.principal !== principal : token.id !== id) return false;
+    exists = true;
+  }
+  return exists;
 }
 
-function dropTokens(
-  { tables }: Draft,
-  isDropped: (token: {
-    readonly principal: string;
-    readonly expiresAtMs: number | null;
-  }) => boolean,
-) {
-  for (const [id, token] of [...tables.range("tokens", {})])
-    if (isDropped(token)) tables.delete("tokens", id);
+/** Deletes in key order, in which neighboring rows share a seek. */
+export function dropTokens({ tables }: Draft, ids: readonly string[]): void {
+  const { identities } = tables;
+  for (const id of ids.toSorted(compareKeys)) {
+    const token = identities.token(id) ?? violated(`token ${id} is not in its index`);
+    tables.replace("tokens", id, { record: undefined, growth: -rowBytes("tokens", id, token) });
+  }
+  tables.walkedRows += ids.length;
 }
 
 function checkCount(
   { tables }: Draft,
-  table: TableName & ("roles" | "principals" | "tokens"),
+  table: IdentityTable,
   max: number,
 ): CommandError | undefined {
-  let count = 0;
-  for (const _ of tables.range(table, {})) count += 1;
-  return count < max ? undefined : { kind: "limitReached", limit: table, max };
+  return tables.identities.count(table) < max
+    ? undefined
+    : { kind: "limitReached", limit: table, max };
 }

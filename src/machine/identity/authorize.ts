@@ -277,24 +277,13 @@ export function disjoint(scopes: readonly Scope[]): readonly Scope[] {
   return kept;
 }
 
-/** A principal or a token that is about to be deleted. */
-export type Excluded = { readonly principal?: string; readonly token?: string };
-
-/**
- * Finds a token that is valid at `wallTimeMs` and whose principal has the role `admin`, ignoring
- * `without`.
- */
+/** Finds the first token that is valid at `wallTimeMs` and whose principal has the role `admin`. */
 export function findAdminToken(
   tables: TableReader,
-  { wallTimeMs, without = {} }: { readonly wallTimeMs: number; readonly without?: Excluded },
+  { wallTimeMs }: { readonly wallTimeMs: number },
 ): { readonly id: string; readonly label: string | null } | undefined {
   for (const [id, token] of tables.range("tokens", {})) {
-    if (
-      id === without.token ||
-      token.principal === without.principal ||
-      isExpired(token, wallTimeMs)
-    )
-      continue;
+    if (isExpired(token, wallTimeMs)) continue;
     if (tables.get("principals", token.principal)?.roles.includes(adminRole) === true)
       return { id, label: token.label };
   }

@@ -15,6 +15,7 @@ import { extended } from "../../base/objects.ts";
 import { valueBytesOf } from "../types.ts";
 import { CachedTables } from "./cached-tables.ts";
 import { Gaps } from "./gaps.ts";
+import { Identities } from "./identities.ts";
 import { keyAfter } from "./keys.ts";
 import { OrderedMap } from "./ordered-map.ts";
 import { PastRows, type PastView } from "./past-rows.ts";
@@ -61,6 +62,7 @@ type Part<Name extends TableName> = {
  */
 export class StagedTables implements TableWriter {
   readonly requestIds: RequestIds;
+  readonly identities: Identities = new Identities(this);
   readonly #base: CachedTables;
   #accumulating: Layer = emptyLayer();
   #accumulatedRows = 0;
@@ -194,6 +196,7 @@ export class StagedTables implements TableWriter {
     this.#base.forget();
     this.#past.reset();
     this.requestIds.forget();
+    this.identities.forget();
   }
 
   #noGaps(): Readonly<Record<TableName, Gaps>> {
@@ -225,6 +228,7 @@ export class StagedTables implements TableWriter {
     isNew: boolean,
   ): void {
     this.#past.beforeWrite(table, key);
+    this.identities.written(table, key, record);
     const rows = this.#accumulating[table];
     const before = rows.get(key);
     const mayBeInGap = before?.record === undefined;

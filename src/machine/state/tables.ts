@@ -154,9 +154,28 @@ export interface RequestIndex {
   forget(): void;
 }
 
+export type IdentityTable = "roles" | "principals" | "tokens";
+
+/**
+ * Finds roles, principals and tokens without a scan. `identities.ts` implements it. The order of a
+ * list may differ between replicas, so no result may depend on it.
+ */
+export interface IdentityIndex {
+  count(table: IdentityTable): number;
+  /** The first principal in key order that has the role. */
+  firstWithRole(role: string): string | undefined;
+  /** As `get`, without reading the disk. */
+  token(id: string): TokenRecord | undefined;
+  tokensOf(principal: string): readonly string[];
+  expiredTokens(wallTimeMs: number): readonly string[];
+  /** The valid tokens of the principals with the role `admin`. */
+  adminTokens(wallTimeMs: number): Iterable<{ readonly id: string; readonly principal: string }>;
+}
+
 /** A state under change: its reads see its writes. */
 export interface TableWriter extends TableReader {
   readonly requestIds: RequestIndex;
+  readonly identities: IdentityIndex;
   put<Name extends TableName>(table: Name, key: string, record: Tables[Name]): void;
   /**
    * `put` for a key that has no row. If the row is deleted again soon, it never reaches the disk.

@@ -23,7 +23,14 @@ import type {
   WaiterRecord,
 } from "../types.ts";
 import type { ChangeRecord, StoredChange } from "./records.ts";
-import type { KeyRange, RequestIndex, TableName, Tables, TableWriter } from "./tables.ts";
+import type {
+  IdentityIndex,
+  KeyRange,
+  RequestIndex,
+  TableName,
+  Tables,
+  TableWriter,
+} from "./tables.ts";
 
 /** A row above this has pages of its own, and takes the last of them whole. */
 const rowBytesInPage = 1900;
@@ -202,7 +209,7 @@ type Usage = { usedBytes: number; pastBytes: number };
  * the counters up to date.
  */
 export class CountedTables implements TableWriter {
-  /** Rows read in unlimited ranges, such as all tokens. They count toward the step's work. */
+  /** Rows read in unlimited ranges, and tokens deleted in bulk. They count toward the step's work. */
   walkedRows = 0;
   readonly #tables: TableWriter;
   readonly #meta: Usage;
@@ -210,6 +217,10 @@ export class CountedTables implements TableWriter {
   constructor(tables: TableWriter, meta: Usage) {
     this.#tables = tables;
     this.#meta = meta;
+  }
+
+  get identities(): IdentityIndex {
+    return this.#tables.identities;
   }
 
   get requestIds(): RequestIndex {

@@ -8,6 +8,7 @@ import { decodeCommands } from "../../../src/codec/command-codec.ts";
 import { applyEntries } from "../../../src/machine/apply.ts";
 import type { Change } from "../../../src/machine/change.ts";
 import type { BodyOf, Command, CommandBody, Outcome } from "../../../src/machine/command.ts";
+import { Identities } from "../../../src/machine/state/identities.ts";
 import { metaKey } from "../../../src/machine/state/keys.ts";
 import { readMeta, writeInitialState } from "../../../src/machine/state/meta.ts";
 import { RequestIds } from "../../../src/machine/state/request-ids.ts";
@@ -365,6 +366,11 @@ class HashedTables implements TableWriter {
   readonly requestIds = new RequestIds();
   written = 0;
   readonly #tables = new MemoryTables();
+
+  /** Derived anew for each use, so it cannot be stale. */
+  get identities(): Identities {
+    return new Identities(this);
+  }
 
   get<Name extends TableName>(table: Name, key: string): Tables[Name] | undefined {
     return this.#tables.get(table, key);

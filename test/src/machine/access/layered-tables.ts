@@ -1,6 +1,8 @@
 /**
  * Tables on which a command can be tried and undone: writes stay in a layer over unchanged rows.
  */
+
+import { Identities } from "../../../../src/machine/state/identities.ts";
 import {
   compareKeys,
   type KeyRange,
@@ -30,6 +32,11 @@ export class LayeredTables implements TableWriter {
   /** The keys that were put or deleted since the last `reset`. */
   writtenIn(table: TableName): readonly string[] {
     return [...(this.#written.get(table)?.keys() ?? [])];
+  }
+
+  /** Derived anew for each use, so it cannot be stale. */
+  get identities(): Identities {
+    return new Identities(this);
   }
 
   get<Name extends TableName>(table: Name, key: string): Tables[Name] | undefined {
