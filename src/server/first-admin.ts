@@ -10,6 +10,7 @@ import { readFile, rename, rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { messageOf } from "../base/assert.ts";
+import type { Logger } from "../base/logger.ts";
 import {
   digestOf,
   type KeyholdService,
@@ -23,12 +24,24 @@ import { syncPath } from "../storage/durable-writes.ts";
 import { writeNewAsync } from "../system/write-file.ts";
 import { UnusableKeys } from "./host.ts";
 import { newSecret } from "./real-ports.ts";
+import { activationOrigin, readTokenHistory, type TokenHistory } from "./token-history.ts";
 
 /** In the data directory. */
 export const adminTokenFile = "admin-token";
 
 const retryMs = 200;
 const timeoutMs = 5_000;
+
+const newTokenCommand =
+  'echo "khk_$(openssl rand -hex 8)_$(openssl rand -base64 32 | tr +/ _- | tr -d =)"';
+const replaceAdvice = `Put a new token into the file, and restart the node. Create one with: ${newTokenCommand}`;
+const rejections: Readonly<Record<Exclude<TokenHistory, "unused">, string>> = {
+  ended: `it was revoked or has expired. ${replaceAdvice}`,
+  inUse: `it belongs to a principal that is not an administrator. ${replaceAdvice}`,
+  idUsed: `the cluster has used a token with its ID before. ${replaceAdvice}`,
+  forgotten:
+    "the audit log no longer reaches back far enough to show that it was never revoked. Restore access with `keyhold recover`",
+};
 
 type TokenParts = { readonly id: string; readonly secret: string };
 
@@ -54,9 +67,7 @@ export function readSuppliedToken({
   }
   const parts = partsOfToken(text.trim());
   if (parts !== undefined) return parts;
-  throw unusable(
-    `${path} does not contain a Keyhold token. Create one with: echo "khk_first_$(openssl rand -base64 32 | tr +/ _- | tr -d =)"`,
-  );
+  throw unusable(`${path} does not contain a Keyhold token. Create one with: ${newTokenCommand}`);
 }
 
 export type FirstAdminOptions = {
@@ -64,7 +75,7 @@ export type FirstAdminOptions = {
   readonly service: Pick<KeyholdService, "read" | "execute" | "identify">;
   readonly nodeId: string;
   readonly dataDir: string;
-  readonly logger: { info(fields: object, message: string): void };
+  readonly logger: Pick<Logger, "info" | "warn">;
   /** Aborted when the node stops. */
   readonly signal: AbortSignal;
 };
@@ -79,8 +90,8 @@ export async function createFirstAdmin(options: FirstAdminOptions): Promise<void
 }
 
 /**
- * Returns true when done. A cluster that has an administrator ignores the token, so that a restart
- * does not undo a revocation.
+ * Returns true when done. The token becomes valid only if the cluster has no administrator token,
+ * and has never used this one, so that a restart does not undo a revocation or an expiry.
  */
 async function trySupplied(
   { id, secret }: TokenParts,
@@ -89,22 +100,20 @@ async function trySupplied(
   const found = await readAdmin(service);
   if (!found.ok) return false;
   if (found.value === null) {
-    const body = {
-      kind: "identityBegin",
-      id,
-      digest: digestOf(secret),
-      label: "KEYHOLD_ADMIN_TOKEN_FILE",
-    } as const;
-    if (
-      !(
-        await service.execute<"identityBegin">(body, {
-          caller: thisNode,
-          requestId: null,
-          timeoutMs,
-        })
-      ).ok
-    )
-      return false;
+    const token = { id, digest: digestOf(secret) };
+    const history = await readTokenHistory(service, token);
+    if (history === undefined) return false;
+    if (history !== "unused") {
+      // Another node may have activated the same token since the first read.
+      const again = await readAdmin(service);
+      if (!again.ok || again.value !== null) return false;
+      logger.warn(
+        { tokenId: id },
+        `no administrator token is valid, and the token in KEYHOLD_ADMIN_TOKEN_FILE is ignored, because ${rejections[history]}`,
+      );
+      return true;
+    }
+    if (!(await activate(service, token, "KEYHOLD_ADMIN_TOKEN_FILE")).ok) return false;
   }
   const identified = await service.identify(tokenText(id, secret), { timeoutMs });
   if (identified.ok) return true;
@@ -114,6 +123,17 @@ async function trySupplied(
     "the token in KEYHOLD_ADMIN_TOKEN_FILE is not valid, because the cluster already has another administrator token",
   );
   return true;
+}
+
+function activate(
+  service: FirstAdminOptions["service"],
+  token: { readonly id: string; readonly digest: string },
+  label: string,
+) {
+  return service.execute<"identityBegin">(
+    { kind: "identityBegin", ...token, label },
+    { caller: thisNode, requestId: null, origin: activationOrigin(token), timeoutMs },
+  );
 }
 
 function readAdmin(service: FirstAdminOptions["service"]) {
@@ -134,7 +154,8 @@ async function tryGenerated({
   // The token keeps this name until it is known to be valid. A crash leaves it for the next start,
   // because its proposal may still commit.
   const proposedPath = `${path}.proposed`;
-  if (!existsSync(proposedPath)) {
+  const isLeftOver = existsSync(proposedPath);
+  if (!isLeftOver) {
     const found = await readAdmin(service);
     if (!found.ok) return false;
     if (found.value !== null) return true;
@@ -150,19 +171,23 @@ async function tryGenerated({
     await rm(proposedPath);
     return false;
   }
+  if (isLeftOver) {
+    const history = await readTokenHistory(service, {
+      id: parts.id,
+      digest: digestOf(parts.secret),
+    });
+    if (history === undefined) return false;
+    const found = await readAdmin(service);
+    if (!found.ok) return false;
+    if (history !== "unused" && found.value === null) {
+      // The token may have been valid, and lost its access while this node was down.
+      await rm(proposedPath);
+      return false;
+    }
+  }
   const location = `${nodeId}: ${path}`;
   const label = labelTextError(location) === null ? location : nodeId;
-  const body = {
-    kind: "identityBegin",
-    id: parts.id,
-    digest: digestOf(parts.secret),
-    label,
-  } as const;
-  const begun = await service.execute<"identityBegin">(body, {
-    caller: thisNode,
-    requestId: null,
-    timeoutMs,
-  });
+  const begun = await activate(service, { id: parts.id, digest: digestOf(parts.secret) }, label);
   if (!begun.ok) return false;
   const identified = await service.identify(token, { timeoutMs });
   if (identified.ok) {

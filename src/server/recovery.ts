@@ -29,6 +29,7 @@ import {
 } from "../storage/recovery-file.ts";
 import { writeNew } from "../system/write-file.ts";
 import { newSecret } from "./real-ports.ts";
+import { activationOrigin, readTokenHistory } from "./token-history.ts";
 
 /** In the data directory where the token was created. */
 export const recoveredTokenFile = "recovered-token";
@@ -110,7 +111,7 @@ function createToken(
 }
 
 export type RecoveryOptions = {
-  readonly service: Pick<KeyholdService, "execute">;
+  readonly service: Pick<KeyholdService, "execute" | "read">;
   readonly nodeId: string;
   readonly dataDir: string;
   readonly logger: { warn(fields: object, message: string): void };
@@ -134,13 +135,24 @@ export async function proposeApproval({
       "the RECOVERY file in the data directory is corrupt: run keyhold recover again",
     );
   const body = { kind: "identityRecover", member: toNodeId(nodeId), ...wanted } as const;
+  const options = {
+    caller: thisNode,
+    requestId: null,
+    origin: activationOrigin(wanted),
+    timeoutMs,
+  };
   while (!signal.aborted) {
-    const outcome = await service.execute<"identityRecover">(body, {
-      caller: thisNode,
-      requestId: null,
-      timeoutMs,
-    });
-    if (outcome.ok) {
+    const history = await readTokenHistory(service, wanted);
+    // Recovery is the last way into a cluster, so a mere doubt does not stop it.
+    if (history === "ended") {
+      logger.warn(
+        { principal: wanted.principal, tokenId: wanted.id },
+        "did not approve the administrator token, because it was revoked or has expired: run keyhold recover with a new token",
+      );
+      return removeRecovery(dataDir);
+    }
+    const outcome = history && (await service.execute<"identityRecover">(body, options));
+    if (outcome?.ok) {
       const { approvedBy, recovered } = outcome.value;
       const { principal, id } = wanted;
       const message = recovered

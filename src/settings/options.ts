@@ -198,7 +198,7 @@ export const options = {
     flag: "--admin-token-file",
     description:
       "A file with the first administrator token, instead of a generated one. It is ignored while the cluster has a valid " +
-      "administrator token.",
+      "administrator token, and if the cluster may have used the token before.",
   },
   jwtIssuer: {
     ...word,

@@ -55,7 +55,7 @@ describe.runIf(canTrace)("a secret is durable before anything relies on it", () 
       await proposeApproval({
         ...node,
         dataDir: directories[0],
-        service: { execute },
+        service: { execute, read: async () => ok({ items: [], next: null }) },
         logger: { warn() {} },
       });
     });
