@@ -1,4 +1,5 @@
 import { useEffect, useState } from "preact/hooks";
+import { adminTokenFindings } from "../../../src/isomorphic/doctor/admin-tokens.ts";
 import { type Finding, needsAction } from "../../../src/isomorphic/doctor/finding.ts";
 import { findingsOf } from "../../../src/isomorphic/doctor/findings.ts";
 import { jobFindings } from "../../../src/isomorphic/doctor/jobs.ts";
@@ -11,17 +12,23 @@ import { Findings } from "./findings.tsx";
 
 /** Each check reads every job. */
 const jobsPeriodMs = 10_000;
+/** Each check reads every principal and token. */
+const tokensPeriodMs = 60_000;
 
-function useJobFindings(): readonly Finding[] {
+async function checkJobs(): Promise<readonly Finding[]> {
+  return mayRead("lock") ? jobFindings(client, (name) => `keyhold job show ${quoted(name)}`) : [];
+}
+
+async function checkTokens(): Promise<readonly Finding[]> {
+  return mayRead("identity") ? adminTokenFindings(client, Date.now()) : [];
+}
+
+function useFindings(
+  periodMs: number,
+  check: () => Promise<readonly Finding[]>,
+): readonly Finding[] {
   const [findings, setFindings] = useState<readonly Finding[]>([]);
-  useEffect(
-    () =>
-      repeat(jobsPeriodMs, async () => {
-        const show = (name: string) => `keyhold job show ${quoted(name)}`;
-        setFindings(mayRead("lock") ? await jobFindings(client, show) : []);
-      }),
-    [],
-  );
+  useEffect(() => repeat(periodMs, async () => setFindings(await check())), [periodMs, check]);
   return findings;
 }
 
@@ -31,10 +38,11 @@ export function Doctor({ view }: { readonly view: ClusterView }) {
   const [node, backups] = loaded?.ok ? loaded.value : [];
   // A follower knows of no failure, and may not see the leader's directory.
   const isLeader = node?.role === "leader";
-  const ofJobs = useJobFindings();
+  const ofJobs = useFindings(jobsPeriodMs, checkJobs);
+  const ofTokens = useFindings(tokensPeriodMs, checkTokens);
   const findings = [
     ...findingsOf({ ...view, backups: isLeader ? backups : undefined }, []),
-    ...(view.leaderId === null ? [] : ofJobs),
+    ...(view.leaderId === null ? [] : [...ofJobs, ...ofTokens]),
   ].filter(needsAction);
   return (
     <section class="part" aria-label="Checks">

@@ -45,9 +45,13 @@ export function defineCerts(command: Command): void {
 
 async function printSettings(name: string, issued: Promise<CertificateSettings>): Promise<void> {
   try {
-    const { ca, isNewCa, settings } = await issued;
+    const { ca, isNewCa, caEndsAtMs, settings } = await issued;
     if (isNewCa)
       say(`Created a CA: ${ca}. Copy this file to every node and client. Keep ca.key secret.`);
+    if (caEndsAtMs <= Date.now())
+      say(
+        `Warning: the CA ${ca} expired on ${new Date(caEndsAtMs).toISOString()}, so nodes and clients will reject this certificate. Create a new CA with another --dir, and replace all certificates.`,
+      );
     writeLines(Object.entries(settings).map(([variable, value]) => `${variable}=${value}`));
   } catch (error) {
     process.exitCode =

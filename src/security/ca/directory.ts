@@ -2,6 +2,7 @@
  * Keeps a CA and its certificates in one directory: `ca.crt` and `ca.key`, `node-n1.crt` and
  * `node-n1.key`, and so on.
  */
+import { X509Certificate } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { writeAtomically } from "../../system/write-file.ts";
@@ -11,9 +12,13 @@ type Paths = { readonly cert: string; readonly key: string };
 
 /**
  * The paths of a certificate, its key and its CA. `isNewCa` is true if the CA had to be created
- * first.
+ * first. The CA expires at the Unix time `caEndsAtMs`.
  */
-export type CertificateFiles = Paths & { readonly ca: string; readonly isNewCa: boolean };
+export type CertificateFiles = Paths & {
+  readonly ca: string;
+  readonly isNewCa: boolean;
+  readonly caEndsAtMs: number;
+};
 
 const dayMs = 86_400_000;
 const authorityDays = 3_650;
@@ -37,7 +42,8 @@ export async function certify(
   if (isNewCa) write(ca, await createAuthority("keyhold", validFor(authorityDays)));
   const authority = { cert: readFileSync(ca.cert, "utf8"), key: readFileSync(ca.key, "utf8") };
   write(paths, await issue(authority, subject, validFor(days)));
-  return { ca: ca.cert, ...paths, isNewCa };
+  const caEndsAtMs = Date.parse(new X509Certificate(authority.cert).validTo);
+  return { ca: ca.cert, ...paths, isNewCa, caEndsAtMs };
 }
 
 function pathsOf(directory: string, name: string): Paths {

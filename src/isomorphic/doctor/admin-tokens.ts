@@ -1,0 +1,68 @@
+/** The last administrator token cannot be revoked, but it can expire. */
+import type { KeyholdClient } from "../../../openapi/client/index.ts";
+import { ok, type Result } from "../../base/result.ts";
+import type { Finding } from "./finding.ts";
+
+/** As for certificates. */
+const warningMs = 14 * 86_400_000;
+
+type Failure = { readonly code: string; readonly detail: string };
+type Page<Item> = { readonly items: readonly Item[]; readonly cursor: string | null };
+
+/** Reports nothing while authentication is off, or an administrator token lasts long enough. */
+export async function adminTokenFindings(
+  { identity }: Pick<KeyholdClient, "identity">,
+  nowMs: number,
+): Promise<readonly Finding[]> {
+  const self = await identity.whoami();
+  if (!self.ok) return uncheckedFindings(self.error);
+  if (self.value.principal === null) return [];
+  const principals = await allOf(identity.principals);
+  if (!principals.ok) return uncheckedFindings(principals.error);
+  const tokens = await allOf(identity.tokens);
+  if (!tokens.ok) return uncheckedFindings(tokens.error);
+
+  const admins = new Set(
+    principals.value.filter(({ roles }) => roles.includes("admin")).map(({ name }) => name),
+  );
+  const endMs = ({ expiresAt }: { readonly expiresAt: string | null }): number =>
+    expiresAt === null ? Number.MAX_SAFE_INTEGER : Date.parse(expiresAt);
+  const [last] = tokens.value
+    .filter(({ principal }) => admins.has(principal))
+    .sort((a, b) => endMs(b) - endMs(a));
+  if (last === undefined || endMs(last) <= nowMs) {
+    // The administrators may use only certificates or single sign-on.
+    const help =
+      "if you need one, run `keyhold token create NAME --role admin` or `keyhold recover`";
+    return [{ level: "ok", isNote: true, what: "no administrator token is valid", help }];
+  }
+  if (endMs(last) - nowMs >= warningMs) return [];
+  return [
+    {
+      level: "warning",
+      what: `the last administrator token (${last.id} of ${last.principal}) expires at ${last.expiresAt}`,
+      help: `create another before then, with \`keyhold token create ${last.principal}\``,
+    },
+  ];
+}
+
+async function allOf<Item>(
+  list: (options: { limit: number; cursor?: string }) => Promise<Result<Page<Item>, Failure>>,
+): Promise<Result<readonly Item[], Failure>> {
+  const all: Item[] = [];
+  for (let cursor: string | null | undefined; cursor !== null; ) {
+    const page = await list({ limit: 1_000, ...(cursor && { cursor }) });
+    if (!page.ok) return page;
+    all.push(...page.value.items);
+    cursor = page.value.cursor;
+  }
+  return ok(all);
+}
+
+/** A proxy may block the identity routes of a healthy cluster, so this is never a warning. */
+function uncheckedFindings({ code, detail }: Failure): readonly Finding[] {
+  const what = "the expiry of administrator tokens was not checked";
+  return code === "permission_denied"
+    ? [{ level: "ok", what: `${what}: that needs read:identity`, help: "" }]
+    : [{ level: "ok", isNote: true, what: `${what}: ${detail}`, help: "try `keyhold token ls`" }];
+}
