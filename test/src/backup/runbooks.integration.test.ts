@@ -16,8 +16,11 @@ import { keyholdMain } from "../../kit/test-node.ts";
 import { until } from "../../kit/until.ts";
 import { keyhold } from "../cli/command.ts";
 
+// These two pages have tests of their own.
 const runbooks = new Map(
-  allPages().flatMap((page) => (page.endsWith("/kubernetes.md") ? [] : [...runbooksOf(page)])),
+  allPages().flatMap((page) =>
+    /(kubernetes|authentication)\.md$/.test(page) ? [] : [...runbooksOf(page)],
+  ),
 );
 const msMax = 60_000;
 /** `keyhold server` only prints its settings, so that the test can own the process. */
