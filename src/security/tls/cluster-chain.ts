@@ -4,7 +4,12 @@
  * of signatures from that CA. It adds to the checks of the handshake, and does not replace them.
  */
 import { X509Certificate } from "node:crypto";
-import { isSignedBy, pemCertificatesIn, type ReplaceableCredentials } from "./credentials.ts";
+import {
+  type Credentials,
+  isSignedBy,
+  pemCertificatesIn,
+  type ReplaceableCredentials,
+} from "./credentials.ts";
 
 /** Each certificate that the client sends can cost a signature check. */
 const intermediatesMax = 16;
@@ -18,21 +23,25 @@ export function clusterChainCheck(
   certificate: X509Certificate,
   cluster: ReplaceableCredentials | undefined,
 ): () => boolean {
-  let checked = { ca: "", isIssued: false };
+  let checked: { readonly own?: Credentials; readonly isIssued: boolean } = { isIssued: false };
   return () => {
-    const ca = cluster?.current.ca ?? "";
-    if (ca !== checked.ca) checked = { ca, isIssued: hasChain(certificate, ca) };
+    const own = cluster?.current;
+    if (own !== undefined && own !== checked.own)
+      checked = { own, isIssued: hasChain(certificate, own) };
     return checked.isIssued;
   };
 }
 
 /** Searches downward from the trust anchors, so that only trusted keys are ever used. */
-function hasChain(certificate: X509Certificate, ca: string): boolean {
+function hasChain(certificate: X509Certificate, { ca = "", cert }: Credentials): boolean {
   const listed = pemCertificatesIn(ca).map(authorityIn);
   const withTrust = (wanted: Trust) =>
     listed.filter(({ trust }) => trust === wanted).map(({ authority }) => authority);
   const rejected = withTrust("rejected");
-  const intermediates = [...withTrust("inherited"), ...sentWith(certificate)].filter(
+  // Node.js 24.21 hides the chain that a client has sent (nodejs/node#65579). Members usually have
+  // the same intermediate CAs as this node.
+  const ownChain = pemCertificatesIn(cert).map((pem) => new X509Certificate(pem));
+  const intermediates = [...withTrust("inherited"), ...ownChain, ...sentWith(certificate)].filter(
     (one) => one.ca && isCurrent(one) && !rejected.some(({ raw }) => raw.equals(one.raw)),
   );
 

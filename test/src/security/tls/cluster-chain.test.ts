@@ -5,6 +5,7 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import { Agent, get } from "node:https";
 import { text } from "node:stream/consumers";
+import { connect, createServer as createTlsServer } from "node:tls";
 import * as x509 from "@peculiar/x509";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { UnauthenticatedConnections } from "../../../../src/flow/net/unauthenticated-connections.ts";
@@ -91,6 +92,7 @@ const members = {
   },
 };
 const others = {
+  "a root that is only in the node's own chain": { issuer: company, ownChain: [company] },
   "the clients' CA": { issuer: company },
   "the clients' intermediate CA": { issuer: team, sent: [team, company] },
   "the clients' CA, sent with the cluster's": { issuer: company, sent: [middle, root] },
@@ -118,10 +120,26 @@ const names = {
   client: { uris: ["keyhold:client/ada"], hosts: ["n1.test"] },
 };
 
-async function startPorts({ cluster = [root], clients = [company] }) {
+/** Some versions of Node.js, such as 24.21, hide the chain that a client sends. */
+async function isChainVisible(): Promise<boolean> {
+  const options = { key: middle.key, cert: pem([middle, root]), rejectUnauthorized: false };
+  const server = createTlsServer({ ...options, ca: root.cert, requestCert: true });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  connect({ ...options, host: "127.0.0.1", port: server.address().port }).resume();
+  const [socket] = await once(server, "secureConnection");
+  const { issuerCertificate } = socket.getPeerX509Certificate();
+  socket.end();
+  server.close();
+  return issuerCertificate !== undefined;
+}
+
+/** On those versions, a node knows only the intermediate CAs of its own files. */
+const ownChainDefault = (await isChainVisible()) ? [] : [lower, middle];
+
+async function startPorts({ cluster = [root], clients = [company], ownChain = ownChainDefault }) {
   const own = await certificateOf("n1");
   const peers = replaceable(own, pem(cluster));
-  peers.replace({ hasOnlyHosts: true });
+  peers.replace({ hasOnlyHosts: true, cert: own.cert + pem(ownChain) });
   const credentials = credentialsFrom(own, pem([...clients, ...cluster]));
   const guarded = await startGuardedApi({
     tls: { credentials, certificates: "required", peerCredentials: peers },
@@ -203,6 +221,11 @@ describe.each(["TLSv1.2", "TLSv1.3"])("with %s", (maxVersion) => {
     for (let i = 0; i < 3; i++)
       expect([await callerAt(api, member), await callerAt(api, client)]).toEqual(["admin", 401]);
   });
+});
+
+test("the node's own intermediate CA completes a member's chain", async () => {
+  const { api } = await startPorts({ clients: [middle], ownChain: [middle] });
+  expect(await callerAt(api, await agentOf({ issuer: middle }, "node"))).toBe("admin");
 });
 
 test("open connections follow the replacement of a cluster CA that clients still use", async () => {
