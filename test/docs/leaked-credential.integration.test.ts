@@ -12,7 +12,7 @@ import { credentialsOf, lab, valid } from "../src/security/tls/lab.ts";
 import { runbooksOf } from "./pages.ts";
 import { Shell } from "./shell.ts";
 
-const hasJq = process.env["CI"] === "true" || spawnSync("jq", ["--version"]).status === 0;
+const hasJq = process.env["CI"] === "true" || spawnSync("bash", ["-c", "type jq"]).status === 0;
 const steps = runbooksOf("docs/operations/authentication.md");
 
 test.skipIf(!hasJq).each([
