@@ -43,7 +43,7 @@ export type ClaimError =
 
 export type Claimant = Fencing & Pick<FencedHold, "name" | "fence" | "ttlMs">;
 
-type FenceRow = { readonly name: string; readonly store: string; readonly fence: string };
+type FenceRow = Readonly<Record<"name" | "store" | "fence" | "id", string>>;
 
 const createTable =
   "CREATE TABLE keyhold_fences (name text PRIMARY KEY, store_id text NOT NULL, fence bigint NOT NULL, claimed_at timestamptz NOT NULL)";
@@ -75,10 +75,10 @@ export function claimantOf(hold: FencedHold): Claimant {
  *   waiting claim of a paused holder would get the rows in turn, and keep them for a TTL. A claim
  *   that has queued for a tenth of the TTL takes no rows, and only a running process sends it again.
  *   The outer CASE reads the clock after that wait, and is cheaper to plan than a WITH clause.
- * - `keyhold.fenced` marks the transaction, to distinguish it from a later one.
+ * - It returns the transaction's id, which distinguishes it from a later one.
  * - All parameters and results are text, whatever conversions the caller's driver has.
  */
-export async function claim(hold: Claimant, sql: AnyTag): Promise<Result<void, ClaimError>> {
+export async function claim(hold: Claimant, sql: AnyTag): Promise<Result<string, ClaimError>> {
   const fences = JSON.stringify(Object.fromEntries(hold.fences));
   const ttl = `${hold.ttlMs}ms`;
   const send = (queuedMax: string) => sql`
@@ -87,7 +87,6 @@ export async function claim(hold: Claimant, sql: AnyTag): Promise<Result<void, C
     FROM json_each_text(${fences}::text::json)
     WHERE (
       SELECT CASE WHEN ARRAY[
-        set_config('keyhold.fenced', 'on', true),
         set_config('tcp_user_timeout', least(nullif(current_setting('tcp_user_timeout'), '0')::int, ${String(hold.ttlMs)}::text::int)::text, true),
         CASE WHEN nullif(current_setting('idle_in_transaction_session_timeout'), '0')::interval <= ${ttl}::text::interval THEN NULL
           ELSE set_config('idle_in_transaction_session_timeout', ${ttl}::text, true) END,
@@ -97,7 +96,7 @@ export async function claim(hold: Claimant, sql: AnyTag): Promise<Result<void, C
     ORDER BY key COLLATE "C"
     ON CONFLICT (name) DO UPDATE SET claimed_at = now(), fence = CASE
       WHEN seen.store_id = excluded.store_id THEN greatest(seen.fence, excluded.fence) ELSE seen.fence END
-    RETURNING name, store_id AS store, fence::text,
+    RETURNING name, store_id AS store, fence::text, txid_current()::text AS id,
       CASE WHEN nullif(current_setting('statement_timeout'), '0')::interval <= ${ttl}::text::interval THEN NULL
         ELSE set_config('statement_timeout', ${ttl}::text, true) END AS timeout`;
   let rows = rowsOf(await send(`${hold.ttlMs / 10}ms`));
@@ -122,7 +121,7 @@ export async function claim(hold: Claimant, sql: AnyTag): Promise<Result<void, C
   }
 
   const loss = hold.loss();
-  if (loss === undefined) return ok(undefined);
+  if (loss === undefined) return ok((rows[0] as FenceRow).id);
   const detail = `Fence ${hold.fence} is stale, because the hold of ${hold.name} is lost: ${loss.message}`;
   return err({ code: "stale_fence", detail, name: hold.name, seen: hold.fence });
 }

@@ -60,22 +60,22 @@ type PgClient = {
 /**
  * A tag that sends `begin` in the round trip of its first statement. A message with two statements
  * cannot have parameters, so `pg` quotes the values. A client that cannot quote sends two messages.
+ * Later statements are quoted too, because one with parameters keeps its snapshot until the next one.
  */
 export function beginningTagOf(client: PgClient, begin: string): AnyTag {
   const quote = client.escapeLiteral?.bind(client);
   let hasBegun = false;
   return async (strings, ...values) => {
-    if (!hasBegun) {
-      hasBegun = true;
-      if (quote !== undefined) {
-        const statement = String.raw({ raw: strings }, ...values.map((value) => quote(value)));
-        const last = [await client.query(`${begin};${statement}`)].flat().at(-1);
-        // A pool that maps rows may lose those of several results. A claim without rows is repeated.
-        return (last as Fields | undefined)?.["rows"] ?? [];
-      }
-      await client.query(begin);
+    const prefix = hasBegun ? "" : `${begin};`;
+    hasBegun = true;
+    if (quote === undefined) {
+      if (prefix !== "") await client.query(begin);
+      return tagOf(client)(strings, ...values);
     }
-    return tagOf(client)(strings, ...values);
+    const statement = String.raw({ raw: strings }, ...values.map((value) => quote(value)));
+    const last = [await client.query(prefix + statement)].flat().at(-1);
+    // A pool that maps rows may lose those of several results. A claim without rows is repeated.
+    return (last as Fields | undefined)?.["rows"] ?? [];
   };
 }
 

@@ -24,14 +24,7 @@ import {
   tagOf,
 } from "./drivers.ts";
 import { fail, scopedClient } from "./scoped-client.ts";
-import {
-  endedByWork,
-  failedTransaction,
-  forbidCommit,
-  isGuardMissing,
-  noTransaction,
-  Statements,
-} from "./statements.ts";
+import { endedByWork, failedTransaction, hadEnded, Statements } from "./statements.ts";
 
 export type { ClaimError, FencedHold, SqlTag };
 
@@ -66,8 +59,8 @@ export type FencedTransactionError =
    */
   | { readonly code: "postgres_failed"; readonly detail: string; readonly cause: unknown }
   /**
-   * The commit was not confirmed, and may have taken effect. Or the work sent a string that continued
-   * after it had ended the transaction. `cause` is the error.
+   * The commit was not confirmed, and may have taken effect. Or the work ended the transaction with
+   * SQL that could not be checked. `cause` is the error.
    */
   | { readonly code: "outcome_unknown"; readonly detail: string; readonly cause: unknown };
 
@@ -193,6 +186,7 @@ export async function claimFence(hold: FencedHold, transaction: OpenTransaction)
 }
 
 // SQLSTATE codes, from appendix A of PostgreSQL's manual.
+const noTransaction = "25P01";
 const idleTimeout = "25P03";
 const serializationFailure = "40001";
 const cancelled = "57014";
@@ -237,14 +231,14 @@ class Session<Client extends PostgresPoolClient> {
   }
 
   /** Leaves the transaction open only if it succeeds. */
-  async begin(isolation?: string): Promise<Result<void, FencedTransactionError>> {
+  async begin(isolation?: string): Promise<Result<unknown, FencedTransactionError>> {
     for (;;) {
       try {
         await this.#statements.prepare();
         const begin = isolation ? `BEGIN ISOLATION LEVEL ${isolation}` : "BEGIN";
-        const sql = beginningTagOf(this.#client, `${begin};${forbidCommit}`);
-        const claimed = await claim(this.#hold, sql);
-        if (!claimed.ok) await this.#rollBack();
+        const claimed = await claim(this.#hold, beginningTagOf(this.#client, begin));
+        if (claimed.ok) this.#statements.transactionId = claimed.value;
+        else await this.#rollBack();
         return claimed;
       } catch (cause) {
         const isUsable = await this.#rollBack();
@@ -401,7 +395,7 @@ class Session<Client extends PostgresPoolClient> {
  */
 function commitFailure(cause: unknown, isUsable: boolean): Failed {
   const state = sqlStateOf(cause);
-  if (isGuardMissing(cause)) return unknown(endedByWork, cause);
+  if (hadEnded(cause)) return unknown(endedByWork, cause);
   if (state === failedTransaction)
     return notCommitted(cause, "a statement failed, and the function did not throw its error");
   if (state === idleTimeout || (isUsable && state !== undefined && !uncertain.test(state)))

@@ -4,12 +4,6 @@ import { isSubmittable, type Statement } from "./scoped-client.ts";
 
 type Arguments = readonly unknown[];
 
-export function textOf([statement]: Arguments): unknown {
-  const given = statement as (Statement & { readonly cursor?: Statement }) | undefined;
-  // A query stream wraps a cursor.
-  return given?.text ?? given?.cursor?.text ?? given;
-}
-
 /** PostgreSQL takes parameters only with a single statement, and not with COMMIT or ROLLBACK. */
 export function hasParameters([statement, given]: Arguments): boolean {
   const values = Array.isArray(given) ? given : (statement as Statement | undefined)?.values;
@@ -55,29 +49,45 @@ function encoded(value: unknown, encode: Encoder | undefined): unknown {
 }
 
 /**
- * Only white space separates a command's keyword from the start of the text, a semicolon or the end
- * of a comment. So no such command is missed. A match proves nothing, because it may be inside a literal.
+ * What a statement may do to the transaction. `escape` is a string of several commands that commits,
+ * or that continues after a rollback. PostgreSQL cannot be made to stop it: in `ROLLBACK TO s; COMMIT`,
+ * the first command closes every cursor that was opened after the savepoint.
  */
-function mayRun(keywords: string): (args: Arguments) => boolean {
-  // It looks back from the keyword, because a search forward from each `--` would be quadratic.
-  const before = String.raw`(?<=(^|;|\*/|--[^\r\n]*[\r\n])\s*\1)`;
-  const pattern = new RegExp(String.raw`\b(${keywords})\b${before}`, "i");
-  return (args) => {
-    const text = textOf(args);
-    return !hasParameters(args) && typeof text === "string" && pattern.test(text);
-  };
+export type Risk = "none" | "rollback" | "commit" | "escape" | "unknown";
+
+export function riskOf(args: Arguments): Risk {
+  const given = args[0] as (Statement & { readonly cursor?: Statement }) | undefined;
+  if (!given || hasParameters(args)) return "none";
+  // A query stream wraps a cursor.
+  const text = given.text ?? given.cursor?.text ?? given;
+  if (typeof text !== "string") return "unknown";
+  if (!mayEnd.test(text)) return "none";
+
+  const commands = codeOf(text).match(/[^;\s][^;]*/g) ?? [];
+  if (commands.some((one) => commit.test(one))) return commands.length > 1 ? "escape" : "commit";
+  if (commands.slice(0, -1).some((one) => fullRollback.test(one))) return "escape";
+  // Whether this ends a literal depends on the setting standard_conforming_strings.
+  if (text.includes("\\'")) return "unknown";
+  return commands.some((one) => /^(ROLLBACK|ABORT)/i.test(one)) ? "rollback" : "none";
 }
 
-export const mayCommit = mayRun("COMMIT|END|PREPARE");
-const mayEndOrUnguard = mayRun("COMMIT|END|PREPARE|ABORT|ROLLBACK|CLOSE");
-const mayCopy = mayRun("COPY");
+/** It looks back from the keyword, because a search forward from each `--` would be quadratic. */
+const mayEnd = /\b(COMMIT|END|PREPARE|ABORT|ROLLBACK)\b(?<=(^|;|\*\/|--[^\r\n]*[\r\n])\s*\1)/i;
+const commit = /^(COMMIT|END|PREPARE\s+TRANSACTION)\b(?!\s*(AS|\())/i;
+const fullRollback = /^(ROLLBACK|ABORT)\b(?!.*\bTO\b)/is;
+/** A line comment, the start of a block comment, or one of '…', "…", E'…' and $tag$…$tag$. */
+const notCode =
+  /--[^\r\n]*|\/\*|'[^']*'?|"[^"]*"?|(?<![\w$\x80-\uffff])(?:[eE]'(?:[^'\\]+|\\.|'\s*')*'?|(\$[\w\x80-\uffff]*\$).*?(?:\1|$))/gs;
 
-/** Whether the next statement can follow without a check that the transaction is still open. */
-export function cannotEnd(args: Arguments): boolean {
-  return hasParameters(args) || (typeof textOf(args) === "string" && !mayEndOrUnguard(args));
-}
-
-/** COPY FREEZE fails while any cursor is open. */
-export function mayFreeze(args: Arguments): boolean {
-  return mayCopy(args) && /\bFREEZE\b/i.test(textOf(args) as string);
+/** Leaves out comments, which nest, quoted text and function bodies (§4.1 of PostgreSQL's manual). */
+function codeOf(text: string): string {
+  for (let code = "", at = 0, depth = 0; ; ) {
+    const pattern = depth > 0 ? /\/\*|\*\//g : notCode;
+    pattern.lastIndex = at;
+    const found = pattern.exec(text);
+    if (depth === 0) code += `${text.slice(at, found?.index)} `;
+    if (found === null) return code.replaceAll(/\bBEGIN\s+ATOMIC\b(.*?;)??\s*END\b/gis, "");
+    depth += Number(found[0] === "/*") - Number(found[0] === "*/");
+    at = pattern.lastIndex;
+  }
 }

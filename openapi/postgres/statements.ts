@@ -11,32 +11,22 @@ import {
   rowsOf,
   sqlStateOf,
 } from "./drivers.ts";
-import {
-  cannotEnd,
-  copyOf,
-  hasParameters,
-  isCursor,
-  mayCommit,
-  mayFreeze,
-  textOf,
-} from "./query-arguments.ts";
+import { copyOf, hasParameters, isCursor, type Risk, riskOf } from "./query-arguments.ts";
 import { callbackOf, fail, isSubmittable, type Statement } from "./scoped-client.ts";
 
 const noCommit = "do not commit inside a fenced transaction";
+const notOpen = "the fenced transaction has ended";
 
-/** A commit runs the query of each holdable cursor that is still open, and this query fails. */
-export const forbidCommit = `DECLARE keyhold_open NO SCROLL CURSOR WITH HOLD FOR SELECT concat('${noCommit}')::boolean`;
-/** Unlike COMMIT, this reports an error if the transaction has failed or ended. */
-const allowCommit = "CLOSE keyhold_open";
+/**
+ * The guard. A commit runs the query of each holdable cursor that is still open, and this query fails.
+ * It is open only when needed, because CREATE INDEX CONCURRENTLY on any table waits for its snapshot.
+ */
+const forbidCommit = `DECLARE keyhold_open NO SCROLL CURSOR WITH HOLD FOR SELECT concat('${noCommit}')::boolean`;
+const readState = `SELECT txid_current_if_assigned()::text AS id, (SELECT name FROM pg_cursors WHERE name = 'keyhold_open') AS guard`;
+type State = { readonly id: string | null; readonly guard: string | null };
 
-/** CLOSE ALL removes the cursor, and RESET ALL the claim's setting. An ended transaction has neither. */
-const readState = `SELECT CASE WHEN EXISTS (SELECT FROM pg_cursors WHERE name = 'keyhold_open') THEN 'guarded'
-  WHEN current_setting('keyhold.fenced', true) = 'on' THEN 'unguarded' ELSE 'ended' END AS state`;
-
-// SQLSTATE codes, from appendix A of PostgreSQL's manual.
-export const noTransaction = "25P01";
+/** An SQLSTATE code, from appendix A of PostgreSQL's manual. */
 export const failedTransaction = "25P02";
-const noCursor = "34000";
 
 export const endedByWork =
   "The function has ended the transaction itself. It must not commit or roll back, but may use savepoints.";
@@ -47,6 +37,8 @@ type Driver = PgExtras & { query(...args: unknown[]): unknown };
 type Committed = "nothing" | "unknown";
 
 export class Statements {
+  /** Of the transaction that has claimed the fences. Unlike a setting, it survives RESET ALL. */
+  transactionId = "";
   /** Set once the function is known to have ended the transaction. */
   ending: { readonly error: Error; readonly committed: Committed } | undefined;
   /** Whether the function has had its COMMIT rejected, or a statement after the ending. */
@@ -60,6 +52,7 @@ export class Statements {
   #unchecked: Committed | undefined;
   /** A cursor or a stream that may still occupy the connection. */
   #stream: Statement | undefined;
+  #mayHaveGuard = false;
   #isClosed = false;
   /** For the versions of `pg` that lack `getTransactionStatus`. */
   #lastStatus: string | undefined;
@@ -90,8 +83,9 @@ export class Statements {
   send(args: readonly unknown[]): unknown {
     const statement = args[0] as Statement | undefined;
     const previous = this.#last;
-    const mustUnguard = mayFreeze(args) && !mayCommit(args);
-    const canStart = this.#pending++ === 0 && !mustUnguard && !this.#needsCheck(args);
+    const risk = riskOf(args);
+    const needsGuard = risk === "commit" || risk === "unknown";
+    const canStart = this.#pending++ === 0 && !needsGuard && !this.#needsCheck(args);
     let next = () => {};
     this.#last = new Promise((resolve) => {
       next = () => {
@@ -101,16 +95,16 @@ export class Statements {
         resolve();
       };
     });
-    if (canStart) return this.#start(args, () => next());
+    if (canStart) return this.#start(args, risk, () => next());
 
     const kept = copyOf(args, this.#encode);
     const result = (async () => {
       try {
         await previous;
         // Without a check, it starts before the previous statement's caller resumes, as in `pg`.
-        if (mustUnguard) await this.#unguard();
+        if (needsGuard) await this.#guard();
         else if (this.#unchecked !== undefined) await this.#check();
-        return this.#start(kept, () => next());
+        return this.#start(kept, risk, () => next());
       } catch (error) {
         next();
         return this.#fail(kept, error as Error);
@@ -130,16 +124,11 @@ export class Statements {
     await this.#check();
   }
 
+  /** COMMIT alone reports no error if the transaction has failed or ended. The cast does. */
   async commit(): Promise<void> {
-    try {
-      await this.#client.query(`SAVEPOINT keyhold_commit; ${allowCommit}; COMMIT`);
-    } catch (error) {
-      if (sqlStateOf(error) !== noCursor || !isGuardMissing(error)) throw error;
-      // A stored procedure may have closed all cursors, which no command tag shows.
-      await this.#client.query("ROLLBACK TO keyhold_commit");
-      if ((await this.#state()) !== "unguarded") throw error;
-      await this.#client.query("COMMIT");
-    }
+    await this.#client.query(
+      `SELECT (CASE txid_current_if_assigned() WHEN ${this.transactionId} THEN 'on' ELSE '${notOpen}' END)::boolean; COMMIT`,
+    );
   }
 
   /** Closes the connection, which rolls back. A ROLLBACK would wait behind the statements. */
@@ -155,12 +144,13 @@ export class Statements {
    */
   #needsCheck(args: readonly unknown[]): boolean {
     if (this.#unchecked === undefined) return false;
-    return mayCommit(args) || !(isCursor(args) || hasParameters(args)) || this.#status() !== "T";
+    return !(isCursor(args) || hasParameters(args)) || this.#status() !== "T";
   }
 
-  #start(args: readonly unknown[], next: () => void): unknown {
+  #start(args: readonly unknown[], risk: Risk, next: () => void): unknown {
     // A method of a subclass sends its statements directly.
     if (this.#status() === "I") this.#end("unknown");
+    if (risk === "escape") this.#end("nothing");
     if (this.ending !== undefined) {
       this.hasRejected = true;
       next();
@@ -170,36 +160,32 @@ export class Statements {
     const statement = args[0] as Statement | undefined;
     const isPipelined =
       this.#client.pipeline &&
-      (hasParameters(args) || (!isSubmittable(statement) && cannotEnd(args)));
+      (hasParameters(args) || (!isSubmittable(statement) && risk === "none"));
     if (isPipelined) next();
-    const finish = (error?: unknown, result?: unknown) => {
-      if (isPipelined) return this.#onProgress();
-      this.#record(args, error, result);
+    const finish = (resume: () => unknown, error?: unknown, result?: unknown): unknown => {
+      if (isPipelined) this.#onProgress();
+      else this.#record(risk, error, result);
+      // The caller resumes only once the guard is closed. A check that fails is repeated later.
+      if (!isPipelined && this.#mayHaveGuard) return this.#check().then(next, next).then(resume);
       next();
+      return resume();
     };
     try {
       const callback = args.at(-1);
       if (isSubmittable(statement)) this.#stream = statement;
       else if (typeof callback === "function")
         return this.#client.query(...args.slice(0, -1), (error: unknown, result: unknown) => {
-          finish(error, result);
-          callback(error, result);
+          finish(() => callback(error, result), error, result);
         });
       const sent = this.#client.query(...args) as Partial<Promise<unknown>> | undefined;
       // The caller gets a new promise, so that an error that it ignores stays an unhandled rejection.
       if (typeof sent?.then === "function")
         return sent.then(
-          (result) => {
-            finish(undefined, result);
-            return result;
-          },
-          (error) => {
-            finish(error);
-            throw error;
-          },
+          (result) => finish(() => result, undefined, result),
+          (error) => finish(() => Promise.reject(error), error),
         );
       // Without a result to wait for, the next check queues behind the statement in the driver.
-      finish();
+      finish(() => {});
       return sent;
     } catch (error) {
       next();
@@ -207,55 +193,42 @@ export class Statements {
     }
   }
 
-  /**
-   * Reads the command tags in PostgreSQL's response. That of ROLLBACK TO SAVEPOINT is ROLLBACK too, so
-   * they only call for a check. "?" stands for tags that are unknown, as after an error.
-   */
-  #record(args: readonly unknown[], error: unknown, result: unknown): void {
-    const results = (Array.isArray(result) ? result : [result]) as { command?: unknown }[];
-    const tags = results.map((one) => one?.command ?? "?").join(" ") || "?";
-    if (!/COMMIT|ROLLBACK|CLOSE|\?/.test(tags)) return;
-
-    const text = textOf(args);
-    const isRejected = String((error as Error | undefined)?.message).includes(noCommit);
+  #record(risk: Risk, error: unknown, result: unknown): void {
+    const isRejected = String(error).includes(noCommit);
     this.hasRejected ||= isRejected;
-    // PostgreSQL runs the rest of a string after a ROLLBACK in it, before any check can run.
-    const mayHaveContinued = tags.includes("?")
-      ? !isRejected && typeof text === "string" && /;\s*\S/.test(text)
-      : /ROLLBACK (?!(BEGIN|START)$)/.test(tags);
-    const mayHaveCommitted = tags === "?" ? !error && mayCommit(args) : /COMMIT|PREPARE/.test(tags);
-    if (mayHaveContinued || mayHaveCommitted) this.#unchecked = "unknown";
-    else this.#unchecked ??= "nothing";
+    if (risk === "unknown" && !isRejected) this.#unchecked = "unknown";
+    else if (risk !== "none" || result === undefined) this.#unchecked ??= "nothing";
   }
 
-  async #check(): Promise<void> {
-    if (this.#unchecked === undefined) return;
+  /** Updates `ending`, and closes the guard. Returns whether it found the transaction usable. */
+  async #check(): Promise<boolean> {
+    if (this.#unchecked === undefined) return false;
     const state = await this.#state();
-    if (state === "unguarded") await this.#client.query(forbidCommit);
-    else if (state !== "guarded" && state !== "failed") this.#end(this.#unchecked);
+    if (state !== "failed") {
+      if (state.id !== this.transactionId) this.#end(this.#unchecked);
+      if (state.guard) await this.#client.query("CLOSE keyhold_open");
+      this.#mayHaveGuard = false;
+    }
     this.#unchecked = undefined;
     this.#stream = undefined;
+    return state !== "failed" && this.ending === undefined;
   }
 
-  /** Closes the cursor until the next check, which precedes any statement that may commit. */
-  async #unguard(): Promise<void> {
-    this.#unchecked ??= "nothing";
-    await this.#check();
-    if (this.ending !== undefined) return;
+  /** A failed transaction cannot open a cursor, but its COMMIT rolls back anyway. */
+  async #guard(): Promise<void> {
+    this.#unchecked ??= "unknown";
+    if (!(await this.#check())) return;
+    this.#mayHaveGuard = true;
     this.#unchecked = "nothing";
-    // The statement itself may repair a failed transaction, with ROLLBACK TO.
-    await (this.#client.query(allowCommit) as Promise<unknown>).catch((error) => {
-      if (sqlStateOf(error) !== failedTransaction) throw error;
-    });
+    await this.#client.query(forbidCommit);
   }
 
-  async #state(): Promise<string> {
+  async #state(): Promise<State | "failed"> {
     // `pg` reports an error before the status that follows it. This keeps one out of the server's log.
     if (this.#client.readyForQuery === false) await this.#client.query("");
     if (this.#status() === "E") return "failed";
     try {
-      const [row] = rowsOf(await this.#client.query(readState));
-      return (row as { readonly state: string }).state;
+      return rowsOf(await this.#client.query(readState))[0] as State;
     } catch (error) {
       if (sqlStateOf(error) === failedTransaction) return "failed";
       throw error;
@@ -278,11 +251,9 @@ export class Statements {
   }
 }
 
-/** Whether `commit` found no cursor to close. The error of a deferred trigger has a `where`. */
-export function isGuardMissing(error: unknown): boolean {
-  const state = sqlStateOf(error);
-  const isMissing = state === noCursor || state === noTransaction;
-  return isMissing && (error as { readonly where?: string }).where === undefined;
+/** Whether `commit` has failed because the transaction had already ended. */
+export function hadEnded(error: unknown): boolean {
+  return String(error).includes(notOpen);
 }
 
 /** A stream that the function has abandoned has no listener, so its error would crash the process. */

@@ -37,6 +37,7 @@ const senders = {
 
 const freeze = "COPY payments FROM '/dev/null' (FREEZE)";
 const closeUnseen = "DO $$ BEGIN EXECUTE 'CLOSE ALL'; END $$";
+const legacyStrings = "SET LOCAL standard_conforming_strings = off";
 
 const endings = [
   ["COMMIT"],
@@ -64,6 +65,14 @@ const endings = [
   ["ROLLBACK", freeze],
   [`TRUNCATE payments; ${freeze}; ROLLBACK`],
   ["SAVEPOINT s", `ROLLBACK TO s; TRUNCATE payments; ${freeze}`, insert("loaded"), "COMMIT"],
+  ["SAVEPOINT s", "TABLE missing", "ROLLBACK TO s; COMMIT"],
+  [`ROLLBACK; ${insert("a")}`],
+  [`abort and chain; ${insert("a")}`],
+  [`ROLLBACK; BEGIN; ${insert("a")}; COMMIT; TABLE missing`],
+  ["CLOSE ALL; COMMIT AND CHAIN"],
+  [closeUnseen, "COMMIT"],
+  [`${closeUnseen}; COMMIT`],
+  [legacyStrings, "SELECT 'it\\'s'; COMMIT"],
 ];
 
 const harmless = [
@@ -81,9 +90,21 @@ const harmless = [
   ["SAVEPOINT s", "TABLE missing", "ROLLBACK TO s; COPY payments FROM '/dev/null' (FREEZE false)"],
   ["DECLARE mine CURSOR FOR SELECT", `CLOSE mine; TRUNCATE payments; ${freeze}`],
   [`TRUNCATE payments; ${freeze}; SELECT CASE WHEN true THEN 1\nEND`],
+  ["TRUNCATE payments", `DO $$ BEGIN ${freeze}; END $$`],
+  [`DO $$ BEGIN NULL; END $$; TRUNCATE payments; ${freeze}`],
+  ["PREPARE transaction AS SELECT; DEALLOCATE transaction"],
+  ["PREPARE transaction(int) AS SELECT; DEALLOCATE transaction"],
   [closeUnseen],
   [closeUnseen, "TRUNCATE payments", `${freeze} WHERE order_id <> 'end'`],
 ];
+
+/** Sends a query object that does not show its text. */
+function sendUnseen(tx, text: string): Promise<unknown> {
+  const query = Object.assign(new Query({}), {
+    submit: (connection) => void connection.query(text),
+  });
+  return once(tx.query(query), "end");
+}
 
 const mapping = (address, map) =>
   openPool(address).on("connect", (client) => {
@@ -150,18 +171,55 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("a fenced transaction", () => {
         const texts = [insert("a"), text, insert("b"), "COMMIT"];
         expect(
           await run((tx) => Promise.allSettled(texts.map((each) => send(tx, each)))),
-        ).toMatchObject(text === "COMMIT" ? failure("outcome_unknown") : ended);
+        ).toMatchObject(ended);
       }
     expect(await payments()).toEqual([]);
   });
 
-  test("does not deny a commit whose result it did not see", async () => {
+  test("rejects a COMMIT whose text it does not see", async () => {
     const { run, payments } = await setUp();
     const done = await run(async (tx) => {
       await senders.awaited(tx, [insert("a"), closeUnseen]);
-      await new Promise((callback) => tx.query({ text: "COMMIT", callback }));
+      await sendUnseen(tx, "COMMIT");
     });
-    expect([done, await payments()]).toMatchObject([failure("outcome_unknown"), ["a"]]);
+    expect([done, await payments()]).toMatchObject([failure("outcome_unknown"), []]);
+  });
+
+  test("keeps no snapshot for which CREATE INDEX CONCURRENTLY would wait", async () => {
+    const { address, admin, pool, rows } = await setUp();
+    await admin.query("CREATE TABLE other (id int)");
+    const guarded = "SELECT E'\\'; END'";
+    // The second pool makes the call repeat its claim.
+    for (const each of [pool, mapping(address, ({ rows }) => ({ rows }))])
+      for (const texts of [
+        [],
+        [insert("a"), "DO $$ BEGIN DELETE FROM payments; END $$"],
+        ["SAVEPOINT s", guarded],
+        [`${guarded}; SAVEPOINT s; TABLE missing`, "SELECT", "ROLLBACK TO s"],
+      ])
+        await unwrap(
+          fencedPostgres(each).transaction(holdOf(1), async (tx) => {
+            await senders.awaited(tx, texts);
+            const snapshot = "SELECT backend_xmin FROM pg_stat_activity WHERE pid = $1";
+            expect(await rows(snapshot, [tx.processID]), `after ${texts}`).toEqual([[null]]);
+            await admin.query("CREATE INDEX CONCURRENTLY ON other (id)");
+          }),
+        );
+  });
+
+  test("sends parameters at once after a prepared statement without a text", async () => {
+    const { run, payments } = await setUp();
+    await unwrap(
+      run(async (tx) => {
+        await tx.query({ name: "one", text: "SELECT 1 AS one" });
+        expect((await tx.query({ name: "one" })).rows).toEqual([{ one: 1 }]);
+        const value = { n: 1 };
+        const paid = pay(value)(tx);
+        value.n++;
+        await paid;
+      }),
+    );
+    expect(await payments()).toEqual(['{"n":1}']);
   });
 
   test("lets no cursor commit after COPY FREEZE", async () => {
@@ -296,7 +354,7 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("a fenced transaction", () => {
     expect(replied).toHaveBeenCalledTimes(1 + 2 * 2);
   });
 
-  test("is unknown if one string gets around the guard, even if the function throws", async () => {
+  test("is unknown if a string that it does not see gets around the guard, even if the function throws", async () => {
     const { run, rows } = await setUp();
     for (const text of [
       `ROLLBACK; ${insert("a")}`,
@@ -304,7 +362,7 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("a fenced transaction", () => {
       `${insert("a")}; CLOSE ALL; COMMIT AND CHAIN`,
     ])
       for (const then of [() => {}, pay("b"), () => Promise.reject(new Error("own"))]) {
-        const done = await run((tx) => tx.query({ text }).then(() => then(tx)));
+        const done = await run((tx) => sendUnseen(tx, text).then(() => then(tx)));
         expect(done, text).toMatchObject(failure("outcome_unknown"));
         expect(await rows("DELETE FROM payments RETURNING order_id")).toEqual([["a"]]);
       }
