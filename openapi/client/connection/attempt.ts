@@ -224,7 +224,9 @@ export class Attempt implements Sendable {
     if (this.#path !== undefined || this.isOver) return;
     const { clock } = this.#settings.environment;
     const { timeoutMs, deadlineMs, leftMs: totalMs } = this.#plan;
-    const sendByMs = deadlineMs - Math.min(timeoutMs, sendingShareMin * totalMs);
+    // A call that has time to outlast a handshake with a silent endpoint must not fail before that.
+    const spareMs = totalMs > timeoutMs ? (totalMs - timeoutMs) / 2 : totalMs;
+    const sendByMs = deadlineMs - Math.min(timeoutMs, sendingShareMin * totalMs, spareMs);
     const leftMs = Math.max(0, sendByMs - clock.monotonicMs());
     const stayMs = Math.min(leftMs, Math.max(waitMs, leftMs - waitMs));
     this.#cancelTimer = clock.setTimer(stayMs, () =>

@@ -164,6 +164,8 @@ export class Health<Link extends LinkStatus> {
   readonly #effects: Effect<Link>[] = [];
   /** A link that broke while it took calls, until the next handshake has an outcome. */
   #broken: Link | undefined;
+  /** Since the latest failure. Calls wait for only one, because a proxy may hold every WebSocket. */
+  #hasAwaitedHandshake = false;
   /** How long the latest attempt that was served took, or one that has failed since. */
   #latencyMs = 0;
   /** Since the client was last idle. */
@@ -201,6 +203,7 @@ export class Health<Link extends LinkStatus> {
    * link, and whether the wait needs a handshake with the current endpoint, or only a pong from it.
    */
   suspended(): { readonly link: Link; readonly needsDial: boolean } | undefined {
+    if (this.#hasAwaitedHandshake) return undefined;
     const [link = this.#broken, second] = this.links.filter(mayCarryCalls);
     const atCurrent = this.find(this.current, (one) => isOpen(one) || one.state === "stalled");
     // Its handshake is overdue, or it cannot carry calls.
@@ -338,6 +341,7 @@ export class Health<Link extends LinkStatus> {
   #fail(endpoint: string, evidence: Exclude<Evidence, "served">, nowMs: number): void {
     const verdict: Verdict = evidence === "busy" ? "slow" : "failed";
     Object.assign(this.#endpoint(endpoint), { verdict, failedAtMs: nowMs });
+    this.#hasAwaitedHandshake = false;
     if (this.current === endpoint) this.current = this.#next();
     if (evidence === "busy" || evidence === "rejected") return;
 
@@ -438,9 +442,26 @@ export class Health<Link extends LinkStatus> {
   #stalled(link: Link, failure: LinkFailure, nowMs: number): void {
     if (this.find(link.endpoint, ({ state }) => state === "stalled") !== undefined)
       this.#effects.push({ kind: "close", link });
+    if (this.#mustLeave(link)) {
+      // Unlike `timedOut`, this keeps the HTTP connections, which renewals need if the node is only slow.
+      this.#fail(link.endpoint, "rejected", nowMs);
+      this.#hasAwaitedHandshake = true;
+    }
     link.failure = failure;
     link.state = "stalled";
     this.#dialFailed(link, nowMs);
+  }
+
+  /**
+   * Calls that have waited for an overdue handshake must not wait again, for HTTP to the same endpoint.
+   * They leave it if another is likelier to respond: a good one, or one whose link has merely broken.
+   */
+  #mustLeave({ endpoint, isStream }: Link): boolean {
+    if (isStream || endpoint !== this.current || this.suspended() === undefined) return false;
+    return (
+      this.#broken !== undefined ||
+      this.#options.endpoints.some((url) => url !== endpoint && this.verdictOf(url) === "good")
+    );
   }
 
   #closed(link: Link, failure: LinkFailure | undefined, nowMs: number): void {

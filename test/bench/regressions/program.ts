@@ -23,6 +23,8 @@ export type Shape = {
   readonly keys?: number;
   /** Adds 20 ms to each round trip. */
   readonly isDistant?: boolean;
+  /** Default: those of the site. */
+  readonly endpoints?: readonly string[];
   /** Separate clients. Default: 1. */
   readonly applications?: number;
   /** Of the lock that each application holds throughout. */
@@ -70,7 +72,7 @@ export class Program {
       ttlMs: shortTtlMs,
       ...shape,
       root: site.build.root,
-      endpoints: shape.isDistant ? site.distantUrls : site.cluster.urls,
+      endpoints: shape.endpoints ?? (shape.isDistant ? site.distantUrls : site.cluster.urls),
       ca: lab.cert,
       prefix: this.prefix,
     };

@@ -1,11 +1,12 @@
 /** The programs with a fixed load, and the faults that some of them meet. */
 import { setTimeout as delay } from "node:timers/promises";
+import { at } from "../../../src/base/assert.ts";
 import { get } from "../../kit/tls-files.ts";
 import { until } from "../../kit/until.ts";
 import type { System } from "../compare/systems.ts";
 import { type OperationName, shortTtlMs } from "./operations.ts";
 import { Program, type Shape } from "./program.ts";
-import type { Site } from "./site.ts";
+import { type Site, startRelay } from "./site.ts";
 import type { Figures, Margins } from "./verdict.ts";
 
 export type Scenario = {
@@ -84,6 +85,37 @@ const killedClient: Scenario = {
   },
 };
 
+/**
+ * A client with the default timeouts loses its connections to a healthy endpoint, and its other
+ * endpoint is silent. Its duration is the time from then until its calls have ended.
+ */
+const silentEndpoint: Scenario = {
+  name: "silent-endpoint",
+  // Timeouts of 3 s set this duration, and not the speed of the machine.
+  margins: { duration: { factor: 1, plus: 1.5 } },
+  async run(site) {
+    using first = await startRelay(at(site.cluster.urls, 0));
+    using second = await startRelay(at(site.cluster.urls, 1));
+    const endpoints = [first.url, second.url];
+    // A watch or a renewal would find the silent endpoint for the calls.
+    const calls = { operation: "update", names: 400, perSecond: 10, ttlMs: 60_000 } as const;
+    using program = new Program(site, { ...calls, endpoints });
+    await program.untilCalling();
+    await delay(5_000);
+
+    const [used, other] = first.clients.size > 0 ? [first, second] : [second, first];
+    if (other.clients.size > 0) throw new Error("the client has used both endpoints");
+    other.silence();
+    for (const client of used.clients) client.destroy();
+    const brokenMs = performance.now();
+    await delay(1_000);
+    program.stopCalling();
+    const figures = await program.figures(12);
+    const seconds = (performance.now() - brokenMs) / 1_000 - (figures.exitSeconds ?? 0);
+    return { ...figures, seconds };
+  },
+};
+
 /** A name always meets the same operation, because eight divides 400. A client meets them all. */
 const fleet = {
   operation: "mixed",
@@ -91,15 +123,16 @@ const fleet = {
   keys: 400,
   applications: 9,
   ttlMs: 15_000,
-  // Three nodes on one core can take the default timeout to restart, which fails calls by chance.
-  requestTimeoutMs: 30_000,
 } as const;
 
-function during(name: string, fault: (cluster: System) => Promise<void>): Scenario {
+/** Three nodes on one core can take the default timeout to start, which fails calls by chance. */
+const patientFleet = { ...fleet, requestTimeoutMs: 30_000 };
+
+function during(name: string, shape: Shape, fault: (cluster: System) => Promise<void>): Scenario {
   return {
     name,
     async run(site) {
-      using program = new Program(site, { ...fleet, perSecond: 40 });
+      using program = new Program(site, { ...shape, perSecond: 40 });
       await program.untilCalling();
       await delay(1_000);
       await fault(site.cluster);
@@ -110,7 +143,7 @@ function during(name: string, fault: (cluster: System) => Promise<void>): Scenar
   };
 }
 
-export const warmUp = plain("warm-up", { ...fleet, perSecond: 300, calls: 900 });
+export const warmUp = plain("warm-up", { ...patientFleet, perSecond: 300, calls: 900 });
 
 export const scenarios: readonly Scenario[] = [
   ...(Object.keys(usualCalls) as (keyof typeof usualCalls)[]).flatMap(variantsOf),
@@ -118,14 +151,15 @@ export const scenarios: readonly Scenario[] = [
   plain("release-in-update", { operation: "release-in-update", calls: 1, names: 1 }),
   plain("purge", { operation: "purge", calls: 20, perSecond: 20, names: 20, keys: 20 }),
   killedClient,
+  silentEndpoint,
   // These come last, because they leave the nodes cold.
-  during("rolling-restart", async ({ nodes }) => {
+  during("rolling-restart", fleet, async ({ nodes }) => {
     for (const node of nodes) {
       await node.stop();
       await node.start();
     }
   }),
-  during("outage", async ({ nodes }) => {
+  during("outage", patientFleet, async ({ nodes }) => {
     await Promise.all(nodes.map((node) => node.kill()));
     await delay(1_000);
     await Promise.all(nodes.map((node) => node.start()));

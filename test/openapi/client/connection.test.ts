@@ -484,3 +484,41 @@ test("a client whose sockets fail while HTTP serves warns once, with the reason"
     expect.stringContaining("cannot use a WebSocket to http://a: refused."),
   ]);
 });
+
+describe("a silent endpoint costs one timeout", () => {
+  /** The client has a link to the first node, and will try the second one next. */
+  async function startBesideSilentNode(names: string) {
+    const world = startSocketNodes(Object.fromEntries([...names].map((name) => [name, {}])));
+    for (let i = 0; i < 100; i++) await must(world.finish(world.client.config.get("k")));
+    world.pause(600_000, ["b"]);
+    return world;
+  }
+
+  test.each([
+    ["ab", 3_500],
+    ["ab", 5_000],
+    ["abc", 4_000],
+  ])("after a break, with the nodes %s and %i ms for each call", async (names, timeoutMs) => {
+    const { client, sockets, finish, opened } = await startBesideSilentNode(names);
+    sockets[0].send("close", "transport close");
+    const calls = [
+      client.config.get("k", { timeoutMs }),
+      client.locks.acquire("x", { ttlMs: 15_000 }),
+    ];
+    expect(await finish(Promise.all(calls))).toMatchObject([{ ok: true }, { ok: true }]);
+    expect(opened().slice(0, 2)).toEqual(["a", "b"]);
+  });
+
+  test("after another silent one", async () => {
+    const { client, pause, finish } = await startBesideSilentNode("abc");
+    pause(600_000, ["a"]);
+    await must(finish(client.config.get("k", { timeoutMs: 8_000 })));
+  });
+
+  test("and is not tried again if only the handshake with the other one is overdue", async () => {
+    const { client, pause, finish, nodes } = await startBesideSilentNode("ab");
+    Object.assign(nodes.b, { pausedUntilMs: 0, lagMs: 600_000 });
+    pause(600_000, ["a"]);
+    await must(finish(client.config.get("k", { timeoutMs: 8_000 })));
+  });
+});

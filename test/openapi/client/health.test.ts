@@ -445,3 +445,28 @@ test("after a timeout, an unused link to another node gets no call until it answ
   observe({ kind: "ponged", link: unused });
   expect(health.route().link).toBe(unused);
 });
+
+test.each([
+  ["that calls wait for fails its endpoint", true, "b", false, "failed"],
+  ["that no call waits for does not", false, "b", false, "good"],
+  ["with an endpoint that the calls have left does not", true, "c", false, "good"],
+  ["of an event stream does not", true, "b", true, "good"],
+])("an overdue handshake %s", (_, hadLink, endpoint, isStream, verdict) => {
+  const { health, open, dial, observe, note } = start();
+  const failure = { detail: "none" };
+  if (hadLink) observe({ kind: "closed", link: open("a"), failure });
+  else note("broken", "a");
+  const link = Object.assign(dial(endpoint), { isStream });
+  expect(observe({ kind: "stalled", link, failure })).toEqual([]);
+  expect(health.verdictOf(endpoint)).toBe(verdict);
+});
+
+test("calls that have waited for an overdue handshake wait again after the next break", () => {
+  const { health, open, dial, observe } = start();
+  const failure = { detail: "none" };
+  observe({ kind: "closed", link: open("a"), failure });
+  observe({ kind: "stalled", link: dial("b"), failure });
+  const link = open("c");
+  observe({ kind: "closed", link, failure });
+  expect(health.suspended()).toEqual({ link, needsDial: true });
+});
