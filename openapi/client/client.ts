@@ -114,9 +114,10 @@ export function createClient(given: Partial<ClientOptions> | string = {}): Keyho
   const transport = createTransport(settings, controller.signal);
   const { lifecycle } = transport;
   const { clock } = settings.environment;
-  const locks = createLockClient(transport, settings.environment.owner);
+  const locks = createLockClient(transport, { defaultOwner: settings.environment.owner });
   // The owner of an election is the value that observers act on, so it has no default.
-  const elections = createElectionClient(transport, createLockClient(transport));
+  const electionLocks = createLockClient(transport, { reportsErrorsAsLoss: true });
+  const elections = createElectionClient(transport, electionLocks);
   const close = () => {
     unlink();
     controller.abort(new Error("the client was closed"));

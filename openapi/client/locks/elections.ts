@@ -65,7 +65,11 @@ export type ElectionClient = {
    * `signal` aborts, and immediately for errors that a retry cannot fix, such as
    * `permission_denied`. If the client's `token` is a function and stops being accepted, it fails
    * only after two minutes without a new one. It warns of a lost leadership, and once of each error
-   * that it retries. An error thrown by `work` is rethrown.
+   * that it retries.
+   *
+   * If `work` throws an error of the SDK and leadership is lost, as after a rejected guarded write,
+   * the client campaigns again too. Any other error thrown by `work` is rethrown. That includes the
+   * error of a call that fails while this process still leads.
    *
    * @example
    * ```ts

@@ -11,11 +11,12 @@ import {
 } from "../errors.ts";
 import { createOnce, type Once } from "../jobs/once.ts";
 import { type CallOptions, defined, type ReadOptions, type WriteOptions } from "../options.ts";
-import { err, ok, type Result } from "../result.ts";
+import { err, type KeyholdError, ok, type Result } from "../result.ts";
 import { type AcquireError, type AcquireOptions, acquireHold } from "./acquire.ts";
 import { type AcquireAllOptions, acquireAll, type HoldOfAll } from "./acquire-all.ts";
 import { promptly } from "./cleanup.ts";
 import { ContendedLocks } from "./contention.ts";
+import { fencingOf } from "./fences.ts";
 import { type Hold, type HoldToken, type Lost, lockLostOf, lossFrom } from "./hold.ts";
 import type { ReleaseError } from "./lock-request.ts";
 import { type ResumeError, resumeHold } from "./resume.ts";
@@ -234,10 +235,17 @@ export type LockClient = {
   ) => Promise<Result<wire.LockReleased, ProblemOf<"breakLock"> | ClientError>>;
 };
 
-/** Creates the lock part of a client. `defaultOwner` labels the holds that have no `owner`. */
+type LockClientOptions = {
+  /** Labels the holds that have no `owner`. */
+  readonly defaultOwner?: (() => string | undefined) | undefined;
+  /** Makes `using` report an SDK error that follows or proves the loss of its lock as that loss. */
+  readonly reportsErrorsAsLoss?: boolean;
+};
+
+/** Creates the lock part of a client. */
 export function createLockClient(
   transport: Transport,
-  defaultOwner?: () => string | undefined,
+  { defaultOwner, reportsErrorsAsLoss }: LockClientOptions,
 ): LockClient {
   const contended = new ContendedLocks();
   const shared = (own = scoped(transport)) => ({ transport: own, contended });
@@ -288,7 +296,13 @@ export function createLockClient(
       // The work may be committed, so its result must not get lost with the lock.
       return loss === undefined ? ok(value) : err(withResult(loss.error, value));
     } catch (error) {
-      const lost = isAbortOf(hold.signal, error) ? lockLostOf(hold) : undefined;
+      let lost = isAbortOf(hold.signal, error) ? lockLostOf(hold) : undefined;
+      if (reportsErrorsAsLoss && isSdkError(error) && hold.state !== "released") {
+        // A shutdown also aborts the signal, but it must not hide the failure of a final write.
+        if (fencingOf(hold).loss() !== undefined) lost = lockLostOf(hold);
+        released = release();
+        lost ??= lossAtRelease(hold, error, await released);
+      }
       if (lost === undefined) throw error;
       return lost;
     } finally {
@@ -326,6 +340,29 @@ function brokenSinceRenewal(
   if (released?.ok !== false || !("broken" in released.error)) return undefined;
   const { error } = released;
   return err({ code: "lock_lost", fence, ...lossFrom(error, "notHolder", error.detail) });
+}
+
+/** By name, because a program may have two copies of the SDK. */
+function isSdkError(error: unknown): error is KeyholdError {
+  return ["KeyholdError", "LockLostError"].includes((error as Error | undefined)?.name ?? "");
+}
+
+const lossCodes: readonly string[] = ["not_holder", "stale_fence", "store_changed"];
+
+/**
+ * A write can be rejected before the hold knows of its loss. But `thrown` may concern another lock,
+ * so it counts as proof only if the release does not succeed.
+ */
+function lossAtRelease(
+  { fence }: Hold,
+  thrown: KeyholdError,
+  released: Result<unknown, ReleaseError> | undefined,
+): Lost | undefined {
+  if (released?.ok) return undefined;
+  const proof = [released?.error, thrown.cause].find((one) => one && lossCodes.includes(one.code));
+  if (proof === undefined) return undefined;
+  const loss = lossFrom(proof, "notHolder", proof.detail ?? proof.code);
+  return err({ code: "lock_lost", fence, ...loss });
 }
 
 function createLockAdmin(

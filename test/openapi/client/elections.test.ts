@@ -1,5 +1,10 @@
 import { expect, test } from "vitest";
-import type { ElectionItem } from "../../../openapi/client/index.ts";
+import {
+  type ElectionItem,
+  KeyholdError,
+  LockLostError,
+  unwrap,
+} from "../../../openapi/client/index.ts";
 import { problem } from "./fake-node.ts";
 import { observeLocks } from "./fake-watch-node.ts";
 import { delayed, grant, success, terms, token, withScript } from "./lock-script.ts";
@@ -174,4 +179,65 @@ test("a proclamation follows the earlier one of its election, and the resignatio
     ["/v1/elections/x/proclaim"],
     [700],
   ]);
+});
+
+test.each([
+  ["a leader", (client, work) => client.elections.lead("e/writer", { ttlMs: 60_000 }, work)],
+  [
+    "a member",
+    (client, work) => client.groups.join("e", { ttlMs: 60_000, member: "writer" }, work),
+  ],
+])("%s outlasts its rejected write, whether or not it knew of the loss", async (_, start) => {
+  const warnings: string[] = [];
+  const client = connect({
+    callsOver: "rest",
+    environment: { warn: (text) => warnings.push(text) },
+  });
+  let term = 0;
+  const led = await start(client, async (hold) => {
+    if (++term < 3) await unwrap(client.locks.break("e/writer", { reason: `term ${term}` }));
+    if (term === 2) await hold.verify();
+    await unwrap(client.config.put("e/cursor", term, { guard: hold }));
+    return term;
+  });
+  expect(led).toEqual({ ok: true, value: 3 });
+  expect(warnings).toEqual([1, 2].map((n) => expect.stringMatching(`has lost.*broken.*term ${n}`)));
+});
+
+const sdkError = (code: string) => new KeyholdError({ code });
+const gone = { release: [problem(409, "not_holder"), success()] };
+const down = { release: [problem(503, "no_leader")] };
+const nothing = () => {};
+const expire = ({ clock }) => clock.moveWall(20_000);
+
+test.each([
+  ["a timeout after the lease ran out", sdkError("unreachable"), down, expire, true],
+  ["the loss that a fenced store saw", new LockLostError("expired", ""), {}, expire, true],
+  ["an error before a rejected release", sdkError("revision_mismatch"), gone, nothing, true],
+  ["a rejected guard before an outage", sdkError("not_holder"), down, nothing, true],
+  ["a stale fence before an outage", sdkError("stale_fence"), down, nothing, true],
+  ["another store before an outage", sdkError("store_changed"), down, nothing, true],
+  ["a timeout while it leads", sdkError("unreachable"), down, nothing, false],
+  ["the rejected guard of another lock", sdkError("not_holder"), {}, nothing, false],
+  ["the loss of another lock", new LockLostError("expired", ""), down, nothing, false],
+  ["its own error after the loss", new Error("a bug"), gone, expire, false],
+  ["undefined after the loss", undefined, gone, expire, false],
+  ["an error after a handover", sdkError("not_holder"), {}, (_, hold) => hold.handOver(), false],
+  ["an error in a shutdown", sdkError("frozen"), {}, ({ client }) => client.shutdown(), false],
+])("only a loss restarts a leader that throws %s", async (_, error, script, before, isLoss) => {
+  const world = withScript(script);
+  let term = 0;
+  const leading = world.client.elections.lead("x", terms, (hold) => {
+    if (++term > 1) return "again";
+    void before(world, hold);
+    throw error;
+  });
+  const outcome = await world.finish(leading).catch((thrown) => ({ thrown }));
+  expect(outcome).toStrictEqual(isLoss ? { ok: true, value: "again" } : { thrown: error });
+});
+
+test("locks.using rethrows a rejected write, unlike a leader", async () => {
+  const { locks, finish } = withScript(gone);
+  const error = sdkError("not_holder");
+  await expect(finish(locks.using("x", terms, () => Promise.reject(error)))).rejects.toBe(error);
 });
