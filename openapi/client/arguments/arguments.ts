@@ -76,6 +76,16 @@ export function required(base: Kind, severity: "invalid" | "throw" = "throw"): K
   return { ...failing(base, severity, isWrong), isRequired: true };
 }
 
+/** An option that may be left out, but warns with `advice` if it is given as null or undefined. */
+export function notEmpty(base: Kind, advice: string): Kind {
+  const expected = `${base.expected}. ${advice}`;
+  return {
+    ...base,
+    check: (value) =>
+      isAbsent(value) ? [{ severity: "warn", path: "", expected, value }] : base.check(value),
+  };
+}
+
 export const anything = kind("anything", () => true);
 export const text = kind("a string", (value) => typeof value === "string");
 export const number = kind("a number", (value) => typeof value === "number");
@@ -170,6 +180,7 @@ export function having(what: string, ...properties: readonly string[]): Kind {
 
 /** Never quotes a string, which may be a secret in the wrong position. */
 function describe(value: unknown, severity: Severity): string {
+  if (isAbsent(value) && severity === "warn") return "null or undefined";
   if (value === undefined) return "missing";
   if (Number.isNaN(value)) return "NaN";
   // Warnings are not repeated, so they must not differ with each number.

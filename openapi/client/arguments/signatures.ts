@@ -13,6 +13,7 @@ import {
   having,
   kind,
   listOf,
+  notEmpty,
   number,
   object,
   read,
@@ -48,7 +49,11 @@ const standardSchema = having("a Standard Schema, such as one of zod 3.24 or lat
 /** A live config takes false for no schema, as from `isStrict && schema`. */
 const schema = failing(standardSchema, "throw", (given) => !!given && !standardSchema.fits(given));
 const hold = having("a hold, or { name, fence }", "name", "fence");
-const guard = strict(hold);
+/** `tryAcquire` gives null for a lock that is taken, and a deposed leader may clear its variable. */
+const guard = notEmpty(
+  strict(hold),
+  "The write is sent without a guard, even if another client holds the lock. If you intend that, leave the property out, as in hold ? { guard: hold } : {}.",
+);
 const expect = anything;
 const comment = strict(text, "invalid");
 /** An entry that is passed on as options has the reason of its own override, which is ignored. */
@@ -119,7 +124,14 @@ const transaction = object({
   conditions: strict(
     listOf(
       required(
-        object({ key: optionalName, expect, lock: guard, version: number, value, contentType }),
+        object({
+          key: optionalName,
+          expect,
+          lock: strict(hold),
+          version: number,
+          value,
+          contentType,
+        }),
       ),
     ),
   ),
@@ -501,7 +513,7 @@ export const clientSignatures = {
 };
 
 export const liveSignatures = {
-  ready: read({ options: object({ strict: flag, ...calling }) }),
+  ready: read({ options: object({ strict: flag, ...calling, minRevision: digits }) }),
   onChange: stream({ listener: work }),
   onStatus: stream({ listener: work }),
 };

@@ -11,8 +11,9 @@ import { type ConfigEntry, isSameValue } from "../config/value.ts";
 import { findUnreadable, wrapperJsonOf } from "../connection/json.ts";
 import type { Transport } from "../connection/transport.ts";
 import { type Aborted, aborted, type Unreachable, withCause } from "../errors.ts";
-import { type CallOptions, callTimeoutMs } from "../options.ts";
+import { type CallOptions, callTimeoutMs, checkedOption } from "../options.ts";
 import { err, ok, type Result } from "../result.ts";
+import { hurryConfirmations } from "../watches/confirmations.ts";
 import type { EventsItem, SnapshotItem } from "../watches/cursor.ts";
 import { openWatch, type Watch, type WatchFailure, type WatchItem } from "../watches/watch.ts";
 import {
@@ -186,6 +187,10 @@ export type LiveConfig<Value, Before = never> = {
    * values are known. Once values have arrived, it returns the latest at once, and `status.state`
    * says whether they are current.
    *
+   * With `minRevision`, such as a write's `modRevision`, it waits until the copy includes that
+   * revision, even one that changed nothing under the prefix. After `timeoutMs` it then fails with
+   * `unreachable`, and returns neither older nor cached values.
+   *
    * The live config also keeps retrying if the cluster rejects its token, so that too ends in
    * `unreachable`. `detail` then starts with the code of `status.watchFailure`.
    *
@@ -201,10 +206,11 @@ export type LiveConfig<Value, Before = never> = {
    * ```
    */
   readonly ready: (
-    options?: CallOptions & { readonly strict?: boolean },
+    options?: CallOptions & { readonly strict?: boolean; readonly minRevision?: number },
   ) => Promise<Result<Value, LiveError>>;
   /**
    * Calls `listener` when `value` changes, once per revision. Returns a function that unsubscribes.
+   * An async listener is not awaited, so its call for an older value may finish last.
    *
    * @example
    * ```ts
@@ -321,8 +327,10 @@ class LiveConfigRunner<Schema extends StandardSchema> {
   readonly #closing = new AbortController();
   readonly #signal: AbortSignal;
   readonly #unlink: () => void;
-  /** Aborted once values have arrived from the cluster, or never will. */
-  readonly #loaded = new AbortController();
+  /** Whether values have arrived from the cluster. */
+  #isLoaded = false;
+  /** Tells the waiting calls of `ready` that the revision has changed, or the config has closed. */
+  readonly #progress: Listeners<void>;
   /** Returns the latest valid values. Undefined until there are some. */
   #readValue: (() => unknown) | undefined;
   /** Built on demand. */
@@ -359,6 +367,7 @@ class LiveConfigRunner<Schema extends StandardSchema> {
     const json = select === undefined ? usersJson : wrapperJsonOf(usersJson);
     const { clock } = environment;
     this.changes = new Listeners(clock);
+    this.#progress = new Listeners(clock);
     this.statuses = new Listeners(clock);
     this.#transport = transport;
     this.#prefixes = prefixes;
@@ -427,13 +436,23 @@ class LiveConfigRunner<Schema extends StandardSchema> {
   }
 
   async ready(
-    options: CallOptions & { readonly strict?: boolean },
+    options: CallOptions & { readonly strict?: boolean; readonly minRevision?: number },
   ): Promise<Result<OutputOf<Schema>, LiveError>> {
     const { settings } = this.#transport;
     const timeoutMs = callTimeoutMs(settings, options.timeoutMs);
-    await waitAtMost(settings.environment.clock, timeoutMs, this.#loaded.signal, options.signal);
+    const minRevision = checkedOption("minRevision", options.minRevision ?? 0, {
+      min: 0,
+      max: Number.MAX_SAFE_INTEGER,
+    });
+    await this.#waitFor(minRevision, timeoutMs, options.signal);
+
     const { source, rejected, state, watchFailure, lastError } = this.status;
-    if (this.#readValue !== undefined && (source === "cluster" || source === "cache")) {
+    const isBehind = minRevision > 0 && !this.#hasReached(minRevision);
+    if (
+      !isBehind &&
+      this.#readValue !== undefined &&
+      (source === "cluster" || source === "cache")
+    ) {
       const isIncomplete = options.strict === true && this.#replaced.length > 0;
       return isIncomplete ? err(invalidValue(this.#replaced)) : ok(this.#readValue());
     }
@@ -441,10 +460,30 @@ class LiveConfigRunner<Schema extends StandardSchema> {
     const cause = failure ?? lastError ?? undefined;
     if (state === "closed" || options.signal?.aborted === true)
       return err(aborted(undefined, cause));
-    if (rejected.length > 0) return err(invalidValue(rejected));
-    const late = `no node returned the keys under ${this.#prefixes.join(", ")} within ${timeoutMs} ms`;
+    if (!isBehind && rejected.length > 0) return err(invalidValue(rejected));
+    const keys = `the keys under ${this.#prefixes.join(", ")}`;
+    const late =
+      isBehind && this.#isLoaded
+        ? `${keys} are at revision ${this.revision}, and did not reach ${minRevision} within ${timeoutMs} ms`
+        : `no node returned ${keys} within ${timeoutMs} ms`;
     const detail = failure ?? withCause(late, cause);
     return err({ code: "unreachable", detail, attempts: this.#retries + 1 });
+  }
+
+  /** The revision of a cache does not count, because it may be that of another store. */
+  #hasReached(revision: number): boolean {
+    return this.#isLoaded && (this.revision ?? 0) >= revision;
+  }
+
+  async #waitFor(revision: number, timeoutMs: number, signal?: AbortSignal): Promise<void> {
+    const isOver = () => this.#hasReached(revision) || this.status.state === "closed";
+    if (isOver()) return;
+    const over = new AbortController();
+    const unlink = this.#progress.add(() => isOver() && over.abort());
+    const stopHurrying = revision > 0 ? hurryConfirmations(this.#transport) : undefined;
+    await waitAtMost(this.#transport.settings.environment.clock, timeoutMs, over.signal, signal);
+    stopHurrying?.();
+    unlink();
   }
 
   /** Resolves when the live config is closed. Never rejects. */
@@ -461,7 +500,7 @@ class LiveConfigRunner<Schema extends StandardSchema> {
     await Promise.resolve();
     this.#unlink();
     this.#updateStatus({ state: "closed" });
-    this.#loaded.abort();
+    this.#progress.emit();
     await this.#cache?.idle();
   }
 
@@ -518,6 +557,7 @@ class LiveConfigRunner<Schema extends StandardSchema> {
         else if (item.kind === "resolved")
           this.#publish("cluster", position, this.#updateOfView(item));
         else this.#publish("cluster", position, this.#updateOf(item));
+        this.#progress.emit();
       };
       this.#received = position;
       if (this.#cache === undefined) step();
@@ -631,7 +671,7 @@ class LiveConfigRunner<Schema extends StandardSchema> {
       this.#adopt(source, position, hasChanged, rejected);
       if (differences.length > 0) this.changes.emit(changeOf(read, differences, position));
     }
-    if (source === "cluster" && !this.#loaded.signal.aborted) this.#loaded.abort();
+    this.#isLoaded ||= source === "cluster";
   }
 
   /** Brings the cache and the status up to the values that were just published. */

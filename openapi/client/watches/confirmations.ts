@@ -43,6 +43,21 @@ export function confirmationsOf(
 }
 
 /**
+ * Makes the client's watches ask as often as they may, until the returned function is called. Only
+ * a confirmation tells a watch of a revision that has changed none of its targets.
+ */
+export function hurryConfirmations({ connection, settings }: Transport): () => void {
+  const { clock } = settings.environment;
+  const hurry = (): void => {
+    for (const link of connection.health.links) byLink.get(link)?.hurry();
+    cancel = clock.setTimer(gapMsMin, hurry);
+  };
+  // A change that is on its way needs no request.
+  let cancel = clock.setTimer(gapMsMin, hurry);
+  return () => cancel();
+}
+
+/**
  * Asks a node whether the watches of one link are current, all at the same moment. The time that a
  * response grants counts from when its request was sent, so no delay can extend it. One request of
  * each round also renews the client's leases that would otherwise be due before the next round.
@@ -75,6 +90,11 @@ export class Confirmations {
         : Math.min(nowMs + confirmMs, currentUntilMs - currentMarginMs);
     this.#plans.set(watchId, { dueAtMs, askedAtMs: this.#plans.get(watchId)?.askedAtMs });
     this.#schedule(roundInMs);
+  }
+
+  hurry(): void {
+    for (const plan of this.#plans.values()) plan.dueAtMs = this.#parts.clock.monotonicMs();
+    this.#schedule();
   }
 
   /** Takes a response, and returns until when it makes its watch current. */

@@ -29,6 +29,8 @@ type Node = {
   nextAcquire?: object;
   /** It subscribes no further lease to notices. */
   declinesNotices?: boolean;
+  /** What it confirms to a watch. Default: 1. */
+  revision?: number;
   /** Its answers get lost. */
   losesAnswers?: boolean;
   /** Collects the timeouts of its calls. */
@@ -83,7 +85,7 @@ export function startSocketNodes(
       limits: { watchesMax: 100, confirmMs: 3_000 },
       calls: node.isOld ? undefined : { connectionId: "c", position: "s1.7", inFlightMax },
     };
-    const current = { revision: 1, currentForMs: 4_900 };
+    const current = () => ({ revision: node.revision ?? 1, currentForMs: 4_900 });
     const receive = {
       ping: (_, ack) => {
         socket.pings += 1;
@@ -94,11 +96,11 @@ export function startSocketNodes(
           if (node.rejects)
             return ack({ ok: false, error: { watchId, code: "recovering", detail: node.rejects } });
           ack({ ok: true, startRevision: 1 });
-          send("watch:synced", { watchId, ...current });
+          send("watch:synced", { watchId, ...current() });
         }),
       "watch:confirm": ({ watchId, leaseIds }) => {
         const renewals = leaseIds?.map((leaseId) => ({ leaseId, ttlMs: grant.ttlMs }));
-        later(() => send("watch:confirmed", { watchId, renewals, ...current }));
+        later(() => send("watch:confirmed", { watchId, renewals, ...current() }));
       },
       calls: (text) => {
         if (node.breaksSockets) return later(() => send("close", "transport close"));
