@@ -141,6 +141,12 @@ describe("on a cluster started by the installed CLI", () => {
     await expectToWork([program("deno"), "run", ...flags.split(" "), "deno.mjs"], cause, env);
   });
 
+  test.skipIf(lacks("bun"))("Bun puts, watches and locks", async () => {
+    write("bun.mjs", sdkProgram("@keyhold/client", endpoints));
+    const env = { BUN_RUNTIME_TRANSPILER_CACHE_PATH: "0", DO_NOT_TRACK: "1" };
+    await expectToWork([program("bun"), "--no-install", "bun.mjs"], undefined, env);
+  });
+
   test("pnpm installs both tarballs with the setting in the manual, and they work", {
     timeout: installTimeoutMs,
   }, async () => {
@@ -284,13 +290,13 @@ test.each([
     withoutVitest.replaceAll(/^import (.*) from (.*);$/gm, "const $1 = require($2);"),
   ],
 ])(
-  "%s passes the guide's tests of an outage and a tick, and exits",
+  "%s passes the guide's tests of an outage, a live config and a tick, and exits",
   async (command, file, text) => {
     write(file, text);
     const report = command.startsWith("jest") ? "--json" : "--reporter=json";
     const args = `node_modules/.bin/${command} ${report} --testTimeout=120000 ${file}`.split(" ");
     expect(JSON.parse(await run(project, args))).toMatchObject({
-      numPassedTests: 2,
+      numPassedTests: 3,
       numFailedTests: 0,
     });
   },
