@@ -75,19 +75,24 @@ export function riskOf(args: Arguments): Risk {
 const mayEnd = /\b(COMMIT|END|PREPARE|ABORT|ROLLBACK)\b(?<=(^|;|\*\/|--[^\r\n]*[\r\n])\s*\1)/i;
 const commit = /^(COMMIT|END|PREPARE\s+TRANSACTION)\b(?!\s*(AS|\())/i;
 const fullRollback = /^(ROLLBACK|ABORT)\b(?!.*\bTO\b)/is;
-/** A line comment, the start of a block comment, or one of '…', "…", E'…' and $tag$…$tag$. */
+/** A line comment, '…', "…" or $tag$…$tag$, or the start of a block comment or of E'…'. */
 const notCode =
-  /--[^\r\n]*|\/\*|'[^']*'?|"[^"]*"?|(?<![\w$\x80-\uffff])(?:[eE]'(?:[^'\\]+|\\.|'\s*')*'?|(\$[\w\x80-\uffff]*\$).*?(?:\1|$))/gs;
+  /--[^\r\n]*|\/\*|'[^']*'?|"[^"]*"?|(?<![\w$\x80-\uffff])(?:[eE]'|(\$[\w\x80-\uffff]*\$).*?(?:\1|$))/gs;
 
 /** Leaves out comments, which nest, quoted text and function bodies (§4.1 of PostgreSQL's manual). */
 function codeOf(text: string): string {
-  for (let code = "", at = 0, depth = 0; ; ) {
-    const pattern = depth > 0 ? /\/\*|\*\//g : notCode;
+  for (let code = "", at = 0, depth = 0, pattern = notCode; ; ) {
     pattern.lastIndex = at;
     const found = pattern.exec(text);
-    if (depth === 0) code += `${text.slice(at, found?.index)} `;
+    if (pattern === notCode) code += `${text.slice(at, found?.index)} `;
     if (found === null) return code.replaceAll(/\bBEGIN\s+ATOMIC\b(.*?;)??\s*END\b/gis, "");
-    depth += Number(found[0] === "/*") - Number(found[0] === "*/");
+
+    const [token] = found;
     at = pattern.lastIndex;
+    depth += Number(token === "/*") - Number(token === "*/");
+    if (depth > 0) pattern = /\/\*|\*\//g;
+    // One pattern for a whole literal would overflow the stack on millions of escapes.
+    else if (/^e'/i.test(token)) pattern = /\\.|'\s*'|'/gs;
+    else if (token === "*/" || token === "'") pattern = notCode;
   }
 }

@@ -1,0 +1,25 @@
+import { expect, test } from "vitest";
+import { riskOf } from "../../../openapi/postgres/query-arguments.ts";
+
+test.each([
+  ["DO $body$ BEGIN COMMIT; END $body$", "none"],
+  ["SELECT E'', '; END'", "none"],
+  ["SELECT 'unterminated; COMMIT", "none"],
+  ["SELECT $$unterminated; COMMIT", "none"],
+  ["PREPARE mine AS SELECT 1 AS rollback; SELECT", "none"],
+  ["SELECT 'C:\\'", "none"],
+  ["SELECT 'C:\\', '; END'", "unknown"],
+  [" ; /* a /* b */ c */ commit ; -- done", "commit"],
+  ["PREPARE/**/ TRANSACTION 'mine'", "commit"],
+  ["ROLLBACK\nWORK TO s; SELECT", "rollback"],
+  ["SELECT; abort;", "rollback"],
+  ["ROLLBACK /* TO s */; SELECT", "escape"],
+  ["SELECT E'\\\\'; END", "escape"],
+])("the risk of %j is %s", (text, risk) => {
+  for (const statement of [text, { text }, { cursor: { text } }])
+    expect(riskOf([statement])).toBe(risk);
+});
+
+test("a literal may have millions of escapes", () => {
+  expect(riskOf([`SELECT E'${"a\\n".repeat(6_000_000)}; END'`])).toBe("none");
+});
