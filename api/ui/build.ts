@@ -76,10 +76,15 @@ function replacing(file: string, functions: Readonly<Record<string, string>>): P
 
 const nothing = "() => undefined";
 
-/** The console only inspects and breaks locks, sends no patches, and has no hooks or validators. */
+/**
+ * The console only inspects and breaks locks, sends no patches, adds to no counters, and has no hooks,
+ * validators or tracing.
+ */
 const withoutUnusedCalls = [
   replacing("locks/locks.ts", { createLockClient: "createLockAdmin" }),
   replacing("config/update.ts", { createPatch: nothing }),
+  replacing("config/keys.ts", { createAdd: nothing }),
+  replacing("environment.ts", { activeTraceparent: nothing }),
   replacing("config/schema.ts", { checkValue: nothing }),
   replacing("connection/transport.ts", { withHooks: "(call) => call" }),
 ];
