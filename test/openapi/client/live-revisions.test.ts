@@ -39,9 +39,9 @@ test("cached values do not count", async () => {
   const { config } = connect();
   const { modRevision } = await must(config.put("cached/a", 1));
   const write = vi.fn();
-  const cache = { write, read: () => write.mock.lastCall?.[0] };
+  const cache = { write, read: () => write.mock.lastCall?.[0] ?? null };
   config.live("cached/", { cache });
-  await expect.poll(cache.read).toBeDefined();
+  await expect.poll(cache.read).not.toBeNull();
 
   const { client, finish } = startSocketNodes({ a: { isDown: true, cause: "down" } });
   const live = client.config.live("cached/", { cache });
