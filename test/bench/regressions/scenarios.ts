@@ -87,7 +87,7 @@ const killedClient: Scenario = {
 
 /**
  * A client with the default timeouts loses its connections to a healthy endpoint, and its other
- * endpoint is silent. Its duration is the time from then until its calls have ended.
+ * endpoint is silent.
  */
 const silentEndpoint: Scenario = {
   name: "silent-endpoint",
@@ -97,22 +97,23 @@ const silentEndpoint: Scenario = {
     using first = await startRelay(at(site.cluster.urls, 0));
     using second = await startRelay(at(site.cluster.urls, 1));
     const endpoints = [first.url, second.url];
-    // A watch or a renewal would find the silent endpoint for the calls.
-    const calls = { operation: "update", names: 400, perSecond: 10, ttlMs: 60_000 } as const;
+    // The second call comes just after the break. No watch or renewal finds the silence before it.
+    const calls = {
+      operation: "update",
+      names: 2,
+      calls: 2,
+      perSecond: 0.2,
+      ttlMs: 60_000,
+    } as const;
     using program = new Program(site, { ...calls, endpoints });
     await program.untilCalling();
-    await delay(5_000);
+    await delay(4_700);
 
     const [used, other] = first.clients.size > 0 ? [first, second] : [second, first];
     if (other.clients.size > 0) throw new Error("the client has used both endpoints");
     other.silence();
     for (const client of used.clients) client.destroy();
-    const brokenMs = performance.now();
-    await delay(1_000);
-    program.stopCalling();
-    const figures = await program.figures(12);
-    const seconds = (performance.now() - brokenMs) / 1_000 - (figures.exitSeconds ?? 0);
-    return { ...figures, seconds };
+    return await program.figures(12);
   },
 };
 
