@@ -18,6 +18,7 @@ export function parseIni(text: string, warn: Warn): Fields {
     const where = `line ${index + 1}`;
     const indent = whole.length - whole.trimStart().length;
     const title = /^\[([^\]]+)\]\s*(?:[;#].*)?$/.exec(line)?.[1]?.trim();
+    const bareName = /^(\w[\w.-]*)(?:\s+[;#].*)?$/.exec(line)?.[1];
     if (last !== undefined && indent > last.indent) {
       if (title !== undefined || /[=:]/.test(line)) {
         warn(`has an indented ${where}, which was read as part of the value of ${last.name}`);
@@ -31,6 +32,15 @@ export function parseIni(text: string, warn: Warn): Fields {
         throw new FormatError(`uses ${title} for both a value and a section in ${where}`);
       root.set(title, known);
       [section, last] = [known, undefined];
+    } else if (bareName !== undefined) {
+      if ((section.get(bareName) ?? "true") !== "true")
+        throw new FormatError(`repeats ${bareName} in ${where}`);
+      warn(`has ${bareName} without a value in ${where}, which was read as "true"`);
+      section.set(bareName, "true");
+      last = undefined;
+    } else if (/^!include(?:dir)?\s/.test(line)) {
+      warn(`includes other files in ${where}, which were not read`);
+      last = undefined;
     } else {
       const at = line.search(/[=:]/);
       if (at < 1 || line.startsWith("["))

@@ -82,7 +82,8 @@ function syntaxOf(path: string, text: string): Syntax {
   if (!isJsonName && !isYamlName && /^\.env|\.env(?:\.|$)/.test(name)) return "env";
   const firstLine = /^[ \t]*([^\s#;].*)/m.exec(text)?.[1] ?? "";
   const isSection = /^\[[A-Za-z_][^,\]]*\]/.test(firstLine);
-  if (isSection && /^(?:cfg|cnf|conf)$/.test(extension)) return "ini";
+  const isInclude = /^!include(?:dir)?\s/.test(firstLine);
+  if ((isSection || isInclude) && /^(?:cfg|cnf|conf)$/.test(extension)) return "ini";
   if (!isJsonName && !isYamlName && (isSection || /^(?:export +)?[\w.-]+ *=/.test(firstLine))) {
     throw new FormatError(
       `has no file extension that tells its format. Pass --format with one of: ${syntaxes.join(", ")}`,

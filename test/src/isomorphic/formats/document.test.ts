@@ -142,6 +142,18 @@ test.each([
   ["a.yml", "a: [1_000, 0b11]", { a: ["1_000", "0b11"] }, ["1_000 in line 1", "0b11 in line 1"]],
   ["a.yml", "on: 'off'\nb: !!str no\nc: nope", { on: "off", b: "no", c: "nope" }, []],
   ["a.ini", "a = 1\n\n  2\n; c\n  3\n\nb = 4\n  5", { a: "1\n\n2\n3", b: "4\n5" }, []],
+  [
+    "my.cnf",
+    "[mysqld]\nport=1\nskip-name-resolve # see: DNS\n  quick\nquick",
+    { mysqld: { port: "1", "skip-name-resolve": "true", quick: "true" } },
+    ["skip-name-resolve without a value in line 3", "line 4", "line 5"],
+  ],
+  [
+    "my.cnf",
+    "!includedir /etc/d/\n[a]\nb=1\n!include /etc/c.cnf\n  c=2",
+    { a: { b: "1", c: "2" } },
+    ["other files in line 1", "other files in line 4"],
+  ],
   ["a.ini", "a =\n  [1, 2]\nb = 3", { a: "\n[1, 2]", b: "3" }, ["indented line 2"]],
   [
     "a.ini",
@@ -205,6 +217,8 @@ test.each([
   ["a.toml", "a = inf", "cannot be represented in JSON"],
   ["a.toml", "a = 1\nb =", "(line 2)"],
   ["a.ini", "[a]\nb=1\nb=2", "repeats b in line 3"],
+  ["a.ini", "[a]\nb=1\nb", "repeats b in line 3"],
+  ["a.ini", "[a]\nport 3306", "invalid line 2"],
   ["a.properties", "a=C:\\users", "invalid \\u escape"],
   ["a.properties", "a=1\n#---\na=2", "several documents"],
   ["a.properties", "<<<<<<< HEAD\na=1\n=======\na=2\n>>>>>>> b\n", "merge conflict"],
