@@ -530,7 +530,11 @@ export class PeerServer {
   }
 
   /** The response reveals nothing about this node. */
-  #rejectUnauthenticated(call: Pick<Call, "request" | "response">, rejection: Rejection): void {
+  #rejectUnauthenticated(call: Pick<Call, "request" | "response">, cause: Rejection): void {
+    // Advice for the operator of a node would mislead a client that has the wrong port.
+    const isPeerRoute = call.request.url?.includes("/raft/") === true;
+    const detail = "this is a node's peer port; use its API port, which is 7001 by default";
+    const rejection = isPeerRoute ? cause : { ...cause, detail };
     this.#end(call, rejection, {
       headers: { "content-type": problemType },
       body: problemOf(rejection),

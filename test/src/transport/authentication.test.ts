@@ -189,6 +189,16 @@ describe("the peer port", () => {
     }
   });
 
+  test.each([
+    ["/v1/config/app/theme", {}, 401],
+    ["/ui", { "sec-fetch-mode": "navigate" }, 403],
+  ])("sends a client that requests %s to the API port", async (path, headers, status) => {
+    const node = await open("n2");
+    const refused = await bareRequest(node.address.peerUrl, { method: "GET", path, headers });
+    expect(refused).toMatchObject({ status, body: expect.stringContaining("use its API port") });
+    expect((await bareRequest(node.address.peerUrl, call)).body).toContain("same peer secret");
+  });
+
   test("of a node without a secret accepts no requests, and says what to set", async () => {
     const node = await open("n2", { access: { kind: "closed" } });
     const refused = await bareRequest(node.address.peerUrl, call);
