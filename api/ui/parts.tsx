@@ -126,12 +126,7 @@ export function Confirm(props: {
     return () => {
       sizes.disconnect();
       // The browser restores the focus when a dialog is closed, but not when it is removed.
-      setTimeout(
-        () =>
-          document.activeElement === document.body &&
-          opener instanceof HTMLElement &&
-          opener.focus(),
-      );
+      restoreFocus(opener);
     };
   }, []);
   return (
@@ -181,4 +176,15 @@ export function Confirm(props: {
 
 function overflows({ scrollHeight, clientHeight }: Element): boolean {
   return scrollHeight > clientHeight;
+}
+
+/**
+ * Call it when a form is removed. Unless something else has taken the focus, it goes to `opener`,
+ * or to the view if that is gone too.
+ */
+export function restoreFocus(opener?: Element | null): void {
+  setTimeout(() => {
+    for (const next of [opener, document.getElementById("main")])
+      if (document.activeElement === document.body) (next as HTMLElement | null)?.focus();
+  });
 }

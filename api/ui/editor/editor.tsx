@@ -3,7 +3,7 @@
  * common base, and writes nothing until the user chooses.
  */
 
-import { useMemo, useState } from "preact/hooks";
+import { useEffect, useMemo, useState } from "preact/hooks";
 import { isJson as isJsonType } from "../../../openapi/client/config/value.ts";
 import type { ConfigItem } from "../../../openapi/client/index.ts";
 import { jsonAsWritten } from "../../../src/base/exact-json.ts";
@@ -26,7 +26,7 @@ import { client } from "../cluster.ts";
 import { Busy, useBusy } from "../design/labels.tsx";
 import { isJson } from "../json-text.ts";
 import { notFound, readStored, type Stored } from "../keys/stored.ts";
-import { Problem } from "../parts.tsx";
+import { Problem, restoreFocus } from "../parts.tsx";
 import { useUnsaved } from "../routing.ts";
 import { bodyOf, converted, type Input, inputOf, type Notation } from "./input.ts";
 import { useViolation } from "./use-violation.ts";
@@ -82,6 +82,11 @@ export function Editor(props: {
   const isReady = read.ok && name !== "" && conflict === undefined;
   const isEdited = input.text !== initial.input.text || comment !== initial.comment;
   useUnsaved(isEdited);
+  useEffect(() => {
+    // The Edit button returns with the render that removes the editor.
+    const editButton = () => (isNew ? null : document.querySelector("article > header button"));
+    return () => queueMicrotask(() => restoreFocus(editButton()));
+  }, []);
 
   const change = useMemo((): Change => {
     const before = base && {

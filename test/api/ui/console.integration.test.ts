@@ -217,6 +217,29 @@ describe.skipIf(!hasBrowser)("the console", () => {
     await expect.poll(() => site.get("edit/notes")).toBe("a: !Ref 1\r\nb: 2\r\nc: []");
   });
 
+  test("keeps the keyboard's focus after an edit, a draft and a new key are saved", async () => {
+    await site.put("focus/size", "1");
+    const page = await site.open("ann", "config/focus/size");
+    for (const [index, action] of ["Save", "Cancel", "Add to draft"].entries()) {
+      await button(page, "Edit").press("Enter");
+      await value(page).fill(String(index + 2));
+      await button(page, action).press("Enter");
+      await button(page, "Edit").and(page.locator(":focus")).waitFor();
+    }
+
+    await button(page, "Review draft").press("Enter");
+    await confirm(page, "Save");
+    await page.locator("main:focus").waitFor();
+
+    await page.getByRole("link", { name: "focus/", exact: true }).click();
+    await button(page, "New key").press("Enter");
+    await page.getByLabel("Key", { exact: true }).fill("focus/new");
+    await value(page).fill("1");
+    await button(page, "Save").press("Enter");
+    await page.getByTestId("value").waitFor();
+    await page.locator("main:focus-within").waitFor();
+  });
+
   test("imports files after a preview, and imports its own export into another folder", async () => {
     const page = await site.open("ann", "config/from/");
     const preview = async (name: string, text: string) => {
