@@ -21,9 +21,11 @@ const member = { id: "verify", peerUrl: "http://127.0.0.1:1", apiUrl: "http://12
 export async function verifyByRestoring(
   snapshot: CheckedSnapshot,
   parent: string,
+  onCreated?: (directory: string) => void,
 ): Promise<ReadonlyMap<TableName, number>> {
   const directory = await mkdtemp(join(parent, "keyhold-verify-"));
   try {
+    onCreated?.(directory);
     const wallTimeMs = Date.now();
     const revision = firstRevision({ known: snapshot.head.revision, wallTimeMs });
     const plan = {

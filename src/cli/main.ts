@@ -8,6 +8,7 @@ import { setupGroup, subcommands } from "./subcommands.ts";
 import { exitCodes } from "./terminal/exit-codes.ts";
 import { rejectUnsupportedDashes } from "./terminal/file-arguments.ts";
 import { fail, supportsColor } from "./terminal/messages.ts";
+import { fittedHelp } from "./terminal/output.ts";
 import { forTerminal } from "./terminal/text.ts";
 
 process.stdout.on("error", exitOnOutputError);
@@ -25,6 +26,7 @@ async function program(args: readonly string[]): Promise<Command> {
     .showSuggestionAfterError()
     .showHelpAfterError("(run with --help for usage)")
     .configureOutput({
+      writeOut: (text) => process.stdout.write(fittedHelp(text)),
       outputError: (text, write) => write(forTerminal(withoutCredentials(text))),
       getOutHasColors: () => supportsColor(process.stdout),
       getErrHasColors: () => supportsColor(process.stderr),

@@ -14,6 +14,7 @@ import { sayIfOnLease } from "../cluster/notices.ts";
 import type { Session } from "../cluster/session.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { confirm, fail, failWith, say } from "../terminal/messages.ts";
+import { sayBlocks } from "../terminal/output.ts";
 import { commandLine, printable } from "../terminal/text.ts";
 import { amendmentLines, linesOf, mergeConflictLines, nextSteps } from "./display.ts";
 import { type FoundRecord, findPending } from "./record.ts";
@@ -58,7 +59,11 @@ export async function decide(
   if (reviewed && !isCurrent(record)) return showWhatChanged(session, record, reviewed);
   const merge = action === "refresh" ? mergeOf(record) : undefined;
   if (flags.merge && merge?.conflicts.length) {
-    sayAll([...mergeConflictLines(merge, await maskingOf(session)), ...nextSteps(record), ""]);
+    await sayBlocks([
+      ...mergeConflictLines(merge, await maskingOf(session)),
+      ...nextSteps(record),
+      "",
+    ]);
     return fail("conflict", `change request ${id}: nothing was merged, because of these conflicts`);
   }
   const done = await (flags.merge && merge
@@ -124,7 +129,7 @@ async function reviewOnTerminal(
   if (typeof record === "string") return record;
   const merge = action === "refresh" ? mergeOf(record) : undefined;
   const shown = session.flags.merge && merge ? merge.request : record;
-  sayAll([...linesOf(shown, await maskingOf(session)), ""]);
+  await sayBlocks([...linesOf(shown, await maskingOf(session)), ""]);
   if (merge?.differs && !session.flags.merge) say("To keep the later changes, add --merge.");
   const seen = movedKeys(record);
   const question =
@@ -148,7 +153,7 @@ async function showWhatChanged(
     ...amendmentLines(record, earlier, show),
     "",
   ];
-  sayAll([
+  await sayBlocks([
     ...(earlier.length > 0 ? amendment : []),
     ...linesOf(record, show),
     ...nextSteps(record),
@@ -185,9 +190,4 @@ async function stagedAt(
 /** These lines are for a person in every output format, so they are always masked. */
 function maskingOf(session: Session<DecideFlags>) {
   return maskingFor({ ...session, format: "table" });
-}
-
-/** Prints in chunks, because a long diff would exceed the limit on a function's arguments. */
-function sayAll(lines: readonly string[]): void {
-  for (let i = 0; i < lines.length; i += 1_000) say(...lines.slice(i, i + 1_000));
 }

@@ -9,7 +9,8 @@ import { type Merge, mergeOf } from "../../isomorphic/changes/merge.ts";
 import { textInBytes } from "../../isomorphic/formats/text.ts";
 import { stagedRoot } from "../../machine/rule-keys.ts";
 import type { ShowValue } from "../cluster/masking.ts";
-import { fieldLines } from "../documents/conflicts.ts";
+import { fieldTable } from "../documents/conflicts.ts";
+import type { Block } from "../terminal/output.ts";
 import { commandLine } from "../terminal/text.ts";
 import type { FoundRecord, RecordedChange, RecordedVersion } from "./record.ts";
 import { rolloutLines } from "./rollout-lines.ts";
@@ -24,10 +25,10 @@ const absences = {
 } as const;
 
 /** The request's steps, and everything that its approval does or did. */
-export function linesOf(record: FoundRecord, show: ShowValue): readonly string[] {
+export function linesOf(record: FoundRecord, show: ShowValue): readonly Block[] {
   const { id, state, proposer, createdAt, steps, decidedBy, reason, changes } = record;
   const isOutOfDate = state === "pending" && movedKeys(record).length > 0;
-  const lines = [
+  const lines: Block[] = [
     `Change request ${id}, by ${nameOf(proposer)} at ${createdAt}`,
     `State: ${state}${isOutOfDate ? ", out of date" : ""}${decidedBy ? ` by ${decidedBy}` : ""}`,
     ...(reason ? [`Reason: ${reason}`] : []),
@@ -48,11 +49,11 @@ export function linesOf(record: FoundRecord, show: ShowValue): readonly string[]
 }
 
 /** A table for each key in which the request and a later change conflict. */
-export function mergeConflictLines({ conflicts }: Merge, show: ShowValue): readonly string[] {
+export function mergeConflictLines({ conflicts }: Merge, show: ShowValue): readonly Block[] {
   return conflicts.flatMap(({ key, fields }) => [
     "",
     `The request (YOURS) conflicts with the later change of ${key} (THEIRS):`,
-    ...fieldLines(stagedRoot + key, fields, show),
+    fieldTable(stagedRoot + key, fields, show),
   ]);
 }
 

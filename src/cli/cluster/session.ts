@@ -3,7 +3,7 @@ import { type KeyholdClient, pagesOf, type Result } from "../../../openapi/clien
 import { memberName } from "../../base/member-name.ts";
 import { type Exit, exitCodes } from "../terminal/exit-codes.ts";
 import { timeOption } from "../terminal/flag-values.ts";
-import { fail, failWith } from "../terminal/messages.ts";
+import { endEchoedLine, fail, failWith } from "../terminal/messages.ts";
 import { type Format, formats, print, type Report } from "../terminal/output.ts";
 import { retryNotices } from "../terminal/retry-notices.ts";
 import { clientFor, whyCannotPropose } from "./approval.ts";
@@ -93,7 +93,11 @@ export function setExit(exit: Exit | number): void {
 /** Returns a signal that aborts on the first SIGINT or SIGTERM. */
 export function interruptSignal(): AbortSignal {
   const controller = new AbortController();
-  for (const name of ["SIGINT", "SIGTERM"] as const) process.once(name, () => controller.abort());
+  for (const name of ["SIGINT", "SIGTERM"] as const)
+    process.once(name, () => {
+      endEchoedLine(name);
+      controller.abort();
+    });
   return controller.signal;
 }
 

@@ -60,7 +60,7 @@ export function defineApply(command: Command): void {
         // Conflicts are shown as a table in every format.
         const shownAs = planned.plan.conflicts.length > 0 ? "table" : format;
         const show = await maskingFor({ client, flags, format: shownAs });
-        const rejected = rejectConflicts(planned.plan, show);
+        const rejected = await rejectConflicts(planned.plan, show);
         if (rejected !== undefined) return rejected;
         const { kept } = planned.plan;
         const report = reportOf(

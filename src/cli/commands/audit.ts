@@ -13,11 +13,20 @@ import type { Exit } from "../terminal/exit-codes.ts";
 import { integer } from "../terminal/flag-values.ts";
 import { examples, failWith, say } from "../terminal/messages.ts";
 import { writeData } from "../terminal/output.ts";
+import { column } from "../terminal/table.ts";
 
 type Flags = Pick<AuditOptions, "principal" | "action" | "after"> & { readonly follow?: true };
 
 const followMs = 1_000;
-const headers = ["NUMBER", "TIME", "PRINCIPAL", "ACTION", "TARGET", "DETAILS", "ADDRESS"];
+const headers = [
+  "NUMBER",
+  "TIME",
+  "PRINCIPAL",
+  "ACTION",
+  column.whole("TARGET", "below"),
+  column.wrapped("DETAILS", "below"),
+  column.whole("ADDRESS", "below"),
+];
 
 export function defineAudit(command: Command): void {
   withClusterFlags(command, "table")

@@ -4,6 +4,7 @@ import { onCluster, rejectNames, withClusterFlags } from "../cluster/session.ts"
 import { revision, urls } from "../terminal/flag-values.ts";
 import { examples, failWith } from "../terminal/messages.ts";
 import type { Report } from "../terminal/output.ts";
+import { column } from "../terminal/table.ts";
 
 type Force = { readonly force?: true };
 
@@ -123,7 +124,7 @@ function reportOf(members: ClusterStatus["members"]): Report {
     items: members,
     raw: members.map(({ id }) => id).join("\n"),
     human: {
-      headers: ["NODE", "KIND", "API", "PEERS"],
+      headers: ["NODE", "KIND", "API", column.whole("PEERS", "below")],
       rows: members.map(({ id, kind, apiUrl, peerUrl }) => [id, kind, apiUrl, peerUrl]),
     },
   };

@@ -15,6 +15,7 @@ import type { Exit } from "../terminal/exit-codes.ts";
 import { urls } from "../terminal/flag-values.ts";
 import { examples, fail, say } from "../terminal/messages.ts";
 import { type Format, formats, print } from "../terminal/output.ts";
+import { column } from "../terminal/table.ts";
 
 export function defineContext(command: Command): void {
   command
@@ -43,7 +44,7 @@ export function defineContext(command: Command): void {
           items,
           raw: items.map(({ name }) => name).join("\n"),
           human: {
-            headers: ["", "CONTEXT", "ENDPOINTS"],
+            headers: ["", "CONTEXT", column.whole("ENDPOINTS", "below")],
             rows: items.map((item) => [
               item.current ? "*" : "",
               item.name,

@@ -7,7 +7,9 @@ import type { Exit } from "../terminal/exit-codes.ts";
 import { duration, integer, timeOption } from "../terminal/flag-values.ts";
 import { examples, fail, failWith, say } from "../terminal/messages.ts";
 import type { Report } from "../terminal/output.ts";
+import { formatList } from "../terminal/output.ts";
 import { noticeWatchStatus } from "../terminal/retry-notices.ts";
+import { column } from "../terminal/table.ts";
 import { commandLine, formatDuration, shellWord } from "../terminal/text.ts";
 
 type RunFlags = { readonly ttl: number; readonly value?: string };
@@ -155,7 +157,7 @@ export function defineGroup(command: Command): void {
         const items = read.value;
         if (items.length === 0) say(`${group} has no members.`);
         const human = {
-          headers: ["MEMBER", "VALUE", "FENCE"],
+          headers: ["MEMBER", column.shortened("VALUE"), "FENCE"],
           rows: items.map(({ member, about, fence }) => [member, about, fence]),
         };
         await print({
@@ -227,10 +229,19 @@ export function defineLease(command: Command): void {
           items,
           raw: items.map(({ leaseId }) => leaseId).join("\n"),
           human: {
-            headers: ["LEASE", "OWNER", "EXPIRES IN", "TTL", "ATTACHED"],
+            headers: [
+              "LEASE",
+              column.shortened("OWNER"),
+              "EXPIRES IN",
+              column.whole("TTL", "omit"),
+              column.wrapped("ATTACHED"),
+            ],
             rows: items.map(({ leaseId, owner, remainingMs, ttlMs, holdings }) => [
               ...[leaseId, owner, formatDuration(remainingMs), formatDuration(ttlMs)],
-              holdings.map((holding) => Object.values(holding).join(" ")).join(", "),
+              formatList(
+                holdings.map((holding) => Object.values(holding).join(" ")),
+                200,
+              ),
             ]),
           },
         });

@@ -49,8 +49,16 @@ export function defineDev(command: Command): void {
     )
     .action(async ({ one, tls, auth, nodes, ...flags }: Flags) => {
       const { runDev } = await import("../dev/cluster.ts");
+      const isAutomatic =
+        process.stdout.isTTY === true && command.getOptionValueSource("logLevel") === "default";
+      // `make run` passes no flag, so its users set the level in the environment.
+      const inherited = options.logLevel.choices.find(
+        (level) => isAutomatic && level === process.env[options.logLevel.env],
+      );
       process.exitCode = await runDev({
         ...flags,
+        logLevel: inherited ?? flags.logLevel,
+        isQuietStart: isAutomatic && inherited === undefined,
         isTls: tls === true,
         auth: auth === true,
         nodes: one === true ? 1 : nodes,

@@ -18,7 +18,8 @@ import { sharedLocationFindings } from "../doctor/shared-location.ts";
 import { type S3Flags, withS3Flags } from "../snapshot/flags.ts";
 import { type Exit, exitOf } from "../terminal/exit-codes.ts";
 import { examples, fail, failWith, say } from "../terminal/messages.ts";
-import { writeLines } from "../terminal/output.ts";
+import { paragraph, writeLines } from "../terminal/output.ts";
+import { column, type Table } from "../terminal/table.ts";
 import { commandLine } from "../terminal/text.ts";
 
 type Flags = S3Flags & {
@@ -35,6 +36,11 @@ exit code. In JSON, it has the level "ok" and "isNote".
 
 If nodes are missing or belong to different stores, it also prints what is left, the one procedure that applies, what
 that loses, and its commands. In JSON, this is the field "procedure" of the last finding. It changes nothing itself.`;
+
+const settingsNote = [
+  "Each command needs its node's settings in the environment. For systemd and Docker, see",
+  "docs/operations/deployment.md#run-a-procedure, and for Helm, docs/operations/kubernetes.md#recover",
+];
 
 export function defineDoctor(command: Command): void {
   withClusterFlags(command, "table")
@@ -147,6 +153,22 @@ function adviceFinding(procedure: Advice, level: Finding["level"]): AdviceFindin
   return { level, what: `procedure: ${title}`, help: `it loses ${loses}; see ${page}`, procedure };
 }
 
+/** A pipe gets the advice beside its finding, and a terminal below it. */
+function tableOf(findings: readonly Finding[]): Table {
+  const rows = findings.map(
+    (one) => [one.isNote ? "note" : one.level, one.what, needsAction(one) ? one.help : ""] as const,
+  );
+  if (!process.stdout.isTTY)
+    return { headers: ["", "FINDING", "ACTION"], cellMax: Number.POSITIVE_INFINITY, rows };
+  return {
+    headers: [column.state("LEVEL"), column.wrapped("FINDING")],
+    rows: rows.flatMap(([level, what, help]) => [
+      [level, what],
+      ...(help === "" ? [] : [["", `Action: ${help}`]]),
+    ]),
+  };
+}
+
 async function report(
   { print, format }: Session<Flags>,
   findings: readonly Finding[],
@@ -157,34 +179,24 @@ async function report(
     data: all,
     items: all,
     raw: all.map(({ what }) => what).join("\n"),
-    human: {
-      headers: ["", "FINDING", "ACTION"],
-      cellMax: Number.POSITIVE_INFINITY,
-      rows: findings.map((one) => [
-        one.isNote ? "note" : one.level,
-        one.what,
-        needsAction(one) ? one.help : "",
-      ]),
-    },
+    human: tableOf(findings),
   });
   if (format !== "table" || advice === undefined) return;
 
   const { left, title, loses, steps, notes, page } = advice.procedure;
+  const indented = (text: string) => paragraph(text, "  ");
   writeLines(["", "What is left"], "bold");
-  writeLines(left.map((line) => `  ${line}`));
+  writeLines(left.flatMap(indented));
   writeLines(["", `Procedure: ${title}`], "bold");
   writeLines([
-    `  It loses ${loses}.`,
+    ...indented(`It loses ${loses}.`),
     ...steps.flatMap(({ text, command }, index) => [
-      `  ${index + 1}. ${text}`,
+      ...paragraph(text, `  ${index + 1}. `),
       ...(command === undefined ? [] : [`       ${command}`]),
     ]),
-    ...notes.map((note) => `  ${note}`),
+    ...notes.flatMap(indented),
     ...(steps.some(({ command }) => command !== undefined)
-      ? [
-          "  Each command needs its node's settings in the environment. For systemd and Docker, see",
-          "  docs/operations/deployment.md#run-a-procedure, and for Helm, docs/operations/kubernetes.md#recover",
-        ]
+      ? (process.stdout.isTTY ? [settingsNote.join(" ")] : settingsNote).flatMap(indented)
       : []),
     `  See ${page}`,
   ]);

@@ -11,11 +11,12 @@ import { withApprovalFlags } from "../cluster/approval.ts";
 import { maskingFor } from "../cluster/masking.ts";
 import { sayKeptLeases } from "../cluster/notices.ts";
 import { onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
-import { conflictLines } from "../documents/conflicts.ts";
+import { conflictTable } from "../documents/conflicts.ts";
 import { type ProposeFlags, propose } from "../documents/propose.ts";
 import { forSending, typedFile } from "../documents/values.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { examples, fail, failWith, say } from "../terminal/messages.ts";
+import { sayBlocks } from "../terminal/output.ts";
 import { commandLine } from "../terminal/text.ts";
 
 export function defineEdit(command: Command): void {
@@ -127,7 +128,8 @@ async function write(
     );
   const current = theirs.ok ? theirs.value : undefined;
   const versions = { base: base?.value, theirs: current?.value, yours: typed.value.value };
-  say(...conflictLines(key, versions, await maskingFor({ client, flags, format: "table" })));
+  const show = await maskingFor({ client, flags, format: "table" });
+  await sayBlocks([conflictTable(key, versions, show)]);
   const condition =
     current === undefined ? ["--create"] : ["--if-revision", String(current.modRevision)];
   return fail(

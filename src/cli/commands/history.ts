@@ -16,6 +16,7 @@ import { propose } from "../documents/propose.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { type Moment, moment, revision } from "../terminal/flag-values.ts";
 import { confirm, examples, fail, failWith, say } from "../terminal/messages.ts";
+import { column } from "../terminal/table.ts";
 import { plural, truncateLine } from "../terminal/text.ts";
 
 type HistoryFlags = {
@@ -34,6 +35,7 @@ type HistoryFlags = {
 type Deletion = Extract<ConfigChange, { readonly kind: "configDeleted" }>;
 
 const displayLengthMax = 60;
+const differenceLengthMax = 200;
 /** The most changes that the history of a prefix shows. */
 const changesMax = 10_000;
 
@@ -145,7 +147,14 @@ export function defineHistory(command: Command): void {
           ];
         });
         const human = {
-          headers: ["REVISION", "VALUE", "UPDATED", "AUTHOR", "COMMENT", "END REVISION"],
+          headers: [
+            "REVISION",
+            column.shortened("VALUE"),
+            "UPDATED",
+            column.shortened("AUTHOR", "below"),
+            column.shortened("COMMENT", "below"),
+            column.whole("END REVISION", "omit"),
+          ],
           rows,
         };
         const versions = items.filter(isWanted);
@@ -258,7 +267,17 @@ async function showPrefix(session: Session<HistoryFlags>, prefix: string): Promi
     item.at,
     ...bylineOf(item),
   ]);
-  const human = { headers: ["REVISION", "KEY", "VALUE", "UPDATED", "AUTHOR", "COMMENT"], rows };
+  const human = {
+    headers: [
+      "REVISION",
+      "KEY",
+      column.shortened("VALUE"),
+      column.whole("UPDATED", "below"),
+      column.shortened("AUTHOR", "below"),
+      column.shortened("COMMENT", "below"),
+    ],
+    rows,
+  };
   await print({ data: items, items, raw: items.map((item) => item.revision).join("\n"), human });
   return "ok";
 }
@@ -296,13 +315,16 @@ async function showDiff(
   const show = await maskingFor(session);
   const rows = changes.map(({ path, before, value }) => [
     path === "" ? "(all)" : path,
-    show(key, before),
-    show(key, value),
+    truncateLine(show(key, before), differenceLengthMax),
+    truncateLine(show(key, value), differenceLengthMax),
   ]);
   const human =
     rows.length === 0
       ? `${key} is unchanged since revision ${from}`
-      : { headers: ["PATH", "BEFORE", "NOW"], rows };
+      : {
+          headers: ["PATH", column.wrapped("BEFORE", "below"), column.wrapped("NOW", "below")],
+          rows,
+        };
   await print({
     data: diff.value,
     items: changes,

@@ -11,6 +11,7 @@ import { allItems, onCluster, withClusterFlags } from "../cluster/session.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { integer, lifetime } from "../terminal/flag-values.ts";
 import { examples, fail, failWith, say } from "../terminal/messages.ts";
+import { column } from "../terminal/table.ts";
 import { shellWord } from "../terminal/text.ts";
 
 export function defineWhoami(command: Command): void {
@@ -86,7 +87,7 @@ export function defineRole(command: Command): void {
           items,
           raw: items.map(({ name }) => name).join("\n"),
           human: {
-            headers: ["ROLE", "PERMISSIONS"],
+            headers: ["ROLE", column.wrapped("PERMISSIONS")],
             rows: items.map(({ name, grants }) => [name, grants.map(grantText).join(" ")]),
           },
         });
@@ -158,7 +159,7 @@ export function definePrincipal(command: Command): void {
           items,
           raw: items.map(({ name }) => name).join("\n"),
           human: {
-            headers: ["PRINCIPAL", "ROLES", "LEASES"],
+            headers: ["PRINCIPAL", column.wrapped("ROLES"), "LEASES"],
             rows: items.map(({ name, roles, leases }) => [
               name,
               roles.join(" "),
@@ -247,7 +248,13 @@ export function defineToken(command: Command): void {
           items,
           raw: items.map(({ id }) => id).join("\n"),
           human: {
-            headers: ["TOKEN", "PRINCIPAL", "EXPIRES", "CREATED", "LABEL"],
+            headers: [
+              "TOKEN",
+              "PRINCIPAL",
+              column.age("EXPIRES"),
+              column.age("CREATED", "omit"),
+              column.shortened("LABEL"),
+            ],
             rows: items.map(({ id, principal, expiresAt, createdAt, label }) => [
               ...[id, principal, expiresAt ?? "never"],
               ...[createdAt, label ?? ""],

@@ -14,7 +14,9 @@ import {
 import type { Exit } from "../terminal/exit-codes.ts";
 import { duration, timeOption } from "../terminal/flag-values.ts";
 import { examples, fail, failWith, say } from "../terminal/messages.ts";
-import { columns, commandLine, formatDuration } from "../terminal/text.ts";
+import { type Block, paragraph } from "../terminal/output.ts";
+import { column } from "../terminal/table.ts";
+import { commandLine, formatDuration } from "../terminal/text.ts";
 
 const cronHelp = "cron expression with five fields, or six with seconds first";
 
@@ -162,7 +164,14 @@ async function list({ client, print }: Session<object>, prefix: string): Promise
     items,
     raw: items.map(({ name }) => name).join("\n"),
     human: {
-      headers: ["JOB", "HEALTH", "SCHEDULE", "LAST TICK", "OUTCOME", "NEXT TICK"],
+      headers: [
+        "JOB",
+        column.state("HEALTH"),
+        column.shortened("SCHEDULE", "below"),
+        column.age("LAST TICK"),
+        column.state("OUTCOME", "omit"),
+        column.age("NEXT TICK"),
+      ],
       rows: items.map(({ name, health, schedule, runs: [last] }) => [
         name,
         health,
@@ -183,7 +192,7 @@ async function show({ client, print }: Session<object>, name: string): Promise<E
   return "ok";
 }
 
-function linesOf(job: Job): readonly string[] {
+function linesOf(job: Job): readonly Block[] {
   const { name, health, healthDetail, schedule, missed, retry, legacyKey, runs } = job;
   const facts = {
     Job: name,
@@ -197,9 +206,17 @@ function linesOf(job: Job): readonly string[] {
     "Old record":
       legacyKey && `${legacyKey}; delete this key when nothing uses lock run or locks.once for it`,
   };
-  const table = columns(
-    ["TICK", "ATTEMPT", "OUTCOME", "STARTED", "TOOK", "OWNER", "ERROR"],
-    runs.map((run) => {
+  const table = {
+    headers: [
+      "TICK",
+      "ATTEMPT",
+      column.state("OUTCOME"),
+      "STARTED",
+      "TOOK",
+      column.whole("OWNER", "below"),
+      column.wrapped("ERROR", "below"),
+    ],
+    rows: runs.map((run) => {
       const tookMs = runMs(run);
       return [
         tickText(run.tick),
@@ -211,14 +228,14 @@ function linesOf(job: Job): readonly string[] {
         run.error,
       ];
     }),
-    Number.POSITIVE_INFINITY,
-  );
+    cellMax: Number.POSITIVE_INFINITY,
+  };
   return [
     ...Object.entries(facts).flatMap(([label, text]) =>
-      text === null ? [] : [`${`${label}:`.padEnd(14)}${text}`],
+      text === null ? [] : paragraph(text, `${label}:`.padEnd(14)),
     ),
     "",
-    ...(runs.length === 0 ? ["It has not run yet."] : table),
+    runs.length === 0 ? "It has not run yet." : table,
   ];
 }
 

@@ -38,6 +38,7 @@ import {
   say,
 } from "../terminal/messages.ts";
 import { rawOf } from "../terminal/output.ts";
+import { column } from "../terminal/table.ts";
 import { plural, truncateLine } from "../terminal/text.ts";
 
 type GetFlags = { readonly revision?: number; readonly stale?: true; readonly resolve?: true };
@@ -78,7 +79,7 @@ export function defineGet(command: Command): void {
           // The value includes those of the keys that it refers to.
           const shown = [key, ...Object.keys(references)].map((source) => show(source, value));
           const human = {
-            headers: ["KEY", "VALUE", "REVISION"],
+            headers: ["KEY", column.shortened("VALUE"), "REVISION"],
             rows: [[key, shown.includes(mask) ? mask : show(key, value), revision]],
           };
           await print({ data: resolved.value, raw: rawOf(value), human });
@@ -91,7 +92,14 @@ export function defineGet(command: Command): void {
           data: read.value,
           raw: format === "raw" ? await asWritten(client, read.value, options) : "",
           human: {
-            headers: ["KEY", "VALUE", "VERSION", "REVISION", "UPDATED", "COMMENT"],
+            headers: [
+              "KEY",
+              column.shortened("VALUE"),
+              "VERSION",
+              "REVISION",
+              column.whole("UPDATED", "below"),
+              column.shortened("COMMENT", "below"),
+            ],
             rows: [[key, (await masking())(key, value), version, modRevision, updatedAt, comment]],
           },
         });
@@ -459,7 +467,12 @@ export function defineLs(command: Command): void {
             items,
             raw: items.map(({ key }) => key).join("\n"),
             human: {
-              headers: ["KEY", ...(keysOnly ? [] : ["VALUE"]), "REVISION", "UPDATED"],
+              headers: [
+                "KEY",
+                ...(keysOnly ? [] : [column.shortened("VALUE")]),
+                "REVISION",
+                column.age("UPDATED", "omit"),
+              ],
               rows: items.map((item) => [
                 item.key,
                 ...value(item),

@@ -7,6 +7,7 @@ import { allItems, onCluster, withClusterFlags } from "../cluster/session.ts";
 import type { LockRunFlags } from "../programs/lock-run.ts";
 import { duration, integer, lifetime, timeOption } from "../terminal/flag-values.ts";
 import { examples, fail, failWith, say } from "../terminal/messages.ts";
+import { column } from "../terminal/table.ts";
 import { type Cell, formatDuration } from "../terminal/text.ts";
 
 /** The flags that a scheduled job cannot use, because it needs one exclusive lock. */
@@ -123,7 +124,7 @@ function defineLs(command: Command): void {
           items,
           raw: items.map(({ name }) => name).join("\n"),
           human: {
-            headers: ["LOCK", "HOLDER", "FENCE", "EXPIRES IN", "WAITING"],
+            headers: ["LOCK", column.shortened("HOLDER"), "FENCE", "EXPIRES IN", "WAITING"],
             rows: items.flatMap(rowsOf),
           },
         });
@@ -168,7 +169,13 @@ function defineShow(command: Command): void {
             held.length + waiting.length === 0
               ? `${name} is free`
               : {
-                  headers: ["", "OWNER", "LEASE", "FENCE OR TICKET", "EXPIRES IN"],
+                  headers: [
+                    column.wrapped(""),
+                    column.shortened("OWNER"),
+                    "LEASE",
+                    "FENCE OR TICKET",
+                    "EXPIRES IN",
+                  ],
                   rows: [...held, ...waiting],
                 },
         });

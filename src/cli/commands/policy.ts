@@ -8,6 +8,7 @@ import type { Exit } from "../terminal/exit-codes.ts";
 import { integer, lifetime } from "../terminal/flag-values.ts";
 import { examples, fail, failWith, say } from "../terminal/messages.ts";
 import { formatValue } from "../terminal/output.ts";
+import { column } from "../terminal/table.ts";
 import { commandLine } from "../terminal/text.ts";
 import { defineRuleCommands, prefixText } from "./rules.ts";
 
@@ -122,7 +123,7 @@ export function definePolicy(command: Command): void {
           data: items,
           items,
           raw,
-          human: { headers: ["PREFIX", "KEYS", "BYTES", "POLICY"], rows },
+          human: { headers: ["PREFIX", "KEYS", "BYTES", column.shortened("POLICY")], rows },
         });
         return "ok";
       }),

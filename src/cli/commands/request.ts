@@ -22,6 +22,8 @@ import { forSending, typedArgument } from "../documents/values.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { revision } from "../terminal/flag-values.ts";
 import { examples, fail, failWith, say } from "../terminal/messages.ts";
+import { formatList } from "../terminal/output.ts";
+import { column } from "../terminal/table.ts";
 import { truncateLine } from "../terminal/text.ts";
 
 const descriptions: Readonly<Record<Action, string>> = {
@@ -97,9 +99,21 @@ async function listPending({ client, print }: Session<ListFlags>, prefix: string
   if (items.length === 0) say("No change requests wait.");
   const rows = items.map(({ id, proposer, updatedAt, changes, outdated }) => [
     ...[id, proposer, updatedAt, changes[0]?.comment ?? null],
-    truncateLine(changes.map(({ key }) => key).join(", "), 60) + (outdated ? " (out of date)" : ""),
+    formatList(
+      changes.map(({ key }) => key),
+      60,
+    ) + (outdated ? " (out of date)" : ""),
   ]);
-  const human = { headers: ["ID", "PROPOSER", "UPDATED", "COMMENT", "KEYS"], rows };
+  const human = {
+    headers: [
+      "ID",
+      column.shortened("PROPOSER"),
+      column.age("UPDATED"),
+      column.shortened("COMMENT"),
+      column.wrapped("KEYS", "below"),
+    ],
+    rows,
+  };
   await print({ data: items, items, raw: items.map(({ id }) => id).join("\n"), human });
   return "ok";
 }
@@ -132,10 +146,19 @@ async function listRecords(
   const rows = items.map(
     ({ id, state, proposer, updatedAt, comment, keys, decidedBy, reason, outdated }) => [
       ...[id, outdated ? `${state}, out of date` : state, proposer, updatedAt, short(comment)],
-      ...[short(keys.join(", ")), decidedBy, reason],
+      ...[formatList(keys, 40), decidedBy, reason],
     ],
   );
-  const headers = ["ID", "STATE", "PROPOSER", "UPDATED", "COMMENT", "KEYS", "DECIDED BY", "REASON"];
+  const headers = [
+    "ID",
+    column.state("STATE"),
+    column.shortened("PROPOSER"),
+    column.age("UPDATED"),
+    column.shortened("COMMENT"),
+    column.wrapped("KEYS", "below"),
+    column.shortened("DECIDED BY", "below"),
+    column.shortened("REASON", "below"),
+  ];
   const raw = items.map(({ id }) => id).join("\n");
   await print({ data: items, items, raw, human: { headers, rows } });
   return "ok";

@@ -10,6 +10,7 @@ import { typedArgument } from "../documents/values.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { integer, lifetime, revision } from "../terminal/flag-values.ts";
 import { examples, fail, failWith, say } from "../terminal/messages.ts";
+import { column } from "../terminal/table.ts";
 import { commandLine, formatDuration, truncateLine } from "../terminal/text.ts";
 
 type Labels = Readonly<Record<string, string>>;
@@ -61,7 +62,15 @@ export function defineRollout(command: Command): void {
         await print({
           data: rollout,
           raw: String(rollout.percent),
-          human: { headers: ["VALUE", "PERCENT", "DURATION", "RUNNING SINCE"], rows },
+          human: {
+            headers: [
+              column.shortened("VALUE"),
+              "PERCENT",
+              "DURATION",
+              column.age("RUNNING SINCE"),
+            ],
+            rows,
+          },
         });
         return "ok";
       }),
@@ -133,7 +142,16 @@ function defineLs(command: Command): void {
           ...[key, truncateLine(show(key, value), 60), percent],
           ...[`${step + 1} of ${all.length}`, updatedAt],
         ]);
-        const human = { headers: ["KEY", "NEW VALUE", "PERCENT", "STEP", "RUNNING SINCE"], rows };
+        const human = {
+          headers: [
+            "KEY",
+            column.shortened("NEW VALUE"),
+            "PERCENT",
+            column.whole("STEP", "omit"),
+            column.age("RUNNING SINCE", "omit"),
+          ],
+          rows,
+        };
         await print({ data: items, items, raw: items.map(({ key }) => key).join("\n"), human });
         return "ok";
       }),

@@ -9,6 +9,7 @@ import { jsonTextOf } from "../documents/json-file.ts";
 import { fileLabel, readFileWithin } from "../documents/read-file.ts";
 import { examples, fail, failWith, say } from "../terminal/messages.ts";
 import { formatValue } from "../terminal/output.ts";
+import { column } from "../terminal/table.ts";
 import { defineRuleCommands, prefixText } from "./rules.ts";
 
 type SchemaFlags = { readonly force?: true; readonly comment?: string };
@@ -95,7 +96,12 @@ export function defineSchema(command: Command): void {
           updatedAt,
           comment,
         ]);
-        const headers = ["PREFIX", "SCHEMA", "UPDATED", "COMMENT"];
+        const headers = [
+          "PREFIX",
+          column.shortened("SCHEMA"),
+          column.age("UPDATED"),
+          column.shortened("COMMENT"),
+        ];
         await print({
           data: items,
           items,

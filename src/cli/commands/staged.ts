@@ -10,6 +10,7 @@ import { typedArgument } from "../documents/values.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { revision } from "../terminal/flag-values.ts";
 import { confirm, examples, fail, failWith, say } from "../terminal/messages.ts";
+import { column } from "../terminal/table.ts";
 import { commandLine } from "../terminal/text.ts";
 
 export function defineStaged(command: Command): void {
@@ -33,7 +34,16 @@ export function defineStaged(command: Command): void {
           one.comment,
           one.deletes ? "(deleted)" : show(one.key, one.value),
         ]);
-        const human = { headers: ["KEY", "REVISION", "AUTHOR", "COMMENT", "VALUE"], rows };
+        const human = {
+          headers: [
+            "KEY",
+            "REVISION",
+            column.shortened("AUTHOR", "below"),
+            column.shortened("COMMENT", "below"),
+            column.shortened("VALUE"),
+          ],
+          rows,
+        };
         await print({ data: items, items, raw: items.map(({ key }) => key).join("\n"), human });
         return "ok";
       }),

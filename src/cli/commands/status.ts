@@ -1,5 +1,6 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { Command } from "commander";
+import type { Result } from "../../base/result.ts";
 import { rivalFindings } from "../../isomorphic/doctor/backup-findings.ts";
 import {
   durabilityFindings,
@@ -21,7 +22,8 @@ import { interruptSignal, onCluster, type Session, withClusterFlags } from "../c
 import type { Exit } from "../terminal/exit-codes.ts";
 import { timeOption } from "../terminal/flag-values.ts";
 import { examples, failWith, say } from "../terminal/messages.ts";
-import { type Report, redraw } from "../terminal/output.ts";
+import { type Block, openScreen, paragraph, type Report } from "../terminal/output.ts";
+import { column, type Table } from "../terminal/table.ts";
 import { type Cell, formatBytes } from "../terminal/text.ts";
 
 type Flags = { readonly watch?: true; readonly every: number };
@@ -62,25 +64,31 @@ async function refresh({
   connection,
 }: Session<Flags>): Promise<Exit> {
   const signal = interruptSignal();
+  const draw = format === "table" ? openScreen() : undefined;
   while (!signal.aborted) {
     const view = await viewOf(client, connection.endpoints);
     if (signal.aborted) break;
-    if (format === "table" && process.stdout.isTTY) {
-      if (view.ok)
-        redraw(
-          reportOf(view.value).human,
-          [healthOf(view.value), ...warningsOf(view.value)].join(". "),
-        );
-      else if (causesOf(view.error).length > 0) redraw(causesOf(view.error));
-      else if (view.error.code !== "unreachable") redraw(view.error.detail);
-      else redraw(`no node is reachable at ${connection.endpoints.join(", ")}`);
-    } else if (view.ok) {
+    if (draw !== undefined) await draw(() => frameOf(view, connection.endpoints));
+    else if (view.ok) {
       await print(reportOf(view.value));
+      if (format === "table" && process.stdout.isTTY) say(healthOf(view.value));
       for (const warning of warningsOf(view.value)) say(warning);
     } else failWithoutView(connection.endpoints, view.error);
     await delay(flags.every, undefined, { signal }).catch(() => undefined);
   }
   return "ok";
+}
+
+function frameOf(
+  view: Result<ClusterView, NoView>,
+  endpoints: readonly string[],
+): readonly Block[] {
+  const wrapped = (texts: readonly string[]) => texts.flatMap((text) => paragraph(text));
+  if (view.ok)
+    return [tableOf(view.value), ...wrapped([healthOf(view.value), ...warningsOf(view.value)])];
+  if (causesOf(view.error).length > 0) return wrapped(causesOf(view.error));
+  if (view.error.code !== "unreachable") return paragraph(view.error.detail);
+  return paragraph(`no node is reachable at ${endpoints.join(", ")}`);
 }
 
 function causesOf({ notReady, atLimit }: NoView): readonly string[] {
@@ -112,18 +120,6 @@ function reportOf(view: ClusterView): Report {
     answers: own !== undefined,
     status: own ?? null,
   }));
-  const headers = [
-    "NODE",
-    "ROLE",
-    "TERM",
-    "APPLIED",
-    "LAG",
-    "SIZE",
-    "USED",
-    "VERSION",
-    "URL",
-    "RELEASE",
-  ];
   return {
     data: {
       clusterId: reported.clusterId,
@@ -139,8 +135,30 @@ function reportOf(view: ClusterView): Report {
     },
     items,
     raw: leaderId ?? "",
-    human: { headers, rows: members.map(rowOf) },
+    human: tableOf(view),
   };
+}
+
+function tableOf({ members, reported }: ClusterView): Table {
+  const headers = [
+    "NODE",
+    column.state("ROLE"),
+    column.whole("TERM", "omit"),
+    column.whole("APPLIED", "omit"),
+    "LAG",
+    column.whole("SIZE", "omit"),
+    "USED",
+    "VERSION",
+    column.whole("URL", "below"),
+    "RELEASE",
+  ];
+  const rows = members.map(rowOf);
+  const isUpgrading = members.some(
+    ({ version }) => version !== null && version !== reported.clusterVersion,
+  );
+  if (isUpgrading || !process.stdout.isTTY) return { headers, rows };
+  const at = headers.indexOf("VERSION");
+  return { headers: headers.toSpliced(at, 1), rows: rows.map((row) => row.toSpliced(at, 1)) };
 }
 
 function rowOf({

@@ -7,10 +7,11 @@ import { setTimeout as delay } from "node:timers/promises";
 import { at } from "../../base/assert.ts";
 import { defaultEndpoints } from "../cluster/connection.ts";
 import { describeTakenPort, isPortFree } from "../node/ports.ts";
-import { say } from "../terminal/messages.ts";
-import { writeLines } from "../terminal/output.ts";
+import { endEchoedLine, say } from "../terminal/messages.ts";
+import { paragraph, writeLines } from "../terminal/output.ts";
 import { plural, shellWord } from "../terminal/text.ts";
 import { adminTokenFileIn, devDataAdvice } from "./data-directory.ts";
+import { DevLog } from "./log.ts";
 import { DevNode } from "./node.ts";
 import { devTrust } from "./trust.ts";
 
@@ -30,6 +31,8 @@ export type DevOptions = {
   /** Node i: API on basePort + i, peers on basePort + 100 + i. */
   readonly basePort: number;
   readonly logLevel: string;
+  /** Whether only warnings and errors are shown until the cluster is ready. */
+  readonly isQuietStart: boolean;
   readonly isTls: boolean;
 };
 
@@ -49,19 +52,21 @@ export async function runDev(options: DevOptions): Promise<number> {
     return 1;
   }
   const stop = stopSignal();
+  const log = new DevLog(options);
   // Only after the checks, so that a rejected command leaves no secret or certificates in the data
   // directory.
   const nodes: DevNode[] = [];
   for (const plan of plans) {
     const { environment, caFile } = await devTrust(plan.id, options);
     nodes.push(
-      new DevNode({ ...plan, caFile, environment: { ...plan.environment, ...environment } }),
+      new DevNode({ ...plan, log, caFile, environment: { ...plan.environment, ...environment } }),
     );
   }
   const started = Date.now();
   let resumeHint = " Run the same command to restart the cluster.";
   try {
     const failure = await untilReady(nodes, stop);
+    if (failure !== undefined || stop.aborted) log.endStart({ isReady: false });
     if (failure !== undefined) {
       say(`keyhold: ${failure}. See its log above for the cause`);
       resumeHint = "";
@@ -75,12 +80,15 @@ export async function runDev(options: DevOptions): Promise<number> {
         tookMs,
         tokenFile: options.auth ? await adminTokenFileIn(dataDirs, stop) : undefined,
       });
+      log.endStart({ isReady: true });
       await Promise.all(nodes.map((node) => supervise(node, stop)));
     }
     return 0;
   } finally {
     await Promise.all(nodes.map((node) => node.stop()));
-    writeLines([`All nodes have stopped. Their data is in ${options.dataDir}.${resumeHint}`]);
+    writeLines(
+      paragraph(`All nodes have stopped. Their data is in ${options.dataDir}.${resumeHint}`),
+    );
   }
 }
 
@@ -128,6 +136,7 @@ function stopSignal(): AbortSignal {
   let signals = 0;
   for (const name of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
     process.on(name, () => {
+      endEchoedLine(name);
       signals += 1;
       if (signals === 1) controller.abort();
       // The nodes notice that their parent has exited, and stop by themselves.
@@ -222,9 +231,9 @@ function announce(nodes: readonly DevNode[], { dataDir, auth, tookMs, tokenFile 
       : []),
     ...(nodes.length < 3
       ? []
-      : [
+      : paragraph(
           `To see a failover, kill a node (kill -9 <process>). The others keep serving, and it restarts after ${restartDelayMs / 1000} s.`,
-        ]),
+        )),
     "Press Ctrl-C to stop.",
     "",
   ];

@@ -4,17 +4,16 @@ import { readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { send } from "../../system/http-client.ts";
-import { say, styled } from "../terminal/messages.ts";
-import { printable } from "../terminal/text.ts";
+import { say } from "../terminal/messages.ts";
+import type { DevLog } from "./log.ts";
 import { withSemiSpaceLimit } from "./node-options.ts";
 
 /** The time between SIGTERM and SIGKILL. It exceeds the node's default shutdown grace period. */
 const stopMsMax = 15_000;
-const colors = ["cyan", "magenta", "yellow", "green", "blue"] as const;
 
 export type DevNodePlan = {
   readonly id: string;
-  readonly apiPort: number;
+  readonly log: DevLog;
   readonly apiUrl: string;
   /** Undefined without TLS. */
   readonly caFile: string | undefined;
@@ -22,10 +21,7 @@ export type DevNodePlan = {
   readonly environment: Readonly<Record<string, string>>;
 };
 
-/**
- * Runs one node as a child process, from construction until `stop`, and prefixes its output with
- * its id.
- */
+/** Runs one node as a child process, from construction until `stop`, and logs its output. */
 export class DevNode {
   readonly id: string;
   readonly apiUrl: string;
@@ -107,15 +103,13 @@ export class DevNode {
     child.once("error", (error) =>
       say(`keyhold: cannot start or signal ${this.id}: ${error.message}`),
     );
-    const color = colors[this.#plan.apiPort % colors.length] ?? "cyan";
-    const label = styled(process.stdout, color, this.id);
     for (const [stream, target] of [
       [child.stdout, process.stdout],
       [child.stderr, process.stderr],
     ] as const) {
       if (stream !== null)
         createInterface({ input: stream }).on("line", (line) =>
-          target.write(`${label} | ${printable(line)}\n`),
+          this.#plan.log.write(target, this.id, line),
         );
     }
     return child;

@@ -1,11 +1,12 @@
 import { type FieldChange, threeWay } from "../../isomorphic/changes/three-way.ts";
 import type { ShowValue } from "../cluster/masking.ts";
-import { columns, truncateLine } from "../terminal/text.ts";
+import { column, type Table } from "../terminal/table.ts";
+import { truncateLine } from "../terminal/text.ts";
 
 const displayLengthMax = 40;
 
 /** Returns a table of the base, their and your value for each changed field. */
-export function conflictLines(
+export function conflictTable(
   key: string,
   versions: {
     readonly base: unknown;
@@ -13,16 +14,12 @@ export function conflictLines(
     readonly yours: unknown;
   },
   show: ShowValue,
-): readonly string[] {
-  return fieldLines(key, threeWay(versions), show);
+): Table {
+  return fieldTable(key, threeWay(versions), show);
 }
 
-/** As `conflictLines`, for fields that have been compared. */
-export function fieldLines(
-  key: string,
-  fields: readonly FieldChange[],
-  show: ShowValue,
-): readonly string[] {
+/** As `conflictTable`, for fields that have been compared. */
+export function fieldTable(key: string, fields: readonly FieldChange[], show: ShowValue): Table {
   const shown = (value: unknown) =>
     value === undefined ? "(absent)" : truncateLine(show(key, value), displayLengthMax);
   const rows = fields.map(({ path, base, theirs, yours, isConflict }) => [
@@ -32,5 +29,14 @@ export function fieldLines(
     shown(yours),
     isConflict ? "conflict" : "",
   ]);
-  return columns(["FIELD", "BASE", "THEIRS", "YOURS", ""], rows);
+  return {
+    headers: [
+      "FIELD",
+      column.wrapped("BASE", "below"),
+      column.wrapped("THEIRS", "below"),
+      column.wrapped("YOURS", "below"),
+      column.state(""),
+    ],
+    rows,
+  };
 }

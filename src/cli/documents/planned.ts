@@ -29,10 +29,11 @@ import { allItems, type Session } from "../cluster/session.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { integer } from "../terminal/flag-values.ts";
 import { fail, failWith, say } from "../terminal/messages.ts";
-import type { Report } from "../terminal/output.ts";
+import { type Report, sayBlocks } from "../terminal/output.ts";
+import { column } from "../terminal/table.ts";
 import { truncateLine } from "../terminal/text.ts";
 import { type Applied, appliedOf } from "./applied.ts";
-import { conflictLines } from "./conflicts.ts";
+import { conflictTable } from "./conflicts.ts";
 import { type Permits, predict } from "./predict.ts";
 import { type ProposeFlags, propose, sizeLimit } from "./propose.ts";
 import { fileLabel, readFileWithin } from "./read-file.ts";
@@ -229,14 +230,29 @@ export async function planFor(client: KeyholdClient, desired: Desired): Promise<
 }
 
 /** Shows each conflict and how to resolve it. Returns undefined if there is none. */
-export function rejectConflicts({ conflicts }: Plan, show: ShowValue): Exit | undefined {
+export async function rejectConflicts(
+  { conflicts }: Plan,
+  show: ShowValue,
+): Promise<Exit | undefined> {
   if (conflicts.length === 0) return undefined;
-  for (const { key, ...versions } of conflicts) say(key, ...conflictLines(key, versions, show), "");
+  for (const { key, ...versions } of conflicts)
+    await sayBlocks([key, conflictTable(key, versions, show), ""]);
   const keys = conflicts.length === 1 ? "1 key has" : `${conflicts.length} keys have`;
   return fail(
     "conflict",
     `nothing was written: ${keys} changed in the store since the export. Export again, or overwrite with --force`,
   );
+}
+
+/** Drops the common start of two texts, if it is so long that it would hide their difference. */
+function nearDifference(before: string, after: string): readonly string[] {
+  let same = 0;
+  while (same < before.length && before[same] === after[same]) same++;
+  const start = same - displayLengthMax / 2;
+  const isWhole = Math.max(before.length, after.length) <= displayLengthMax;
+  if (isWhole || start <= 0 || before === after) return [before, after];
+  // The cut may have split a surrogate pair.
+  return [before, after].map((text) => `...${text.slice(start).replace(/^\p{Cs}/u, "")}`);
 }
 
 /** Describes the steps in every output format. */
@@ -252,22 +268,32 @@ export function reportOf(
     after: step.after?.value ?? null,
   }));
   // Cutting first keeps a large value from being escaped in full.
-  const shown = (key: string, value: unknown) =>
-    truncateLine(show(key, value).slice(0, 4 * displayLengthMax), displayLengthMax);
+  const shortened = (text: string) =>
+    truncateLine(text.slice(0, 4 * displayLengthMax), displayLengthMax);
   for (const key of kept) say(`Kept ${key}: it changed in the store after the export.`);
   for (const key of reordered)
     say(`Only the order of a map differs in ${key}. To write it, use \`keyhold apply --force\`.`);
-  const rows = steps.map((step) => [
-    kindOf(step),
-    step.key,
-    shown(step.key, step.before?.value),
-    shown(step.key, step.after?.value),
-  ]);
+  const rows = steps.map((step) => {
+    const texts = [show(step.key, step.before?.value), show(step.key, step.after?.value)] as const;
+    const shown = process.stdout.isTTY ? nearDifference(...texts) : texts;
+    return [kindOf(step), step.key, ...shown.map(shortened)];
+  });
   return {
     data: items,
     items,
     raw: steps.map(({ key }) => key).join("\n"),
-    human: steps.length === 0 ? ifEmpty : { headers: ["CHANGE", "KEY", "CURRENT", "NEW"], rows },
+    human:
+      steps.length === 0
+        ? ifEmpty
+        : {
+            headers: [
+              "CHANGE",
+              "KEY",
+              column.wrapped("CURRENT", "below"),
+              column.wrapped("NEW", "below"),
+            ],
+            rows,
+          },
   };
 }
 

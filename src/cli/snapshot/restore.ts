@@ -12,7 +12,7 @@ import { messageOf } from "../../base/assert.ts";
 import { parseMembers } from "../../settings/settings.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { fail, say } from "../terminal/messages.ts";
-import { writeLines } from "../terminal/output.ts";
+import { paragraph, writeLines } from "../terminal/output.ts";
 import { plural } from "../terminal/text.ts";
 import {
   masterKeysOf,
@@ -22,6 +22,7 @@ import {
   takeOverAdvice,
 } from "./flags.ts";
 import { warnOfLaterBackups } from "./later-backups.ts";
+import { removeOnSignal } from "./remove-on-signal.ts";
 
 export type RestoreFlags = SourceFlags &
   NewClusterFlags & { readonly to: string; readonly members: string; readonly delayLocks?: true };
@@ -35,12 +36,21 @@ export async function inspect(file: string, flags: SourceFlags): Promise<Exit> {
   const { head, keys, leasedKeys, valueBytes, heldLocks, leases, lastWriteAt, rows } = snapshot;
   writeLines([
     `${snapshot.url}: complete, checksum verified`,
-    `  store      ${head.storeId} of cluster ${head.clusterId}, cluster version ${head.clusterVersion}`,
+    ...paragraph(
+      `${head.storeId} of cluster ${head.clusterId}, cluster version ${head.clusterVersion}`,
+      "  store      ",
+    ),
     `  revision   ${head.revision}, taken from ${head.nodeId}`,
-    `  keys       ${keys}${leasedKeys === 0 ? "" : `, ${leasedKeys} attached to a lease`}; ${valueBytes} bytes of values`,
+    ...paragraph(
+      `${keys}${leasedKeys === 0 ? "" : `, ${leasedKeys} attached to a lease`}; ${valueBytes} bytes of values`,
+      "  keys       ",
+    ),
     `  last write ${lastWriteAt ?? "none"}`,
     `  locks      ${heldLocks} held; ${plural(leases, "lease")}`,
-    `  contents   ${head.rowFormat === undefined ? keysOnly : `full, with history, ${identityOf((table) => rows[table])}`}`,
+    ...paragraph(
+      `${head.rowFormat === undefined ? keysOnly : `full, with history, ${identityOf((table) => rows[table])}`}`,
+      "  contents   ",
+    ),
   ]);
   return "ok";
 }
@@ -49,8 +59,11 @@ export async function inspect(file: string, flags: SourceFlags): Promise<Exit> {
 export async function verify(file: string, flags: VerifyFlags): Promise<Exit> {
   const snapshot = await open(file, flags, { find: findCandidates });
   if (typeof snapshot === "string") return snapshot;
+  let cancelRemoval: (() => void) | undefined;
   try {
-    const rows = await verifyByRestoring(snapshot, flags.tempDir ?? tmpdir());
+    const rows = await verifyByRestoring(snapshot, flags.tempDir ?? tmpdir(), (directory) => {
+      cancelRemoval = removeOnSignal(directory);
+    }).finally(() => cancelRemoval?.());
     const rest =
       snapshot.head.rowFormat === undefined
         ? ` (${keysOnly})`

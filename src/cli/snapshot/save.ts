@@ -17,6 +17,7 @@ import { fail, failWith, say } from "../terminal/messages.ts";
 import { plural } from "../terminal/text.ts";
 import { fetchSnapshot } from "./download.ts";
 import { type KeyFlags, masterKeysOf } from "./flags.ts";
+import { removeOnSignal } from "./remove-on-signal.ts";
 
 type SaveFlags = KeyFlags & {
   readonly stale?: true;
@@ -54,6 +55,7 @@ export const save = onCluster<SaveFlags, [string]>(async ({ client, connection, 
   let handle: FileHandle | undefined;
   // A reader that closes the pipe ends the process at once, and has no complete backup then.
   if (isPiped) process.exitCode = exitCodes.cannotWrite;
+  const cancelRemoval = isPiped ? undefined : removeOnSignal(draft);
   try {
     handle = isPiped ? undefined : await open(draft, "wx", 0o600);
     const reader = readSnapshot({ isCopy: true });
@@ -85,6 +87,8 @@ export const save = onCluster<SaveFlags, [string]>(async ({ client, connection, 
       return fail("unavailable", `no snapshot was saved: the download ${error.message}; ${why}`);
     }
     return fail("cannotWrite", `no snapshot was saved: cannot write ${file}: ${messageOf(error)}`);
+  } finally {
+    cancelRemoval?.();
   }
 });
 

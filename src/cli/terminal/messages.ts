@@ -21,7 +21,10 @@ export function styled(
   format: Parameters<typeof styleText>[0],
   text: string,
 ): string {
-  return supportsColor(stream) ? styleText(format, text) : text;
+  // By itself, Node.js would check stdout whatever the stream is, and obey an empty NO_COLOR.
+  return supportsColor(stream) && stream.hasColors({ ...process.env, NO_COLOR: undefined })
+    ? styleText(format, text, { validateStream: false })
+    : text;
 }
 
 /**
@@ -117,7 +120,8 @@ export function examples(...lines: readonly string[]): string {
 /** Returns a function that updates a progress counter on a terminal, and does nothing elsewhere. */
 export function showProgress(total: number): (done: number) => void {
   if (!supportsColor(process.stderr) || total < 20) return () => {};
-  return (done) => process.stderr.write(done === total ? "\r\u001b[K" : `\r${done} of ${total}`);
+  // The cursor returns to the start of the line, so that a message replaces the counter.
+  return (done) => process.stderr.write(done === total ? "\r\u001b[K" : `\r${done} of ${total}\r`);
 }
 
 /**
@@ -138,12 +142,19 @@ export function announceParts(resume: string, total?: number): (keys: number) =>
   };
 }
 
+/** Ends the line on which a terminal has echoed `^C`. A shell does so only if the signal kills. */
+export function endEchoedLine(signal: NodeJS.Signals): void {
+  if (signal === "SIGINT" && process.stderr.isTTY) process.stderr.write("\n");
+}
+
 /** Asks a question on the terminal. Anything but a yes, including the end of input, is a no. */
 export async function confirm(question: string): Promise<boolean> {
   process.stderr.write(`${printable(question)} [y/N] `);
   // The terminal edits the line itself, so Ctrl-C stays a signal.
   const lines = createInterface({ input: process.stdin, terminal: false });
-  const { value = "" } = await lines[Symbol.asyncIterator]().next();
+  const { value = "", done } = await lines[Symbol.asyncIterator]().next();
   lines.close();
+  // Unlike Enter, Ctrl-D does not end the line.
+  if (done && process.stderr.isTTY) process.stderr.write("\n");
   return /^y(es)?$/i.test(String(value).trim());
 }

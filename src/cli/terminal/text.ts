@@ -36,11 +36,37 @@ export function truncateLine(text: string, lengthMax: number): string {
     : `${characters.slice(0, lengthMax - 3).join("")}...`;
 }
 
+/** A command in backticks counts as one word, so that it can be copied. */
+const spacedWord = /( *)((?:`[^`]*`|[^ ])+)/g;
+
+/** The pieces of `text` that `wrap` never breaks. */
+export function wordsOf(text: string): readonly string[] {
+  return Array.from(text.matchAll(spacedWord), ([, , word = ""]) => word);
+}
+
+/** Breaks `text` at spaces into lines of at most `width`. A longer word gets a line of its own. */
+export function wrap(
+  text: string,
+  width: number,
+  widthOf: (text: string) => number = ({ length }) => length,
+): readonly string[] {
+  const lines: string[] = [];
+  let line = "";
+  for (const [spaced, , word = ""] of text.matchAll(spacedWord)) {
+    if (line === "" || widthOf(line + spaced) <= width) line += spaced;
+    else {
+      lines.push(line);
+      line = word;
+    }
+  }
+  return [...lines, line];
+}
+
 export type Cell = string | number | null;
 
 /**
- * Aligns a table. Columns are two spaces apart, numbers are right-aligned, and the last column is
- * not padded.
+ * Aligns a table for a pipe. Columns are two spaces apart, numbers are right-aligned, and the last
+ * column is not padded.
  */
 export function columns(
   headers: readonly string[],

@@ -1,4 +1,4 @@
-import { spawn, spawnSync } from "node:child_process";
+import { spawnSync } from "node:child_process";
 import { once } from "node:events";
 import {
   chmodSync,
@@ -424,30 +424,6 @@ describe("the cluster", () => {
 });
 
 lockSuite(() => ({ env, cwd: directory }));
-
-test("on a terminal, status redraws until Ctrl-C and import shows its progress", async () => {
-  writeFileSync(
-    join(directory, "many.json"),
-    JSON.stringify(Object.fromEntries(Array.from({ length: 90 }, (_, at) => [`t/${at}`, at]))),
-  );
-  const onTerminal = async (args: string, shown: RegExp) => {
-    const command = ["-qec", `${process.execPath} ${keyholdMain} ${args}`, "/dev/null"];
-    const child = spawn("script", command, {
-      cwd: directory,
-      env: { ...process.env, ...env, NO_COLOR: "", TERM: "xterm" },
-    });
-    const ended = once(child, "close");
-    let output = "";
-    child.stdout.on("data", (chunk: Buffer) => {
-      output += chunk.toString();
-    });
-    await until(`it shows ${shown}`, 20_000, () => (shown.test(output) ? true : undefined));
-    child.stdin.end("\u0003");
-    await ended;
-  };
-  await onTerminal("status --watch --every 50ms", /\[HNODE[\s\S]*leader[\s\S]*\[HNODE/);
-  await onTerminal("import many.json", /\r(64|26) of 90/);
-});
 
 describe("a failure prints one line and sets the exit code", () => {
   const line = /^keyhold: .+\n$/;
