@@ -47,8 +47,10 @@ export async function print(report: Report, format: Format): Promise<void> {
     case "raw":
       return typeof report.raw === "string" ? writeLine(report.raw) : writeData(report.raw);
     case "table": {
+      const { human } = report;
+      if (typeof human === "object" && "rows" in human && human.rows.length === 0) return;
       // The lines are escaped already, and `writeData` would escape their styles too.
-      const text = (await linesOf([report.human].flat(), process.stdout)).join("\n");
+      const text = (await linesOf([human].flat(), process.stdout)).join("\n");
       if (text !== "") process.stdout.write(text.endsWith("\n") ? text : `${text}\n`);
       return;
     }
@@ -57,13 +59,12 @@ export async function print(report: Report, format: Format): Promise<void> {
   }
 }
 
-/** Lays out and escapes `blocks` for `stream`. A table without rows has no lines. */
+/** Lays out and escapes `blocks` for `stream`. */
 async function linesOf(blocks: readonly Block[], stream: NodeJS.WriteStream): Promise<string[]> {
   const hasTable = blocks.some((block) => typeof block !== "string");
   const terminal = hasTable && stream.isTTY ? await import("./layout.ts") : undefined;
   return blocks.flatMap((block) => {
     if (typeof block === "string") return printable(block);
-    if (block.rows.length === 0) return [];
     if (terminal === undefined) return pipedLines(block);
     return terminal.layOut(block, {
       width: widthOf(stream),
