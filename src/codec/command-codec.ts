@@ -8,7 +8,8 @@
 // The layout is `commandLayout` plus one bit each for a caller, a schema validation, optional
 // fields, tagged fields and `follows`. The request holds a fingerprint of all the bytes before it.
 // That includes the principal, so a remembered outcome belongs to the principal that sent the
-// request first. It excludes `checked` and `follows`, which may differ in a retry.
+// request first. It excludes `checked` and `follows`, which may differ in a retry. A definition can
+// exclude a field of the body too, with `fingerprinted`.
 //
 // A batch is `batchLayout`, the number of its commands, and each of them after its length.
 import { Buffer } from "node:buffer";
@@ -119,6 +120,10 @@ const writer = createWriter(commandBytesMax + 512 * 1024);
  */
 export function encodeCommand(command: NewCommand): Uint8Array {
   const { caller, request, origin, checked, follows, body } = command;
+  const standIn = request && definitionOf(body).fingerprinted?.(body);
+  // This comes first, because it uses the same writer.
+  const standInRequest =
+    standIn && decodeCommand(encodeCommand({ caller, request, body: standIn })).request;
   writer.offset = 1;
   kindField.write(writer, body.kind);
   const { fields, optionalFields, taggedFields } = definitionOf(body);
@@ -142,7 +147,7 @@ export function encodeCommand(command: NewCommand): Uint8Array {
     writer,
     request && {
       id: request.id,
-      fingerprint: fingerprintOf(writtenBytes(writer)),
+      fingerprint: standInRequest?.fingerprint ?? fingerprintOf(writtenBytes(writer)),
       since: request.since,
     },
   );

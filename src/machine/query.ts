@@ -115,6 +115,8 @@ export type Query =
    * A dry run: the keys that the command would delete now, or the error that it would fail with.
    */
   | { readonly kind: "rangeDeletePlan"; readonly command: RangeDelete }
+  /** The `below` that limits the next part of a delete to `bytesMax`, or null if it needs none. */
+  | { readonly kind: "deletePartEnd"; readonly prefix: string; readonly bytesMax: number }
   /** The changes to readable keys in the revision that compaction stopped at. */
   | { readonly kind: "oldestChanges" }
   /** The policies for prefixes that the caller may read, with what they have counted. */
@@ -332,6 +334,7 @@ export type QueryResults = {
     { readonly keys: readonly string[]; readonly revision: Revision; readonly more?: true },
     CommandError
   >;
+  readonly deletePartEnd: string | null;
   readonly oldestChanges: ChangeBatch | null;
   readonly policies: readonly PolicyRecord[];
   readonly lease: LeaseView | null;
@@ -371,4 +374,7 @@ export type MissingHistory =
   | { readonly horizon: Revision };
 
 /** A version that a purge would erase, and the revision that wrote it. */
-export type Purgeable = PurgeTarget & { readonly modRevision: Revision };
+export type Purgeable = PurgeTarget & {
+  readonly modRevision: Revision;
+  readonly valueBytes: number;
+};

@@ -121,6 +121,11 @@ export {
   checkBlindWrites,
   updateValue,
 } from "./config/compound-call.ts";
+export {
+  executePrefixDelete,
+  type PrefixDelete,
+  planPrefixDelete,
+} from "./config/prefix-delete.ts";
 export { purgeVersions } from "./config/purge.ts";
 export { revisionAtTime, rollbackPrefix, versionToRestore } from "./config/rollback.ts";
 export type { Break, HoldName } from "./reads/broken-holds.ts";

@@ -33,6 +33,7 @@ import { type StateWait, StateWaits } from "./state-waits.ts";
 import type { CommandResult } from "./types.ts";
 import { type SoftwareVersion, softwareVersion, VersionCheck } from "./version-check.ts";
 import { Commands } from "./writes/commands.ts";
+import { movedBytesOf } from "./writes/moved-bytes.ts";
 import { Predecessors } from "./writes/predecessors.ts";
 import { Renewals } from "./writes/renewals.ts";
 import { WriteWindow, windowBytesDefault } from "./writes/write-window.ts";
@@ -120,6 +121,7 @@ export class Store {
   readonly #commands: Commands;
   readonly #renewals: Renewals;
   readonly #window: WriteWindow;
+  readonly #windowBytesMax: number;
   readonly #stateWaits = new StateWaits();
   /** The command of the last decoded entry, if it belongs to a state check. */
   #decodedCheck: StateCommand | undefined;
@@ -170,6 +172,7 @@ export class Store {
       this.#stateMachine(tables, events),
       events,
     );
+    this.#windowBytesMax = windowBytesMax;
     this.#window = new WriteWindow(this.driver, ports.clock, windowBytesMax);
   }
 
@@ -216,7 +219,10 @@ export class Store {
       const isBatchable = batchable && command.byteLength <= batchedBytesMax;
       const proposal = { command, isUrgent, isBatchable, deadlineMs, settle };
       if (isUrgent || caller.kind === "node") driver.propose(proposal);
-      else this.#window.add(proposal, submission);
+      else {
+        const movedBytes = movedBytesOf(driver.tables, body, this.#windowBytesMax);
+        this.#window.add(proposal, submission, movedBytes);
+      }
     }
   }
 
@@ -303,8 +309,8 @@ export class Store {
         readMeta(tables).clusterVersion < batchesSinceVersion || hasBacklog(tables)
           ? undefined
           : batching,
-      wantsClockEntry: (nowMs) => wantsClockEntry(this.driver.raft, tables, nowMs),
-      hasBacklog: () => leavesBacklog(this.driver.raft, tables),
+      wantsClockEntry: (nowMs) => wantsClockEntry(this.driver, nowMs),
+      hasBacklog: () => leavesBacklog(this.driver),
       versionToPropose: () => this.#versions.wanted(this.driver),
       expire: (nowMs) => {
         renewals.expire(nowMs);

@@ -1,6 +1,8 @@
 import { err, ok } from "../../../src/base/result.ts";
 import {
-  type RangeDelete,
+  executePrefixDelete,
+  type PrefixDelete,
+  planPrefixDelete,
   revisionAtTime,
   rollbackPrefix,
   toRevision,
@@ -18,7 +20,6 @@ import {
   keyWriteOptionsOf,
   limitConcurrency,
   type RouteResult,
-  readOptionsOf,
   timeLeft,
 } from "../../operations/handler.ts";
 import type { Exchange, Router } from "../router.ts";
@@ -122,7 +123,7 @@ async function deletePrefix(
   const guard = guardOf(query);
   if (!guard.ok) return guard;
   const override = overrideOf(exchange.headers);
-  const command: RangeDelete = {
+  const command: PrefixDelete = {
     kind: "configDeleteRange",
     prefix,
     from: "",
@@ -132,19 +133,10 @@ async function deletePrefix(
     ...(query.inParts === true ? { inParts: true } : {}),
     ...(override === undefined ? {} : { override }),
   };
-  if (query.dryRun !== true) {
-    const done = await context.service.execute<"configDeleteRange">(
-      command,
-      keyWriteOptionsOf(exchange, context),
-    );
-    return done.ok ? json({ prefix, ...done.value }) : fail(done.error, context);
-  }
-  const read = await context.service.read(
-    { kind: "rangeDeletePlan", command },
-    readOptionsOf({ ...exchange, query: {} }),
-  );
-  const plan = read.ok ? read.value : read;
-  return plan.ok
-    ? json({ prefix, deleted: plan.value.keys.length, ...plan.value })
-    : fail(plan.error, context);
+  const call = compoundCallOf(exchange, context);
+  // Unlike the options of `call`, these include `follows`.
+  const writes = () => keyWriteOptionsOf({ ...exchange, timeoutMs: call.remainingMs() }, context);
+  const run = query.dryRun === true ? planPrefixDelete : executePrefixDelete;
+  const done = await run({ ...call, writes }, command);
+  return done.ok ? json({ prefix, ...done.value }) : fail(done.error, context);
 }

@@ -53,6 +53,7 @@ export function transactionsOf(steps: readonly Step[]): readonly (readonly Step[
     countMax: transactionWritesMax,
     bytesMax: valueBytesMax,
     bytesOf: ({ after }) => (after === undefined ? 0 : storedBytes(after)),
+    replacedBytesOf: ({ before }) => (before === undefined ? 0 : storedBytes(before)),
   });
 }
 

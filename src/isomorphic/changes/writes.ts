@@ -11,6 +11,7 @@ import type {
 } from "../../../openapi/client/index.ts";
 import { exactJson } from "../../base/exact-json.ts";
 import { nestsBeyond } from "../../base/nesting.ts";
+import { type PartLimits, splitIntoParts } from "../../base/parts.ts";
 import { transactionWritesMax } from "../../machine/limits.ts";
 
 /** A value as `config.put` takes it. */
@@ -83,26 +84,17 @@ export function contentOf({ value, contentType }: Partial<Content>): Content {
   return contentType === undefined ? { value } : { value, contentType };
 }
 
-type PartLimits<Item> = {
-  readonly countMax: number;
-  readonly bytesMax: number;
-  readonly bytesOf: (item: Item) => number;
-};
-
-/** Splits `items`, in order, into parts within both limits. A larger item gets a part of its own. */
+/**
+ * Splits changes into transactions. Changes that fit one transaction stay atomic. Otherwise each
+ * part also limits the values that it deletes or replaces, because every node copies those to
+ * history while other writes wait.
+ */
 export function partsOf<Item>(
   items: readonly Item[],
-  { countMax, bytesMax, bytesOf }: PartLimits<Item>,
+  limits: PartLimits<Item> & { readonly replacedBytesOf?: (item: Item) => number },
 ): readonly (readonly Item[])[] {
-  const parts: Item[][] = [];
-  let bytes = 0;
-  for (const item of items) {
-    const size = bytesOf(item);
-    const last = parts.at(-1);
-    const fits = last !== undefined && last.length < countMax && bytes + size <= bytesMax;
-    if (fits) last.push(item);
-    else parts.push([item]);
-    bytes = fits ? bytes + size : size;
-  }
-  return parts;
+  const parts = splitIntoParts(items, limits);
+  const { replacedBytesOf } = limits;
+  if (parts.length === 1 || replacedBytesOf === undefined) return parts;
+  return parts.flatMap((part) => splitIntoParts(part, { ...limits, bytesOf: replacedBytesOf }));
 }

@@ -102,6 +102,11 @@ export type Properties<Kind extends CommandKind, Body = BodyOf<Kind>> = {
   readonly deletedKey?: (body: Body) => string;
   /** As `deletedKey`, for a prefix. */
   readonly deletedPrefix?: (body: Body) => string;
+  /**
+   * If the proposing node chose a field that may differ in a retry, returns the body with a constant
+   * in that field. The request's fingerprint is then that of the returned body.
+   */
+  readonly fingerprinted?: (body: Body) => Body | undefined;
   /** The job that it may change. The watches of that job read it again. */
   readonly job?: (body: Body) => string;
   /** The field that names the only member that may propose it. */

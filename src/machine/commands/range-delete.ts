@@ -17,8 +17,9 @@ import {
 } from "../limits.ts";
 import { readLock } from "../locks/locks.ts";
 import { begin, commit, type Draft, valueBytesPerRow } from "../state/draft.ts";
+import { keyAfter, prefixEnd } from "../state/keys.ts";
 import type { MetaRecord } from "../state/records.ts";
-import { scan } from "../state/scans.ts";
+import { scanCached } from "../state/scans.ts";
 import { compareKeys, type TableReader } from "../state/tables.ts";
 import { textBytes } from "../state/usage.ts";
 import { type ConfigRecord, type LeaseId, valueBytesOf } from "../types.ts";
@@ -49,6 +50,7 @@ export const configDeleteRange: CommandDefinition<"configDeleteRange"> = {
   }),
   permissions: rangeDeletePermissions,
   deletedPrefix: ({ prefix }) => prefix,
+  fingerprinted: (body) => (body.inParts && body.below ? { ...body, below: "" } : undefined),
   apply: deleteRange,
 };
 
@@ -125,11 +127,7 @@ export function planRangeDelete(
   let bytes = 0;
   let keyBytes = 0;
   let more = false;
-  for (const [key, previous] of scan(
-    tables,
-    "config",
-    compareKeys(from, prefix) > 0 ? from : prefix,
-  )) {
+  for (const [key, previous] of scanCached(tables, compareKeys(from, prefix) > 0 ? from : prefix)) {
     if (!key.startsWith(prefix) || (below !== null && compareKeys(key, below) >= 0)) break;
     bytes += valueBytesOf(previous);
     keyBytes += textBytes(key);
@@ -166,4 +164,26 @@ export function planRangeDelete(
     () => unchangedSince !== null || guard !== null,
   );
   return rejection === undefined ? ok({ deletions: marked.value, due, more }) : err(rejection);
+}
+
+/**
+ * Where the next part of a prefix must end to delete at most `bytesMax` of values, or one larger
+ * value. Null if the limits of `planRangeDelete` ensure that already.
+ */
+export function deletePartEnd(
+  tables: TableReader,
+  prefix: string,
+  bytesMax: number,
+): string | null {
+  let end: string | null = null;
+  let keys = 0;
+  let bytes = 0;
+  for (const [key, record] of scanCached(tables, prefix, prefixEnd(prefix))) {
+    bytes += valueBytesOf(record);
+    if (end !== null && bytes > bytesMax) return end;
+    keys += 1;
+    if (keys <= rangeDeletePartKeysMax) end = keyAfter(key);
+    if (keys === limits.keysMax) break;
+  }
+  return null;
 }

@@ -61,7 +61,14 @@ export function* purgeableVersions(
   const select = (name: string, endRevision: Revision, record: ConfigRecord): Purgeable[] =>
     isPurged(record) || values?.some((bytes) => holdsValue(record, bytes)) === false
       ? []
-      : [{ isStaged: name !== key, endRevision, modRevision: record.modRevision }];
+      : [
+          {
+            isStaged: name !== key,
+            endRevision,
+            modRevision: record.modRevision,
+            valueBytes: valueBytesOf(record),
+          },
+        ];
   const candidate = (cursor: string, found: readonly Purgeable[]) => ({
     cursor,
     rowsAhead: 1,

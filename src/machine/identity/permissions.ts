@@ -23,6 +23,7 @@ export function queryPermissions(query: Query): readonly Permission[] {
     // A plan without the hidden keys would roll back a part of the prefix, and look complete.
     case "rollbackPlan":
     case "restorableKeys":
+    case "deletePartEnd":
       return [{ kind: "config", verb: "read", prefix: query.prefix }];
     case "changeRequestList":
       return [{ kind: "config", verb: "read", prefix: stagedRoot }];

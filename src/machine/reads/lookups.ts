@@ -27,9 +27,10 @@ import type { Fence, LeaseId } from "../types.ts";
 export function nextDeadline(
   tables: TableReader,
   until?: ClusterTimeMs,
+  { skipsCompaction = false } = {},
 ): ClusterTimeMs | undefined {
   const meta = readMeta(tables);
-  const [ending, other] = [nextEnding(tables, meta, until), nextConfigWork(meta)];
+  const [ending, other] = [nextEnding(tables, meta, until), nextConfigWork(meta, skipsCompaction)];
   return other === undefined || other > (ending ?? until ?? other) ? ending : other;
 }
 
@@ -39,9 +40,9 @@ export function hasTimedWork(meta: MetaRecord): boolean {
 }
 
 /** When a rollout or a requested compaction next needs an entry. */
-function nextConfigWork(meta: MetaRecord): ClusterTimeMs | undefined {
+function nextConfigWork(meta: MetaRecord, skipsCompaction = false): ClusterTimeMs | undefined {
   const { clusterTimeMs, rollouts = [] } = meta;
-  let next = isCompactionPending(meta) ? clusterTimeMs : undefined;
+  let next = !skipsCompaction && isCompactionPending(meta) ? clusterTimeMs : undefined;
   for (const { deadlineMs } of rollouts)
     if (deadlineMs !== null && (next === undefined || deadlineMs < next)) next = deadlineMs;
   return next;

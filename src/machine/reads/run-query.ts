@@ -5,7 +5,7 @@ import { err, ok, type Result } from "../../base/result.ts";
 import { toClusterTimeMs } from "../../raft/types.ts";
 import { involves } from "../activity.ts";
 import type { Caller, Permissions } from "../caller.ts";
-import { planRangeDelete } from "../commands/range-delete.ts";
+import { deletePartEnd, planRangeDelete } from "../commands/range-delete.ts";
 import { readOldestChanges } from "../config/change-log.ts";
 import { changeRequestViews } from "../config/change-request-records.ts";
 import { changedScopes } from "../config/change-summary.ts";
@@ -135,6 +135,8 @@ function dispatchQuery(
           : plan,
       );
     }
+    case "deletePartEnd":
+      return ok(deletePartEnd(tables, query.prefix, query.bytesMax));
     case "oldestChanges":
       return ok(
         readOldestChanges(

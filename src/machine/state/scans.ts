@@ -1,9 +1,10 @@
 // Scans a table in pages, so that a long scan neither copies the whole table nor reads rows that
 // are not needed.
 
+import { assert } from "../../base/assert.ts";
 import type { Scope } from "../caller.ts";
 import { keyAfter, prefixEnd } from "./keys.ts";
-import { compareKeys, type TableName, type TableReader, type Tables } from "./tables.ts";
+import { compareKeys, seekKey, type TableName, type TableReader, type Tables } from "./tables.ts";
 
 /** The first read is small, because most results are. */
 const pageRowsMin = 32;
@@ -35,6 +36,32 @@ export function* scan<Name extends TableName>(
     }
     next = count < limit ? undefined : keyAfter(last);
   }
+}
+
+/** Decoding a value of this size costs more than an extra seek. */
+const largeValueBytesMin = 16 * 1024;
+
+/**
+ * Yields the same config rows as `scan`. It gets them by key for as long as their values are large,
+ * because only such reads are cached. A delete reads each value several times: to size its part, to
+ * weigh the command, and to apply it.
+ */
+export function* scanCached(
+  tables: TableReader,
+  from: string,
+  below?: string,
+): Generator<readonly [key: string, record: Tables["config"]], void> {
+  let next = from;
+  for (let isLarge = true; isLarge; ) {
+    const key = seekKey(tables, "config", { from: next, ...(below !== undefined && { below }) });
+    if (key === undefined) return;
+    const record = tables.get("config", key);
+    assert(record !== undefined, "a listed config key has no row");
+    yield [key, record];
+    isLarge = record.value.byteLength >= largeValueBytesMin;
+    next = keyAfter(key);
+  }
+  yield* scan(tables, "config", next, below);
 }
 
 /** The keys in `scopes` that follow `after`. The scopes are disjoint and in key order. */

@@ -1,3 +1,4 @@
+import { splitIntoParts } from "../../base/parts.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import type { Origin } from "../../machine/audit.ts";
 import { thisNode } from "../../machine/caller.ts";
@@ -6,6 +7,7 @@ import { purgedTogether } from "../../machine/limits.ts";
 import type { Page, Purgeable } from "../../machine/query.ts";
 import type { Revision } from "../../machine/types.ts";
 import type { ServiceError } from "../types.ts";
+import { windowBytesDefault } from "../writes/write-window.ts";
 import type { CompoundCall } from "./compound-call.ts";
 import { readNext } from "./compound-call.ts";
 
@@ -22,6 +24,16 @@ type PurgeError =
   | { readonly kind: "noSuchVersion"; readonly revision: Revision }
   /** The current version of `holder` has the value that was written at `revision`. */
   | { readonly kind: "stillCurrent"; readonly revision: Revision; readonly holder: string };
+
+/**
+ * A purge only reads the values that it erases, which costs about a quarter as much as moving them.
+ * All its parts share one request's timeout, so they must not be smaller than necessary.
+ */
+const partLimits = {
+  countMax: purgedTogether,
+  bytesMax: 4 * windowBytesDefault,
+  bytesOf: ({ valueBytes }: Purgeable) => valueBytes,
+};
 
 /**
  * Purges the past versions of a key and of its proposals: all of them, or those with the value of a
@@ -65,8 +77,11 @@ export async function purgeVersions(
     after = page.value.next;
     // The chosen versions go last, because a retry needs their values to find the copies.
     if (after === null) waiting.push(...chosen);
-    while (waiting.length >= (after === null ? 1 : purgedTogether)) {
-      const erased = await erase(waiting.splice(0, purgedTogether));
+    const parts = [...splitIntoParts(waiting.splice(0), partLimits)];
+    // The next page may add to the last part.
+    if (after !== null) waiting.push(...(parts.pop() ?? []));
+    for (const part of parts) {
+      const erased = await erase(part);
       if (!erased.ok) return erased;
     }
   } while (after !== null);

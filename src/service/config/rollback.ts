@@ -16,7 +16,7 @@ import type {
   QueryResults,
   RollbackStep,
 } from "../../machine/query.ts";
-import { type ConfigRecord, type Revision, toRevision } from "../../machine/types.ts";
+import { type ConfigRecord, type Revision, toRevision, valueBytesOf } from "../../machine/types.ts";
 import type { ServiceError } from "../types.ts";
 import {
   type CompoundCall,
@@ -145,7 +145,7 @@ type PrefixRollback = {
   readonly exclude: readonly string[];
   /** Leave out the keys whose version was purged or compacted, instead of failing. */
   readonly skipUnavailable: boolean;
-  /** Limits the size of the transaction. */
+  /** Limits the size of the transaction, and the values that a part deletes or replaces. */
   readonly bytesMax: number;
   /** Roll back the first keys after `after` that fit a transaction, instead of all or none. */
   readonly part: { readonly after: string | null } | null;
@@ -247,6 +247,7 @@ async function planRollback(
   const steps: RollbackStep[] = [];
   const skipped = new Map<string, Skipped>();
   let bytes = 0;
+  let movedBytes = 0;
   let lastKey: string | undefined;
   const after = part?.after ?? null;
   let page = await call.service.read({ ...query, fromRevision, after }, call.reads());
@@ -255,7 +256,7 @@ async function planRollback(
     const { items, next, revision } = page.value;
     const plan = () => ({ fromRevision: revision, steps, skipped: [...skipped.values()] });
     for (const step of items) {
-      const { key, old, missing } = step;
+      const { key, old, current, missing } = step;
       const exclusions = exclude.filter((exclusion) => excludes(exclusion, key));
       for (const one of exclusions) skipped.set(one, { key: one, reason: "excluded" });
       if (exclusions.length > 0) continue;
@@ -265,10 +266,13 @@ async function planRollback(
       }
 
       if (missing === undefined) bytes += (old?.value.byteLength ?? 0) + fieldBytes;
+      // Only a part can end early. A whole rollback is atomic, however much it moves to history.
+      if (part !== null && current !== undefined) movedBytes += valueBytesOf(current);
       // One value of any size fits a command.
+      const isHeavy = steps.length > 0 && Math.max(bytes, movedBytes) > bytesMax;
       const isFull =
         missing === undefined
-          ? steps.length === transactionWritesMax || (steps.length > 0 && bytes > bytesMax)
+          ? steps.length === transactionWritesMax || isHeavy
           : skipped.size >= skippedMax;
       if (isFull && lastKey !== undefined)
         return part === null

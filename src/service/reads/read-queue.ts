@@ -36,6 +36,7 @@ export const readPriorities: Readonly<Record<Query["kind"], ReadyRead["priority"
   restorableKeys: "list",
   purgePlan: "list",
   rangeDeletePlan: "list",
+  deletePartEnd: "list",
   oldestChanges: "list",
   configHistory: "list",
   leaseList: "list",

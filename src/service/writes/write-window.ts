@@ -51,9 +51,12 @@ export class WriteWindow {
     this.#large = new Semaphore({ weight: { max: bytesMax } });
   }
 
-  /** Proposes `write` as soon as its window has space. */
-  add(write: Write, { caller, isPatient = false }: Writer): void {
-    const weight = write.command.byteLength;
+  /**
+   * Proposes `write` as soon as its window has space. It counts with its own size, or with the
+   * bytes that it moves to history if those are more.
+   */
+  add(write: Write, { caller, isPatient = false }: Writer, movedBytes = 0): void {
+    const weight = Math.max(write.command.byteLength, movedBytes);
     const isLarge = weight > this.#bytesMax * smallShareMax;
     const permit =
       isLarge || this.#small.isContended ? undefined : this.#small.tryAcquire({ weight });

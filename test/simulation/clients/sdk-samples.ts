@@ -61,6 +61,10 @@ async function folder({ config, name }: Stage): Promise<number> {
   return modRevision;
 }
 
+async function largeValues({ config, name }: Stage): Promise<void> {
+  for (const key of ["a", "b"]) await unwrap(config.put(`${name}/${key}`, key.repeat(530_000)));
+}
+
 /** The check of revisions tells schemas apart by their values. */
 const schema = ({ config, name }: Stage) => unwrap(config.schemas.set(`${name}/`, { title: name }));
 const policy = ({ config, name }: Stage) => unwrap(config.policies.set(`${name}/`, { keysMax: 5 }));
@@ -96,6 +100,9 @@ const configSamples: Record<string, Sample> = {
     config.deletePrefix(`${name}/`, tie),
   ),
   "config.deletePrefix in parts": after(folder, ({ config, name, tie }) =>
+    config.deletePrefix(`${name}/`, { inParts: true, ...tie }),
+  ),
+  "config.deletePrefix in parts of one value": after(largeValues, ({ config, name, tie }) =>
     config.deletePrefix(`${name}/`, { inParts: true, ...tie }),
   ),
   "config.rollback": after(versions, ({ config, name }, toRevision) =>

@@ -211,6 +211,7 @@ test("no query reads more than a bounded number of rows", () => {
     restorableKeys: { prefix: place, revision, after, limit },
     purgePlan: { key: place, values: none, after: none },
     rangeDeletePlan: { command: place.map((prefix) => make.removeRange(prefix)) },
+    deletePartEnd: { prefix: place, bytesMax: limit },
     oldestChanges: {},
     changeRequestList: { id: fc.option(revision), before: fc.option(revision), limit },
     job: { name: place },

@@ -295,6 +295,7 @@ export class Draws {
         kind: "rangeDeletePlan",
         command: make.removeRange(page.prefix, this.#guard()),
       }),
+      deletePartEnd: () => ({ kind: "deletePartEnd", prefix: page.prefix, bytesMax: 1 }),
       purgePlan: () => ({ kind: "purgePlan", key: this.#name(), values: null, after: null }),
       changeRequestList: () => {
         const id = this.#one([null, this.#one(this.#world.proposals).revision]);

@@ -348,6 +348,7 @@ class Judge {
         return !this.#identity.denial(me, query.command, 0) && this.#readsAll(query.command.prefix);
       case "rollbackPlan":
       case "restorableKeys":
+      case "deletePartEnd":
         return this.#readsAll(query.prefix);
       case "changeRequestList":
         return this.#readsAll("_staged/");

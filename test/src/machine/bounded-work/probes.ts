@@ -138,6 +138,7 @@ export function queries(machine: MachineFixture): readonly Query[] {
     { kind: "configHistory", key, before: null, ...page },
     { kind: "purgePlan", key, values: null, after: null },
     { kind: "rangeDeletePlan", command: make.removeRange(prefix, { inParts: true }) },
+    { kind: "deletePartEnd", prefix, bytesMax: 1024 * 1024 },
     { kind: "oldestChanges" },
     { kind: "policies" },
     { kind: "lease", leaseId: leaseId("l1") },

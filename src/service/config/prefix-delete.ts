@@ -1,0 +1,70 @@
+/**
+ * Deletes a prefix, or its next part. Apply limits the keys of a part, and this node limits its
+ * bytes by shortening the range. Apply does not know that keys follow a shortened range, so this
+ * node also adds `more` to the result.
+ */
+import { ok, type Result } from "../../base/result.ts";
+import { thisNode } from "../../machine/caller.ts";
+import type { CommandResults, RangeDelete } from "../../machine/command.ts";
+import type { ServiceError } from "../types.ts";
+import { windowBytesDefault } from "../writes/write-window.ts";
+import type { CompoundCall } from "./compound-call.ts";
+
+export type PrefixDelete = RangeDelete & { readonly from: ""; readonly below: null };
+type Deleted = CommandResults["configDeleteRange"];
+
+export async function executePrefixDelete(
+  call: CompoundCall,
+  command: PrefixDelete,
+): Promise<Result<Deleted, ServiceError>> {
+  const execute = async (below: string | null) => {
+    const part = { ...command, below };
+    const done = await call.service.execute<"configDeleteRange">(part, call.writes());
+    return done.ok ? ok(withMore(done.value, below)) : done;
+  };
+  const end = await endOfPart(call, command);
+  if (!end.ok) return end;
+  const done = await execute(end.value);
+  if (done.ok || done.error.kind !== "requestMismatch" || !command.inParts) return done;
+
+  // All shortened ranges of a request have one fingerprint, and its whole range has another. An
+  // earlier attempt saw other keys, so it may have used the other form. The form that matches
+  // returns the remembered result, and shows whether that had `more`.
+  return execute(end.value === null ? "" : null);
+}
+
+/** The dry run of `executePrefixDelete`. */
+export async function planPrefixDelete(
+  call: CompoundCall,
+  command: PrefixDelete,
+): Promise<Result<Deleted & { readonly keys: readonly string[] }, ServiceError>> {
+  const end = await endOfPart(call, command);
+  if (!end.ok) return end;
+  const part = { ...command, below: end.value };
+  const read = await call.service.read({ kind: "rangeDeletePlan", command: part }, call.reads());
+  const plan = read.ok ? read.value : read;
+  if (!plan.ok) return plan;
+  return ok(withMore({ deleted: plan.value.keys.length, ...plan.value }, end.value));
+}
+
+function withMore<Part extends Deleted>(part: Part, below: string | null): Part {
+  return below === null ? part : { ...part, more: true };
+}
+
+/** Where the range must end to fit the write window, or null if it stays whole. */
+async function endOfPart(
+  call: CompoundCall,
+  { prefix, inParts }: PrefixDelete,
+): Promise<Result<string | null, ServiceError>> {
+  if (!inParts) return ok(null);
+  return call.service.read(
+    { kind: "deletePartEnd", prefix, bytesMax: windowBytesDefault },
+    // A caller may delete keys that it may not read.
+    {
+      caller: thisNode,
+      consistency: "linearizable",
+      minRevision: null,
+      timeoutMs: call.remainingMs(),
+    },
+  );
+}

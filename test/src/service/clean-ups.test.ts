@@ -1,0 +1,79 @@
+import { expect, onTestFinished, test, vi } from "vitest";
+import { anyone } from "../../../src/machine/caller.ts";
+import type { CommandBody } from "../../../src/service/service.ts";
+import { movedBytesOf } from "../../../src/service/writes/moved-bytes.ts";
+import { newestTables } from "../machine/histories.ts";
+import { MachineFixture, make } from "../machine/machine-fixture.ts";
+import { NodeCluster } from "./node-cluster.ts";
+
+const deleting = (...keys: string[]) =>
+  make.transaction([], Object.fromEntries(keys.map((key) => [key, null])));
+
+test.each([
+  ["a put of a new key", 0, make.put("new", "1")],
+  ["a put over a value", 20, make.put("a/2", "1")],
+  ["a delete", 20, make.remove("a/2")],
+  ["a transaction", 30, deleting("a/1", "a/2", "new")],
+  ["a larger first branch", 40, { ...deleting("a/3"), otherwise: deleting("a/1").writes }],
+  ["a larger second branch", 40, { ...deleting("a/1"), otherwise: deleting("a/3").writes }],
+  ["a transaction past the limit", 100, deleting("b", "a/1", "a/2", "a/3", "c")],
+  ["a prefix", 70, make.removeRange("a/")],
+  ["a range", 20, make.removeRange("a/", { from: "a/2", below: "a/3" })],
+  ["a range that is wider than its prefix", 30, make.removeRange("b", { from: "a", below: "d" })],
+  ["an inverted range", 0, make.removeRange("a/", { below: "" })],
+  ["a prefix past the limit", 100, make.removeRange("")],
+  ["a command without keys", 0, { kind: "leaseGrant", ttlMs: 500, owner: null }],
+])("%s counts as moving %i bytes", (_, bytes, body) => {
+  const machine = new MachineFixture(newestTables());
+  for (const [key, size] of Object.entries({ "a/1": 10, "a/2": 20, "a/3": 40, b: 30, c: 5 }))
+    machine.do(make.put(key, "x".repeat(size)));
+  expect(movedBytesOf(machine.tables, body, 100)).toBe(bytes);
+});
+
+function start() {
+  const cluster = new NodeCluster({ windowBytesMax: 6_400, logEntriesMax: 1_000 });
+  onTestFinished(() => cluster.stop());
+  const { node } = cluster.member(0);
+  const isBehind = vi.spyOn(node.inside, "isCheckpointBehind", "get");
+  const send = async (body: CommandBody) => {
+    void node.execute(body, { caller: anyone, requestId: null, timeoutMs: 5_000 });
+    await cluster.tick(1);
+  };
+  const keysIn = (table: "config" | "leases") =>
+    Array.from(node.inside.tables.range(table, {}), ([key]) => key);
+  return { cluster, node, isBehind, send, keysIn };
+}
+
+test.each([
+  ["delete", make.remove],
+  ["range delete", make.removeRange],
+  ["transaction", deleting],
+])("the next %s of a large value waits while the checkpoint is behind", async (_, remove) => {
+  const { cluster, isBehind, send, keysIn } = start();
+  for (const key of ["a", "b"]) await send(make.put(key, "x".repeat(6_000)));
+  await send(make.put("small", "x"));
+
+  isBehind.mockReturnValue(true);
+  for (const key of ["a", "b", "small"]) await send(remove(key));
+  expect(keysIn("config")).toEqual(["b"]);
+  isBehind.mockReturnValue(false);
+  await cluster.tick(10);
+  expect(keysIn("config")).toEqual([]);
+});
+
+test("a compaction waits while the checkpoint is behind, and leases still expire on time", async () => {
+  const { cluster, node, isBehind, send, keysIn } = start();
+  for (let puts = 0; puts < 600; puts++) await send(make.put("k", "1"));
+  await send({ kind: "leaseGrant", ttlMs: 500, owner: null });
+  const { revision } = node.position();
+
+  isBehind.mockReturnValue(true);
+  await send({ kind: "historyCompact", revision });
+  expect(keysIn("leases")).toHaveLength(1);
+  await cluster.tick(55);
+  expect(keysIn("leases")).toEqual([]);
+  expect(node.status().compactRevision).toBeLessThan(revision);
+  isBehind.mockReturnValue(false);
+  await cluster.tick(10);
+  expect(node.status().compactRevision).toBe(revision);
+});
