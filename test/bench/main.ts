@@ -4,6 +4,7 @@
 
 import { Command, InvalidArgumentError, Option } from "commander";
 import { releases } from "../upgrade/releases.ts";
+import { cleanUpNames, runCleanUps, shapeNames } from "./clean-ups.ts";
 import { runClients } from "./clients/clients.ts";
 import { rowNames } from "./clients/rows.ts";
 import { runCompare } from "./compare/compare.ts";
@@ -188,6 +189,25 @@ bench
   .option("--applications <count>", "the first load of the pause and of the kill", count, 600)
   .option("--rate <count>", "the first load of the surge, in requests a second", count, 1_500)
   .action(runRegressions);
+
+bench
+  .command("clean-ups")
+  .description(
+    "the longest small write and the lost locks during each kind of clean-up; exits with 1 if one in parts fails or costs a lock",
+  )
+  .addOption(
+    new Option("--only <name...>", "which clean-ups")
+      .choices(cleanUpNames)
+      .default(cleanUpNames, "all"),
+  )
+  .addOption(
+    new Option("--shapes <name...>", "which data").choices(shapeNames).default(shapeNames, "both"),
+  )
+  .option("--large <count>", "values of 1 MB", count, 80)
+  .option("--small <count>", "values of 100 bytes", count, 5_000)
+  .addOption(new Option("--against <commit>", "also measure this release").choices(releases))
+  .addOption(new Option("--cli <commit>", "use this release's CLI").choices(releases))
+  .action(runCleanUps);
 
 bench
   .command("memory")
