@@ -509,6 +509,14 @@ describe("a silent endpoint costs one timeout", () => {
     expect(opened().slice(0, 2)).toEqual(["a", "b"]);
   });
 
+  test("and a call that cannot outlast it fails with a quarter of its time left", async () => {
+    const { client, sockets, pass } = await startBesideSilentNode("ab");
+    sockets[0].send("close", "transport close");
+    const read = client.config.get("k", { timeoutMs: 3_000 });
+    await pass(2_500);
+    expect(await Promise.race([read, "waiting"])).toMatchObject({ ok: false });
+  });
+
   test("after another silent one", async () => {
     const { client, pause, finish } = await startBesideSilentNode("abc");
     pause(600_000, ["a"]);

@@ -7,7 +7,7 @@ import {
 } from "../../../openapi/client/index.ts";
 import { problem } from "./fake-node.ts";
 import { observeLocks } from "./fake-watch-node.ts";
-import { delayed, grant, success, terms, token, withScript } from "./lock-script.ts";
+import { delayed, grant, silence, success, terms, token, withScript } from "./lock-script.ts";
 import { waitersOf, withTestCluster } from "./test-cluster-clients.ts";
 
 const connect = withTestCluster();
@@ -240,4 +240,11 @@ test("locks.using rethrows a rejected write, unlike a leader", async () => {
   const { locks, finish } = withScript(gone);
   const error = sdkError("not_holder");
   await expect(finish(locks.using("x", terms, () => Promise.reject(error)))).rejects.toBe(error);
+});
+
+test("a leader with a rejected write is aborted while its release gets no response", async () => {
+  const { client, finish, abortIn } = withScript({ release: [silence] });
+  const options = { ...terms, signal: abortIn(500) };
+  const leading = client.elections.lead("x", options, () => Promise.reject(sdkError("not_holder")));
+  expect((await finish(leading)).error.code).toBe("aborted");
 });

@@ -222,6 +222,28 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("a fenced transaction", () => {
     expect(await payments()).toEqual(['{"n":1}']);
   });
 
+  test.each(["TABLE missing", "ROLLBACK AND CHAIN"])(
+    "rejects the statement after %s, on a client that starts over after an error",
+    async (text) => {
+      const { pool } = await setUp();
+      const restarting = compatible(pool, (client) => ({
+        readyForQuery: true,
+        getTransactionStatus: () => client.getTransactionStatus(),
+        query: (...args) =>
+          client.query(...args).catch(async (error) => {
+            await client.query("ROLLBACK AND CHAIN");
+            throw error;
+          }),
+      }));
+      let next: unknown;
+      const done = await fencedPostgres(restarting).transaction(holdOf(1), async (tx) => {
+        await tx.query(text).catch(String);
+        next = await tx.query(insert("a")).catch(String);
+      });
+      expect([done, next]).toMatchObject([ended, expect.stringContaining("has ended")]);
+    },
+  );
+
   test("lets no cursor commit after COPY FREEZE", async () => {
     const { run, payments } = await setUp();
     await run(async (tx) => {
