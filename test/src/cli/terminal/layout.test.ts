@@ -144,3 +144,12 @@ test("a table of short words fits any terminal, keeps its keys, and has no contr
     }),
   );
 });
+
+test("text that can wrap in its column does not move below its row", () => {
+  const headers = ["ID", column.wrapped("WHY", "below")];
+  expect(linesAt(28, headers, ["a", "the disk of the second node was full"])).toEqual([
+    "ID  WHY",
+    "a   the disk of the second",
+    "    node was full",
+  ]);
+});
