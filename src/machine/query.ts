@@ -116,7 +116,13 @@ export type Query =
    */
   | { readonly kind: "rangeDeletePlan"; readonly command: RangeDelete }
   /** The `below` that limits the next part of a delete to `bytesMax`, or null if it needs none. */
-  | { readonly kind: "deletePartEnd"; readonly prefix: string; readonly bytesMax: number }
+  | {
+      readonly kind: "deletePartEnd";
+      readonly prefix: string;
+      readonly bytesMax: number;
+      /** The revision of an earlier part of this prefix that left keys. */
+      readonly lastPartRevision?: number | undefined;
+    }
   /** The changes to readable keys in the revision that compaction stopped at. */
   | { readonly kind: "oldestChanges" }
   /** The policies for prefixes that the caller may read, with what they have counted. */

@@ -123,6 +123,7 @@ export {
 } from "./config/compound-call.ts";
 export {
   executePrefixDelete,
+  type LastParts,
   type PrefixDelete,
   planPrefixDelete,
 } from "./config/prefix-delete.ts";

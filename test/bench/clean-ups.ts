@@ -53,10 +53,6 @@ const inParts: Record<string, CleanUp> = {
     await fill(keys);
     return () => cli("del", "--prefix", prefix, "--in-parts", "--yes");
   },
-  async "single-deletes"({ fill, keys, client }) {
-    await fill(keys);
-    return () => inWaves(keys, (key) => unwrap(client.config.delete(key)));
-  },
   async rollback({ prefix, fill, keys, cli, revision }) {
     await fill(keys);
     return () => cli("rollback", prefix, "--to", String(revision), "--in-parts");
@@ -83,7 +79,11 @@ const inParts: Record<string, CleanUp> = {
 };
 
 /** These are the known exceptions, and they concern only large values. */
-const atomic: Record<string, CleanUp> = {
+const exceptions: Record<string, CleanUp> = {
+  async "single-deletes"({ fill, keys, client }) {
+    await fill(keys);
+    return () => inWaves(keys, (key) => unwrap(client.config.delete(key)));
+  },
   async "atomic-transaction"({ fill, keys, client }) {
     await fill(keys.slice(0, 64));
     const writes = keys.slice(0, 64).map((key) => ({ key, delete: true as const }));
@@ -93,7 +93,7 @@ const atomic: Record<string, CleanUp> = {
     await fill(keys.slice(0, 64));
     return () => unwrap(client.config.deletePrefix(prefix));
   },
-  async "atomic-lease"({ prefix, fill, keys, client }) {
+  async "atomic-lease"({ fill, keys, client }) {
     const { leaseId } = unwrap(await client.leases.grant({ ttlMs: 3_600_000 }));
     await fill(keys, { leaseId });
     return async () => {
@@ -101,14 +101,14 @@ const atomic: Record<string, CleanUp> = {
       // The keys are hidden at once, but a read at a revision sees each until it is deleted.
       await until("the keys are deleted", timeoutMs, async () => {
         const { revision } = unwrap(await client.cluster.status());
-        const page = await client.config.list({ prefix, revision, keysOnly: true, limit: 1 });
-        return page.ok && page.value.items.length === 0;
+        const last = await client.config.get(keys.toSorted().at(-1) ?? "", { revision });
+        return !last.ok && last.error.code === "key_not_found";
       });
     };
   },
 };
 
-const cleanUps = { ...inParts, ...atomic };
+const cleanUps = { ...inParts, ...exceptions };
 export const cleanUpNames = Object.keys(cleanUps);
 
 export async function runCleanUps(options: Options): Promise<void> {
@@ -119,7 +119,7 @@ export async function runCleanUps(options: Options): Promise<void> {
   printRow("clean-up", "values", "build", "longest write", "lost locks", "duration");
   for (const shape of shapes)
     for (const [name, cleanUp] of Object.entries(cleanUps)) {
-      if (!only.includes(name) || (name in atomic && shape === "small")) continue;
+      if (!only.includes(name) || (name in exceptions && shape === "small")) continue;
       for (const site of release ? [own, release] : [own]) {
         const { longestMs, lost, durationMs, errors } = await run(cleanUp, site, shape, options);
         const build = site === own ? "working tree" : String(against);

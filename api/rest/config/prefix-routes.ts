@@ -1,6 +1,7 @@
 import { err, ok } from "../../../src/base/result.ts";
 import {
   executePrefixDelete,
+  type LastParts,
   type PrefixDelete,
   planPrefixDelete,
   revisionAtTime,
@@ -55,7 +56,11 @@ function emptyAtTime(timeMs: number) {
 }
 
 export function bindPrefixRoutes(router: Router, context: RouteContext): void {
-  const limitedDelete = limitConcurrency(deletePrefix, context);
+  const lastParts: LastParts = new Map();
+  const limitedDelete = limitConcurrency(
+    (exchange: Exchange<"deletePrefix">) => deletePrefix(exchange, context, lastParts),
+    context,
+  );
   router.bind("deletePrefix", async (exchange) => {
     const leftMs = timeLeft(exchange.timeoutMs, context);
     const turn = await context.service.awaitFollowed(keyWriteOptionsOf(exchange, context));
@@ -115,6 +120,7 @@ async function rollback(
 async function deletePrefix(
   exchange: Exchange<"deletePrefix">,
   context: RouteContext,
+  lastParts: LastParts,
 ): Promise<RouteResult<"deletePrefix">> {
   const { query } = exchange;
   const { prefix, unchangedSince } = query;
@@ -137,6 +143,6 @@ async function deletePrefix(
   // Unlike the options of `call`, these include `follows`.
   const writes = () => keyWriteOptionsOf({ ...exchange, timeoutMs: call.remainingMs() }, context);
   const run = query.dryRun === true ? planPrefixDelete : executePrefixDelete;
-  const done = await run({ ...call, writes }, command);
+  const done = await run({ ...call, writes }, command, lastParts);
   return done.ok ? json({ prefix, ...done.value }) : fail(done.error, context);
 }

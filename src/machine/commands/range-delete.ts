@@ -16,6 +16,7 @@ import {
   transactionWritesMax,
 } from "../limits.ts";
 import { readLock } from "../locks/locks.ts";
+import type { Query } from "../query.ts";
 import { begin, commit, type Draft, valueBytesPerRow } from "../state/draft.ts";
 import { keyAfter, prefixEnd } from "../state/keys.ts";
 import type { MetaRecord } from "../state/records.ts";
@@ -168,22 +169,31 @@ export function planRangeDelete(
 
 /**
  * Where the next part of a prefix must end to delete at most `bytesMax` of values, or one larger
- * value. Null if the limits of `planRangeDelete` ensure that already.
+ * value. Null if the limits of `planRangeDelete` ensure that already. Also null for a prefix that
+ * fits one delete, which stays atomic unless an earlier part has left it behind.
  */
 export function deletePartEnd(
   tables: TableReader,
-  prefix: string,
-  bytesMax: number,
+  { prefix, bytesMax, lastPartRevision = 0 }: Extract<Query, { readonly kind: "deletePartEnd" }>,
 ): string | null {
+  const below = prefixEnd(prefix);
+  const range = { from: prefix, ...(below !== undefined && { below }), isKeysOnly: true } as const;
+  const firstKeys = [...tables.range("config", { ...range, limit: transactionWritesMax + 1 })];
   let end: string | null = null;
-  let keys = 0;
-  let bytes = 0;
-  for (const [key, record] of scanCached(tables, prefix, prefixEnd(prefix))) {
-    bytes += valueBytesOf(record);
-    if (end !== null && bytes > bytesMax) return end;
+  let maySplit = false;
+  let [keys, bytes, keyBytes] = [0, 0, 0];
+  for (const [key, record] of scanCached(tables, prefix, below)) {
+    maySplit ||= record.createRevision <= lastPartRevision;
+    if (!maySplit && firstKeys.length <= transactionWritesMax) return null;
     keys += 1;
-    if (keys <= rangeDeletePartKeysMax) end = keyAfter(key);
-    if (keys === limits.keysMax) break;
+    bytes += valueBytesOf(record);
+    keyBytes += textBytes(key);
+    maySplit ||= keys > limits.keysMax || bytes > limits.bytesMax || keyBytes > limits.keyBytesMax;
+
+    const fits = keys === 1 || bytes <= bytesMax;
+    if (!fits && maySplit) return end;
+    if (fits && keys <= rangeDeletePartKeysMax) end = keyAfter(key);
+    if (keys > limits.keysMax) break;
   }
   return null;
 }

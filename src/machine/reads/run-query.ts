@@ -136,7 +136,7 @@ function dispatchQuery(
       );
     }
     case "deletePartEnd":
-      return ok(deletePartEnd(tables, query.prefix, query.bytesMax));
+      return ok(deletePartEnd(tables, query));
     case "oldestChanges":
       return ok(
         readOldestChanges(

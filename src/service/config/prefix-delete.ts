@@ -13,16 +13,34 @@ import type { CompoundCall } from "./compound-call.ts";
 export type PrefixDelete = RangeDelete & { readonly from: ""; readonly below: null };
 type Deleted = CommandResults["configDeleteRange"];
 
+/**
+ * By prefix, the revision of this node's latest part that had `more`. A request does not say that it
+ * continues a clean-up, so without this the last 64 values would be deleted at once.
+ */
+export type LastParts = Map<string, number>;
+const lastPartsMax = 1_024;
+
+function remember(lastParts: LastParts, prefix: string, revision: number): void {
+  lastParts.delete(prefix);
+  lastParts.set(prefix, revision);
+  const [oldest = prefix] = lastParts.keys();
+  if (lastParts.size > lastPartsMax) lastParts.delete(oldest);
+}
+
 export async function executePrefixDelete(
   call: CompoundCall,
   command: PrefixDelete,
+  lastParts: LastParts,
 ): Promise<Result<Deleted, ServiceError>> {
   const execute = async (below: string | null) => {
     const part = { ...command, below };
     const done = await call.service.execute<"configDeleteRange">(part, call.writes());
-    return done.ok ? ok(withMore(done.value, below)) : done;
+    if (!done.ok) return done;
+    const result = withMore(done.value, below);
+    if (result.more) remember(lastParts, command.prefix, result.revision);
+    return ok(result);
   };
-  const end = await endOfPart(call, command);
+  const end = await endOfPart(call, command, lastParts);
   if (!end.ok) return end;
   const done = await execute(end.value);
   if (done.ok || done.error.kind !== "requestMismatch" || !command.inParts) return done;
@@ -37,8 +55,9 @@ export async function executePrefixDelete(
 export async function planPrefixDelete(
   call: CompoundCall,
   command: PrefixDelete,
+  lastParts: LastParts,
 ): Promise<Result<Deleted & { readonly keys: readonly string[] }, ServiceError>> {
-  const end = await endOfPart(call, command);
+  const end = await endOfPart(call, command, lastParts);
   if (!end.ok) return end;
   const part = { ...command, below: end.value };
   const read = await call.service.read({ kind: "rangeDeletePlan", command: part }, call.reads());
@@ -55,10 +74,16 @@ function withMore<Part extends Deleted>(part: Part, below: string | null): Part 
 async function endOfPart(
   call: CompoundCall,
   { prefix, inParts }: PrefixDelete,
+  lastParts: LastParts,
 ): Promise<Result<string | null, ServiceError>> {
   if (!inParts) return ok(null);
   return call.service.read(
-    { kind: "deletePartEnd", prefix, bytesMax: windowBytesDefault },
+    {
+      kind: "deletePartEnd",
+      prefix,
+      bytesMax: windowBytesDefault,
+      lastPartRevision: lastParts.get(prefix),
+    },
     // A caller may delete keys that it may not read.
     {
       caller: thisNode,

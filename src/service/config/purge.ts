@@ -34,6 +34,8 @@ const partLimits = {
   bytesMax: 4 * windowBytesDefault,
   bytesOf: ({ valueBytes }: Purgeable) => valueBytes,
 };
+/** The share of its timeout for which a purge limits the bytes of its parts. */
+const smallPartsShare = 1 / 4;
 
 /**
  * Purges the past versions of a key and of its proposals: all of them, or those with the value of a
@@ -77,7 +79,10 @@ export async function purgeVersions(
     after = page.value.next;
     // The chosen versions go last, because a retry needs their values to find the copies.
     if (after === null) waiting.push(...chosen);
-    const parts = [...splitIntoParts(waiting.splice(0), partLimits)];
+    // On a slow link, many small parts would use up the timeout. Finishing matters more.
+    const isLate = call.remainingMs() < call.timeoutMs * (1 - smallPartsShare);
+    const limits = isLate ? { ...partLimits, bytesMax: Number.POSITIVE_INFINITY } : partLimits;
+    const parts = [...splitIntoParts(waiting.splice(0), limits)];
     // The next page may add to the last part.
     if (after !== null) waiting.push(...(parts.pop() ?? []));
     for (const part of parts) {

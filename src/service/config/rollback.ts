@@ -186,7 +186,11 @@ export async function rollbackPrefix(
   request: PrefixRollback,
 ): Promise<Result<RolledBack, RollbackError>> {
   const { comment } = request;
-  const found = await planRollback(call, request);
+  // A rollback that fits one transaction stays atomic, even if the client allows parts.
+  const isFirstPart = request.part?.after === null;
+  let found = await planRollback(call, isFirstPart ? { ...request, part: null } : request);
+  if (isFirstPart && !found.ok && found.error.kind === "rollbackTooLarge")
+    found = await planRollback(call, request);
   if (!found.ok)
     return found.error.kind === "compacted" ? unlessExecuted(call, found.error) : found;
   const { fromRevision, steps, skipped, ...rest } = found.value;

@@ -10,6 +10,7 @@ import {
   movedKeys,
   unwrap,
 } from "../../../openapi/client/index.ts";
+import { beginDelete } from "../../kit/unfinished-delete.ts";
 import { openPrefix } from "../checks/bulk-change-checks.ts";
 import { addressOf } from "../faults/operators.ts";
 import type { Answered, SdkFailure, SdkHarness } from "./sdk-harness.ts";
@@ -63,6 +64,7 @@ async function folder({ config, name }: Stage): Promise<number> {
 
 async function largeValues({ config, name }: Stage): Promise<void> {
   for (const key of ["a", "b"]) await unwrap(config.put(`${name}/${key}`, key.repeat(530_000)));
+  await beginDelete(config, `${name}/`);
 }
 
 /** The check of revisions tells schemas apart by their values. */

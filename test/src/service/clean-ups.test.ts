@@ -6,22 +6,22 @@ import { newestTables } from "../machine/histories.ts";
 import { MachineFixture, make } from "../machine/machine-fixture.ts";
 import { NodeCluster } from "./node-cluster.ts";
 
+const part = (prefix: string, range = {}) => make.removeRange(prefix, { ...range, inParts: true });
 const deleting = (...keys: string[]) =>
   make.transaction([], Object.fromEntries(keys.map((key) => [key, null])));
 
 test.each([
-  ["a put of a new key", 0, make.put("new", "1")],
-  ["a put over a value", 20, make.put("a/2", "1")],
-  ["a delete", 20, make.remove("a/2")],
+  ["a single delete", 0, make.remove("a/2")],
+  ["a whole prefix", 0, make.removeRange("a/")],
   ["a transaction", 30, deleting("a/1", "a/2", "new")],
   ["a larger first branch", 40, { ...deleting("a/3"), otherwise: deleting("a/1").writes }],
   ["a larger second branch", 40, { ...deleting("a/1"), otherwise: deleting("a/3").writes }],
   ["a transaction past the limit", 100, deleting("b", "a/1", "a/2", "a/3", "c")],
-  ["a prefix", 70, make.removeRange("a/")],
-  ["a range", 20, make.removeRange("a/", { from: "a/2", below: "a/3" })],
-  ["a range that is wider than its prefix", 30, make.removeRange("b", { from: "a", below: "d" })],
-  ["an inverted range", 0, make.removeRange("a/", { below: "" })],
-  ["a prefix past the limit", 100, make.removeRange("")],
+  ["a prefix", 70, part("a/")],
+  ["a range", 20, part("a/", { from: "a/2", below: "a/3" })],
+  ["a range that is wider than its prefix", 30, part("b", { from: "a", below: "d" })],
+  ["an inverted range", 0, part("a/", { below: "" })],
+  ["a prefix past the limit", 100, part("")],
   ["a command without keys", 0, { kind: "leaseGrant", ttlMs: 500, owner: null }],
 ])("%s counts as moving %i bytes", (_, bytes, body) => {
   const machine = new MachineFixture(newestTables());
@@ -45,8 +45,7 @@ function start() {
 }
 
 test.each([
-  ["delete", make.remove],
-  ["range delete", make.removeRange],
+  ["range delete", part],
   ["transaction", deleting],
 ])("the next %s of a large value waits while the checkpoint is behind", async (_, remove) => {
   const { cluster, isBehind, send, keysIn } = start();

@@ -1,7 +1,10 @@
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { createClient, type KeyholdClient, unwrap } from "../../../../openapi/client/index.ts";
+import { thisNode } from "../../../../src/machine/caller.ts";
 import { clusterVersionSupported } from "../../../../src/machine/versions.ts";
+import { purgeVersions } from "../../../../src/service/service.ts";
 import { type GuardedApi, startGuardedApi } from "../../../kit/api/guarded-api.ts";
+import { beginDelete } from "../../../kit/unfinished-delete.ts";
 import { until } from "../../../kit/until.ts";
 
 let api: GuardedApi;
@@ -25,6 +28,11 @@ async function fill(prefix: string, count: number, bytes = 400_000): Promise<num
   return api.on.service.position().revision;
 }
 
+async function fillRest(prefix: string, count: number, bytes?: number): Promise<number> {
+  await fill(prefix, count, bytes);
+  return beginDelete(client.config, prefix);
+}
+
 async function deletePart(query: string, { id = "", token = api.admin } = {}) {
   const headers = { authorization: `Bearer ${token}`, ...(id && { "Idempotency-Key": id }) };
   const url = `${api.on.url}/v1/config?inParts=true&prefix=${query}`;
@@ -32,7 +40,7 @@ async function deletePart(query: string, { id = "", token = api.admin } = {}) {
 }
 
 test("the retry of any part gets its first result, whichever keys exist by then", async () => {
-  const revision = await fill("retry/", 5);
+  const revision = await fillRest("retry/", 5);
   const results = {
     first: { prefix: "retry/", deleted: 2, revision: revision + 1, more: true },
     second: { prefix: "retry/", deleted: 2, revision: revision + 2, more: true },
@@ -41,13 +49,13 @@ test("the retry of any part gets its first result, whichever keys exist by then"
   for (const id of ["first", "first", "second", "second", "last", "last", "first"] as const)
     expect(await deletePart("retry/", { id })).toEqual(results[id]);
 
-  const refilled = await fill("retry/", 3);
+  const refilled = await fillRest("retry/", 3);
   expect(await deletePart("retry/", { id: "last" })).toEqual(results.last);
   expect(api.on.service.position().revision).toBe(refilled);
 });
 
 test("the idempotency key of a part is rejected for another request", async () => {
-  const revision = await fill("reused/", 5);
+  const revision = await fillRest("reused/", 5);
   await deletePart("reused/", { id: "reused" });
   for (const query of ["reused/1", "reused/1004", `reused/&unchangedSince=${revision}`])
     expect(await deletePart(query, { id: "reused" })).toMatchObject({ code: "request_mismatch" });
@@ -55,7 +63,7 @@ test("the idempotency key of a part is rejected for another request", async () =
 });
 
 test("a dry run names the keys of the next part", async () => {
-  const revision = await fill("dry/", 3);
+  const revision = await fillRest("dry/", 3);
   const keys = ["dry/1000", "dry/1001"];
   expect(await deletePart("dry/&dryRun=true")).toEqual({
     prefix: "dry/",
@@ -70,12 +78,12 @@ test.each([
   { count: 2, bytes: 1024 * 1024, deleted: 1 },
   { count: 150, bytes: 7_500, deleted: 128 },
 ])("a part of $count values of $bytes bytes has $deleted", async ({ count, bytes, deleted }) => {
-  await fill(`${bytes}/`, count, bytes);
+  await fillRest(`${bytes}/`, count, bytes);
   expect(await deletePart(`${bytes}/`)).toMatchObject({ deleted, more: true });
 });
 
 test("a part needs the permission to delete, and not that to read", async () => {
-  await fill("own/", 3);
+  await fillRest("own/", 3);
   const as = async (verb: "read" | "delete") => ({
     token: await api.principal([{ kind: "config", verbs: [verb], prefix: "own/" }], verb),
   });
@@ -84,7 +92,7 @@ test("a part needs the permission to delete, and not that to read", async () => 
 });
 
 test("a part fails if one of its keys has changed", async () => {
-  const revision = await fill("changed/", 3);
+  const revision = await fillRest("changed/", 3);
   await fill("changed/", 1);
   const part = await deletePart(`changed/&unchangedSince=${revision}`);
   expect(part).toMatchObject({ code: "revision_mismatch" });
@@ -93,26 +101,55 @@ test("a part fails if one of its keys has changed", async () => {
 test("a part of a rollback is limited by the values that it replaces or deletes", async () => {
   const toRevision = await fill("back/", 3, 1);
   await fill("back/", 5);
+  await fill("back/small", 60, 1);
   const progress: number[] = [];
   const onProgress = (keys: number) => progress.push(keys);
   unwrap(await client.config.rollbackPrefix("back/", { toRevision, inParts: true, onProgress }));
-  expect(progress).toEqual([2, 4, 5]);
+  expect(progress).toEqual([2, 4, 65]);
 });
 
-test("without parts, a rollback and a delete of large values take one revision each", async () => {
+test("a rollback and a delete that fit one command stay atomic, even with inParts", async () => {
   const toRevision = await fill("whole/", 3, 1);
   const revision = await fill("whole/", 3);
-  const rolledBack = unwrap(await client.config.rollbackPrefix("whole/", { toRevision }));
+  const rolledBack = unwrap(
+    await client.config.rollbackPrefix("whole/", { toRevision, inParts: true }),
+  );
   expect([rolledBack.restored.length, rolledBack.revision]).toEqual([3, revision + 1]);
   await fill("whole/", 3);
-  const deleted = unwrap(await client.config.deletePrefix("whole/"));
+  const deleted = unwrap(await client.config.deletePrefix("whole/", { inParts: true }));
   expect(deleted).toEqual({ prefix: "whole/", deleted: 3, revision: revision + 5 });
 });
 
-test("a command of a purge erases at most 4 MiB", async () => {
-  for (let version = 0; version < 7; version++) await fill("busy/", 1, 1_000_000);
-  const execute = vi.spyOn(api.on.service, "execute");
+test.each([
+  [64, 140_000],
+  [100, 20_000],
+])(
+  "%i new values of %i bytes are one part, also after an earlier clean-up",
+  async (count, bytes) => {
+    const prefix = `fits-${count}/`;
+    await beginDelete(client.config, prefix);
+    const revision = (await fill(prefix, count, bytes)) + 1;
+    expect(await deletePart(prefix)).toEqual({ prefix, deleted: count, revision });
+  },
+);
+
+test.each([
+  [4_000, [0, 4, 2]],
+  [3_000, [0, 6]],
+])("with %i of 5000 ms left, a purge of large values has the parts %j", async (leftMs, parts) => {
+  const key = `busy-${leftMs}/1000`;
+  for (let version = 0; version < 7; version++) await fill(`busy-${leftMs}/`, 1, 1_000_000);
+  const { service } = api.on;
+  const execute = vi.spyOn(service, "execute");
   onTestFinished(() => execute.mockRestore());
-  expect(unwrap(await client.config.purge("busy/1000", "all")).purged).toBe(6);
-  expect(execute.mock.calls.map(([{ versions }]) => versions.length)).toEqual([0, 4, 2]);
+  const options = () => ({ caller: thisNode, minRevision: null, timeoutMs: 50_000 });
+  const call = {
+    service,
+    timeoutMs: 5_000,
+    remainingMs: () => leftMs,
+    reads: options,
+    writes: options,
+  };
+  expect(await purgeVersions(call, { key, revisions: null })).toEqual({ ok: true, value: 6 });
+  expect(execute.mock.calls.map(([{ versions }]) => versions.length)).toEqual(parts);
 });
