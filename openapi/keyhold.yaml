@@ -3348,7 +3348,8 @@ paths:
       description: |
         Removing a voter uses joint consensus, and the response is sent when that completes. A leader that removes itself then
         steps down. With the autopilot, a removed node that still runs joins again under a new id. Otherwise it exits.
-        Removing it again changes nothing.
+        Removing it again changes nothing. A removal fails with `last_voter`, even with `force`, if it would leave no voter, or
+        only voters that await a repair.
       parameters:
         - $ref: "#/components/parameters/Timeout"
         - $ref: "#/components/parameters/ForceMembership"
@@ -4878,7 +4879,7 @@ components:
               - $ref: "#/components/schemas/ChangeInProgressProblem"
               - $ref: "#/components/schemas/TransferInProgressProblem"
     NotReplaced:
-      description: "`no_live_majority`, `already_member`, `not_learner`, `not_caught_up`, `instance_unknown`, `change_in_progress`, `transfer_in_progress`"
+      description: "`no_live_majority`, `last_voter`, `already_member`, `not_learner`, `not_caught_up`, `instance_unknown`, `change_in_progress`, `transfer_in_progress`"
       headers:
         <<: *problemHeaders
         Retry-After: { description: "With `instance_unknown`, `change_in_progress` and `transfer_in_progress`.", schema: { type: integer, format: int64, minimum: 1 } }
@@ -4887,6 +4888,7 @@ components:
           schema:
             oneOf:
               - $ref: "#/components/schemas/NoLiveMajorityProblem"
+              - $ref: "#/components/schemas/LastVoterProblem"
               - $ref: "#/components/schemas/AlreadyMemberProblem"
               - $ref: "#/components/schemas/NotLearnerProblem"
               - $ref: "#/components/schemas/NotCaughtUpProblem"

@@ -1781,7 +1781,8 @@ export interface paths {
          * Remove a member
          * @description Removing a voter uses joint consensus, and the response is sent when that completes. A leader that removes itself then
          *     steps down. With the autopilot, a removed node that still runs joins again under a new id. Otherwise it exits.
-         *     Removing it again changes nothing.
+         *     Removing it again changes nothing. A removal fails with `last_voter`, even with `force`, if it would leave no voter, or
+         *     only voters that await a repair.
          */
         readonly delete: operations["removeMember"];
         readonly options?: never;
@@ -6700,7 +6701,7 @@ export interface components {
                 readonly "application/problem+json": components["schemas"]["NoLiveMajorityProblem"] | components["schemas"]["NotCaughtUpProblem"] | components["schemas"]["InstanceUnknownProblem"] | components["schemas"]["ChangeInProgressProblem"] | components["schemas"]["TransferInProgressProblem"];
             };
         };
-        /** @description `no_live_majority`, `already_member`, `not_learner`, `not_caught_up`, `instance_unknown`, `change_in_progress`, `transfer_in_progress` */
+        /** @description `no_live_majority`, `last_voter`, `already_member`, `not_learner`, `not_caught_up`, `instance_unknown`, `change_in_progress`, `transfer_in_progress` */
         readonly NotReplaced: {
             headers: {
                 readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -6714,7 +6715,7 @@ export interface components {
                 readonly [name: string]: unknown;
             };
             content: {
-                readonly "application/problem+json": components["schemas"]["NoLiveMajorityProblem"] | components["schemas"]["AlreadyMemberProblem"] | components["schemas"]["NotLearnerProblem"] | components["schemas"]["NotCaughtUpProblem"] | components["schemas"]["InstanceUnknownProblem"] | components["schemas"]["ChangeInProgressProblem"] | components["schemas"]["TransferInProgressProblem"];
+                readonly "application/problem+json": components["schemas"]["NoLiveMajorityProblem"] | components["schemas"]["LastVoterProblem"] | components["schemas"]["AlreadyMemberProblem"] | components["schemas"]["NotLearnerProblem"] | components["schemas"]["NotCaughtUpProblem"] | components["schemas"]["InstanceUnknownProblem"] | components["schemas"]["ChangeInProgressProblem"] | components["schemas"]["TransferInProgressProblem"];
             };
         };
         /** @description `no_transfer_target`, `transfer_timed_out`, `transfer_in_progress` */

@@ -1,12 +1,16 @@
+import { execFile } from "node:child_process";
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import { expect, onTestFinished, test } from "vitest";
 import { createClient } from "../../openapi/client/index.ts";
 import { newKey } from "../../src/security/encryption.ts";
 import { Environment } from "../../src/storage/environment.ts";
 import { encodedIn, RecordEncoder } from "../../src/storage/records.ts";
+import { runbooksOf } from "../docs/pages.ts";
 import { temporaryDirectory } from "../kit/temporary-directory.ts";
 import { TestCluster } from "../kit/test-cluster.ts";
+import { keyholdMain } from "../kit/test-node.ts";
 import { metricOf, mismatchesAfterPass } from "./state-checks.ts";
 
 /**
@@ -73,4 +77,54 @@ test("a replica with a falsified value is repaired and keeps the evidence, and o
     expect.stringContaining("good"),
     String(written),
   ]);
+});
+
+test("the manual's steps get a key back from the encrypted state that a wrong majority has replaced", async () => {
+  const cwd = temporaryDirectory();
+  const encryption = { KEYHOLD_ENCRYPTION_KEY_FILE: join(cwd, "master.key") };
+  writeFileSync(encryption.KEYHOLD_ENCRYPTION_KEY_FILE, newKey().toString("hex"), { mode: 0o600 });
+  await using cluster = await TestCluster.start({
+    steady: true,
+    environment: { KEYHOLD_STATE_CHECK_INTERVAL_MS: "100", ...encryption },
+  });
+  const [healthy, ...majority] = cluster.nodes;
+  const client = createClient({ endpoints: cluster.urls });
+  onTestFinished(() => client.close());
+  for (const key of ["lost", "kept"]) await client.config.put(key, "good");
+  for (const node of cluster.nodes) await expect.poll(() => metricOf(node, "keyhold_keys")).toBe(2);
+  for (const node of majority) {
+    await node.stop();
+    const environment = await Environment.open(join(node.dataDir, "state-00000001"), {
+      mapSizeBytes: 2 ** 30,
+    });
+    await environment.tables.config.remove("lost");
+    await environment.close();
+  }
+  await cluster.startAll();
+  await expect
+    .poll(() => readdirSync(healthy.dataDir), { timeout: 120_000 })
+    .toContain("damaged-00000001");
+  expect(await client.config.get("lost")).toMatchObject({ error: { code: "key_not_found" } });
+
+  const runbooks = runbooksOf("docs/operations/troubleshooting.md");
+  const { member } = await cluster.newcomer("copy");
+  const run = (commands: string, settings: object) => {
+    const local = commands
+      .replaceAll(
+        /7801|7901/g,
+        (port) => new URL(port === "7801" ? member.apiUrl : member.peerUrl).port,
+      )
+      .replaceAll("/var/lib/keyhold", healthy.dataDir)
+      .replaceAll(/^(exec )?keyhold /gm, `$1"${process.execPath}" "${keyholdMain}" `);
+    const env = { PATH: process.env.PATH, HOME: cwd, ...settings };
+    return promisify(execFile)("bash", ["--norc", "-ec", local], { cwd, env });
+  };
+  await run(runbooks.get("copy-set-aside"), encryption);
+  const copy = run(`exec ${runbooks.get("serve-set-aside")}`, encryption);
+  onTestFinished(() => void copy.child.kill("SIGKILL"));
+  await expect.poll(async () => (await fetch(`${member.apiUrl}/readyz`)).status).toBe(200);
+  await run(runbooks.get("import-set-aside"), { KEYHOLD_ENDPOINTS: cluster.urls.join() });
+  copy.child.kill();
+  await copy;
+  expect(await client.config.get("lost")).toMatchObject({ value: { value: "good" } });
 });

@@ -16,10 +16,10 @@ import { keyholdMain } from "../../kit/test-node.ts";
 import { until } from "../../kit/until.ts";
 import { keyhold } from "../cli/command.ts";
 
-// These two pages have tests of their own.
+// These pages have tests of their own.
 const runbooks = new Map(
   allPages().flatMap((page) =>
-    /(kubernetes|authentication)\.md$/.test(page) ? [] : [...runbooksOf(page)],
+    /(kubernetes|authentication|troubleshooting)\.md$/.test(page) ? [] : [...runbooksOf(page)],
   ),
 );
 const msMax = 60_000;

@@ -262,6 +262,12 @@ export function describeMembers(api: () => TestApi): void {
         [promote, replace],
       ],
       [
+        { kind: "refused", refusal: { kind: "lastHealthyVoter", voters: ["n3"] } },
+        409,
+        "last_voter",
+        [remove, replace],
+      ],
+      [
         { kind: "refused", refusal: { kind: "tooManyIds", max: 8192 } },
         409,
         "membership_limit",
