@@ -180,10 +180,7 @@ export const rolesPerPrincipalMax = 16;
 export const groupsPerPersonMax = 64;
 /** With the longest principal, an author stays within `labelBytesMax`. */
 export const displayNameBytesMax = 120;
-/**
- * Includes expired tokens that have not been dropped yet. An identity change scans all of them, in
- * about 10 ms.
- */
+/** Includes expired tokens. A new token that would exceed the limit deletes all of those. */
 export const tokensMax = 10_000;
 /** UTF-8 bytes of the reason for an override. */
 export const overrideReasonBytesMax = 256;

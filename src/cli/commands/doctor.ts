@@ -1,4 +1,5 @@
 import type { Command } from "commander";
+import { adminTokenFindings } from "../../isomorphic/doctor/admin-tokens.ts";
 import { type Finding, needsAction } from "../../isomorphic/doctor/finding.ts";
 import { findingsOf, waitingFinding } from "../../isomorphic/doctor/findings.ts";
 import { jobFindings } from "../../isomorphic/doctor/jobs.ts";
@@ -31,8 +32,8 @@ type Flags = S3Flags & {
 type Advice = Instructions & { readonly name: string; readonly left: readonly string[] };
 
 const description = `
-It checks the nodes, the backups, and the scheduled jobs that you may read. A note needs action too, but does not change the
-exit code. In JSON, it has the level "ok" and "isNote".
+It checks the nodes, the backups, and the scheduled jobs and administrator tokens that you may read. A note needs action
+too, but does not change the exit code. In JSON, it has the level "ok" and "isNote".
 
 If nodes are missing or belong to different stores, it also prints what is left, the one procedure that applies, what
 that loses, and its commands. In JSON, this is the field "procedure" of the last finding. It changes nothing itself.`;
@@ -87,9 +88,12 @@ async function diagnose(session: Session<Flags>): Promise<Exit> {
   if (view !== undefined) findings.push(...(await sharedLocationFindings(view, client)));
   else for (const text of limitTextsOf(survey.failed)) say(text);
   const hasLeader = survey.stores[0]?.hasLeader === true;
-  // Reading jobs needs a leader, and among several stores the client might read the wrong one.
+  // These reads need a leader, and among several stores the client might read the wrong one.
   if (hasLeader && survey.stores.length === 1)
-    findings.push(...(await jobFindings(client, (name) => commandLine("job show", [name]))));
+    findings.push(
+      ...(await jobFindings(client, (name) => commandLine("job show", [name]))),
+      ...(await adminTokenFindings(client, Date.now())),
+    );
   const location = flags.backups || (hasLeader ? undefined : process.env["KEYHOLD_BACKUP_TO"]);
   // With no response and no mention of a disaster, the endpoints are the likely mistake.
   if (failure !== undefined && !flags.backups && lost.length === 0)

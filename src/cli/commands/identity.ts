@@ -122,6 +122,11 @@ export function defineRole(command: Command): void {
           raw: name,
           human: `${written.value.created ? "created" : "updated"} role ${name}`,
         });
+        for (const grant of grants)
+          if ((grant.exact ?? grant.prefix)?.includes("*"))
+            say(
+              `Warning: only a * at the end is a wildcard. Any other * in ${grantText(grant)} matches only that character.`,
+            );
         for (const { exact } of grants)
           if (exact?.endsWith("/"))
             say(

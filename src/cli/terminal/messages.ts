@@ -88,6 +88,20 @@ const hintsBySubcode: Readonly<Record<string, string>> = {
   not_current: "`keyhold status` shows whether the nodes are reachable and have a quorum",
 };
 
+/** Another CA would not help with these. Only an error's detail has the code from TLS. */
+function certificateHint({ subcode, detail = "" }: Failure): string | undefined {
+  if (detail.includes("client certificate was rejected: CERT_HAS_EXPIRED"))
+    return "renew your client certificate (KEYHOLD_CERT_FILE), or its CA if that has expired";
+  if (subcode !== "certificate_rejected") return undefined;
+  if (detail.includes("CERT_HAS_EXPIRED"))
+    return "renew the node's certificate, or its CA if that has expired; the node needs no restart";
+  if (detail.includes("CERT_NOT_YET_VALID"))
+    return "the node's certificate or its CA is not valid yet; check this machine's clock";
+  if (detail.includes("ERR_TLS_CERT_ALTNAME_INVALID"))
+    return "use a host name or address that the node's certificate has";
+  return undefined;
+}
+
 function hintFor(error: Failure): string | undefined {
   // The token is valid, so another one is not the answer. The detail says what to do.
   if (error.code === "unauthenticated" && "principal" in error) return undefined;
@@ -95,7 +109,7 @@ function hintFor(error: Failure): string | undefined {
   const { code, subcode = "" } = error;
   // The subcode of `unreachable` may be the code with which another node has responded.
   const isResponse = code === "unreachable" && subcode !== "" && subcode !== "tls_failed";
-  return hintsBySubcode[subcode] ?? hints[isResponse ? subcode : code];
+  return certificateHint(error) ?? hintsBySubcode[subcode] ?? hints[isResponse ? subcode : code];
 }
 
 /** Such an error advises the operator of another node, and would mislead a client. */

@@ -2,9 +2,14 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { createClient } from "../../../../openapi/client/index.ts";
 import { failWith } from "../../../../src/cli/terminal/messages.ts";
 
-test("errors that only quote a rejected certificate advise --ca", async () => {
+test.each([
+  ["UNABLE_TO_VERIFY_LEAF_SIGNATURE", "--ca"],
+  ["CERT_HAS_EXPIRED", "renew the node's certificate"],
+  ["CERT_NOT_YET_VALID", "clock"],
+  ["ERR_TLS_CERT_ALTNAME_INVALID", "host name"],
+])("errors that only quote %s advise: %s", async (code, advice) => {
   const printed = vi.spyOn(console, "error").mockImplementation(() => {});
-  const codes = ["ECONNRESET", "CERT_HAS_EXPIRED", "CERT_HAS_EXPIRED"];
+  const codes = ["ECONNRESET", code, code];
   let second: unknown;
   const client = createClient({
     endpoints: ["https://127.0.0.1:1"],
@@ -26,7 +31,7 @@ test("errors that only quote a rejected certificate advise --ca", async () => {
   const first = await client.config.put("a", 1);
   for (const { error } of [first, second]) failWith("a", error);
   expect(printed.mock.calls.flat()).toEqual([
-    expect.stringMatching(/\(outcome_unknown\); .* --ca$/),
-    expect.stringMatching(/was not sent.*\(unreachable\); .* --ca$/),
+    expect.stringMatching(`\\(outcome_unknown\\); .*${advice}`),
+    expect.stringMatching(`was not sent.*\\(unreachable\\); .*${advice}`),
   ]);
 });
