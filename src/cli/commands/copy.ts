@@ -46,7 +46,12 @@ type Copy = {
 
 /** A transaction has at most 64 conditions and 1 MiB, and each key needs two conditions. */
 const keysMax = 32;
-const bytesMax = 512 * 1024;
+const partLimits = {
+  countMax: keysMax,
+  bytesMax: 512 * 1024,
+  bytesOf: ({ entry }: Copy) => bytesOf(entry),
+  replacedBytesOf: ({ replaces }: Copy) => (replaces === undefined ? 0 : bytesOf(replaces)),
+};
 
 /** Defines `cp` or `mv`, by the name of `command`. */
 export function defineCopy(command: Command): void {
@@ -138,7 +143,7 @@ async function copy(
     sayLeftOut(leftOut);
     return proposeTransaction(session, transactionOf(copies, moves, flags.comment));
   }
-  const parts = flags.dryRun ? [] : partsOf(copies, { countMax: keysMax, bytesMax, bytesOf });
+  const parts = flags.dryRun ? [] : partsOf(copies, partLimits);
   let done = 0;
   const moved = moves ? copies.map(({ entry, to }) => ({ key: to, leaseId: entry.leaseId })) : [];
   for (const part of parts) {
@@ -221,7 +226,7 @@ function blockerFor(
 }
 
 /** The size of a value in a request, in which bytes are base64. */
-function bytesOf({ entry: { value } }: Copy): number {
+function bytesOf({ value }: ConfigItem): number {
   return value instanceof Uint8Array
     ? (value.length * 4) / 3
     : Buffer.byteLength(exactJson.stringify(value));

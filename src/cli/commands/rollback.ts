@@ -54,7 +54,7 @@ export function defineRollback(command: Command): void {
       "--dry-run",
       "list the affected keys without writing; policies and schemas are not checked",
     )
-    .option("--in-parts", "roll back any number of keys, 64 at a time and not atomically")
+    .option("--in-parts", "roll back any number of keys, up to 64 at a time and not atomically")
     .option("-m, --comment <text>", "comment to record in the history")
     .addHelpText(
       "after",

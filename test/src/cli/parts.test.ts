@@ -42,3 +42,14 @@ test.each([
   expect(await revisionsOf("apply", file, "--prefix", prefix, "--prune")).toBe(parts);
   expect(unwrap(await client.config.list({ prefix })).items).toMatchObject([{ value: 1 }]);
 });
+
+test.each([
+  [32, 1],
+  [33, 5],
+])("a move of %i small keys over three large ones makes %i revisions", async (keys, parts) => {
+  const [from, to] = [`from-${keys}/`, `to-${keys}/`];
+  await fill(from, keys, 0);
+  await fill(to, 3, 3);
+  expect(await revisionsOf("mv", from, to, "--force")).toBe(parts);
+  expect(unwrap(await client.config.list({ prefix: to })).items).toHaveLength(keys);
+});
