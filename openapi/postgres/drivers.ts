@@ -52,6 +52,14 @@ export type PgExtras = {
   getTransactionStatus?(): string | null;
 };
 
+/** Whether a subclass has added methods to `pg.Client`, which is the first class with `query`. */
+export function hasAddedMethods(client: object): boolean {
+  const own = Object.getPrototypeOf(client);
+  const parent = own && Object.getPrototypeOf(own);
+  if (!parent?.query) return false;
+  return Object.getOwnPropertyNames(own).some((name) => !(name in parent)) || hasAddedMethods(own);
+}
+
 type PgClient = {
   query(text: string, values?: string[]): PromiseLike<Rows>;
   escapeLiteral?(text: string): string;

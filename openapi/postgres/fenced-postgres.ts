@@ -237,7 +237,7 @@ class Session<Client extends PostgresPoolClient> {
         await this.#statements.prepare();
         const begin = isolation ? `BEGIN ISOLATION LEVEL ${isolation}` : "BEGIN";
         const claimed = await claim(this.#hold, beginningTagOf(this.#client, begin));
-        if (claimed.ok) this.#statements.transactionId = claimed.value;
+        if (claimed.ok) await this.#statements.begun(claimed.value);
         else await this.#rollBack();
         return claimed;
       } catch (cause) {

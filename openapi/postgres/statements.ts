@@ -6,6 +6,7 @@
 import {
   type Encoder,
   encoderOf,
+  hasAddedMethods,
   type OnReady,
   type PgExtras,
   rowsOf,
@@ -21,8 +22,10 @@ const notOpen = "the fenced transaction has ended";
  * The guard. A commit runs the query of each holdable cursor that is still open, and this query fails.
  * It is open only when needed, because CREATE INDEX CONCURRENTLY on any table waits for its snapshot.
  */
-const forbidCommit = `DECLARE keyhold_open NO SCROLL CURSOR WITH HOLD FOR SELECT concat('${noCommit}')::boolean`;
+const forbidCommit = (name: string) =>
+  `DECLARE ${name} NO SCROLL CURSOR WITH HOLD FOR SELECT concat('${noCommit}')::boolean`;
 const readState = `SELECT txid_current_if_assigned()::text AS id, (SELECT name FROM pg_cursors WHERE name = 'keyhold_open') AS guard`;
+const findKept = "SELECT 1 FROM pg_cursors WHERE name = 'keyhold_kept'";
 type State = { readonly id: string | null; readonly guard: string | null };
 
 /** An SQLSTATE code, from appendix A of PostgreSQL's manual. */
@@ -38,7 +41,7 @@ type Committed = "nothing" | "unknown";
 
 export class Statements {
   /** Of the transaction that has claimed the fences. Unlike a setting, it survives RESET ALL. */
-  transactionId = "";
+  #transactionId = "";
   /** Set once the function is known to have ended the transaction. */
   ending: { readonly error: Error; readonly committed: Committed } | undefined;
   /** Whether the function has had its COMMIT rejected, or a statement after the ending. */
@@ -69,6 +72,12 @@ export class Statements {
   /** Call it before the transaction begins. */
   async prepare(): Promise<void> {
     if (this.#client.pipeline) this.#encode = await encoderOf(this.#client);
+  }
+
+  /** A subclass's methods bypass `send`, so such a client keeps a second guard until the commit. */
+  async begun(transactionId: string): Promise<void> {
+    this.#transactionId = transactionId;
+    if (hasAddedMethods(this.#client)) await this.#client.query(forbidCommit("keyhold_kept"));
   }
 
   release(): void {
@@ -126,8 +135,10 @@ export class Statements {
 
   /** COMMIT alone reports no error if the transaction has failed or ended. The cast does. */
   async commit(): Promise<void> {
+    if (hasAddedMethods(this.#client) && rowsOf(await this.#client.query(findKept)).length > 0)
+      await this.#client.query("CLOSE keyhold_kept");
     await this.#client.query(
-      `SELECT (CASE txid_current_if_assigned() WHEN ${this.transactionId} THEN 'on' ELSE '${notOpen}' END)::boolean; COMMIT`,
+      `SELECT (CASE txid_current_if_assigned() WHEN ${this.#transactionId} THEN 'on' ELSE '${notOpen}' END)::boolean; COMMIT`,
     );
   }
 
@@ -205,7 +216,7 @@ export class Statements {
     if (this.#unchecked === undefined) return false;
     const state = await this.#state();
     if (state !== "failed") {
-      if (state.id !== this.transactionId) this.#end(this.#unchecked);
+      if (state.id !== this.#transactionId) this.#end(this.#unchecked);
       if (state.guard) await this.#client.query("CLOSE keyhold_open");
       this.#mayHaveGuard = false;
     }
@@ -220,7 +231,7 @@ export class Statements {
     if (!(await this.#check())) return;
     this.#mayHaveGuard = true;
     this.#unchecked = "nothing";
-    await this.#client.query(forbidCommit);
+    await this.#client.query(forbidCommit("keyhold_open"));
   }
 
   async #state(): Promise<State | "failed"> {

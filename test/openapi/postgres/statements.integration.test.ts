@@ -405,6 +405,23 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("a fenced transaction", () => {
     expect(await payments()).toEqual([]);
   });
 
+  test("is all or nothing if a method of a subclass commits", async () => {
+    const { address, payments } = await setUp();
+    class Own extends Client {
+      save() {
+        return this.query("COMMIT");
+      }
+    }
+    const db = fencedPostgres(openPool({ ...address, Client: class extends Own {} }));
+    const run = (name, then) =>
+      db.transaction(holdOf(1), (tx) => pay(name)(tx).then(() => then(tx)));
+    expect(await run("half", (tx) => tx.save().catch(() => {}))).toMatchObject({ ok: false });
+    expect(await payments()).toEqual([]);
+    await unwrap(run("a", () => {}));
+    await unwrap(run("b", (tx) => tx.query("CLOSE ALL")));
+    expect(await payments()).toHaveLength(2);
+  });
+
   test("is unknown if a method of a subclass has begun another one", async () => {
     const { address, payments } = await setUp();
     class Own extends Client {
