@@ -59,9 +59,14 @@ export async function planPrefixDelete(
 ): Promise<Result<Deleted & { readonly keys: readonly string[] }, ServiceError>> {
   const end = await endOfPart(call, command, lastParts);
   if (!end.ok) return end;
-  const part = { ...command, below: end.value };
-  const read = await call.service.read({ kind: "rangeDeletePlan", command: part }, call.reads());
-  const plan = read.ok ? read.value : read;
+  const planBelow = async (below: string | null) => {
+    const part = { ...command, below };
+    const read = await call.service.read({ kind: "rangeDeletePlan", command: part }, call.reads());
+    return read.ok ? read.value : read;
+  };
+  // The size of the values must not limit how many keys a dry run checks.
+  const whole = await planBelow(null);
+  const plan = whole.ok && end.value !== null ? await planBelow(end.value) : whole;
   if (!plan.ok) return plan;
   return ok(withMore({ deleted: plan.value.keys.length, ...plan.value }, end.value));
 }

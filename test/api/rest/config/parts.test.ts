@@ -74,6 +74,14 @@ test("a dry run names the keys of the next part", async () => {
   });
 });
 
+test("a dry run reports a changed key beyond the bytes of the next part", async () => {
+  const revision = await fillRest("late/", 4);
+  await unwrap(client.config.put("late/1003", 1));
+  expect(await deletePart(`late/&dryRun=true&unchangedSince=${revision}`)).toMatchObject({
+    code: "revision_mismatch",
+  });
+});
+
 test.each([
   { count: 2, bytes: 1024 * 1024, deleted: 1 },
   { count: 150, bytes: 7_500, deleted: 128 },
