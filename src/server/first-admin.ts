@@ -39,8 +39,9 @@ const rejections: Readonly<Record<Exclude<TokenHistory, "unused">, string>> = {
   ended: `it was revoked or has expired. ${replaceAdvice}`,
   inUse: `it belongs to a principal that is not an administrator. ${replaceAdvice}`,
   idUsed: `the cluster has used a token with its ID before. ${replaceAdvice}`,
+  idEnded: `a token with its ID was revoked or has expired. ${replaceAdvice}`,
   forgotten:
-    "the audit log no longer reaches back far enough to show that it was never revoked. Restore access with `keyhold recover`",
+    "the audit log no longer reaches back far enough to show that it was never revoked. Restore access with `keyhold recover` and a new token",
 };
 
 type TokenParts = { readonly id: string; readonly secret: string };

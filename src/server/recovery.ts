@@ -143,11 +143,11 @@ export async function proposeApproval({
   };
   while (!signal.aborted) {
     const history = await readTokenHistory(service, wanted);
-    // Recovery is the last way into a cluster, so a mere doubt does not stop it.
-    if (history === "ended") {
+    // Recovery is the last way into a cluster, so only evidence of an ended token stops it.
+    if (history === "ended" || history === "idEnded") {
       logger.warn(
         { principal: wanted.principal, tokenId: wanted.id },
-        "did not approve the administrator token, because it was revoked or has expired: run keyhold recover with a new token",
+        "did not approve the administrator token, because a token with its ID was revoked or has expired: run keyhold recover with a new token that has a new ID",
       );
       return removeRecovery(dataDir);
     }

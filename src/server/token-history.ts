@@ -23,6 +23,8 @@ export type TokenHistory =
   | "ended"
   /** A token with this ID was used, and a release before 1.1.0 did not record which. */
   | "idUsed"
+  /** As `idUsed`, and no token with this ID is valid any more. */
+  | "idEnded"
   /** The audit log has dropped records that could show a use. */
   | "forgotten";
 
@@ -81,6 +83,7 @@ function historyIn(records: readonly AuditView[], token: Token, isIdValid: boole
 
   const mayBeValid = isIdValid && !isAnother;
   if (isUsed) return mayBeValid ? "inUse" : "ended";
+  if (isIdUsed && !isIdValid) return "idEnded";
   if (records.length >= auditRecordsMax) return "forgotten";
   return isIdUsed || mayBeValid ? "idUsed" : "unused";
 }

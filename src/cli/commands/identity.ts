@@ -308,6 +308,10 @@ export function defineToken(command: Command): void {
     .addHelpText("after", examples("keyhold token revoke 3f9c2d71a0b54e88"))
     .action(
       onCluster<object, [string]>(async ({ client, print }, id) => {
+        // An error about a whole token would print its secret.
+        const ownId = /^khk_([^_]+)_/.exec(id)?.[1];
+        if (ownId !== undefined)
+          return fail("usage", `nothing was revoked: pass only the token's ID, which is ${ownId}`);
         const revoked = await client.identity.revokeToken(id);
         if (!revoked.ok) return failWith(id, revoked.error);
         await print({ data: revoked.value, raw: id, human: `revoked token ${id}` });

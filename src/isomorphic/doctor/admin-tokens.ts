@@ -41,7 +41,7 @@ export async function adminTokenFindings(
     {
       level: "warning",
       what: `the last administrator token (${last.id} of ${last.principal}) expires at ${last.expiresAt}`,
-      help: `create another before then, with \`keyhold token create ${last.principal}\``,
+      help: `create another before then, with \`keyhold token create ${last.principal} --expires TIME\``,
     },
   ];
 }

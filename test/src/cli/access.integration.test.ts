@@ -86,6 +86,10 @@ describe("an administrator's session, and the records that it leaves", transcrip
     expect(roles?.stdout).toContain("read,write:config:billing/* acquire:lock");
     expect(principals?.stdout).toMatch(/^guest +admin$/m);
     expect(tokens?.stdout).toMatch(new RegExp(`^${id} +guest .* phone *$`, "m"));
+    expect(await keyhold("token", "revoke", `khk_${id}_secret`)).toMatchObject({
+      status: 2,
+      stderr: `keyhold: nothing was revoked: pass only the token's ID, which is ${id}\n`,
+    });
     expect(await keyhold("token", "revoke", id)).toMatchObject({ status: 0 });
     const late = await keyhold("whoami", "--token", created.stdout.trim());
     expect(late).toMatchObject({ status: 8, stderr: expect.stringContaining("unauthenticated") });

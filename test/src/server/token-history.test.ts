@@ -118,6 +118,9 @@ describe.each(["start", "recover", "create"])("a token that became valid by %s",
         await cluster.start(old);
         expect(cluster.isAdmin(old)).toBe(false);
         expect(cluster.warnings.at(-1)).toContain("Put a new token into the file");
+        // A token whose principal has only lost the role is still valid.
+        if (ending.kind !== "principalPut") await cluster.recover(old);
+        expect(cluster.isAdmin(old)).toBe(false);
         const store = {
           storeId: "new",
           membership,
