@@ -101,14 +101,15 @@ test("locks that are acquired together are granted at once when each has one exp
   expect(machine.advance(2_000).do(make.acquireAll(all)).fences).toHaveLength(32);
 });
 
-test("rows that a command scans count toward the step's work", () => {
+test("tokens that a command deletes in bulk count toward the step's work", () => {
   const machine = new MachineFixture();
-  const putRole = (name: string) => ({ kind: "rolePut", name, grants: [] }) as const;
-  for (let role = 0; role < 300; role++) machine.do(putRole(`r${role}`));
+  machine.do({ kind: "principalPut", name: "a", roles: [] });
+  const token = { principal: "a", digest: "d".repeat(43), expiresAtMs: null, label: null };
+  for (let id = 0; id < 300; id++) machine.do({ kind: "tokenCreate", id: `t${id}`, ...token });
   const entries = ["a", "b", "c"].map((name, place) => {
     const entry = machine.entry({
       kind: "command",
-      command: { request: null, caller: null, body: putRole(name) },
+      command: { request: null, caller: null, body: { kind: "principalDelete", name } },
     });
     return { ...entry, index: toLogIndex(entry.index + place) };
   });

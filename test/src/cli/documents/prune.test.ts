@@ -29,7 +29,7 @@ async function replaceKeys(failing) {
       key: `new/${number}`,
       after: { value: number },
     })),
-    ...numbers.map((number) => ({ key: `old/${number}`, before: { modRevision: 1 } })),
+    ...numbers.map((number) => ({ key: `old/${number}`, before: { modRevision: 1, value: 0 } })),
   ];
   const deleted = [];
   const transact = async ({ writes }) => {
