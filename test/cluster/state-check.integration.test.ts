@@ -85,7 +85,8 @@ test("the manual's steps get a key back from the encrypted state that a wrong ma
   writeFileSync(encryption.KEYHOLD_ENCRYPTION_KEY_FILE, newKey().toString("hex"), { mode: 0o600 });
   await using cluster = await TestCluster.start({
     steady: true,
-    environment: { KEYHOLD_STATE_CHECK_INTERVAL_MS: "100", ...encryption },
+    // A node would replay an earlier comparison with its changed state, and be outvoted itself.
+    environment: { KEYHOLD_STATE_CHECK_INTERVAL_MS: "0", ...encryption },
   });
   const [healthy, ...majority] = cluster.nodes;
   const client = createClient({ endpoints: cluster.urls });
@@ -97,10 +98,12 @@ test("the manual's steps get a key back from the encrypted state that a wrong ma
     const environment = await Environment.open(join(node.dataDir, "state-00000001"), {
       mapSizeBytes: 2 ** 30,
     });
-    await environment.tables.config.remove("lost");
+    expect(environment.tables.config.removeSync("lost")).toBe(true);
     await environment.close();
   }
-  await cluster.startAll();
+  await healthy.stop();
+  for (const node of cluster.nodes)
+    node.start(undefined, { KEYHOLD_STATE_CHECK_INTERVAL_MS: "100" });
   await expect
     .poll(() => readdirSync(healthy.dataDir), { timeout: 120_000 })
     .toContain("damaged-00000001");

@@ -117,7 +117,10 @@ test("a node that has no files to reload exits on SIGHUP if it runs on a termina
 });
 
 test.for([
-  ["doctor", /^It checks the nodes.* A\nnote needs action too, but does not change the exit code/m],
+  [
+    "doctor",
+    /^It checks the nodes.* administrator\ntokens that you may read. A note needs action too, but/m,
+  ],
   ["lock run", /supervised:\n(- .*\n){3} {2}exited/],
   ["server", /^ {2}--api-port <port>\n {6}The port/m],
 ] as const)("the help of %s wraps at words", async ([command, shown], context) => {
