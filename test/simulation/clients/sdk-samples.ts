@@ -63,7 +63,9 @@ async function folder({ config, name }: Stage): Promise<number> {
 }
 
 async function largeValues({ config, name }: Stage): Promise<void> {
-  for (const key of ["a", "b"]) await unwrap(config.put(`${name}/${key}`, key.repeat(530_000)));
+  // The checks compare a string with its stored bytes, so it must not be stored as JSON.
+  for (const key of ["a", "b"])
+    await unwrap(config.put(`${name}/${key}`, key.repeat(530_000), { contentType: "text/plain" }));
   await beginDelete(config, `${name}/`);
 }
 
