@@ -85,7 +85,9 @@ const lmdbDamageCodes: readonly unknown[] = [-30797, -30796, -30793, -30787, -30
 /** Whether an error indicates corruption on disk. */
 export function isDamage(error: unknown): error is Error {
   if (error instanceof CorruptRecord) return true;
-  return error instanceof Error && "code" in error && lmdbDamageCodes.includes(error.code);
+  if (!(error instanceof Error && "code" in error)) return false;
+  // A row with invalid flags gives MDB_BAD_TXN, which also has causes other than damage.
+  return lmdbDamageCodes.includes(error.code) || error.message.includes("Invalid dupdata flag");
 }
 
 /**
