@@ -16,10 +16,17 @@ export async function searchDamage(options: {
 }): Promise<Trial[]> {
   const script = oneScript(join(import.meta.dirname, "trials-process.ts"));
   const trials: Trial[] = [];
+  // LMDB can corrupt its process's heap when it reads a damaged page, which would hit a later trial.
+  const perProcess = options.when === "running" ? 1 : 240;
   let hasCrashed = false;
   while (trials.length < options.cases) {
     const from = trials.length;
-    const order = { ...options, from, below: Math.min(options.cases, from + 240), hasCrashed };
+    const order = {
+      ...options,
+      from,
+      below: Math.min(options.cases, from + perProcess),
+      hasCrashed,
+    };
     const { error, output } = await new Promise((resolve) =>
       execFile(
         process.execPath,
@@ -38,6 +45,8 @@ export async function searchDamage(options: {
     if (error === null) continue;
 
     const last = lines.at(-1);
+    // The trial is complete, and such a heap has crashed the process at its exit.
+    if (options.when === "running" && !order.hasCrashed && last?.outcome !== undefined) continue;
     if (last === undefined || last.outcome !== undefined) throw error;
     hasCrashed = options.when === "running" && !wasRestart && !error.killed;
     if (!hasCrashed)
