@@ -1,9 +1,10 @@
 import { expect, test } from "vitest";
+import { baseAt, logWrite } from "../../../contracts/entries.ts";
 import { seed } from "../../../kit/replay.ts";
 import { sized } from "../../../kit/size.ts";
 import { memoryDirectory } from "../../../kit/temporary-directory.ts";
 import { randomStreams } from "../../../simulation/world/random.ts";
-import { pageKinds, pagesIn } from "./pages.ts";
+import { pageBytesOf, pageKinds, pagesIn } from "./pages.ts";
 import { checkpoint, createSample, openSample } from "./sample-store.ts";
 import { searchDamage } from "./search.ts";
 import { copiers, copyAfter, inflict, startOn } from "./trial.ts";
@@ -36,7 +37,32 @@ async function sampled() {
   return { sample, directory: sample.directory, random, file, renamed, leaf };
 }
 
+test.each([
+  { compacted: 0, outcome: "right" },
+  { compacted: 1, outcome: "quarantined" },
+])(
+  "if the tables look empty and $compacted entries were compacted, the store is $outcome",
+  async ({ compacted, outcome }) => {
+    const { sample, directory, random, file } = await sampled();
+    if (compacted > 0) {
+      await using storage = await openSample(directory, false);
+      const write = logWrite({ compactTo: baseAt(compacted, 1) });
+      await new Promise((done) => storage.writeLog(write, done));
+    }
+    // The page of table names, as it was before the first checkpoint.
+    const namesIn = (bytes: Buffer) => pagesIn(bytes).find(({ kind }) => kind === "names").at;
+    const [first] = sample.files;
+    const bytes = first.subarray(namesIn(first) + 8, namesIn(first) + pageBytesOf(first));
+    inflict(directory, { at: namesIn(file) + 8, bytes });
+    expect(await startOn(sample, directory, random)).toBe(outcome);
+  },
+);
+
 const quietDamage = {
+  "a row has the flag for duplicates": ({ file, leaf }) => ({
+    at: leaf + 24 + file.readUInt16LE(leaf + 26) + 4,
+    bytes: Buffer.of(4),
+  }),
   "a table has lost its name": ({ renamed }) => renamed("locks"),
   "a page has lost a row": ({ file, leaf }) => ({
     at: leaf + 20,

@@ -1,6 +1,7 @@
 /** Damages one page of a sample store, and finds out what a node would make of it. */
 import { deepStrictEqual, ok } from "node:assert";
 import { closeSync, cpSync, openSync, rmSync, writeSync } from "node:fs";
+import { isDeepStrictEqual } from "node:util";
 import { pagesOf } from "../../../../src/backup/snapshot-writer.ts";
 import { readMeta } from "../../../../src/machine/state/meta.ts";
 import { tableNames } from "../../../../src/machine/state/tables.ts";
@@ -32,6 +33,7 @@ export type Damage = {
   isStaleLeaf: boolean;
   /** It comes from another place in the file, which its header shows. */
   isMoved?: boolean;
+  isOlder?: boolean;
 };
 
 export function drawDamage(
@@ -86,6 +88,7 @@ export function drawDamage(
     return {
       ...made(bytes, `from page ${was.at / size}`, isStaleLeaf),
       isMoved: was.at !== page.at,
+      isOlder: true,
     };
   }
   return drawDamage({ files }, kind, harm, random);
@@ -126,9 +129,13 @@ export async function startOn(sample: Sample, directory: string, random: RandomS
   {
     await using storage = await openSample(directory, sample.isEncrypted);
     if (storage.hardState.lostLog !== null) return "quarantined";
-    // After damage to a meta page, the log restores the last checkpoint.
+    // The tables may be those of an earlier checkpoint, if the log has every entry since.
     const { appliedIndex } = readMeta(storage.tables);
-    ok(appliedIndex >= sample.states.length - 2, `the tables went back to entry ${appliedIndex}`);
+    const { base, lastIndex } = storage.log;
+    ok(
+      base.lastIncludedIndex <= appliedIndex && lastIndex === sample.states.length - 1,
+      `the tables went back to entry ${appliedIndex}, and the log cannot restore them`,
+    );
     rows = sample.states[appliedIndex];
     expectRows(storage, rows);
     // Enough to use up the free list.
@@ -158,7 +165,8 @@ export const copiers = {
 
 /**
  * Damages the file of an open storage, and copies its state. Throws unless the copy is exactly
- * right, or fails and stops the node.
+ * right, fails and stops the node, or is stale. A stale copy has the right number of rows in each
+ * table, and each of them was once right.
  */
 export async function copyAfter(sample: Sample, directory: string, damage: Damage, copier) {
   const failures = [];
@@ -172,6 +180,11 @@ export async function copyAfter(sample: Sample, directory: string, damage: Damag
     const expected = dataTables.flatMap((table) =>
       sortedRows(sample.states.at(-1), table).map(([key, record]) => ({ table, key, record })),
     );
+    const wasRight = ({ table, key, record }, index: number) =>
+      table === expected[index].table &&
+      sample.states.some((state) => isDeepStrictEqual(state[table]?.get(key), record));
+    const isPlausible = rows.length === expected.length && rows.every(wasRight);
+    if (damage.isOlder && isPlausible && !isDeepStrictEqual(rows, expected)) return "stale";
     deepStrictEqual(
       [meta?.record.appliedIndex, rows],
       [sample.states.length - 1, expected],

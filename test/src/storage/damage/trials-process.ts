@@ -46,7 +46,8 @@ async function outcomeOf(damage, random, isRestart: boolean): Promise<string> {
       return startOn(sample, directory, random);
     }
     const copier = random.pick(Object.values(copiers));
-    if ((await copyAfter(sample, directory, damage, copier)) === "right") return "right";
+    const outcome = await copyAfter(sample, directory, damage, copier);
+    if (outcome !== "stopped") return outcome;
   }
   if ((await startOn(sample, directory, random)) !== "quarantined")
     throw new Error("the node stopped, but its next start found no damage");
