@@ -9,7 +9,7 @@
  * The newest cluster version that this release can apply. A new command or rule of apply requires
  * an unreleased version.
  */
-export const clusterVersionSupported = 11;
+export const clusterVersionSupported = 12;
 
 /**
  * Commands may carry their caller. A rule that only affects principals therefore needs no version
@@ -112,3 +112,9 @@ export const finalGrantRenewsSinceVersion = 11;
 export const fencedBreakSinceVersion = 11;
 /** A command can name the requests that it follows. */
 export const followsSinceVersion = 11;
+
+/**
+ * Nodes limit the bytes that a part of a delete or a rollback moves to history. Apply is unchanged,
+ * but any node may receive a part's retry, and must build a command with the same fingerprint.
+ */
+export const partBytesSinceVersion = 12;

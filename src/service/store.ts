@@ -33,7 +33,6 @@ import { type StateWait, StateWaits } from "./state-waits.ts";
 import type { CommandResult } from "./types.ts";
 import { type SoftwareVersion, softwareVersion, VersionCheck } from "./version-check.ts";
 import { Commands } from "./writes/commands.ts";
-import { movedBytesOf } from "./writes/moved-bytes.ts";
 import { Predecessors } from "./writes/predecessors.ts";
 import { Renewals } from "./writes/renewals.ts";
 import { WriteWindow, windowBytesDefault } from "./writes/write-window.ts";
@@ -121,7 +120,6 @@ export class Store {
   readonly #commands: Commands;
   readonly #renewals: Renewals;
   readonly #window: WriteWindow;
-  readonly #windowBytesMax: number;
   readonly #stateWaits = new StateWaits();
   /** The command of the last decoded entry, if it belongs to a state check. */
   #decodedCheck: StateCommand | undefined;
@@ -172,7 +170,6 @@ export class Store {
       this.#stateMachine(tables, events),
       events,
     );
-    this.#windowBytesMax = windowBytesMax;
     this.#window = new WriteWindow(this.driver, ports.clock, windowBytesMax);
   }
 
@@ -219,10 +216,7 @@ export class Store {
       const isBatchable = batchable && command.byteLength <= batchedBytesMax;
       const proposal = { command, isUrgent, isBatchable, deadlineMs, settle };
       if (isUrgent || caller.kind === "node") driver.propose(proposal);
-      else {
-        const movedBytes = movedBytesOf(driver.tables, body, this.#windowBytesMax);
-        this.#window.add(proposal, submission, movedBytes);
-      }
+      else this.#window.add(proposal, submission);
     }
   }
 

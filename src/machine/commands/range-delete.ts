@@ -19,12 +19,17 @@ import { readLock } from "../locks/locks.ts";
 import type { Query } from "../query.ts";
 import { begin, commit, type Draft, valueBytesPerRow } from "../state/draft.ts";
 import { keyAfter, prefixEnd } from "../state/keys.ts";
+import { readMeta } from "../state/meta.ts";
 import type { MetaRecord } from "../state/records.ts";
 import { scanCached } from "../state/scans.ts";
 import { compareKeys, type TableReader } from "../state/tables.ts";
 import { textBytes } from "../state/usage.ts";
 import { type ConfigRecord, type LeaseId, valueBytesOf } from "../types.ts";
-import { compactionWorkSinceVersion, purgeSinceVersion } from "../versions.ts";
+import {
+  compactionWorkSinceVersion,
+  partBytesSinceVersion,
+  purgeSinceVersion,
+} from "../versions.ts";
 import { currentVersion, writeDelete } from "./config-commands.ts";
 import type { CommandDefinition } from "./definition.ts";
 import * as field from "./fields.ts";
@@ -176,6 +181,7 @@ export function deletePartEnd(
   tables: TableReader,
   { prefix, bytesMax, lastPartRevision = 0 }: Extract<Query, { readonly kind: "deletePartEnd" }>,
 ): string | null {
+  if (readMeta(tables).clusterVersion < partBytesSinceVersion) return null;
   const below = prefixEnd(prefix);
   const range = { from: prefix, ...(below !== undefined && { below }), isKeysOnly: true } as const;
   const firstKeys = [...tables.range("config", { ...range, limit: transactionWritesMax + 1 })];

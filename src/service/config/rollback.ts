@@ -17,6 +17,7 @@ import type {
   RollbackStep,
 } from "../../machine/query.ts";
 import { type ConfigRecord, type Revision, toRevision, valueBytesOf } from "../../machine/types.ts";
+import { partBytesSinceVersion } from "../../machine/versions.ts";
 import type { ServiceError } from "../types.ts";
 import {
   type CompoundCall,
@@ -185,12 +186,25 @@ export async function rollbackPrefix(
   call: CompoundCall,
   request: PrefixRollback,
 ): Promise<Result<RolledBack, RollbackError>> {
-  const { comment } = request;
   // A rollback that fits one transaction stays atomic, even if the client allows parts.
-  const isFirstPart = request.part?.after === null;
-  let found = await planRollback(call, isFirstPart ? { ...request, part: null } : request);
-  if (isFirstPart && !found.ok && found.error.kind === "rollbackTooLarge")
-    found = await planRollback(call, request);
+  if (request.part === null || request.part.after === null) {
+    const whole = await planAndCommit(call, { ...request, part: null });
+    if (request.part === null || whole.ok || whole.error.kind !== "rollbackTooLarge") return whole;
+  }
+  const done = await planAndCommit(call, { ...request, limitsMovedBytes: true });
+  if (done.ok || done.error.kind !== "requestMismatch") return done;
+  // An attempt from before `partBytesSinceVersion` may have taken a larger part.
+  return planAndCommit(call, request);
+}
+
+type Attempt = PrefixRollback & { readonly limitsMovedBytes?: true };
+
+async function planAndCommit(
+  call: CompoundCall,
+  request: Attempt,
+): Promise<Result<RolledBack, RollbackError>> {
+  const { comment } = request;
+  const found = await planRollback(call, request);
   if (!found.ok)
     return found.error.kind === "compacted" ? unlessExecuted(call, found.error) : found;
   const { fromRevision, steps, skipped, ...rest } = found.value;
@@ -238,8 +252,9 @@ type Plan = {
 /** Reads the plan until it ends or exceeds one transaction. */
 async function planRollback(
   call: CompoundCall,
-  { prefix, toRevision, fromRevision, bytesMax, part, exclude, skipUnavailable }: PrefixRollback,
+  attempt: Attempt,
 ): Promise<Result<Plan, RollbackError>> {
+  const { prefix, toRevision, fromRevision, bytesMax, part, exclude, skipUnavailable } = attempt;
   const query = {
     kind: "rollbackPlan",
     prefix,
@@ -255,6 +270,9 @@ async function planRollback(
   let lastKey: string | undefined;
   const after = part?.after ?? null;
   let page = await call.service.read({ ...query, fromRevision, after }, call.reads());
+  // That read has brought this node's cluster version up to date.
+  const limitsMovedBytes =
+    attempt.limitsMovedBytes && call.service.status().clusterVersion >= partBytesSinceVersion;
   for (;;) {
     if (!page.ok) return page;
     const { items, next, revision } = page.value;
@@ -270,8 +288,7 @@ async function planRollback(
       }
 
       if (missing === undefined) bytes += (old?.value.byteLength ?? 0) + fieldBytes;
-      // Only a part can end early. A whole rollback is atomic, however much it moves to history.
-      if (part !== null && current !== undefined) movedBytes += valueBytesOf(current);
+      if (limitsMovedBytes && current !== undefined) movedBytes += valueBytesOf(current);
       // One value of any size fits a command.
       const isHeavy = steps.length > 0 && Math.max(bytes, movedBytes) > bytesMax;
       const isFull =

@@ -9,8 +9,7 @@ import { valueBytesOf } from "../../machine/types.ts";
  * Estimates the bytes of the values that a command deletes or replaces. Every node copies them to
  * history, so a short command can cost as much as a large put. Reading stops at `bytesMax`.
  *
- * It counts only the commands that can be a part of a clean-up. Programs send single deletes in
- * bursts, and those would time out in a queue.
+ * It counts only the commands that can be a part of a clean-up.
  */
 export function movedBytesOf(tables: TableReader, body: CommandBody, bytesMax: number): number {
   if (body.kind === "configDeleteRange" && body.inParts)

@@ -1,13 +1,19 @@
 import { type Release, Semaphore } from "../../flow/limits.ts";
 import type { Applied } from "../../machine/apply.ts";
 import type { Caller } from "../../machine/caller.ts";
+import type { CommandBody } from "../../machine/command.ts";
 import type { Driver } from "../../replica/driver.ts";
 import type { Clock, OutcomeIn } from "../../replica/ports.ts";
 import type { NewProposal } from "../../replica/proposals.ts";
+import { movedBytesOf } from "./moved-bytes.ts";
 
-type Replica = Pick<Driver<Applied>, "propose" | "raft" | "isCheckpointBehind">;
+type Replica = Pick<Driver<Applied>, "propose" | "raft" | "tables" | "isCheckpointBehind">;
 type Write = NewProposal<OutcomeIn<Applied>>;
-type Writer = { readonly caller: Caller; readonly isPatient?: boolean | undefined };
+type Writer = {
+  readonly body: CommandBody;
+  readonly caller: Caller;
+  readonly isPatient?: boolean | undefined;
+};
 
 /** One value of the largest size. A 100 Mbit/s link carries it in under a tenth of a second. */
 export const windowBytesDefault = 1024 * 1024;
@@ -40,6 +46,8 @@ export class WriteWindow {
   readonly #waiters = new Set<Waiter>();
   /** The permits of large writes that count until the checkpoint has caught up. */
   readonly #unsaved: Release[] = [];
+  /** Writes that would move large values to history, and wait for the checkpoint to catch up. */
+  readonly #deferred = new Map<Write, { readonly writer: Writer; readonly untilMs: number }>();
   /** When the latest large write of this node was applied. */
   #progressMs = Number.NEGATIVE_INFINITY;
 
@@ -51,12 +59,22 @@ export class WriteWindow {
     this.#large = new Semaphore({ weight: { max: bytesMax } });
   }
 
-  /**
-   * Proposes `write` as soon as its window has space. It counts with its own size, or with the
-   * bytes that it moves to history if those are more.
-   */
-  add(write: Write, { caller, isPatient = false }: Writer, movedBytes = 0): void {
-    const weight = Math.max(write.command.byteLength, movedBytes);
+  /** Proposes `write` as soon as its window has space. */
+  add(write: Write, writer: Writer): void {
+    const smallBytesMax = this.#bytesMax * smallShareMax;
+    if (
+      this.#driver.isCheckpointBehind &&
+      movedBytesOf(this.#driver.tables, writer.body, smallBytesMax + 1) > smallBytesMax
+    ) {
+      // This only paces a clean-up, so it must leave the write most of its time.
+      const nowMs = this.#clock.monotonicMs();
+      const untilMs = nowMs + commitShare * (write.deadlineMs - nowMs);
+      this.#deferred.set(write, { writer, untilMs });
+    } else this.#enqueue(write, writer);
+  }
+
+  #enqueue(write: Write, { caller, isPatient = false }: Writer): void {
+    const weight = write.command.byteLength;
     const isLarge = weight > this.#bytesMax * smallShareMax;
     const permit =
       isLarge || this.#small.isContended ? undefined : this.#small.tryAcquire({ weight });
@@ -95,6 +113,11 @@ export class WriteWindow {
   /** Call it once per tick. Fails the waiting writes that have too little time left. */
   expire(nowMs: number): void {
     if (!this.#driver.isCheckpointBehind) for (const release of this.#unsaved.splice(0)) release();
+    for (const [write, { writer, untilMs }] of this.#deferred) {
+      if (this.#driver.isCheckpointBehind && nowMs < untilMs) continue;
+      this.#deferred.delete(write);
+      this.#enqueue(write, writer);
+    }
     if (this.#waiters.size === 0) return;
     const due = [...this.#waiters].filter(
       (waiter) => this.#deadlineOf(waiter) - commitShare * waiter.timeoutMs <= nowMs,
@@ -108,6 +131,8 @@ export class WriteWindow {
   }
 
   close(): void {
+    for (const write of this.#deferred.keys()) write.settle({ kind: "shuttingDown" });
+    this.#deferred.clear();
     this.#fail([...this.#waiters], { kind: "shuttingDown" });
   }
 

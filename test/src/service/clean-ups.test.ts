@@ -1,6 +1,13 @@
+import { setImmediate } from "node:timers/promises";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { anyone } from "../../../src/machine/caller.ts";
-import type { CommandBody } from "../../../src/service/service.ts";
+import { partBytesSinceVersion } from "../../../src/machine/versions.ts";
+import {
+  type CommandBody,
+  executePrefixDelete,
+  rollbackPrefix,
+} from "../../../src/service/service.ts";
+import { softwareVersion } from "../../../src/service/version-check.ts";
 import { movedBytesOf } from "../../../src/service/writes/moved-bytes.ts";
 import { newestTables } from "../machine/histories.ts";
 import { MachineFixture, make } from "../machine/machine-fixture.ts";
@@ -30,13 +37,15 @@ test.each([
   expect(movedBytesOf(machine.tables, body, 100)).toBe(bytes);
 });
 
-function start() {
-  const cluster = new NodeCluster({ windowBytesMax: 6_400, logEntriesMax: 1_000 });
+const options = { caller: anyone, requestId: null, timeoutMs: 5_000 };
+
+function start(limits = {}) {
+  const cluster = new NodeCluster({ windowBytesMax: 6_400, logEntriesMax: 1_000, ...limits });
   onTestFinished(() => cluster.stop());
   const { node } = cluster.member(0);
   const isBehind = vi.spyOn(node.inside, "isCheckpointBehind", "get");
   const send = async (body: CommandBody) => {
-    void node.execute(body, { caller: anyone, requestId: null, timeoutMs: 5_000 });
+    void node.execute(body, options);
     await cluster.tick(1);
   };
   const keysIn = (table: "config" | "leases") =>
@@ -50,15 +59,76 @@ test.each([
 ])("the next %s of a large value waits while the checkpoint is behind", async (_, remove) => {
   const { cluster, isBehind, send, keysIn } = start();
   for (const key of ["a", "b"]) await send(make.put(key, "x".repeat(6_000)));
-  await send(make.put("small", "x"));
+  await send(make.put("small", "x".repeat(100)));
 
   isBehind.mockReturnValue(true);
   for (const key of ["a", "b", "small"]) await send(remove(key));
-  expect(keysIn("config")).toEqual(["b"]);
+  await cluster.tick(100);
+  expect(keysIn("config")).toEqual(["a", "b"]);
   isBehind.mockReturnValue(false);
   await cluster.tick(10);
   expect(keysIn("config")).toEqual([]);
 });
+
+test.each([
+  ["succeeds if the checkpoint stays behind", (cluster) => cluster.tick(200), { ok: true }],
+  ["fails if its node stops", (cluster) => cluster.stop(), { error: { kind: "shuttingDown" } }],
+])("a burst of transactions over large values %s", async (_, proceed, result) => {
+  const { cluster, node, isBehind, send } = start();
+  const keys = ["a", "b", "c"];
+  for (const key of keys) await send(make.put(key, "x".repeat(6_000)));
+  isBehind.mockReturnValue(true);
+  const results = [];
+  for (const key of keys)
+    void node.execute(deleting(key), options).then((each) => results.push(each));
+  await cluster.tick(1);
+  await proceed(cluster);
+  await setImmediate();
+  expect(results).toMatchObject([result, result, result]);
+});
+
+/** The keys `p/0` to `p/69`, which need two commands. */
+async function startWithPrefix(clusterVersion: number) {
+  const software = { ...softwareVersion, supported: clusterVersion };
+  const { cluster, node, send } = start({ software });
+  for (let i = 0; i < 70; i++) await send(make.put(`p/${i}`, "x".repeat(130_000)));
+  const callOf = (requestId: string) => ({
+    service: node,
+    remainingMs: () => options.timeoutMs,
+    reads: () => ({ ...options, consistency: "linearizable", minRevision: null }),
+    writes: () => ({ ...options, requestId }),
+  });
+  return { cluster, node, software, callOf };
+}
+
+const rollback = { prefix: "p/", toRevision: 0, fromRevision: 70, comment: null, exclude: [] };
+
+test.each([
+  ["delete", (call) => executePrefixDelete(call, part("p/"), new Map())],
+  [
+    "rollback",
+    (call) => rollbackPrefix(call, { ...rollback, bytesMax: 2 ** 20, part: { after: null } }),
+  ],
+])(
+  "until all nodes are upgraded, a part of a %s is as in 1.0.0, and so is its retry",
+  async (_, run) => {
+    const { cluster, node, software, callOf } = await startWithPrefix(partBytesSinceVersion - 1);
+    const attempt = async () => {
+      const results = [];
+      void run(callOf("first")).then((result) => results.push(result));
+      while (results.length === 0) await cluster.tick(1).then(() => setImmediate());
+      return results[0];
+    };
+    const first = await attempt();
+    expect([...node.inside.tables.range("config", {})]).toHaveLength(70 - 64);
+
+    software.supported = partBytesSinceVersion;
+    for (const index of [1, 2]) cluster.member(index).restart();
+    await cluster.tick(200);
+    expect(node.status().clusterVersion).toBe(partBytesSinceVersion);
+    expect(await attempt()).toEqual(first);
+  },
+);
 
 test("a compaction waits while the checkpoint is behind, and leases still expire on time", async () => {
   const { cluster, node, isBehind, send, keysIn } = start();

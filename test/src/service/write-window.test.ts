@@ -99,7 +99,7 @@ function fixture() {
       const command = Buffer.from(name.padEnd(bytes));
       window.add(
         { command, isUrgent: false, deadlineMs: nowMs + timeoutMs, settle },
-        { caller, isPatient },
+        { body: { kind: "configPut" }, caller, isPatient },
       );
     },
     apply: (name: string) => proposals.applied(proposed.indexOf(name) + 1, {} as never),
