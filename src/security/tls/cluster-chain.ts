@@ -38,8 +38,8 @@ function hasChain(certificate: X509Certificate, { ca = "", cert }: Credentials):
   const withTrust = (wanted: Trust) =>
     listed.filter(({ trust }) => trust === wanted).map(({ authority }) => authority);
   const rejected = withTrust("rejected");
-  // Node.js 24.21 hides the chain that a client has sent (nodejs/node#65579). Members usually have
-  // the same intermediate CAs as this node.
+  // The handshake may have taken an intermediate CA from the clients' CA file. Members usually
+  // have the same ones as this node.
   const ownChain = pemCertificatesIn(cert).map((pem) => new X509Certificate(pem));
   const intermediates = [...withTrust("inherited"), ...ownChain, ...sentWith(certificate)].filter(
     (one) => one.ca && isCurrent(one) && !rejected.some(({ raw }) => raw.equals(one.raw)),

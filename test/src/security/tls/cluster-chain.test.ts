@@ -5,7 +5,6 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import { Agent, get } from "node:https";
 import { text } from "node:stream/consumers";
-import { connect, createServer as createTlsServer } from "node:tls";
 import * as x509 from "@peculiar/x509";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { UnauthenticatedConnections } from "../../../../src/flow/net/unauthenticated-connections.ts";
@@ -120,23 +119,7 @@ const names = {
   client: { uris: ["keyhold:client/ada"], hosts: ["n1.test"] },
 };
 
-/** Some versions of Node.js, such as 24.21, hide the chain that a client sends. */
-async function isChainVisible(): Promise<boolean> {
-  const options = { key: middle.key, cert: pem([middle, root]), rejectUnauthorized: false };
-  const server = createTlsServer({ ...options, ca: root.cert, requestCert: true });
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  connect({ ...options, host: "127.0.0.1", port: server.address().port }).resume();
-  const [socket] = await once(server, "secureConnection");
-  const { issuerCertificate } = socket.getPeerX509Certificate();
-  socket.end();
-  server.close();
-  return issuerCertificate !== undefined;
-}
-
-/** On those versions, a node knows only the intermediate CAs of its own files. */
-const ownChainDefault = (await isChainVisible()) ? [] : [lower, middle];
-
-async function startPorts({ cluster = [root], clients = [company], ownChain = ownChainDefault }) {
+async function startPorts({ cluster = [root], clients = [company], ownChain = [] }) {
   const own = await certificateOf("n1");
   const peers = replaceable(own, pem(cluster));
   peers.replace({ hasOnlyHosts: true, cert: own.cert + pem(ownChain) });
