@@ -49,7 +49,11 @@ export type PostgresPool<Client> = {
   connect(callback: never): void;
 };
 
-/** The errors of a fenced transaction. After all but `outcome_unknown`, nothing was committed. */
+/**
+ * The errors of a fenced transaction. After all but `outcome_unknown`, nothing was committed, unless
+ * the work ended the transaction with SQL that Keyhold cannot read. It reads all SQL that passes
+ * through the `connection` of `pg`. With another driver, it reads only the text given to `query`.
+ */
 export type FencedTransactionError =
   | ClaimError
   /**
@@ -260,15 +264,22 @@ class Session<Client extends PostgresPoolClient> {
       if (this.#phase !== "working") this.#checkWait();
     }, checkIntervalMs);
     // After a loss, `work` may never settle: closing a cursor waits for the closed connection.
-    return new Promise<Result<Value, FencedTransactionError>>((resolve, reject) => {
+    const outcome = await new Promise<Result<Value, FencedTransactionError>>((resolve, reject) => {
       this.#giveUp = resolve;
       this.#run(work).then(resolve, reject);
     }).finally(() => clearInterval(timer));
+    if (outcome.ok || !this.#statements.hasUnread) return outcome;
+    const detail = outcome.error.detail.replace(
+      /^Nothing was committed/,
+      "$&, unless SQL that Keyhold cannot read has ended the transaction",
+    );
+    return err({ ...outcome.error, detail });
   }
 
   release(): void {
-    this.#client.release(this.#broken !== undefined);
+    // The pool may hand the connection to its next user at once.
     this.#statements.release();
+    this.#client.release(this.#broken !== undefined);
     this.#client.off("error", this.#onError);
   }
 

@@ -55,19 +55,49 @@ function encoded(value: unknown, encode: Encoder | undefined): unknown {
  */
 export type Risk = "none" | "rollback" | "commit" | "escape" | "unknown";
 
-export function riskOf(args: Arguments): Risk {
-  const given = args[0] as (Statement & { readonly cursor?: Statement }) | undefined;
-  if (!given || hasParameters(args)) return "none";
+export function textOf([statement]: Arguments): unknown {
+  const given = statement as (Statement & { readonly cursor?: Statement }) | undefined;
   // A query stream wraps a cursor.
-  const text = given.text ?? given.cursor?.text ?? given;
+  return given?.text ?? given?.cursor?.text ?? given;
+}
+
+/** The setting standard_conforming_strings. If it is off, `\'` does not end a literal. */
+export type Conforming = "on" | "off";
+
+/** Without `conforming`, the risk of a text whose reading depends on it is unknown. */
+export function riskOf(args: Arguments, conforming?: Conforming): Risk {
+  if (!args[0] || hasParameters(args)) return "none";
+  const text = textOf(args);
   if (typeof text !== "string") return "unknown";
   if (!mayEnd.test(text)) return "none";
+  if (conforming === undefined && text.includes("\\'")) return "unknown";
+  return riskIn(commandsIn(codeOf(text, conforming ?? "on")));
+}
 
-  const commands = codeOf(text).match(/[^;\s][^;]*/g) ?? [];
+/** Without `conforming`, both readings count, unless one is a syntax error, which runs nothing. */
+export function endingIn(text: string, conforming?: Conforming): "commit" | "rollback" | undefined {
+  if (!mayEnd.test(text)) return undefined;
+  const readings = (conforming ? [conforming] : (["on", "off"] as const))
+    .map((setting) => codeOf(text, setting))
+    .filter((code) => !/['\\]/.test(code))
+    .map(commandsIn);
+  if (readings.map(riskIn).some((risk) => risk === "commit" || risk === "escape")) return "commit";
+  return readings.flat().some((one) => fullRollback.test(one)) ? "rollback" : undefined;
+}
+
+/** COPY FREEZE fails while any cursor is open. */
+export function mayFreeze(args: Arguments): boolean {
+  const text = textOf(args);
+  return typeof text === "string" && /\bCOPY\b/i.test(text) && /\bFREEZE\b/i.test(text);
+}
+
+function commandsIn(code: string): readonly string[] {
+  return code.match(/[^;\s][^;]*/g) ?? [];
+}
+
+function riskIn(commands: readonly string[]): Risk {
   if (commands.some((one) => commit.test(one))) return commands.length > 1 ? "escape" : "commit";
   if (commands.slice(0, -1).some((one) => fullRollback.test(one))) return "escape";
-  // Whether this ends a literal depends on the setting standard_conforming_strings.
-  if (text.includes("\\'")) return "unknown";
   return commands.some((one) => /^(ROLLBACK|ABORT)/i.test(one)) ? "rollback" : "none";
 }
 
@@ -75,24 +105,33 @@ export function riskOf(args: Arguments): Risk {
 const mayEnd = /\b(COMMIT|END|PREPARE|ABORT|ROLLBACK)\b(?<=(^|;|\*\/|--[^\r\n]*[\r\n])\s*\1)/i;
 const commit = /^(COMMIT|END|PREPARE\s+TRANSACTION)\b(?!\s*(AS|\())/i;
 const fullRollback = /^(ROLLBACK|ABORT)\b(?!.*\bTO\b)/is;
-/** A line comment, '…', "…" or $tag$…$tag$, or the start of a block comment or of E'…'. */
+/** A line comment, "…" or $tag$…$tag$, or the start of a block comment, of '…' or of E'…'. */
 const notCode =
-  /--[^\r\n]*|\/\*|'[^']*'?|"[^"]*"?|(?<![\w$\x80-\uffff])(?:[eE]'|(\$[\w\x80-\uffff]*\$).*?(?:\1|$))/gs;
+  /--[^\r\n]*|\/\*|'|"[^"]*"?|(?<![\w$\x80-\uffff])(?:[eE]'|(\$[\w\x80-\uffff]*\$).*?(?:\1|$))/gs;
+/**
+ * An escape, the gap between two parts of a literal, or its end. One pattern for a whole literal
+ * would overflow the stack on millions of escapes.
+ */
+const inEscapeString = /\\.|'\s*(?:--[^\r\n]*[\r\n]\s*)*'|'/gs;
 
-/** Leaves out comments, which nest, quoted text and function bodies (§4.1 of PostgreSQL's manual). */
-function codeOf(text: string): string {
+/**
+ * Leaves out comments, which nest, quoted text and function bodies (§4.1 of PostgreSQL's manual).
+ * A literal or a comment that does not end leaves a quote.
+ */
+function codeOf(text: string, conforming: Conforming): string {
   for (let code = "", at = 0, depth = 0, pattern = notCode; ; ) {
     pattern.lastIndex = at;
     const found = pattern.exec(text);
     if (pattern === notCode) code += `${text.slice(at, found?.index)} `;
+    else if (found === null) code += "'";
     if (found === null) return code.replaceAll(/\bBEGIN\s+ATOMIC\b(.*?;)??\s*END\b/gis, "");
 
     const [token] = found;
     at = pattern.lastIndex;
     depth += Number(token === "/*") - Number(token === "*/");
     if (depth > 0) pattern = /\/\*|\*\//g;
-    // One pattern for a whole literal would overflow the stack on millions of escapes.
-    else if (/^e'/i.test(token)) pattern = /\\.|'\s*'|'/gs;
+    else if (pattern === notCode && /^e?'/i.test(token))
+      pattern = token === "'" && conforming === "on" ? /'/g : inEscapeString;
     else if (token === "*/" || token === "'") pattern = notCode;
   }
 }

@@ -3,6 +3,7 @@
  * that rolls back, and so does its ROLLBACK. Any later statement would commit alone, without a fence.
  * So statements queue here and not in the driver, and each is sent only if the transaction is open.
  */
+import { failingQuery, filterCommits, noCommit } from "./commit-filter.ts";
 import {
   type Encoder,
   encoderOf,
@@ -12,24 +13,41 @@ import {
   rowsOf,
   sqlStateOf,
 } from "./drivers.ts";
-import { copyOf, hasParameters, isCursor, type Risk, riskOf } from "./query-arguments.ts";
+import {
+  type Conforming,
+  copyOf,
+  endingIn,
+  hasParameters,
+  isCursor,
+  mayFreeze,
+  type Risk,
+  riskOf,
+  textOf,
+} from "./query-arguments.ts";
 import { callbackOf, fail, isSubmittable, type Statement } from "./scoped-client.ts";
 
-const noCommit = "do not commit inside a fenced transaction";
 const notOpen = "the fenced transaction has ended";
 
 /**
  * The guard. A commit runs the query of each holdable cursor that is still open, and this query fails.
  * It is open only when needed, because CREATE INDEX CONCURRENTLY on any table waits for its snapshot.
  */
-const forbidCommit = (name: string) =>
-  `DECLARE ${name} NO SCROLL CURSOR WITH HOLD FOR SELECT concat('${noCommit}')::boolean`;
-const readState = `SELECT txid_current_if_assigned()::text AS id, (SELECT name FROM pg_cursors WHERE name = 'keyhold_open') AS guard`;
-const findKept = "SELECT 1 FROM pg_cursors WHERE name = 'keyhold_kept'";
-type State = { readonly id: string | null; readonly guard: string | null };
+const forbidCommit = `DECLARE keyhold_open NO SCROLL CURSOR WITH HOLD FOR ${failingQuery}`;
+const readState = `SELECT txid_current_if_assigned()::text AS id, current_setting('standard_conforming_strings') AS conforming,
+  (SELECT name FROM pg_cursors WHERE name = 'keyhold_open') AS guard`;
+/** A syntax error only if standard_conforming_strings is off. */
+const probe = "SELECT '\\'";
+/** What Keyhold itself sends after the function has ended the transaction. */
+const harmless = new Set<unknown>(["", "ROLLBACK", readState, probe]);
+type State = {
+  readonly id: string | null;
+  readonly conforming: Conforming;
+  readonly guard: string | null;
+};
 
-/** An SQLSTATE code, from appendix A of PostgreSQL's manual. */
+// SQLSTATE codes, from appendix A of PostgreSQL's manual.
 export const failedTransaction = "25P02";
+const syntaxError = "42601";
 
 export const endedByWork =
   "The function has ended the transaction itself. It must not commit or roll back, but may use savepoints.";
@@ -46,6 +64,8 @@ export class Statements {
   ending: { readonly error: Error; readonly committed: Committed } | undefined;
   /** Whether the function has had its COMMIT rejected, or a statement after the ending. */
   hasRejected = false;
+  /** Whether SQL may have reached PostgreSQL unread. */
+  hasUnread = false;
   readonly #client: Driver;
   readonly #onProgress: () => void;
   #encode: Encoder | undefined;
@@ -55,7 +75,15 @@ export class Statements {
   #unchecked: Committed | undefined;
   /** A cursor or a stream that may still occupy the connection. */
   #stream: Statement | undefined;
-  #mayHaveGuard = false;
+  /** Whether the guard stays open between statements. */
+  #keepsGuard = false;
+  /** Whether the guard may still be as one statement needed it. */
+  #mustResetGuard = false;
+  /** The statement for which the guard was opened, until the next check. */
+  #guarded: { readonly text: unknown; readonly conforming: Conforming } | undefined;
+  /** Whether the filter has passed a ROLLBACK, or a COMMIT that the guard turns into one. */
+  #hasSentEnding = false;
+  #removeFilter: (() => void) | undefined;
   #isClosed = false;
   /** For the versions of `pg` that lack `getTransactionStatus`. */
   #lastStatus: string | undefined;
@@ -74,13 +102,17 @@ export class Statements {
     if (this.#client.pipeline) this.#encode = await encoderOf(this.#client);
   }
 
-  /** A subclass's methods bypass `send`, so such a client keeps a second guard until the commit. */
+  /** A subclass's methods bypass `send`. Where no filter sees them, the guard stays open. */
   async begun(transactionId: string): Promise<void> {
     this.#transactionId = transactionId;
-    if (hasAddedMethods(this.#client)) await this.#client.query(forbidCommit("keyhold_kept"));
+    this.#removeFilter = filterCommits(this.#client, (text) => this.#rejects(text));
+    this.#keepsGuard = this.#removeFilter === undefined && hasAddedMethods(this.#client);
+    this.hasUnread = this.#keepsGuard;
+    if (this.#keepsGuard) await this.#client.query(forbidCommit);
   }
 
   release(): void {
+    this.#removeFilter?.();
     this.#client.connection?.off?.("readyForQuery", this.#onReady);
   }
 
@@ -92,9 +124,11 @@ export class Statements {
   send(args: readonly unknown[]): unknown {
     const statement = args[0] as Statement | undefined;
     const previous = this.#last;
-    const risk = riskOf(args);
+    let risk = riskOf(args);
     const needsGuard = risk === "commit" || risk === "unknown";
-    const canStart = this.#pending++ === 0 && !needsGuard && !this.#needsCheck(args);
+    const needsNoGuard = this.#keepsGuard && mayFreeze(args);
+    const canStart =
+      this.#pending++ === 0 && !needsGuard && !needsNoGuard && !this.#needsCheck(args);
     let next = () => {};
     this.#last = new Promise((resolve) => {
       next = () => {
@@ -111,7 +145,8 @@ export class Statements {
       try {
         await previous;
         // Without a check, it starts before the previous statement's caller resumes, as in `pg`.
-        if (needsGuard) await this.#guard();
+        if (needsGuard) risk = await this.#guard(kept);
+        else if (needsNoGuard) await this.#setGuard(false);
         else if (this.#unchecked !== undefined) await this.#check();
         return this.#start(kept, risk, () => next());
       } catch (error) {
@@ -135,8 +170,8 @@ export class Statements {
 
   /** COMMIT alone reports no error if the transaction has failed or ended. The cast does. */
   async commit(): Promise<void> {
-    if (hasAddedMethods(this.#client) && rowsOf(await this.#client.query(findKept)).length > 0)
-      await this.#client.query("CLOSE keyhold_kept");
+    this.#removeFilter?.();
+    if (this.#keepsGuard) await this.#setGuard(false);
     await this.#client.query(
       `SELECT (CASE txid_current_if_assigned() WHEN ${this.#transactionId} THEN 'on' ELSE '${notOpen}' END)::boolean; COMMIT`,
     );
@@ -168,16 +203,18 @@ export class Statements {
       return this.#fail(args, this.ending.error);
     }
 
+    this.hasUnread ||= risk === "unknown";
     const statement = args[0] as Statement | undefined;
     const isPipelined =
       this.#client.pipeline &&
+      this.#guarded === undefined &&
       (hasParameters(args) || (!isSubmittable(statement) && risk === "none"));
     if (isPipelined) next();
     const finish = (resume: () => unknown, error?: unknown, result?: unknown): unknown => {
       if (isPipelined) this.#onProgress();
       else this.#record(risk, error, result);
-      // The caller resumes only once the guard is closed. A check that fails is repeated later.
-      if (!isPipelined && this.#mayHaveGuard) return this.#check().then(next, next).then(resume);
+      // The caller resumes only once the guard is reset. A check that fails is repeated later.
+      if (!isPipelined && this.#mustResetGuard) return this.#check().then(next, next).then(resume);
       next();
       return resume();
     };
@@ -209,29 +246,66 @@ export class Statements {
     this.hasRejected ||= isRejected;
     if (risk === "unknown" && !isRejected) this.#unchecked = "unknown";
     else if (risk !== "none" || result === undefined) this.#unchecked ??= "nothing";
+    // CLOSE ALL closes the guard too.
+    else if (this.#keepsGuard && [result].flat().some((one) => Object(one).command === "CLOSE"))
+      this.#unchecked ??= "nothing";
   }
 
-  /** Updates `ending`, and closes the guard. Returns whether it found the transaction usable. */
-  async #check(): Promise<boolean> {
-    if (this.#unchecked === undefined) return false;
+  /** Stops an unguarded COMMIT, and each statement after an ending, which would commit alone. */
+  #rejects(text: string | undefined): boolean {
+    const guarded = this.#guarded;
+    const ending = text === undefined ? undefined : endingIn(text, guarded?.conforming);
+    const isRejected = this.#hasSentEnding
+      ? !harmless.has(text)
+      : ending === "commit" && text !== guarded?.text;
+    this.#hasSentEnding ||= ending !== undefined;
+    if (isRejected) {
+      this.hasRejected = true;
+      this.#end(this.#unchecked ?? "unknown");
+    }
+    return isRejected;
+  }
+
+  /** Updates `ending`, and opens or closes the guard. Returns the state, if it has read one. */
+  async #check(wantsGuard = this.#keepsGuard): Promise<State | undefined> {
+    if (this.#unchecked === undefined) return undefined;
     const state = await this.#state();
     if (state !== "failed") {
       if (state.id !== this.#transactionId) this.#end(this.#unchecked);
-      if (state.guard) await this.#client.query("CLOSE keyhold_open");
-      this.#mayHaveGuard = false;
+      else if (wantsGuard !== Boolean(state.guard))
+        await this.#client.query(wantsGuard ? forbidCommit : "CLOSE keyhold_open");
+      this.#mustResetGuard = wantsGuard !== this.#keepsGuard;
     }
     this.#unchecked = undefined;
     this.#stream = undefined;
-    return state !== "failed" && this.ending === undefined;
+    this.#guarded = undefined;
+    return state === "failed" ? undefined : state;
   }
 
-  /** A failed transaction cannot open a cursor, but its COMMIT rolls back anyway. */
-  async #guard(): Promise<void> {
+  /** Lasts until the next check. A failed transaction opens no cursor, but cannot commit either. */
+  async #setGuard(isOpen: boolean): Promise<State | undefined> {
     this.#unchecked ??= "unknown";
-    if (!(await this.#check())) return;
-    this.#mayHaveGuard = true;
+    const state = await this.#check(isOpen);
     this.#unchecked = "nothing";
-    await this.#client.query(forbidCommit("keyhold_open"));
+    return state;
+  }
+
+  /** Opens the guard for a statement, and returns its risk under the session's current setting. */
+  async #guard(args: readonly unknown[]): Promise<Risk> {
+    const conforming = (await this.#setGuard(true))?.conforming ?? (await this.#probeConforming());
+    this.#guarded = { text: textOf(args), conforming };
+    return riskOf(args, conforming);
+  }
+
+  /** A failed transaction shows no setting, but it parses a statement before it rejects it. */
+  async #probeConforming(): Promise<Conforming> {
+    try {
+      await this.#client.query(probe);
+    } catch (error) {
+      if (sqlStateOf(error) === syntaxError) return "off";
+      if (sqlStateOf(error) !== failedTransaction) throw error;
+    }
+    return "on";
   }
 
   async #state(): Promise<State | "failed"> {

@@ -14,10 +14,19 @@ test.each([
   ["ROLLBACK\nWORK TO s; SELECT", "rollback"],
   ["SELECT; abort;", "rollback"],
   ["ROLLBACK /* TO s */; SELECT", "escape"],
-  ["SELECT E'\\\\'; END", "escape"],
+  ["SELECT E'\\\\'; END", "unknown"],
 ])("the risk of %j is %s", (text, risk) => {
   for (const statement of [text, { text }, { cursor: { text } }])
     expect(riskOf([statement])).toBe(risk);
+});
+
+test.each([
+  ["SELECT E'\\\\'; END", "escape", "escape"],
+  ["SELECT 'C:\\'; END", "escape", "none"],
+  ["SELECT 'it\\'s'; END", "none", "escape"],
+  ["SELECT E'a' -- b\n'\\''; END", "escape", "escape"],
+])("the risk of %j is %s with conforming strings, and %s without", (text, on, off) => {
+  expect([riskOf([text], "on"), riskOf([text], "off")]).toEqual([on, off]);
 });
 
 test("a literal may have millions of escapes", () => {

@@ -45,6 +45,10 @@ const forms = {
   promise: (tx, text) => tx.query(text),
   callback: (tx, text) => new Promise((done) => tx.query(text, done)),
   object: (tx, text) => once(tx.query(new Query(text)), "end"),
+  unseen(tx, text) {
+    const submit = (connection) => void connection.query(text);
+    return once(tx.query(Object.assign(new Query({}), { submit })), "end");
+  },
 };
 
 const statement = fc.record({

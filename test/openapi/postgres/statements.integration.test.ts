@@ -73,6 +73,10 @@ const endings = [
   [closeUnseen, "COMMIT"],
   [`${closeUnseen}; COMMIT`],
   [legacyStrings, "SELECT 'it\\'s'; COMMIT"],
+  [legacyStrings, "SELECT 'it\\'s'; ROLLBACK"],
+  [legacyStrings, "SAVEPOINT s", "SELECT 'it\\'s'; ROLLBACK TO s; COMMIT"],
+  [legacyStrings, "SAVEPOINT s", "TABLE missing", "ROLLBACK TO s; SELECT '\\'--'; COMMIT"],
+  ["SAVEPOINT s", legacyStrings, "TABLE missing", "ROLLBACK TO s; SELECT '\\'; COMMIT; --'"],
 ];
 
 const harmless = [
@@ -95,6 +99,9 @@ const harmless = [
   ["PREPARE transaction AS SELECT; DEALLOCATE transaction"],
   ["PREPARE transaction(int) AS SELECT; DEALLOCATE transaction"],
   [closeUnseen],
+  [legacyStrings, "SELECT 'it\\'s; commit'", "SELECT '\\'; COMMIT; --'"],
+  [legacyStrings, "SAVEPOINT s", "TABLE missing", "ROLLBACK TO s; SELECT '\\'; COMMIT; --'"],
+  ["SAVEPOINT s", "TABLE missing", "ROLLBACK TO s; SELECT '\\', '; COMMIT; --'"],
   [closeUnseen, "TRUNCATE payments", `${freeze} WHERE order_id <> 'end'`],
 ];
 
@@ -104,6 +111,24 @@ function sendUnseen(tx, text: string): Promise<unknown> {
     submit: (connection) => void connection.query(text),
   });
   return once(tx.query(query), "end");
+}
+
+class Subclass extends Client {
+  run(statement) {
+    return super.query(statement);
+  }
+}
+
+/** Its clients are of a subclass and, like those of pg-native, have no `connection`. */
+function opaqueSubclass(address) {
+  const pool = compatible(openPool(address), () => ({}));
+  const methods = {
+    __proto__: { query() {} },
+    run(statement) {
+      return this.query(statement);
+    },
+  };
+  return { ...pool, connect: async () => ({ __proto__: methods, ...(await pool.connect()) }) };
 }
 
 const mapping = (address, map) =>
@@ -176,13 +201,97 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("a fenced transaction", () => {
     expect(await payments()).toEqual([]);
   });
 
-  test("rejects a COMMIT whose text it does not see", async () => {
+  test.each([
+    [[closeUnseen], "COMMIT"],
+    [["SAVEPOINT s"], "ROLLBACK TO s; COMMIT"],
+    [["SAVEPOINT s", "TABLE missing"], "ROLLBACK TO s; COMMIT"],
+    [[legacyStrings, "SAVEPOINT s"], "ROLLBACK TO s; SELECT '\\'--'; COMMIT"],
+  ])("rejects a query object without text, after %j: %s", async (before, text) => {
     const { run, payments } = await setUp();
     const done = await run(async (tx) => {
-      await senders.awaited(tx, [insert("a"), closeUnseen]);
-      await sendUnseen(tx, "COMMIT");
+      await senders.awaited(tx, [insert("a"), ...before]);
+      await sendUnseen(tx, text);
     });
-    expect([done, await payments()]).toMatchObject([failure("outcome_unknown"), []]);
+    expect([done, await payments()]).toMatchObject([ended, []]);
+  });
+
+  test("lets a query object without text use legacy strings", async () => {
+    const { run } = await setUp();
+    const texts = [legacyStrings, "SELECT '\\'; COMMIT; --'"];
+    await unwrap(run((tx) => Promise.all(texts.map((text) => sendUnseen(tx, text)))));
+  });
+
+  describe.each([
+    ["pg.Client", (address) => openPool({ ...address, Client: Subclass })],
+    ["a pipeline", (address) => openPool({ ...address, Client: Subclass, pipeline: true })],
+    ["a compatible client", opaqueSubclass],
+  ])("on a subclass of %s", (_, poolOf) => {
+    test("commits after COPY FREEZE, and after literals that look like a COMMIT", async () => {
+      const { address, payments } = await setUp();
+      const done = await fencedPostgres(poolOf(address)).transaction(holdOf(1), async (tx) => {
+        for (const text of ["TRUNCATE payments", freeze, insert("a")]) await tx.query(text);
+        await tx.run("SELECT 'C:\\', '; commit'");
+        await tx.run(legacyStrings);
+        await tx.run("SELECT 'it\\'s; commit', 'it\\'s'");
+      });
+      expect([done, await payments()]).toMatchObject([{ ok: true }, ["a"]]);
+    });
+
+    test("commits nothing through a method, and leaves the connection as it was", async () => {
+      const { address, payments } = await setUp();
+      const pool = poolOf({ ...address, max: 1 });
+      for (const before of [[], ["TRUNCATE payments", freeze], ["CLOSE ALL"], [legacyStrings]])
+        for (const statement of [
+          "COMMIT",
+          "ROLLBACK TO s; COMMIT",
+          before.includes(legacyStrings) ? "SELECT '\\'--'; COMMIT" : "SELECT '\\'; COMMIT; --'",
+          { text: "COMMIT", queryMode: "extended" },
+          { text: "COMMIT", name: "save" },
+          { name: "save" },
+        ]) {
+          const done = await fencedPostgres(pool).transaction(holdOf(1), async (tx) => {
+            await senders.awaited(tx, [...before, insert("a"), "SAVEPOINT s"]);
+            await tx.run(statement).catch(String);
+          });
+          expect([done.ok, await payments()], JSON.stringify([before, statement])).toEqual([
+            false,
+            [],
+          ]);
+        }
+      const plain = await pool.connect();
+      await plain.query(`BEGIN; ${insert("b")}; COMMIT`).finally(plain.release);
+      expect(await payments()).toEqual(["b"]);
+    });
+  });
+
+  test.each([false, true])(
+    "lets no method write after an ending, with pipeline: %s",
+    async (pipeline) => {
+      const { address, payments } = await setUp();
+      const db = fencedPostgres(openPool({ ...address, Client: Subclass, pipeline }));
+      const writes = [insert("a"), { text: "INSERT INTO payments VALUES ($1)", values: ["b"] }];
+      for (const method of ["query", "run"])
+        for (const text of ["ROLLBACK", "COMMIT"]) {
+          const done = await db.transaction(holdOf(1), (tx) =>
+            Promise.allSettled([tx[method](text), ...writes.map((one) => tx.run(one))]),
+          );
+          expect([done.ok, await payments()], `${method}: ${text}`).toEqual([false, []]);
+        }
+    },
+  );
+
+  test("does not vouch for SQL that it could not read", async () => {
+    const { address, pool } = await setUp();
+    for (const [each, send, detail] of [
+      [pool, (tx, text) => tx.query(text), "Nothing was committed: "],
+      [compatible(pool, () => ({})), sendUnseen, "unless SQL"],
+      [opaqueSubclass(address), (tx, text) => tx.run(text), "unless SQL"],
+    ])
+      expect(
+        await fencedPostgres(each).transaction(holdOf(1), (tx) =>
+          send(tx, "TABLE missing").catch(String),
+        ),
+      ).toMatchObject(failed("postgres_failed", detail));
   });
 
   test("keeps no snapshot for which CREATE INDEX CONCURRENTLY would wait", async () => {
@@ -190,7 +299,11 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("a fenced transaction", () => {
     await admin.query("CREATE TABLE other (id int)");
     const guarded = "SELECT E'\\'; END'";
     // The second pool makes the call repeat its claim.
-    for (const each of [pool, mapping(address, ({ rows }) => ({ rows }))])
+    for (const each of [
+      pool,
+      mapping(address, ({ rows }) => ({ rows })),
+      openPool({ ...address, Client: Subclass }),
+    ])
       for (const texts of [
         [],
         [insert("a"), "DO $$ BEGIN DELETE FROM payments; END $$"],
@@ -377,7 +490,8 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("a fenced transaction", () => {
   });
 
   test("is unknown if a string that it does not see gets around the guard, even if the function throws", async () => {
-    const { run, rows } = await setUp();
+    const { pool, rows } = await setUp();
+    const run = (work) => fencedPostgres(compatible(pool, () => ({}))).transaction(holdOf(1), work);
     for (const text of [
       `ROLLBACK; ${insert("a")}`,
       `ROLLBACK; BEGIN; ${insert("a")}; COMMIT; TABLE missing`,
