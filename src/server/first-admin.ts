@@ -24,7 +24,12 @@ import { syncPath } from "../storage/durable-writes.ts";
 import { writeNewAsync } from "../system/write-file.ts";
 import { UnusableKeys } from "./host.ts";
 import { newSecret } from "./real-ports.ts";
-import { activationOrigin, readTokenHistory, type TokenHistory } from "./token-history.ts";
+import {
+  activationOrigin,
+  readTokenHistory,
+  type TokenHistory,
+  type TokenParts,
+} from "./token-history.ts";
 
 /** In the data directory. */
 export const adminTokenFile = "admin-token";
@@ -33,7 +38,7 @@ const retryMs = 200;
 const timeoutMs = 5_000;
 
 const newTokenCommand =
-  'echo "khk_$(openssl rand -hex 8)_$(openssl rand -base64 32 | tr +/ _- | tr -d =)"';
+  'echo "khk_$(openssl rand -hex 6)_$(openssl rand -base64 32 | tr +/ _- | tr -d =)"';
 const replaceAdvice = `Put a new token into the file, and restart the node. Create one with: ${newTokenCommand}`;
 const rejections: Readonly<Record<Exclude<TokenHistory, "unused">, string>> = {
   ended: `it was revoked or has expired. ${replaceAdvice}`,
@@ -41,10 +46,8 @@ const rejections: Readonly<Record<Exclude<TokenHistory, "unused">, string>> = {
   idUsed: `the cluster has used a token with its ID before. ${replaceAdvice}`,
   idEnded: `a token with its ID was revoked or has expired. ${replaceAdvice}`,
   forgotten:
-    "the audit log no longer reaches back far enough to show that it was never revoked. Restore access with `keyhold recover` and a new token",
+    "the audit log no longer reaches back far enough to show that it was never revoked. To restore access, restart one node without that setting, which writes a new token to its data directory, or use `keyhold recover`",
 };
-
-type TokenParts = { readonly id: string; readonly secret: string };
 
 /**
  * The token in KEYHOLD_ADMIN_TOKEN_FILE, or undefined without that setting. Throws UnusableKeys.
@@ -73,7 +76,7 @@ export function readSuppliedToken({
 
 export type FirstAdminOptions = {
   readonly suppliedToken?: TokenParts | undefined;
-  readonly service: Pick<KeyholdService, "read" | "execute" | "identify">;
+  readonly service: Pick<KeyholdService, "read" | "execute" | "identify" | "position">;
   readonly nodeId: string;
   readonly dataDir: string;
   readonly logger: Pick<Logger, "info" | "warn">;
@@ -96,13 +99,13 @@ export async function createFirstAdmin(options: FirstAdminOptions): Promise<void
  */
 async function trySupplied(
   { id, secret }: TokenParts,
-  { service, logger }: FirstAdminOptions,
+  { service, dataDir, logger }: FirstAdminOptions,
 ): Promise<boolean> {
   const found = await readAdmin(service);
   if (!found.ok) return false;
   if (found.value === null) {
     const token = { id, digest: digestOf(secret) };
-    const history = await readTokenHistory(service, token);
+    const history = await readTokenHistory({ service, dataDir }, token);
     if (history === undefined) return false;
     if (history !== "unused") {
       // Another node may have activated the same token since the first read.
@@ -173,10 +176,13 @@ async function tryGenerated({
     return false;
   }
   if (isLeftOver) {
-    const history = await readTokenHistory(service, {
-      id: parts.id,
-      digest: digestOf(parts.secret),
-    });
+    const history = await readTokenHistory(
+      { service, dataDir },
+      {
+        id: parts.id,
+        digest: digestOf(parts.secret),
+      },
+    );
     if (history === undefined) return false;
     const found = await readAdmin(service);
     if (!found.ok) return false;

@@ -56,7 +56,7 @@ export function approvalOf(token: string, principal: string): WantedToken {
   const parts = partsOfToken(token.trim());
   if (parts !== undefined) return { principal, id: parts.id, digest: digestOf(parts.secret) };
   throw new Error(
-    'the file does not contain a Keyhold token. Create one with: echo "khk_$(openssl rand -hex 8)_$(openssl rand -base64 32 | tr +/ _- | tr -d =)"',
+    'the file does not contain a Keyhold token. Create one with: echo "khk_$(openssl rand -hex 6)_$(openssl rand -base64 32 | tr +/ _- | tr -d =)"',
   );
 }
 
@@ -111,7 +111,7 @@ function createToken(
 }
 
 export type RecoveryOptions = {
-  readonly service: Pick<KeyholdService, "execute" | "read">;
+  readonly service: Pick<KeyholdService, "execute" | "read" | "position">;
   readonly nodeId: string;
   readonly dataDir: string;
   readonly logger: { warn(fields: object, message: string): void };
@@ -142,7 +142,7 @@ export async function proposeApproval({
     timeoutMs,
   };
   while (!signal.aborted) {
-    const history = await readTokenHistory(service, wanted);
+    const history = await readTokenHistory({ service, dataDir }, wanted);
     // Recovery is the last way into a cluster, so only evidence of an ended token stops it.
     if (history === "ended" || history === "idEnded") {
       logger.warn(

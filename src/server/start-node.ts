@@ -64,6 +64,7 @@ import { proposeApproval } from "./recovery.ts";
 import { startRejoining } from "./rejoin.ts";
 import { type Retire, retirement, retirementKindOf } from "./retirement.ts";
 import { stopServing } from "./stop-serving.ts";
+import { keepTokenRecords } from "./token-history.ts";
 import { transportLog } from "./transport-log.ts";
 
 /**
@@ -176,6 +177,9 @@ async function startWith(settings: NodeSettings, host: KeyedHost): Promise<Runni
         "failed to create the first administrator; no client can authenticate",
       ),
     );
+  const keepingRecords = Promise.resolve(creatingAdmin).then(
+    () => suppliedToken && keepTokenRecords(start, suppliedToken),
+  );
   return {
     apiUrl: api.url,
     reloadKeys: keys.reload,
@@ -185,7 +189,7 @@ async function startWith(settings: NodeSettings, host: KeyedHost): Promise<Runni
       await stopServing({ service, api, timers: realTime.timers }, settings.shutdownGraceMs);
       // Stop reloading before the data directory is unlocked, because a key rotation writes to it.
       keys.close();
-      await Promise.all([keys.master.idle(), backupsStopped, promoting, approving, creatingAdmin]);
+      await Promise.all([keys.master.idle(), backupsStopped, promoting, approving, keepingRecords]);
       await close();
     },
   };

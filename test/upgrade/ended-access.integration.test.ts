@@ -1,5 +1,5 @@
 /** Each way in which the token of KEYHOLD_ADMIN_TOKEN_FILE loses its access, on real processes. */
-import { rmSync, writeFileSync } from "node:fs";
+import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { createClient, unwrap } from "../../openapi/client/index.ts";
@@ -119,4 +119,40 @@ describe.each(["this release", "1.0.0"])("under %s", (release) => {
       expect(await statusOf(ended)).toBe(401);
     },
   );
+});
+
+test("after an upgrade from 1.0.0 and a revocation, a new secret with the ID `first` restores access", {
+  timeout: 240_000,
+}, async () => {
+  const file = join(temporaryDirectory(), "token");
+  const second = `khk_first_${"c".repeat(43)}`;
+  writeFileSync(file, first);
+  const environment = { KEYHOLD_AUTH: "required", KEYHOLD_ADMIN_TOKEN_FILE: file };
+  const { main } = builtRelease("c979a487");
+  await using cluster = await TestCluster.start({ nodes: 1, environment, main });
+  const [node] = cluster.nodes;
+  const works = async (token: string) => {
+    const headers = { authorization: `Bearer ${token}` };
+    return (await fetch(`${node.apiUrl}/v1/identity/tokens`, { headers })).ok;
+  };
+  const restart = async () => {
+    await node.stop();
+    await cluster.startAll();
+  };
+  await until(() => works(first));
+  await restart();
+  await until(() => existsSync(join(node.dataDir, "TOKEN-RECORDS")));
+
+  const { identity, close } = createClient({ endpoints: cluster.urls, token: first });
+  onTestFinished(close);
+  const { token } = await unwrap(identity.createToken({ principal: "admin", expiresInMs: 5_000 }));
+  await unwrap(identity.revokeToken("first"));
+  await until("the successor expires", 60_000, async () => !(await works(token)));
+  await restart();
+  await until(() => node.lastOutput.includes("is ignored, because it was revoked"));
+
+  writeFileSync(file, second);
+  await restart();
+  await until(() => works(second));
+  expect(await works(first)).toBe(false);
 });

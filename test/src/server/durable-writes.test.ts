@@ -55,7 +55,11 @@ describe.runIf(canTrace)("a secret is durable before anything relies on it", () 
       await proposeApproval({
         ...node,
         dataDir: directories[0],
-        service: { execute, read: async () => ok({ items: [], next: null }) },
+        service: {
+          execute,
+          position: () => ({ storeId: "s1" }),
+          read: async () => ok({ items: [], next: null }),
+        },
         logger: { warn() {} },
       });
     });

@@ -8,7 +8,11 @@ import { restoreState } from "../../../src/machine/restore.ts";
 import { membersKey } from "../../../src/machine/state/keys.ts";
 import { createFirstAdmin } from "../../../src/server/first-admin.ts";
 import { proposeApproval } from "../../../src/server/recovery.ts";
-import { activationOrigin, readTokenHistory } from "../../../src/server/token-history.ts";
+import {
+  activationOrigin,
+  copyTokenRecords,
+  readTokenHistory,
+} from "../../../src/server/token-history.ts";
 import { digestOf, partsOfToken, thisNode, tokenText } from "../../../src/service/service.ts";
 import { writeRecovery } from "../../../src/storage/recovery-file.ts";
 import { memoryDirectory } from "../../kit/temporary-directory.ts";
@@ -27,7 +31,9 @@ class Cluster {
   readonly warnings: string[] = [];
   /** Releases before 1.1.0 send no origin. */
   sendsOrigin = true;
+  storeId = "s1";
   readonly service = {
+    position: () => ({ storeId: this.storeId }),
     read: async (query) =>
       runQuery(this.machine.tables, query, {
         caller: thisNode,
@@ -200,26 +206,101 @@ test("a generated token that a crash left behind is replaced if it was revoked",
   expect(cluster.isAdmin(partsOfToken(readFileSync(path, "utf8").trim()))).toBe(true);
 });
 
-test("once the audit log drops records, even while it is read, only recovery restores access", {
+test("once the audit log drops records, even while it is read, a node without a copy accepts no token", {
   timeout: 60_000,
 }, async () => {
   const cluster = new Cluster();
   await cluster.start(old);
   cluster.end(revoke);
   cluster.addRecords(9_995);
-  expect(await readTokenHistory(cluster.service, old)).toBe("ended");
-  expect(await readTokenHistory(cluster.service, fresh)).toBe("unused");
+  expect(await readTokenHistory(cluster.node, old)).toBe("ended");
+  expect(await readTokenHistory(cluster.node, fresh)).toBe("unused");
   const read = (query) => {
     if (query.before) cluster.addRecords(10);
     return cluster.service.read(query);
   };
-  expect(await readTokenHistory({ read }, old)).toBe("forgotten");
+  expect(
+    await readTokenHistory({ ...cluster.node, service: { ...cluster.service, read } }, old),
+  ).toBe("forgotten");
 
   await cluster.start(old);
   expect(cluster.isAdmin(old)).toBe(false);
   expect(cluster.warnings).toEqual([expect.stringContaining("keyhold recover")]);
   await cluster.recover(fresh);
   expect(cluster.isAdmin(fresh)).toBe(true);
+});
+
+test("a node that has copied the records tells unused tokens from ended ones in a full audit log", {
+  timeout: 120_000,
+}, async () => {
+  const cluster = new Cluster();
+  const [earlier, generated] = [tokenOf("earlier", "e"), tokenOf("0123456789abcdez", "g")];
+  cluster.sendsOrigin = false;
+  await cluster.start(earlier);
+  cluster.end({ ...revoke, id: earlier.id });
+  cluster.sendsOrigin = true;
+  await cluster.start(old);
+  cluster.create(generated);
+  cluster.machine.do({ ...revoke, id: generated.id });
+  const [behind, late] = [1, 2].map(() => ({ ...cluster.node, dataDir: memoryDirectory() }));
+  await copyTokenRecords(behind, old);
+  cluster.end(revoke, { isActor: true });
+  cluster.addRecords(1);
+  await copyTokenRecords(cluster.node, old);
+  cluster.addRecords(9_999);
+  for (const node of [cluster.node, late, late]) await copyTokenRecords(node, old);
+
+  const path = join(cluster.node.dataDir, "TOKEN-RECORDS");
+  const text = readFileSync(path, "utf8");
+  expect(JSON.parse(text).body.records.map(({ target }) => target)).toEqual([
+    "",
+    "earlier",
+    "",
+    "",
+  ]);
+  expect(await readTokenHistory(cluster.node, old)).toBe("ended");
+  expect(await readTokenHistory(cluster.node, earlier)).toBe("idEnded");
+  expect(await readTokenHistory(cluster.node, generated)).toBe("forgotten");
+  for (const node of [behind, late]) expect(await readTokenHistory(node, fresh)).toBe("forgotten");
+  await cluster.start(sameId);
+  expect(cluster.isAdmin(sameId)).toBe(true);
+
+  writeFileSync(path, text.replace("earlier", "earlies"));
+  expect(await readTokenHistory(cluster.node, earlier)).toBe("forgotten");
+  writeFileSync(path, text);
+  cluster.storeId = "restored";
+  expect(await readTokenHistory(cluster.node, fresh)).toBe("forgotten");
+});
+
+describe.each(endings)("after $kind for a token that an earlier release activated", (ending) => {
+  test.each([
+    ["accepted if the node had the old one while it was valid", old, true],
+    ["rejected if the node only had a third one", tokenOf("first", "t"), false],
+  ])("a new secret with its ID is %s", async (_, supplied, isAccepted) => {
+    const cluster = new Cluster();
+    cluster.sendsOrigin = false;
+    await cluster.start(old);
+    cluster.sendsOrigin = true;
+    await copyTokenRecords(cluster.node, supplied);
+    cluster.end(ending, { isActor: true });
+    await cluster.start(old);
+    expect(cluster.isAdmin(old)).toBe(false);
+    await cluster.start(sameId);
+    expect(cluster.isAdmin(sameId)).toBe(isAccepted);
+  });
+});
+
+test("a valid token of an earlier release does not explain its revoked predecessor", async () => {
+  const cluster = new Cluster();
+  const begin = ({ id, digest }) =>
+    cluster.machine.do({ kind: "identityBegin", id, digest, label: "" });
+  begin(old);
+  cluster.end(revoke);
+  begin(sameId);
+  await copyTokenRecords(cluster.node, sameId);
+  cluster.end(revoke);
+  expect(await readTokenHistory(cluster.node, old)).toBe("idEnded");
+  expect(await readTokenHistory(cluster.node, sameId)).toBe("ended");
 });
 
 describe.each(["start", "recover"])("%s", (action) => {

@@ -7,5 +7,5 @@ kind: Secret
     # The volumes outlive the release, and this token opens the cluster that is on them.
     helm.sh/resource-policy: keep
 data:
-  token: {{ dig "data" "token" (printf "khk_%s_%s" (randAlphaNum 16 | lower) (randAlphaNum 43) | b64enc) $stored | quote }}
+  token: {{ dig "data" "token" (printf "khk_%s_%s" (randAlphaNum 12 | lower) (randAlphaNum 43) | b64enc) $stored | quote }}
 {{- end }}
