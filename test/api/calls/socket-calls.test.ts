@@ -440,6 +440,22 @@ describe("with authentication", () => {
     await until(() => client.socket.disconnected);
   });
 
+  test("a valid token restarts the time that a connection may stay without one", async () => {
+    let nowMs = 0;
+    const { on, admin, client, principal, revoke } = await start({ monotonicMs: () => nowMs });
+    for (const [old, next] of [
+      ["app", "second"],
+      ["second", "third"],
+    ]) {
+      await revoke(old);
+      on.skip(1_000);
+      await client.call(get("own/k"), {}, { token: await principal(grants, next) });
+      nowMs += testLimits.watch.unauthenticatedMsMax;
+      on.skip(1_000);
+    }
+    expect((await client.call(get("own/k"), {}, { token: admin })).status).toBe(404);
+  });
+
   test("calls fail once the connection's JWT has expired, unless they carry a new one", async () => {
     const { on, principal } = await start({
       verifyJwt: async () => ({

@@ -1,6 +1,8 @@
 import { connect } from "node:net";
 import { describe, expect, test } from "vitest";
+import { ownApi } from "../../kit/api/call-client.ts";
 import { send, startApi, type TestApi } from "../../kit/api/harness.ts";
+import { until } from "../../kit/until.ts";
 import {
   configUnder,
   handshakeWith,
@@ -233,6 +235,27 @@ describe("leases kept alive over a socket", () => {
     } finally {
       await small.stop();
     }
+  });
+
+  test("still count, and still bring notices, after another lease or another socket has ended", async () => {
+    const api = await ownApi({ watch: { leasesPerSocketMax: 2 } });
+    const acquire = async (name: string) =>
+      (await send(api, "POST", `/v1/locks/${name}/acquire`, { body: { ttlMs: 60_000 } })).body[
+        "leaseId"
+      ];
+    const [a, b, c] = await Promise.all(["a", "b", "c"].map(acquire));
+    const [keeper, leaver] = [await client(api), await client(api)];
+    await leaver.ask("lease:keepalive", { leaseIds: [a] });
+    await keeper.ask("lease:keepalive", { leaseIds: [a, "l999999"] });
+    expect(await keeper.ask("lease:keepalive", { leaseIds: [b, c] })).toMatchObject({ ok: false });
+
+    // The end of this watch shows that the node has seen the socket close.
+    const { watches } = api.service.status();
+    await leaver.ask("watch:open", { watchId: "w", targets: configUnder(""), from: "now" });
+    leaver.close();
+    await until(() => api.service.status().watches <= watches);
+    await send(api, "DELETE", "/v1/locks/a/holder");
+    await keeper.until(() => keeper.of("lock:lost").length === 1);
   });
 
   test("are rejected with a problem when the message is invalid or the cluster has no leader", async () => {

@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { SharedTail } from "../../../api/watch/frames.ts";
 import { SocketWriter } from "../../../api/watch/socket-writer.ts";
 import { WatchCredit } from "../../../api/watch/watch-credit.ts";
@@ -27,6 +27,25 @@ test("messages of many watches share one write, and precede later messages", () 
   expect(writes).toEqual(["a,b", "watch:error"]);
 });
 
+test("what a client has read no longer counts toward its time, its limit or the budget", () => {
+  const [budget, onOverflow] = [new ByteBudget(1_000), vi.fn()];
+  const channel = { emit: () => {}, idle: () => false };
+  const writer = new SocketWriter({
+    channel,
+    budget,
+    smallBytesMax: 100,
+    nowMs: () => 0,
+    onOverflow,
+  });
+  for (let round = 0; round < 2; round++) {
+    writer.send("hello", "x".repeat(100));
+    expect([writer.busyMs(5), budget.bytes]).toEqual([5, 100]);
+    writer.settled();
+    expect([writer.busyMs(5), budget.bytes]).toEqual([0, 0]);
+  }
+  expect(onOverflow).not.toHaveBeenCalled();
+});
+
 test("small messages are acknowledged at half of the window, and each acknowledgement gives that half back", () => {
   const credit = new WatchCredit({ windowPackets: 8, windowBytes: 1_000_000 }, () => 1);
   const asked = Array.from({ length: 8 }, () => credit.take(10));
@@ -50,6 +69,9 @@ test.each([
   const credit = new WatchCredit({ windowPackets: 1_000, windowBytes: 160_000 }, () => watches);
   while (credit.hasRoom) credit.take(1_000);
   expect(credit.lastSeq).toBe(share);
+  credit.acknowledgedUpTo(share);
+  while (credit.hasRoom) credit.take(1_000);
+  expect(credit.lastSeq, "after an acknowledgement").toBeGreaterThan(1.5 * share);
 });
 
 test("a watch whose share shrinks never waits for an acknowledgement that it did not request", () => {

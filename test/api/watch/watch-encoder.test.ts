@@ -29,3 +29,23 @@ test("the cache stays within its limit although small messages pin larger buffer
     4 * mebibyte,
   );
 });
+
+test.each([
+  ["whole", mebibyte],
+  ["in fragments", 1],
+])(
+  "a revision that is sent %s is encoded again for other targets, and after a purge",
+  (_, bytesMax) => {
+    let epoch = 0;
+    const encoder = createWatchEncoder(mebibyte, () => epoch);
+    const textOf = (id: number, key: string) => {
+      const changes = Array(2).fill({ kind: "configDeleted", key, reason: "deleted" });
+      const batches = [{ revision: 1, wallTimeMs: 0, changes }];
+      return String(encoder.fragmentTails({ ...targets, id }, batches, bytesMax)[0].bytes);
+    };
+    expect(textOf(1, "first")).toContain("first");
+    expect(textOf(2, "second")).toContain("second");
+    epoch += 1;
+    expect(textOf(1, "third")).toContain("third");
+  },
+);

@@ -1,6 +1,7 @@
 import { connect } from "node:net";
 import { describe, expect, test } from "vitest";
 import { toRevision } from "../../../src/service/service.ts";
+import { ownApi } from "../../kit/api/call-client.ts";
 import { send, startApi, type TestApi } from "../../kit/api/harness.ts";
 import { WatchClient } from "../../kit/api/watch-client.ts";
 import { until } from "../../kit/until.ts";
@@ -343,6 +344,21 @@ describe("a watch is rejected", () => {
     } finally {
       await small.stop();
     }
+  });
+
+  test("beyond the limit on targets, until the last watch that shares the others has closed", async () => {
+    const api = await ownApi({ watch: { targetCharactersMax: 500, watchesMax: 2 } });
+    const watcher = await client(api);
+    const open = async (watchId: string, letter: string) => {
+      const request = { watchId, targets: configUnder(letter.repeat(300)), from: "now" };
+      return (await watcher.ask("watch:open", request))["ok"];
+    };
+    expect([await open("1", "a"), await open("2", "a")]).toEqual([true, true]);
+    await watcher.ask("watch:close", { watchId: "1" });
+    expect(await open("3", "b")).toBe(false);
+    await watcher.ask("watch:close", { watchId: "2" });
+    // The rejected watch has kept neither of the two slots.
+    expect([await open("3", "b"), await open("4", "b")]).toEqual([true, true]);
   });
 
   test("for a compacted revision, and names the oldest one left", async () => {

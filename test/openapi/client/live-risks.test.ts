@@ -171,3 +171,11 @@ describe("one warning reports", () => {
     expect(warnings).toEqual([expect.stringContaining("the live config of base/, prod/")]);
   });
 });
+
+test("a misplaced key is no longer reported once a snapshot lacks it", async () => {
+  const node = new ScriptedNode([["prod/db/port", 2]]);
+  const { restart, rejected } = await follow(node, { defaults: { db: { port: 1 } } });
+  expect(rejected()).toHaveLength(1);
+  await restart("s2", { "prod/db": { port: 2 } });
+  expect(rejected()).toEqual([]);
+});

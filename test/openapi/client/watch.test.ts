@@ -1,4 +1,5 @@
 import { describe, expect, onTestFinished, test } from "vitest";
+import { hostEnvironment } from "../../../openapi/client/environment.ts";
 import {
   type CallSetback,
   createClient,
@@ -348,4 +349,25 @@ describe("failure", () => {
     expect(() => client.watch({})).toThrow(TypeError);
     expect(() => client.watch({ prefix: "a", targets: [] })).toThrow(TypeError);
   });
+});
+
+test("the time for which a watch accepts lagging nodes restarts once a node has served it", async () => {
+  let skippedMs = 0;
+  const clock = { ...hostEnvironment.clock, monotonicMs: () => performance.now() + skippedMs };
+  const node = await startNode((session, count) => {
+    if (count % 2 === 1) return session.refuse("future_revision", { revision: 0 });
+    session.accept(count / 2);
+    session.events([putAt(count / 2)]);
+    session.fail("slow_consumer");
+  });
+  const hooks = {
+    retry: () => {
+      skippedMs += 1_000;
+    },
+  };
+  const options = { requestTimeoutMs: 1_000, hooks, environment: { clock, random: () => 0 } };
+  expect(await take(watch([node], { from: { revision: 1 } }, options), 2)).toEqual([
+    "events 1",
+    "events 2",
+  ]);
 });

@@ -86,6 +86,8 @@ test("retention deletes only this store's old and incomplete backups", async () 
   const kept = [
     ...plant(directory, { revision: 2 }),
     ...plant(directory, { revision: 1, storeId: "lost" }),
+    // A newer leader may still be writing this one.
+    ...plant(directory, { revision: 11, isVerified: false }),
     "keyhold-notes.txt",
   ];
   writeFileSync(join(directory, "keyhold-notes.txt"), "");
@@ -127,6 +129,25 @@ test.each([
     expect(readdirSync(directory).filter((name) => name.endsWith(".confirmed"))).toHaveLength(2);
   },
 );
+
+test("a recent backup of another store does not put off this store's backup", async () => {
+  const directory = memoryDirectory();
+  const name = backupName({ storeId: "other", revision: 99, createdAtMs: Date.now() });
+  for (const each of [name, `${name}.verified`]) writeFileSync(join(directory, each), "");
+  const { seen } = schedule(directory);
+  await eventually(() => expect(seen.logged).toEqual(["backup verified"]));
+});
+
+test("a failure to list the backups is reported only until a listing succeeds", async () => {
+  const real = directoryLocation(memoryDirectory());
+  const location = { ...real, list: () => Promise.reject(new Error("down")) };
+  const { backups } = schedule("", { location, isLeader: false, intervalMs: 1 });
+  await eventually(async () =>
+    expect((await backups.status()).lastFailure.message).toContain("down"),
+  );
+  location.list = real.list;
+  await eventually(async () => expect(await backups.status()).not.toHaveProperty("lastFailure"));
+});
 
 test("a backup that reads back wrong is removed and reported, and the last good one stays", async () => {
   const directory = memoryDirectory();

@@ -42,7 +42,8 @@ export type Plan = {
   readonly grants: readonly Grant[];
 };
 
-const principals = ["ann", "bob"];
+// One name starts with the other, so that a lookup by prefix would confuse them.
+const principals = ["ann", "anna"];
 const roles = ["r1", "r2", "admin"];
 const scope = fc.oneof(
   fc.constantFrom("", "a", "b", "k", "k/", "k/1").map((prefix) => ({ prefix })),

@@ -306,6 +306,14 @@ describe("a retry", () => {
     expect(jobs.job().retry).toEqual({ tick: 1, by: null, atMs: t0 });
   });
 
+  test("outlasts the success of another tick", () => {
+    const jobs = new Jobs();
+    jobs.complete(1, "failed");
+    jobs.retry();
+    jobs.complete(2);
+    expect(jobs.start(1).ok).toBe(true);
+  });
+
   test("lapses when the run turns out to have succeeded, or is no longer kept", () => {
     const jobs = new Jobs();
     const run = jobs.begin(1);

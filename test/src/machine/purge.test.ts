@@ -126,3 +126,12 @@ test.each([
   machine.do({ kind: "historyCompact", revision: toRevision(0) });
   expect([...machine.tables.range("audit", {})].map(([, { action }]) => action)).toEqual(actions);
 });
+
+test("a purge leaves the versions of similar keys that ended in the same revision", () => {
+  const machine = machineAt(clusterVersionSupported);
+  machine.do(make.transaction([], { k: "secret", kk: "longer", m: "other" }));
+  machine.do(make.transaction([], { k: "new", kk: "new", m: "new" }));
+  const versions = [{ isStaged: false, endRevision: machine.revision }];
+  machine.do({ kind: "configPurge", key: "k", versions });
+  expect(pastValues(machine).sort()).toEqual(["", "longer", "other"]);
+});

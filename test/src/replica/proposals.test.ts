@@ -269,6 +269,19 @@ describe("a proposal that may have been lost on the way to the leader", () => {
     expect(ends).toEqual(["a: applied"]);
   });
 
+  test("is not retried again for a duplicate of the flush response, and its timeout restarts", () => {
+    const { proposals, take } = placed();
+    const flush = { epoch: 1, term, index: at(9) };
+    ask(proposals, 10);
+    proposals.flushConfirmed(flush, at(9));
+    expect(take()).toEqual([2]);
+    proposals.placed([2], term);
+    // The leader may append the retry after index 9, so a third attempt could be applied too.
+    proposals.flushConfirmed(flush, at(9));
+    expect(take()).toEqual([]);
+    expect([ask(proposals, 9), ask(proposals, 1)]).toEqual([[], [2]]);
+  });
+
   test("triggers no flush in another term, and counts its timeout from when it was sent", () => {
     const { proposals, add, take } = placed();
     const next = toTerm(3);

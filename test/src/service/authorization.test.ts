@@ -4,11 +4,13 @@ import { StagedTables } from "../../../src/machine/state/staged-tables.ts";
 import type { Driver } from "../../../src/replica/driver.ts";
 import { Authorizer } from "../../../src/service/authorization.ts";
 import { digestOf, tokenText } from "../../../src/service/tokens.ts";
+import { AuthorizedWatches } from "../../../src/service/watches/authorized-watches.ts";
 import { MemoryTables } from "../../contracts/memory-tables.ts";
 import { MachineFixture, make } from "../machine/machine-fixture.ts";
 
 const [first, second] = ["a".repeat(43), "b".repeat(43)];
 const none = { label: null, expiresAtMs: null };
+const ada = (credential) => ({ kind: "principal", name: "ada", credential });
 
 function start() {
   const tables = new StagedTables(new MemoryTables());
@@ -66,6 +68,38 @@ test("a token expires between two requests", () => {
   expect(isKnown(tokenText("t", first))).toBe(false);
 });
 
+test.each([{ kind: "jwt" }, { kind: "signOn", groups: [], displayName: null }])(
+  "a cached $kind credential expires, and a later one of the same principal does not",
+  (credential) => {
+    const { access, setTime } = start();
+    const callers = [2_000, 3_000].map((expiresAtMs) => ada({ ...credential, expiresAtMs }));
+    const areValid = () => callers.map((caller) => access.granted(caller, []).ok);
+    setTime(1_999);
+    expect(areValid()).toEqual([true, true]);
+    setTime(2_000);
+    expect(areValid()).toEqual([false, true]);
+  },
+);
+
+test("each idle watch is woken when its own credential expires, unless it was closed", () => {
+  const { access, setTime } = start();
+  const watches = new AuthorizedWatches(access);
+  const woken: number[] = [];
+  const [closed] = [4_000, 3_000, 2_000].map((expiresAtMs) => {
+    watches.tick();
+    const caller = ada({ kind: "jwt", expiresAtMs });
+    const onReady = () => woken.push(expiresAtMs);
+    return watches.watch({ close: () => {} }, { caller, targets: [], onReady });
+  });
+  closed.close();
+  const wokenAt = (ms: number) => {
+    setTime(ms);
+    watches.tick();
+    return woken.splice(0);
+  };
+  expect([1_999, 2_000, 3_000, 4_000].map(wokenAt)).toEqual([[], [2_000], [3_000], []]);
+});
+
 test("a revoked permission is denied to a cached caller", () => {
   const { machine, access } = start();
   machine.do({ kind: "tokenCreate", id: "t", principal: "ada", digest: digestOf(first), ...none });
@@ -95,6 +129,10 @@ test("unknown tokens cause only a limited number of concurrent ReadIndex request
     ok: false,
     error: { kind: "overloaded", max: 256 },
   });
+
+  asked[0].settle({ kind: "ready" });
+  void access.identify(tokenText("next", first), { timeoutMs: 1_000 });
+  expect(asked).toHaveLength(257);
 });
 
 test.each([

@@ -64,5 +64,9 @@ describe("a cached entry", () => {
     // 472 were offered to a full cache.
     expect(isKept.slice(528).filter(Boolean)).toHaveLength(29);
     expect([isKept[0], isKept[28], isKept[29], isKept[543]]).toEqual([false, false, true, true]);
+
+    hot.stateReplaced();
+    hot.keep(entry("new", { bytes: 10 * 1024 }));
+    expect(hot.get("new"), "a snapshot frees the capacity").toBeDefined();
   });
 });

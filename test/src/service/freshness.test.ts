@@ -161,3 +161,20 @@ test.each([
   if (isConfirmed) probes.at(-1)({ kind: "ready" });
   expect(stepsMs.map(isEndedAfter)).toEqual(expected);
 });
+
+test("closing a watch does not keep another from ending on a stale node", async () => {
+  const cluster = await startCluster();
+  const member = cluster.member(2);
+  const errors = errorsOfWatch(member.node);
+  const options = {
+    caller: anyone,
+    targets: [],
+    from: null,
+    onReady: () => {},
+    whileCurrent: true,
+  };
+  member.node.openWatch(options).value.close();
+  member.loses = everything;
+  await cluster.tick(310);
+  expect(errors).toEqual(["noLeader"]);
+});

@@ -75,6 +75,19 @@ describe("a lock wait", () => {
     expect(waits.count).toBe(0);
   });
 
+  test("is settled although an earlier and a concurrent wait for its ticket were cancelled", () => {
+    const waits = new LockWaits();
+    const ends: string[] = [];
+    const add = (name: string) => waits.add(wait, () => ends.push(name));
+    const earlier = add("earlier");
+    waits.stateReplaced();
+    add("kept");
+    earlier.cancel();
+    add("concurrent").cancel();
+    waits.publish(batch(granted));
+    expect(ends).toEqual(["kept"]);
+  });
+
   test("renews its own lease while any client waits here, once for all of them", () => {
     const waits = new LockWaits();
     const renewed: [number, readonly LeaseId[]][] = [];

@@ -1,5 +1,6 @@
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { anyone } from "../../../src/machine/caller.ts";
+import { make } from "../machine/machine-fixture.ts";
 import { NodeCluster } from "./node-cluster.ts";
 
 const own = { kind: "own", ttlMs: 30_000 } as const;
@@ -55,4 +56,28 @@ test("a wait whose grant arrives in a snapshot ends, and a retry returns the gra
   await cluster.tick(10);
   expect(ends[1]).toEqual({ ok: true, value: expect.objectContaining({ kind: "granted" }) });
   cluster.stop();
+});
+
+test("a snapshot replaces a node's cached entries, and wakes the watchers of its jobs", async () => {
+  const cluster = new NodeCluster();
+  onTestFinished(() => cluster.stop());
+  const [leader, lagging] = [cluster.member(0), cluster.member(2)];
+  const finish = async (call) => (await Promise.all([call, cluster.tick(5)]))[0].value;
+  const query = { kind: "config", key: "k", revision: null };
+  const read = () =>
+    finish(lagging.node.read(query, { ...write, consistency: "linearizable", minRevision: null }));
+  await cluster.tick(30);
+  await finish(leader.node.execute(put, write));
+  expect((await read()).record.version).toBe(1);
+  const onChange = vi.fn();
+  lagging.node.watchJob("j", onChange);
+
+  lagging.away = true;
+  for (const command of [put, make.startJob("j", 1), ...Array(40).fill({ ...put, key: "other" })])
+    await finish(leader.node.execute(command, write));
+  lagging.away = false;
+  await cluster.tick(20);
+  expect(lagging.snapshots).toBeGreaterThan(0);
+  expect((await read()).record.version).toBe(2);
+  expect(onChange).toHaveBeenCalled();
 });

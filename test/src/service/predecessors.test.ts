@@ -57,3 +57,20 @@ test.each(["a", "b", "c"])(
     expect(await next).toBe("goes");
   },
 );
+
+test("a proposal that has ended without being applied lets no further write follow it", async () => {
+  const { predecessors, follow } = start();
+  predecessors.proposed("a");
+  expect(await follow("b", "a")).toBe("goes");
+  predecessors.settled("a");
+  expect(await follow("c", "a")).toBe("waits");
+});
+
+test("a write still follows its predecessor after another successor has timed out", async () => {
+  const { predecessors, follow } = start();
+  const successor = { requestId: "b", follows: ["a"], caller: thisNode, proposedAfter: 0 };
+  const ends = [predecessors.wait(successor, 10), follow("c", "a")];
+  predecessors.expire(10);
+  predecessors.proposed("a");
+  expect(await Promise.all(ends)).toEqual([false, "goes"]);
+});

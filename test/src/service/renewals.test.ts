@@ -35,6 +35,19 @@ describe("renewals", () => {
     expect(renewals.take(0)).toEqual([]);
   });
 
+  test.each([
+    [{ kind: "token", id: "revoked" }, { id: "valid" }],
+    [{ kind: "signOn", groups: ["group:ops"] }, { groups: [] }],
+  ])("with the credential %j share no command with those that differ in %j", (one, difference) => {
+    const renewals = new Renewals({ leaseIdsMax: 10, clock });
+    const credentials = [one, { ...one, ...difference }];
+    for (const credential of credentials) {
+      const caller = { kind: "principal", name: "ada", credential };
+      renewals.add({ caller, leaseIds: [l1], deadlineMs: 1, settle: () => {} });
+    }
+    expect(renewals.take(0).map(({ caller }) => caller.credential)).toEqual(credentials);
+  });
+
   test("that exceed one command are split between requests", () => {
     const renewals = new Renewals({ leaseIdsMax: 2, clock });
     for (const leaseIds of [[l1], [l2], [l1, l2], [l3]])

@@ -24,20 +24,15 @@ const target: fc.Arbitrary<WatchTarget> = fc.oneof(
   }),
   fc.constant({ kind: "member" as const }),
 );
-const change: fc.Arbitrary<Change> = fc.oneof(
-  name.map((key): Change => ({ kind: "configDeleted", key, reason: "deleted" })),
-  name.map(
-    (lock): Change => ({
-      kind: "lockQueued",
-      name: lock,
-      ticket: 1 as never,
-      leaseId: "l1" as never,
-      owner: null,
-    }),
-  ),
-  name.map((lease): Change => ({ kind: "leaseEnded", leaseId: lease as never, reason: "expired" })),
-  fc.constant<Change>({ kind: "memberRemoved", id: toNodeId("n1") }),
-);
+const everyChange = [
+  ...names.flatMap((one) => [
+    { kind: "configDeleted", key: one, reason: "deleted" },
+    { kind: "lockQueued", name: one, ticket: 1, leaseId: "l1", owner: null },
+    { kind: "leaseEnded", leaseId: one, reason: "expired" },
+  ]),
+  { kind: "memberRemoved", id: toNodeId("n1") },
+] as Change[];
+const change = fc.constantFrom(...everyChange);
 const changes = fc.array(change, { minLength: 1, maxLength: 4 });
 const action = fc.oneof(
   {
@@ -208,7 +203,7 @@ describe("the watch hub", () => {
   test("delivers the same changes as a hub that checks every watch", () => {
     fc.assert(
       fc.property(
-        fc.array(action, { maxLength: 60 }),
+        fc.array(action, { maxLength: 40, size: "max" }),
         fc.integer({ min: 1, max: 6 }),
         fc.oneof(fc.constant(1_000_000), fc.integer({ min: 1, max: 2_000 })),
         (actions, recentBatchesMax, recentBytesMax) => {
@@ -237,6 +232,10 @@ describe("the watch hub", () => {
               expect(one.seen).toEqual(world.expected(one));
             }
           }
+          // Every watch that is still open must notice this, whichever others were closed.
+          world.run();
+          for (const one of world.watches) world.read(one, 1_000);
+          world.hub.publish(world.append(everyChange.map((one) => [one])));
           // A reader that reads only when notified still gets everything.
           for (let rounds = 0; rounds < 50; rounds++) {
             world.run();
@@ -256,6 +255,19 @@ describe("the watch hub", () => {
       ),
       { numRuns: sized(100, 400) },
     );
+  });
+
+  test("notifies a watch of a rule after another watch of rules was closed", () => {
+    const world = new World(10);
+    for (const prefix of ["a/", "b/"])
+      world.open([{ kind: "config", prefix, rulesUnder: "" }], null);
+    world.close(world.watches[0]);
+    world.run();
+    world.hub.publish(
+      world.append([[{ kind: "configDeleted", key: "_schemas/b/", reason: "deleted" }]]),
+    );
+    world.run();
+    expect(world.watches[0].called).toBe(1);
   });
 
   const sizes = sized([10, 1_000], [10, 1_000, 10_000, 20_000]);

@@ -71,6 +71,11 @@ test("one address cannot use up the requests to a slow provider", async () => {
   await until(() => state.unanswered.length === 17);
   for (const response of state.unanswered) response.end("{}");
   expect((await Promise.all(waiting)).every(({ ok }) => ok)).toBe(true);
+
+  const next = post("a");
+  const arrival = until(() => state.unanswered[17]).then((response) => response.end("{}"));
+  expect(await next).toMatchObject({ ok: true });
+  await arrival;
 });
 
 const secret = "s3 cr/et~";

@@ -1,4 +1,4 @@
-import { mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, renameSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { issue } from "../../../../src/security/ca/issuer.ts";
@@ -51,11 +51,16 @@ test("a node notices the renewal of a mounted Kubernetes Secret without a signal
   expect(peers?.current.cert).toBe(first);
 
   const second = await publish(mount, "..second");
-  rmSync(join(mount, "..first"), { recursive: true });
+  renameSync(join(mount, "..first"), join(mount, "..saved"));
   const reloaded = [peers, api].map(
     (files) => new Promise((resolve) => files?.onChange((next) => resolve(next.cert))),
   );
   vi.advanceTimersByTime(5000);
   expect(await Promise.all(reloaded)).toEqual([second, second]);
+
+  symlinkSync("..saved", join(mount, "..data_tmp"));
+  renameSync(join(mount, "..data_tmp"), join(mount, "..data"));
+  await peers.reload();
+  expect(peers.current.cert, "after a rollback").toBe(first);
   expect(logger.error).not.toHaveBeenCalled();
 });

@@ -1,0 +1,35 @@
+import { setImmediate as nextIteration } from "node:timers/promises";
+import { expect, test, vi } from "vitest";
+import { JwtConnections } from "../../../api/auth/jwt-connections.ts";
+import { err, ok } from "../../../src/base/result.ts";
+
+test("a withdrawn key closes only the connections whose latest token it signed", async () => {
+  const valid = new Set(["old", "new"]);
+  const verify = async (token: string) => {
+    if (valid.has(token)) return ok({ jwtPrincipal: "jwt:ann", expiresAtMs: 1 });
+    await nextIteration();
+    return err({ kind: "unauthenticated" });
+  };
+  const every = vi.fn();
+  const jwts = new JwtConnections(
+    verify,
+    { clock: { wallTimeMs: () => 0 }, timers: { every } },
+    {},
+  );
+  const [, sweep] = every.mock.lastCall;
+  const closed: string[] = [];
+  const sockets = ["during", "before", "never"].map((name) => ({
+    destroy: () => closed.push(name),
+  }));
+  const [renewedDuring, renewedBefore] = sockets;
+  for (const socket of sockets) await jwts.verify("old", socket);
+  sweep();
+  await nextIteration();
+
+  await jwts.verify("new", renewedBefore);
+  valid.delete("old");
+  sweep();
+  await jwts.verify("new", renewedDuring);
+  for (const _ of sockets) await nextIteration();
+  expect(closed).toEqual(["never"]);
+});
