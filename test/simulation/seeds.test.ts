@@ -15,29 +15,34 @@ const { from, seeds, workers, twiceEvery, replays } = sized(
 const commands = sized(["configPut", "lockAcquire"], kindsByTag).map((kind) => `command.${kind}`);
 const paths = sized([], sdkPaths);
 
-test(`${seeds} simulator seeds have no findings, and those that run twice replay identically`, {
-  timeout: 600_000,
-}, async () => {
+async function runWithoutFindings(count: number, virtualSeconds: number, ...flags: string[]) {
   const totals = await runWithWorkers({
     workers,
     from,
     timeoutMs: 590_000,
-    arguments: [
-      "--seeds",
-      String(seeds / workers),
-      "--virtual-seconds",
-      "10",
-      "--twice-every",
-      String(twiceEvery),
-    ],
+    arguments: [`--seeds=${count / workers}`, `--virtual-seconds=${virtualSeconds}`, ...flags],
     progress: () => undefined,
   });
   const failures = totals.failures.map(
     ({ seed, findings }) =>
-      `make simulate SEED=${seed} VIRTUAL_SECONDS=10: ${findings.map(findingText).join(" | ")}`,
+      `make simulate SEED=${seed} VIRTUAL_SECONDS=${virtualSeconds}: ${findings.map(findingText).join(" | ")}`,
   );
   expect(failures).toEqual([]);
+  return totals;
+}
+
+test(`${seeds} simulator seeds have no findings, and those that run twice replay identically`, {
+  timeout: 600_000,
+}, async () => {
+  const totals = await runWithoutFindings(seeds, 10, `--twice-every=${twiceEvery}`);
   expect(missedGoals(totals.counts, commands), "commands that never succeeded").toEqual([]);
   expect(missedGoals(totals.counts, paths), "paths that no SDK call took").toEqual([]);
   expect([totals.seeds, totals.playedTwice]).toEqual([seeds, replays]);
 });
+
+// Some bugs need a series of faults that 10 seconds rarely hold. One example is a retried proposal
+// that keeps its flush epoch, and is then applied twice.
+for (const count of sized([], [8]))
+  test(`${count} long seeds have no findings`, { timeout: 600_000 }, async () => {
+    expect((await runWithoutFindings(count, 30)).seeds).toBe(count);
+  });
