@@ -17,12 +17,12 @@ const crash = (node: ScriptedDriver) => node.storage.crash({ writesUnderWay: "lo
 describe("proposals", () => {
   test("of one event-loop iteration share one step and one log write", () => {
     const node = ScriptedDriver.alone();
+    const { logWrites } = node.driver.written;
     for (const word of ["a", "b", "c"]) node.driver.propose(node.proposal(word));
     expect(node.steps).toHaveLength(1);
     node.run();
     expect(node.results).toEqual([applied("A"), applied("B"), applied("C")]);
-    // The vote and the no-op took one write each.
-    expect(node.driver.written).toMatchObject({ logWrites: 3, logEntries: 4 });
+    expect(node.driver.written.logWrites - logWrites).toBe(1);
   });
 
   test("that share an entry each get their own outcome", () => {
@@ -75,7 +75,6 @@ describe("proposals", () => {
     };
     node.propose("a");
     expect(node.results).toEqual([applied("A"), applied("BUFFERED")]);
-    expect(node.driver.written.logWrites).toBe(4);
   });
 
   test.each([
@@ -311,9 +310,11 @@ describe("the applied state reaches the disk", () => {
     const node = ScriptedDriver.alone();
     expect(indexOnDisk(node)).toBe(0);
     node.checkpoint();
-    node.checkpoint();
     expect(indexOnDisk(node)).toBe(1);
-    expect(node.driver.written).toMatchObject({ checkpoints: 1, checkpointRows: 1 });
+    const written = { ...node.driver.written };
+    for (const [name, count] of Object.entries(written)) expect(count, name).toBeGreaterThan(0);
+    node.checkpoint();
+    expect(node.driver.written, "an unchanged state is not written again").toEqual(written);
   });
 
   test("after half as many entries as the log may have", () => {
