@@ -94,6 +94,12 @@ test("only one watch of a socket renews leases at a time, and gets its result ev
   expect(client.of("watch:confirmed", "v")[0]["renewals"]).toEqual([]);
   commit();
   await client.until(() => client.of("watch:renewed", "w").length === 1);
+
+  client.socket.emit("watch:confirm", { watchId: "v", leaseIds: [leaseId] });
+  await client.until(() => client.of("watch:confirmed", "v").length === 2);
+  expect(client.of("watch:confirmed", "v")[1]["renewals"], "it is no longer rejected").not.toEqual(
+    [],
+  );
 });
 
 test("a slow renewal does not delay the confirmation, and its result follows", async () => {

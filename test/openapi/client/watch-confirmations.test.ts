@@ -2,6 +2,7 @@
 
 import { describe, expect, onTestFinished, test } from "vitest";
 import { createClient, unwrap } from "../../../openapi/client/index.ts";
+import { Confirmations } from "../../../openapi/client/watches/confirmations.ts";
 import { putAt } from "./fake-watch-node.ts";
 import { ManualClock } from "./manual-clock.ts";
 import { socketInMemory } from "./socket-nodes.ts";
@@ -417,4 +418,15 @@ describe("a watch", () => {
     watch.close();
     expect(clock.dueInMs()).toEqual([]);
   });
+});
+
+test("a watch is still confirmed after another on its socket was closed", () => {
+  const [clock, asked] = [new ManualClock(), []];
+  const link = { socket: { emit: (_, { watchId }) => asked.push(watchId) } };
+  const leases = { toArray: () => [] };
+  const confirmations = new Confirmations({ clock, link, leases, confirmMs: 3_000 });
+  for (const watchId of ["kept", "closed"]) confirmations.plan(watchId, undefined);
+  confirmations.remove("closed");
+  clock.advance(3_000);
+  expect(asked).toEqual(["kept"]);
 });

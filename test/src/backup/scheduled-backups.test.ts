@@ -268,6 +268,24 @@ test("purges that keep coming cause one extra backup, and then wait for the paus
   expect(running.seen.opened).toBe(2);
 });
 
+test("a regular backup ends the pause between extra ones", async () => {
+  let [skippedMs, isPurging] = [0, false];
+  for (const clock of [Date, performance]) {
+    const now = clock.now.bind(clock);
+    const spy = vi.spyOn(clock, "now").mockImplementation(() => now() + skippedMs);
+    onTestFinished(() => spy.mockRestore());
+  }
+  const running = schedule(memoryDirectory(), {
+    purgedAtMs: () => (isPurging ? Date.now() + 1 : 0),
+    extraPauseMs: hourMs,
+  });
+  for (const count of [1, 2, 4]) {
+    await eventually(() => expect(running.seen.logged).toHaveLength(count));
+    await someRounds(running);
+    [skippedMs, isPurging] = [skippedMs + 0.6 * hourMs, true];
+  }
+});
+
 test("an extra backup does not put off the regular one, which then replaces it", async () => {
   const directory = memoryDirectory();
   const regular = plant(directory, { revision: 1 });

@@ -24,15 +24,20 @@ const target: fc.Arbitrary<WatchTarget> = fc.oneof(
   }),
   fc.constant({ kind: "member" as const }),
 );
-const everyChange = [
-  ...names.flatMap((one) => [
-    { kind: "configDeleted", key: one, reason: "deleted" },
-    { kind: "lockQueued", name: one, ticket: 1, leaseId: "l1", owner: null },
-    { kind: "leaseEnded", leaseId: one, reason: "expired" },
-  ]),
-  { kind: "memberRemoved", id: toNodeId("n1") },
-] as Change[];
-const change = fc.constantFrom(...everyChange);
+const change: fc.Arbitrary<Change> = fc.oneof(
+  name.map((key): Change => ({ kind: "configDeleted", key, reason: "deleted" })),
+  name.map(
+    (lock): Change => ({
+      kind: "lockQueued",
+      name: lock,
+      ticket: 1 as never,
+      leaseId: "l1" as never,
+      owner: null,
+    }),
+  ),
+  name.map((lease): Change => ({ kind: "leaseEnded", leaseId: lease as never, reason: "expired" })),
+  fc.constant<Change>({ kind: "memberRemoved", id: toNodeId("n1") }),
+);
 const changes = fc.array(change, { minLength: 1, maxLength: 4 });
 const action = fc.oneof(
   {
@@ -203,7 +208,7 @@ describe("the watch hub", () => {
   test("delivers the same changes as a hub that checks every watch", () => {
     fc.assert(
       fc.property(
-        fc.array(action, { maxLength: 40, size: "max" }),
+        fc.array(action, { maxLength: 60 }),
         fc.integer({ min: 1, max: 6 }),
         fc.oneof(fc.constant(1_000_000), fc.integer({ min: 1, max: 2_000 })),
         (actions, recentBatchesMax, recentBytesMax) => {
@@ -232,10 +237,6 @@ describe("the watch hub", () => {
               expect(one.seen).toEqual(world.expected(one));
             }
           }
-          // Every watch that is still open must notice this, whichever others were closed.
-          world.run();
-          for (const one of world.watches) world.read(one, 1_000);
-          world.hub.publish(world.append(everyChange.map((one) => [one])));
           // A reader that reads only when notified still gets everything.
           for (let rounds = 0; rounds < 50; rounds++) {
             world.run();
@@ -255,6 +256,33 @@ describe("the watch hub", () => {
       ),
       { numRuns: sized(100, 400) },
     );
+  });
+
+  test("serves all equal and similar targets after any one watch was closed", () => {
+    const all = [
+      ...names.flatMap((one) => [
+        { kind: "config", key: one },
+        { kind: "config", prefix: one },
+      ]),
+      { kind: "lock", prefix: "a" },
+      { kind: "member" },
+    ] as WatchTarget[];
+    const everyChange = [
+      ...names.map((key) => ({ kind: "configDeleted", key })),
+      { kind: "lockQueued", name: "a" },
+      { kind: "memberRemoved", id: "n1" },
+    ] as Change[];
+    for (const closed of all)
+      for (const kept of all) {
+        const world = new World(10);
+        for (const one of [kept, closed]) world.open([one], null);
+        const [open, other] = world.watches;
+        world.close(other);
+        world.run();
+        world.hub.publish(world.append([everyChange]));
+        world.read(open, 1);
+        expect(open.seen, JSON.stringify({ closed, kept })).toHaveLength(1);
+      }
   });
 
   test("notifies a watch of a rule after another watch of rules was closed", () => {

@@ -145,13 +145,14 @@ test("keys at a URL are fetched when a token needs them, not too often, and outl
   expect([await verifier.verify(next.tokenOf()), asked]).toEqual([notYet, 2]);
   nowMs = 10_000;
   expect([await verifier.verify(next.tokenOf()), asked]).toEqual([ann, 3]);
-  for (const text of ["<html>", " ".repeat(300_000)]) {
+  for (const text of ["<html>", next.jwks, "<html>", " ".repeat(300_000)]) {
     answer = { status: 200, text };
     await keys.reload();
   }
   expect(await verifier.verify(next.tokenOf())).toEqual(ann);
   expect(failures).toEqual([
     "the response has status 500",
+    'it is not a JWK Set: {"keys": [...]}',
     'it is not a JWK Set: {"keys": [...]}',
     "the response is larger than 262144 bytes",
   ]);
