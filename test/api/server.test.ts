@@ -74,10 +74,15 @@ test("every response names its node and position, and not its software", async (
 test("a closing node completes requests in flight, and accepts no new ones", async () => {
   const api = await startApi();
   await send(api, "POST", "/v1/locks/l/acquire", { body: { ttlMs: 60_000 } });
-  const path = "/v1/locks/l/acquire?holdMs=200";
+  // The poll ends only once the node is closing.
+  const poll = new AbortController();
+  const { acquire } = api.service;
+  api.service.acquire = (command, options) => acquire(command, { ...options, signal: poll.signal });
+  const path = "/v1/locks/l/acquire?holdMs=50000";
   const waiting = send(api, "POST", path, { body: { ttlMs: 60_000, waitMs: 60_000 } });
   await untilQueued(api);
   const stopped = api.api.close(60_000).then(() => api.stop());
+  poll.abort();
   const answer = await waiting;
   expect(answer.status).toBe(202);
   expect(answer.headers["connection"]).toBe("close");

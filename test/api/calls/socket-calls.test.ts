@@ -269,7 +269,11 @@ describe("limits", () => {
   test("sockets are told their share of half the backlog only while others have calls waiting", async () => {
     let nowMs = 0;
     const shedding = { ...testLimits.shedding, backlogMax: 24 };
-    const api = await ownApi({ limits: { shedding }, monotonicMs: () => nowMs });
+    const api = await ownApi({
+      limits: { shedding },
+      monotonicMs: () => nowMs,
+      untimedSlices: true,
+    });
     const reads = [];
     /** A new socket has `count` calls in flight: until the next write, or else only briefly. */
     const windowAfter = async (count: number, operation: object = get("k")) => {
@@ -362,7 +366,7 @@ describe("limits", () => {
   });
 
   test("a large result is left to REST, and many results do not disconnect a client", async () => {
-    const api = await ownApi({ watch: { smallBytesMax: 1_000 } });
+    const api = await ownApi({ watch: { smallBytesMax: 1_000 }, untimedSlices: true });
     await shared.put("large", JSON.stringify("é".repeat(33_000)), api);
     await shared.put("medium", JSON.stringify("x".repeat(60_000)), api);
     const client = await CallClient.open(api);
@@ -457,10 +461,12 @@ describe("with authentication", () => {
   });
 
   test("calls fail once the connection's JWT has expired, unless they carry a new one", async () => {
+    let nowMs = Date.now();
+    using _clock = vi.spyOn(Date, "now").mockImplementation(() => nowMs);
     const { on, principal } = await start({
       verifyJwt: async () => ({
         ok: true,
-        value: { jwtPrincipal: "jwt:app", expiresAtMs: Date.now() + 2_000 },
+        value: { jwtPrincipal: "jwt:app", expiresAtMs: nowMs + 2_000 },
       }),
       watch: { unauthenticatedMsMax: 60_000 },
     });
@@ -470,8 +476,7 @@ describe("with authentication", () => {
       { caller: { kind: "node" }, requestId: null, timeoutMs: 5_000 },
     );
     const client = await CallClient.open(on, { auth: { token: "a.first.jwt" } });
-    const { now } = Date;
-    using _later = vi.spyOn(Date, "now").mockImplementation(() => now() + 2_001);
+    nowMs += 2_001;
     expect((await client.call(get("own/k"))).status).toBe(401);
     expect((await client.call(get("own/k"), {}, { token: "a.second.jwt" })).status).toBe(404);
   });

@@ -86,7 +86,9 @@ describe("a slow client", () => {
   });
 
   test("receives its other watches while one has a full window, and after that one is closed or ended", async () => {
+    let nowMs = 0;
     const small = await startApi({
+      monotonicMs: () => nowMs,
       watch: { windowBytes: 4_096, slowConsumerMs: 200, progressIntervalMs: 50 },
     });
     try {
@@ -110,7 +112,11 @@ describe("a slow client", () => {
         expect(watcher.of("watch:error")).toEqual([]);
         await put(`${ends}/large/b`, "1", small);
         if (ends === "closed") await watcher.ask("watch:close", { watchId: "large" });
-        else await watcher.until(() => watcher.of("watch:error", "large").length === 1);
+        else
+          await until(() => {
+            nowMs += 200;
+            return watcher.of("watch:error", "large").length === 1;
+          });
         const later = await put(`${ends}/other/b`, "1", small);
         await watcher.until(() => watcher.batches("other").length === 2);
         expect(watcher.revisions("other")).toEqual([revision, later]);
@@ -121,7 +127,9 @@ describe("a slow client", () => {
   });
 
   test("that never acknowledges is ended with `slow_consumer`, and can resume", async () => {
+    let nowMs = 0;
     const small = await startApi({
+      monotonicMs: () => nowMs,
       watch: {
         windowPackets: 1,
         batchesPerPacketMax: 1,
@@ -139,7 +147,10 @@ describe("a slow client", () => {
         targets: configUnder("never/"),
         from: { revision: first },
       });
-      await watcher.until(() => watcher.of("watch:error", "n").length === 1);
+      await until(() => {
+        nowMs += 50;
+        return watcher.of("watch:error", "n").length === 1;
+      });
       expect(watcher.of("watch:error", "n")[0]).toMatchObject({ code: "slow_consumer" });
       expect(watcher.revisions("n")).toEqual([first]);
       watcher.acknowledges = true;

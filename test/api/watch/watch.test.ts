@@ -373,6 +373,7 @@ describe("a watch is rejected", () => {
 
   test("for a revision that does not come, and opened for one that does", async () => {
     const quick = await startApi({ watch: { futureWaitMs: 50 } });
+    quick.service.giveTime();
     try {
       const watcher = await client(quick);
       const revision = await put("future/a", "1", quick);

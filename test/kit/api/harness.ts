@@ -11,8 +11,9 @@ import type { ApiPorts } from "../../../api/ports.ts";
 import { type ApiServer, createApiServer } from "../../../api/server.ts";
 import { document } from "../../../openapi/generated/document.ts";
 import { writeSnapshot } from "../../../src/backup/snapshot-writer.ts";
+import { Scheduler } from "../../../src/flow/scheduler.ts";
 import { clusterVersionSupported } from "../../../src/machine/versions.ts";
-import { realApiPorts } from "../../../src/server/real-ports.ts";
+import { realApiPorts, realTime } from "../../../src/server/real-ports.ts";
 import { refuseSecretsIn } from "../logged-secrets.ts";
 import { until } from "../until.ts";
 import { type Observed, record } from "./contract-recorder.ts";
@@ -52,6 +53,8 @@ export type StartOptions = {
   readonly signOn?: ApiPorts["signOn"];
   /** Replaces the API's monotonic clock. Timers and the node keep real time. */
   readonly monotonicMs?: () => number;
+  /** Time slices end after an amount of work only, so a busy machine does not split a burst. */
+  readonly untimedSlices?: boolean;
 };
 
 const contract = createContract(document);
@@ -61,13 +64,16 @@ const contract = createContract(document);
  * with other voters never has a quorum, so it is returned at once, at version 1.
  */
 export async function startApi(options: StartOptions = {}): Promise<TestApi> {
-  const real: RealNode = await startRealNode(options.voters, options.pending);
+  const scheduler = options.untimedSlices
+    ? new Scheduler({ nowMs: () => 0, soon: setImmediate })
+    : realTime.scheduler;
+  const real: RealNode = await startRealNode(options.voters, options.pending, false, scheduler);
   const service = new FaultyService(real.node);
   const logged: { level: string; message: string; fields: object }[] = [];
   const log = (level: string) => (fields: object, message: string) =>
     void logged.push({ level, message, fields });
   const { monotonicMs, timers, skip } = skippableTime();
-  const ports = { ...realApiPorts(), timers };
+  const ports = { ...realApiPorts(), timers, scheduler };
   const clock = { ...ports.clock, monotonicMs: options.monotonicMs ?? monotonicMs };
   // The text is generated at once, because these tables are not pinned.
   const fullSnapshot = () => [...writeSnapshot(real.node.inside.tables, real.node.status())];

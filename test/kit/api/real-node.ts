@@ -41,6 +41,7 @@ export async function startRealNode(
   voters: readonly string[] = ["n1"],
   limits: Partial<PendingLimits> = {},
   lost = false,
+  scheduler = realTime.scheduler,
 ): Promise<RealNode> {
   const ids = voters.map(toNodeId);
   const id = at(ids, 0);
@@ -90,7 +91,7 @@ export async function startRealNode(
   const schemas = new SchemaProcess();
   const node = new KeyholdNode(
     { ...sizes, driver: { ...driverOptions(id), ...limits } },
-    { ...realTime, disk, network, snapshots, schemas },
+    { ...realTime, scheduler, disk, network, snapshots, schemas },
     {
       onRoleChanged: () => undefined,
       onRemoved: () => undefined,

@@ -565,16 +565,19 @@ describe("a one-shot call", { timeout: 60_000 }, () => {
     void dead.client.jobs.run(name, { tick: 1, ttlMs: 600_000 }, hang);
     await replicas.settle();
     dead.crash();
-    let startCalls = 0;
+    let [startCalls, remainingMs] = [0, 600_000];
     replicas.intercept = ({ url }) => {
       if (url.endsWith("/start")) startCalls++;
-      return undefined;
+      // The node keeps real time, in which these polls are closer together than one commit takes.
+      // Its estimate could rise between two of them, which would look like a renewal.
+      return url.includes("/verify") ? Response.json({ remainingMs: --remainingMs }) : undefined;
     };
     const restarted = replicas.connect().client.jobs.run(name, { tick: 1 }, () => {});
     await replicas.pass(40_000);
     await must(admin.locks.break(name));
     await replicas.pass(5_000);
     expect([await restarted, startCalls]).toMatchObject([{ value: { ran: true, attempt: 2 } }, 2]);
+    expect(remainingMs).toBeLessThan(600_000);
   });
 
   test("leaves its tick to a runner that renews its lock", async () => {

@@ -1,6 +1,7 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { toTerm } from "../../../src/raft/types.ts";
 import type { ChunkHeader } from "../../../src/replica/snapshots/snapshot-transfer.ts";
+import { eventually } from "../../kit/until.ts";
 import { n1, n2, n3, Peer } from "./snapshot-peers.ts";
 
 const none = async () => Promise.reject(new Error("not connected"));
@@ -92,7 +93,7 @@ test("closing does not wait for the backoff of a failed transfer", async () => {
     failureDelayMsMax: 60_000,
   });
   const sent = sender.send();
-  await vi.waitFor(() => expect(sender.events.at(-1)).toMatchObject({ kind: "sendingEnded" }));
+  await eventually(() => expect(sender.events.at(-1)).toMatchObject({ kind: "sendingEnded" }));
   expect(sender.transfer.progress().sending).toEqual([]);
   await sender.transfer.close();
   expect(await sent).toBe(false);

@@ -5,6 +5,7 @@ import type {
   ChunkResponse,
   SnapshotChannel,
 } from "../../../src/replica/snapshots/snapshot-transfer.ts";
+import { eventually } from "../../kit/until.ts";
 import {
   answerLost,
   chunkLost,
@@ -466,7 +467,7 @@ describe("closing", () => {
       retryDelayMs: 60_000,
     });
     const sent = sender.send();
-    await vi.waitFor(() => expect(sender.sent).toHaveLength(1));
+    await eventually(() => expect(sender.sent).toHaveLength(1));
     await sender.transfer.close();
     expect(await sent).toBe(false);
   });
@@ -483,7 +484,7 @@ describe("closing", () => {
       { transferId: "a", sequence: 0, term },
       Uint8Array.of(1),
     );
-    await vi.waitFor(() => expect(receiver.store.received).toEqual([]));
+    await eventually(() => expect(receiver.store.received).toEqual([]));
     const closed = receiver.transfer.close();
     let isClosed = false;
     void closed.then(() => {

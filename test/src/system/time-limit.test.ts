@@ -43,6 +43,9 @@ test("no wait for a response blames the other side for a pause of this process",
     ask(timeoutMs),
   ]);
   await new Promise(setImmediate);
+  // Only the timers that are already running can fire. The responses may then take any time.
+  vi.useFakeTimers({ toFake: ["setTimeout"] });
+  onTestFinished(() => void vi.useRealTimers());
   block(timeoutMs + 50);
   expect((await results).map(({ value, reason }) => value ?? String(reason))).toEqual([
     "first second",
