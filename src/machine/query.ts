@@ -120,8 +120,8 @@ export type Query =
       readonly kind: "deletePartEnd";
       readonly prefix: string;
       readonly bytesMax: number;
-      /** The revision of an earlier part of this prefix that left keys. */
-      readonly lastPartRevision?: number | undefined;
+      /** An earlier part of this prefix that left keys. */
+      readonly lastPart?: { readonly revision: number; readonly below: string | null } | undefined;
     }
   /** The changes to readable keys in the revision that compaction stopped at. */
   | { readonly kind: "oldestChanges" }

@@ -176,30 +176,51 @@ export function planRangeDelete(
  * Where the next part of a prefix must end to delete at most `bytesMax` of values, or one larger
  * value. Null if the limits of `planRangeDelete` ensure that already. Also null for a prefix that
  * fits one delete, which stays atomic unless an earlier part has left it behind.
+ *
+ * Each part begins at the start of the prefix, so keys that clients write again could fill every
+ * part. A part therefore takes those in addition, and as many further bytes, so that at most half
+ * of the work is repeated.
  */
 export function deletePartEnd(
   tables: TableReader,
-  { prefix, bytesMax, lastPartRevision = 0 }: Extract<Query, { readonly kind: "deletePartEnd" }>,
+  { prefix, bytesMax, lastPart }: PartQuery,
 ): string | null {
   if (readMeta(tables).clusterVersion < partBytesSinceVersion) return null;
   const below = prefixEnd(prefix);
   const range = { from: prefix, ...(below !== undefined && { below }), isKeysOnly: true } as const;
   const firstKeys = [...tables.range("config", { ...range, limit: transactionWritesMax + 1 })];
+  const deletedBelow = progressOf(tables, { prefix, lastPart });
   let end: string | null = null;
-  let maySplit = false;
-  let [keys, bytes, keyBytes] = [0, 0, 0];
+  let maySplit = deletedBelow !== "";
+  let [keys, bytes, keyBytes, repeatedBytes] = [0, 0, 0, 0];
+  let isFirstNew = true;
   for (const [key, record] of scanCached(tables, prefix, below)) {
-    maySplit ||= record.createRevision <= lastPartRevision;
+    maySplit ||= record.createRevision <= (lastPart?.revision ?? 0);
     if (!maySplit && firstKeys.length <= transactionWritesMax) return null;
     keys += 1;
     bytes += valueBytesOf(record);
     keyBytes += textBytes(key);
     maySplit ||= keys > limits.keysMax || bytes > limits.bytesMax || keyBytes > limits.keyBytesMax;
 
-    const fits = keys === 1 || bytes <= bytesMax;
+    const fits = isFirstNew || bytes <= bytesMax + 2 * repeatedBytes;
+    if (compareKeys(key, deletedBelow) < 0) repeatedBytes = bytes;
+    else isFirstNew = false;
     if (!fits && maySplit) return end;
     if (fits && keys <= rangeDeletePartKeysMax) end = keyAfter(key);
-    if (keys > limits.keysMax) break;
+    // Apply ends the part here at the latest.
+    if (keys > limits.keysMax || (keys > transactionWritesMax && bytes > limits.bytesMax)) break;
   }
   return null;
+}
+
+type PartQuery = Extract<Query, { readonly kind: "deletePartEnd" }>;
+
+/** Where the last part ended, if a key that it left still follows. Otherwise the empty string. */
+function progressOf(
+  tables: TableReader,
+  { prefix, lastPart }: Pick<PartQuery, "prefix" | "lastPart">,
+): string {
+  if (!lastPart?.below) return "";
+  const [next] = scanCached(tables, lastPart.below, prefixEnd(prefix));
+  return next !== undefined && next[1].createRevision <= lastPart.revision ? lastPart.below : "";
 }

@@ -14,15 +14,18 @@ export type PrefixDelete = RangeDelete & { readonly from: ""; readonly below: nu
 type Deleted = CommandResults["configDeleteRange"];
 
 /**
- * By prefix, the revision of this node's latest part that had `more`. A request does not say that it
+ * By prefix, this node's latest part that had `more`. A request does not say that it
  * continues a clean-up, so without this the last 64 values would be deleted at once.
  */
-export type LastParts = Map<string, number>;
+export type LastParts = Map<string, LastPart>;
+type LastPart = { readonly revision: number; readonly below: string | null };
 const lastPartsMax = 1_024;
 
-function remember(lastParts: LastParts, prefix: string, revision: number): void {
+function remember(lastParts: LastParts, prefix: string, part: LastPart): void {
+  // A retry gets the result of an earlier range.
+  if (part.revision <= (lastParts.get(prefix)?.revision ?? 0)) return;
   lastParts.delete(prefix);
-  lastParts.set(prefix, revision);
+  lastParts.set(prefix, part);
   const [oldest = prefix] = lastParts.keys();
   if (lastParts.size > lastPartsMax) lastParts.delete(oldest);
 }
@@ -37,7 +40,7 @@ export async function executePrefixDelete(
     const done = await call.service.execute<"configDeleteRange">(part, call.writes());
     if (!done.ok) return done;
     const result = withMore(done.value, below);
-    if (result.more) remember(lastParts, command.prefix, result.revision);
+    if (result.more) remember(lastParts, command.prefix, { revision: result.revision, below });
     return ok(result);
   };
   const end = await endOfPart(call, command, lastParts);
@@ -82,19 +85,14 @@ async function endOfPart(
   lastParts: LastParts,
 ): Promise<Result<string | null, ServiceError>> {
   if (!inParts) return ok(null);
-  return call.service.read(
-    {
-      kind: "deletePartEnd",
-      prefix,
-      bytesMax: windowBytesDefault,
-      lastPartRevision: lastParts.get(prefix),
-    },
-    // A caller may delete keys that it may not read.
-    {
-      caller: thisNode,
-      consistency: "linearizable",
-      minRevision: null,
-      timeoutMs: call.remainingMs(),
-    },
-  );
+  const lastPart = lastParts.get(prefix);
+  const read = (consistency: "stale" | "linearizable") =>
+    call.service.read(
+      { kind: "deletePartEnd", prefix, bytesMax: windowBytesDefault, lastPart },
+      // A caller may delete keys that it may not read.
+      { caller: thisNode, consistency, minRevision: null, timeoutMs: call.remainingMs() },
+    );
+  // A whole range is always correct, so most deletes need no round trip for this.
+  const local = await read("stale");
+  return local.ok && local.value === null ? local : read("linearizable");
 }

@@ -48,6 +48,8 @@ export class WriteWindow {
   readonly #unsaved: Release[] = [];
   /** Writes that would move large values to history, and wait for the checkpoint to catch up. */
   readonly #deferred = new Map<Write, { readonly writer: Writer; readonly untilMs: number }>();
+  /** What `#admitMove` has admitted since the checkpoint fell behind. */
+  #movedBytes = 0;
   /** When the latest large write of this node was applied. */
   #progressMs = Number.NEGATIVE_INFINITY;
 
@@ -61,16 +63,21 @@ export class WriteWindow {
 
   /** Proposes `write` as soon as its window has space. */
   add(write: Write, writer: Writer): void {
-    const smallBytesMax = this.#bytesMax * smallShareMax;
-    if (
-      this.#driver.isCheckpointBehind &&
-      movedBytesOf(this.#driver.tables, writer.body, smallBytesMax + 1) > smallBytesMax
-    ) {
+    if (this.#driver.isCheckpointBehind && !this.#admitMove(writer.body)) {
       // This only paces a clean-up, so it must leave the write most of its time.
       const nowMs = this.#clock.monotonicMs();
       const untilMs = nowMs + commitShare * (write.deadlineMs - nowMs);
       this.#deferred.set(write, { writer, untilMs });
     } else this.#enqueue(write, writer);
+  }
+
+  /** While the checkpoint is behind, writes may move one window of large values to history. */
+  #admitMove(body: CommandBody): boolean {
+    const bytes = movedBytesOf(this.#driver.tables, body, this.#bytesMax);
+    if (bytes <= this.#bytesMax * smallShareMax) return true;
+    if (this.#movedBytes + bytes >= this.#bytesMax) return false;
+    this.#movedBytes += bytes;
+    return true;
   }
 
   #enqueue(write: Write, { caller, isPatient = false }: Writer): void {
@@ -112,7 +119,10 @@ export class WriteWindow {
 
   /** Call it once per tick. Fails the waiting writes that have too little time left. */
   expire(nowMs: number): void {
-    if (!this.#driver.isCheckpointBehind) for (const release of this.#unsaved.splice(0)) release();
+    if (!this.#driver.isCheckpointBehind) {
+      this.#movedBytes = 0;
+      for (const release of this.#unsaved.splice(0)) release();
+    }
     for (const [write, { writer, untilMs }] of this.#deferred) {
       if (this.#driver.isCheckpointBehind && nowMs < untilMs) continue;
       this.#deferred.delete(write);

@@ -58,16 +58,18 @@ test.each([
   ["transaction", deleting],
 ])("the next %s of a large value waits while the checkpoint is behind", async (_, remove) => {
   const { cluster, isBehind, send, keysIn } = start();
-  for (const key of ["a", "b"]) await send(make.put(key, "x".repeat(6_000)));
-  await send(make.put("small", "x".repeat(100)));
+  for (let round = 0; round < 2; round++) {
+    for (const key of ["a", "b"]) await send(make.put(key, "x".repeat(6_350)));
+    await send(make.put("small", "x".repeat(100)));
 
-  isBehind.mockReturnValue(true);
-  for (const key of ["a", "b", "small"]) await send(remove(key));
-  await cluster.tick(100);
-  expect(keysIn("config")).toEqual(["a", "b"]);
-  isBehind.mockReturnValue(false);
-  await cluster.tick(10);
-  expect(keysIn("config")).toEqual([]);
+    isBehind.mockReturnValue(true);
+    for (const key of ["a", "b", "small"]) await send(remove(key));
+    await cluster.tick(100);
+    expect(keysIn("config")).toEqual(["b"]);
+    isBehind.mockReturnValue(false);
+    await cluster.tick(10);
+    expect(keysIn("config")).toEqual([]);
+  }
 });
 
 test.each([
@@ -76,7 +78,7 @@ test.each([
 ])("a burst of transactions over large values %s", async (_, proceed, result) => {
   const { cluster, node, isBehind, send } = start();
   const keys = ["a", "b", "c"];
-  for (const key of keys) await send(make.put(key, "x".repeat(6_000)));
+  for (const key of keys) await send(make.put(key, "x".repeat(6_400)));
   isBehind.mockReturnValue(true);
   const results = [];
   for (const key of keys)

@@ -90,6 +90,31 @@ test.each([
   expect(await deletePart(`${bytes}/`)).toMatchObject({ deleted, more: true });
 });
 
+test("a delete in parts finishes although its first keys are written again after each part", async () => {
+  await fillRest("hot/", 12);
+  const parts = [];
+  for (let more = true; more && parts.length < 10; ) {
+    await fill("hot/", 2);
+    const part = await deletePart("hot/");
+    parts.push(part.deleted);
+    more = part.more;
+  }
+  expect(parts).toEqual([2, 6, 6, 4]);
+
+  // The next clean-up of that prefix is not mistaken for such a repetition.
+  await fill("hot/", 65, 140_000);
+  expect(await deletePart("hot/")).toMatchObject({ deleted: 7, more: true });
+});
+
+test("a delete that needs no parts waits for no linearizable read", async () => {
+  await fill("tiny/", 1, 1);
+  const read = vi.spyOn(api.on.service, "read");
+  onTestFinished(() => read.mockRestore());
+  expect(await deletePart("tiny/")).toMatchObject({ deleted: 1 });
+  const ofParts = read.mock.calls.filter(([{ kind }]) => kind === "deletePartEnd");
+  expect(ofParts.map(([, { consistency }]) => consistency)).toEqual(["stale"]);
+});
+
 test("a part needs the permission to delete, and not that to read", async () => {
   await fillRest("own/", 3);
   const as = async (verb: "read" | "delete") => ({
