@@ -161,7 +161,7 @@ paths:
         - name: inParts
           in: query
           description: |
-            Instead of 413, delete some of the first keys, with at most about 1 MiB of values. Repeat the
+            Instead of 413, delete some of the first keys, usually with at most 1 MiB of values. Repeat the
             request, with a new `Idempotency-Key`, while the response has `more`. Each part is atomic, but the whole is not.
           schema: { type: boolean, default: false }
         - name: prefix
@@ -2535,7 +2535,7 @@ paths:
 
         With `inParts`, the request rolls back the first keys that fit a transaction, and returns a `cursor` if more differ. Send it
         with the same two revisions for the next part. Each part is atomic, but the whole is not. Go through all parts as a dry
-        run first, because a later part may lack its history. Each of several parts deletes or replaces at most about 1 MiB of values.
+        run first, because a later part may lack its history. From cluster version 12, each of several parts deletes or replaces at most about 1 MiB of values.
       parameters:
         - $ref: "#/components/parameters/Override"
         - $ref: "#/components/parameters/IdempotencyKey"

@@ -1335,7 +1335,7 @@ export interface paths {
          *
          *     With `inParts`, the request rolls back the first keys that fit a transaction, and returns a `cursor` if more differ. Send it
          *     with the same two revisions for the next part. Each part is atomic, but the whole is not. Go through all parts as a dry
-         *     run first, because a later part may lack its history. Each of several parts deletes or replaces at most about 1 MiB of values.
+         *     run first, because a later part may lack its history. From cluster version 12, each of several parts deletes or replaces at most about 1 MiB of values.
          */
         readonly post: operations["rollbackPrefix"];
         readonly delete?: never;
@@ -7509,7 +7509,7 @@ export interface operations {
         readonly parameters: {
             readonly query: {
                 /**
-                 * @description Instead of 413, delete some of the first keys, with at most about 1 MiB of values. Repeat the
+                 * @description Instead of 413, delete some of the first keys, usually with at most 1 MiB of values. Repeat the
                  *     request, with a new `Idempotency-Key`, while the response has `more`. Each part is atomic, but the whole is not.
                  */
                 readonly inParts?: boolean;
