@@ -159,7 +159,7 @@ export class Driver<Applied extends EntryResult = EntryResult> {
   #isStopped = false;
   #appliedIndex: LogIndex;
   #appliedTerm: Term;
-  /** The monotonic time at which the newest entry was applied. */
+  /** The monotonic time at which the newest entry was applied, by itself or in a snapshot. */
   appliedAtMs = 0;
 
   constructor(
@@ -647,6 +647,7 @@ export class Driver<Applied extends EntryResult = EntryResult> {
   #installed({ lastIncludedIndex, lastIncludedTerm }: SnapshotMeta): void {
     this.#appliedIndex = lastIncludedIndex;
     this.#appliedTerm = lastIncludedTerm;
+    this.appliedAtMs = this.#raft.status.monotonicMs;
     if (this.#isDiverged) this.#repairs += 1;
     this.#isDiverged = false;
     this.#machine.restored();

@@ -247,6 +247,13 @@ describe("apply", () => {
     expect(driver.isCheckpointBehind).toBe(true);
   });
 
+  test("of a snapshot counts as the time of the newest entry", () => {
+    const node = ScriptedDriver.follower();
+    node.tick(3);
+    node.offerSnapshot(5);
+    expect([node.driver.appliedIndex, node.driver.appliedAtMs]).toEqual([5, 30]);
+  });
+
   test("of the entries after a snapshot waits for its installation", () => {
     const node = ScriptedDriver.follower();
     node.isDiskBlocked = true;
