@@ -1,11 +1,9 @@
 /** `jobs.run` and `keyhold job once`: one tick, in a process that another scheduler has started. */
 
-import type * as wire from "../../generated/types.ts";
 import { linkedController } from "../base/signals.ts";
 import type { Transport } from "../connection/transport.ts";
 import { momentOf } from "../environment.ts";
 import { aborted, lastErrorIn } from "../errors.ts";
-import { verifyFence } from "../locks/lock-request.ts";
 import { checkedOption, timeMsMax } from "../options.ts";
 import { err, ok, type Result } from "../result.ts";
 import { JobFollower, pollPauseMs } from "./follower.ts";
@@ -16,6 +14,7 @@ import {
   type JobRunOptions,
   jobDefaults,
 } from "./options.ts";
+import { RenewalCheck } from "./renewal-check.ts";
 import { briefHoldMs, type JobParts, JobRunner, type TickOutcome } from "./runner.ts";
 import { periodsOf, punctualMs, type Timetable, timetableOf } from "./timetable.ts";
 
@@ -88,7 +87,8 @@ async function settleTick<Value>(
   // A runner that has crashed looks alive until its lease expires. Kubernetes restarts its pod
   // sooner than that, and the new pod must not report a success.
   const { ttlMs = jobDefaults.ttlMs, waitMs = ttlMs + expiryMarginMs } = options;
-  const checkRenewal = options.waitMs === undefined ? renewalCheck(call) : undefined;
+  const renewal =
+    options.waitMs === undefined ? new RenewalCheck(transport, call.name, halt) : undefined;
   const isTooLate = options.catchUp === false && call.lateMs > punctualMs;
   const beganMs = clock.monotonicMs();
   const waitedMs = () => clock.monotonicMs() - beganMs;
@@ -119,10 +119,10 @@ async function settleTick<Value>(
     }
     if (isTooLate && own === undefined) return err(runner.tooLate(tick));
 
-    const outcome: TickOutcome<Value> =
-      awaited !== undefined && awaited.fence === running?.fence && own?.outcome !== "succeeded"
-        ? awaited.outcome
-        : await runner.take(tick, record);
+    if (awaited?.fence !== running?.fence || own?.outcome === "succeeded") awaited = undefined;
+    if (awaited?.outcome.kind === "taken" && renewal?.needsWrite()) awaited = undefined;
+    if (awaited === undefined) renewal?.beforeWrite();
+    const outcome: TickOutcome<Value> = awaited?.outcome ?? (await runner.take(tick, record));
     awaited = running && { fence: running.fence, outcome };
     if (outcome.kind === "ran") {
       if (outcome.missed !== undefined) warn?.(outcome.missed.detail);
@@ -140,8 +140,9 @@ async function settleTick<Value>(
       const failure = run === null ? undefined : runner.failureOf(known ?? run);
       if (failure !== undefined) return err(failure);
       if (run?.outcome !== "running") return ok({ ran: false, tick, run });
-      const recheckMs = await checkRenewal?.(run);
-      if (recheckMs !== undefined) untilMs = Math.max(waitMs, waitedMs() + recheckMs);
+      const recheckMs = await renewal?.check(run.fence);
+      if (recheckMs !== undefined)
+        untilMs = Math.min(waitedMs() + recheckMs, waitedMs() < waitMs ? waitMs : Infinity);
       else if (waitedMs() >= waitMs) return ok({ ran: false, tick, run });
     } else {
       if (running === undefined) untilMs = Math.max(waitMs, briefHoldMs);
@@ -151,30 +152,6 @@ async function settleTick<Value>(
     }
     await follower.wait(pollPauseMs(waitedMs()), () => untilMs - waitedMs(), halt);
   }
-}
-
-/**
- * A run that outlasts the TTL need not be alive: its own TTL may be longer, and a lease does not run
- * down during an outage. The returned function compares the time that the lease has left with that
- * at its last call. It returns when to call it again, or undefined once it has seen a renewal.
- */
-function renewalCheck<Value>({
-  transport,
-  name,
-  halt,
-}: OneShot<Value>): (run: wire.JobRunRecord) => Promise<number | undefined> {
-  let last: { readonly fence: number; readonly remainingMs: number } | undefined;
-  let renewedFence: number | undefined;
-  return async ({ fence }) => {
-    if (fence === renewedFence) return undefined;
-    const held = await verifyFence(transport, { name, fence }, { signal: halt });
-    // A caller that may not read the lock can rely only on the wait.
-    if (!held.ok) return held.error.code === "permission_denied" ? undefined : 1_000;
-    const { remainingMs } = held.value;
-    if (last?.fence === fence && remainingMs > last.remainingMs) renewedFence = fence;
-    last = { fence, remainingMs };
-    return fence === renewedFence ? undefined : Math.max(50, remainingMs / 10);
-  };
 }
 
 function offSchedule(

@@ -565,19 +565,36 @@ describe("a one-shot call", { timeout: 60_000 }, () => {
     void dead.client.jobs.run(name, { tick: 1, ttlMs: 600_000 }, hang);
     await replicas.settle();
     dead.crash();
-    let [startCalls, remainingMs] = [0, 600_000];
-    replicas.intercept = ({ url }) => {
-      if (url.endsWith("/start")) startCalls++;
-      // The node keeps real time, in which these polls are closer together than one commit takes.
-      // Its estimate could rise between two of them, which would look like a renewal.
-      return url.includes("/verify") ? Response.json({ remainingMs: --remainingMs }) : undefined;
-    };
-    const restarted = replicas.connect().client.jobs.run(name, { tick: 1 }, () => {});
+    const { client, clock } = replicas.connect();
+    // The node keeps real time, and the client's clock must not stand still while that passes.
+    const manualMs = clock.monotonicMs;
+    Object.assign(clock, { monotonicMs: () => manualMs() + performance.now() });
+    const restarted = client.jobs.run(name, { tick: 1 }, () => {});
     await replicas.pass(40_000);
     await must(admin.locks.break(name));
     await replicas.pass(5_000);
-    expect([await restarted, startCalls]).toMatchObject([{ value: { ran: true, attempt: 2 } }, 2]);
-    expect(remainingMs).toBeLessThan(600_000);
+    expect(await restarted).toMatchObject({ value: { ran: true, attempt: 2 } });
+  });
+
+  test.each([
+    [500, true],
+    [501, false],
+  ])("that sees a rise of %i ms after a check of 500 ms takes over: %s", async (riseMs, ran) => {
+    const { replicas, admin, name } = setUp("12:00");
+    const { client, clock } = replicas.connect();
+    void replicas.connect().client.jobs.run(name, { tick: 1, ttlMs: 600_000 }, hang);
+    await replicas.settle();
+    let checks = 0;
+    replicas.intercept = ({ url }) => {
+      if (!url.includes("/verify")) return undefined;
+      if (++checks === 1) clock.advance(500);
+      return Response.json({ remainingMs: 590_000 + (checks === 1 ? 0 : riseMs) });
+    };
+    const second = client.jobs.run(name, { tick: 1 }, () => {});
+    await replicas.pass(18_000);
+    await must(admin.locks.break(name));
+    await replicas.pass(5_000);
+    expect(await second).toMatchObject({ value: { ran } });
   });
 
   test("leaves its tick to a runner that renews its lock", async () => {
@@ -586,12 +603,17 @@ describe("a one-shot call", { timeout: 60_000 }, () => {
     void jobs.run(name, { tick: 1, ttlMs: 600_000 }, hang);
     await replicas.settle();
     const remainingMs = [590_000, 580_000, 599_000];
-    replicas.intercept = ({ url }) =>
-      url.includes("/verify") ? Response.json({ remainingMs: remainingMs.shift() }) : undefined;
+    let startCalls = 0;
+    replicas.intercept = ({ url }) => {
+      if (url.endsWith("/start")) startCalls++;
+      if (!url.includes("/verify")) return undefined;
+      return Response.json({ remainingMs: remainingMs.shift() });
+    };
     const second = jobs.run(name, { tick: 1 }, () => {});
     await replicas.pass(17_001);
     expect(await second).toMatchObject({ value: { ran: false, run: { outcome: "running" } } });
-    expect(remainingMs).toEqual([]);
+    // There is one write for each check, and none after the renewal.
+    expect([remainingMs, startCalls]).toEqual([[], 3]);
   });
 
   test("fails if its job returns a rejected write inside another result", async () => {

@@ -1,0 +1,46 @@
+/** `jobs.run` finds its tick running, and has to tell a crashed runner from a living one. */
+import { expect, test } from "vitest";
+import { scriptedWithSdk } from "../scripted-sdk.ts";
+
+async function withRunner(ttlMs: number) {
+  const world = await scriptedWithSdk(3);
+  const runner = world.startProgram();
+  void runner.client.jobs.run("job", { tick: 1, ttlMs }, () => new Promise(() => {}));
+  await world.pass(500);
+  const run = (callsOver: string) =>
+    world.startProgram(undefined, { callsOver }).client.jobs.run("job", { tick: 1 }, () => {});
+  return { ...world, runner, run };
+}
+
+test.each([
+  { fault: "outage", callsOver: "socket", ttlMs: 15_000, afterMs: 300 },
+  { fault: "outage", callsOver: "rest", ttlMs: 15_000, afterMs: 800 },
+  { fault: "failover", callsOver: "socket", ttlMs: 20_000, afterMs: 17_900 },
+])(
+  "a crashed runner's tick is taken over despite the $fault, over $callsOver",
+  async ({ fault, callsOver, ttlMs, afterMs }) => {
+    const { cluster, runner, run, pass, resultOf } = await withRunner(ttlMs);
+    runner.crash();
+    const restarted = run(callsOver);
+    await pass(afterMs);
+    for (const node of fault === "outage" ? cluster.nodes : [cluster.leader()])
+      node?.crash({ downMs: 3_000 });
+    expect(await resultOf(restarted)).toMatchObject({ value: { ran: true, attempt: 2 } });
+  },
+);
+
+test.each([
+  { ttlMs: 15_000, afterMs: 1_000, withinMs: 17_200 },
+  // The runner's first renewal comes after about a second, and adds only that much.
+  { ttlMs: 120_000, afterMs: 0, withinMs: 17_200 },
+  { ttlMs: 60_000, afterMs: 1_000, withinMs: 25_000 },
+])(
+  "a living runner with a TTL of $ttlMs ms is recognized within $withinMs ms",
+  async ({ ttlMs, afterMs, withinMs }) => {
+    const { run, pass, resultOf } = await withRunner(ttlMs);
+    await pass(afterMs);
+    const skipped = { value: { ran: false, run: { outcome: "running" } } };
+    const calls = Promise.all([run("socket"), run("rest")]);
+    expect(await resultOf(calls, withinMs)).toMatchObject([skipped, skipped]);
+  },
+);
