@@ -293,8 +293,9 @@ class Session<Client extends PostgresPoolClient> {
       this.#thrown = { error };
       const cause = this.#explained(this.#broken ?? error);
       await this.#settle();
-      const isUsable = this.#broken === undefined && (await this.#rollBack());
+      // A statement that is rejected behind Keyhold's own ROLLBACK must not replace the error.
       const { ending, hasRejected } = this.#statements;
+      const isUsable = this.#broken === undefined && (await this.#rollBack());
       if (isUsable && !hasRejected && ending?.committed !== "unknown") throw error;
       return this.#failure(cause);
     }

@@ -85,6 +85,11 @@ export function endingIn(text: string, conforming?: Conforming): "commit" | "rol
   return readings.flat().some((one) => fullRollback.test(one)) ? "rollback" : undefined;
 }
 
+/** The same for texts that differ only in their comments and their quoted text. */
+export function outlineOf(text: string): string {
+  return codeOf(text, "on").trim();
+}
+
 /** COPY FREEZE fails while any cursor is open. */
 export function mayFreeze(args: Arguments): boolean {
   const text = textOf(args);

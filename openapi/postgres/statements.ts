@@ -20,6 +20,7 @@ import {
   hasParameters,
   isCursor,
   mayFreeze,
+  outlineOf,
   type Risk,
   riskOf,
   textOf,
@@ -37,8 +38,8 @@ const readState = `SELECT txid_current_if_assigned()::text AS id, current_settin
   (SELECT name FROM pg_cursors WHERE name = 'keyhold_open') AS guard`;
 /** A syntax error only if standard_conforming_strings is off. */
 const probe = "SELECT '\\'";
-/** What Keyhold itself sends after the function has ended the transaction. */
-const harmless = new Set<unknown>(["", "ROLLBACK", readState, probe]);
+/** What Keyhold itself sends after the function has ended the transaction. A tracer may add comments. */
+const harmless = new Set(["", "ROLLBACK", readState, probe].map(outlineOf));
 type State = {
   readonly id: string | null;
   readonly conforming: Conforming;
@@ -256,7 +257,7 @@ export class Statements {
     const guarded = this.#guarded;
     const ending = text === undefined ? undefined : endingIn(text, guarded?.conforming);
     const isRejected = this.#hasSentEnding
-      ? !harmless.has(text)
+      ? text === undefined || !harmless.has(outlineOf(text))
       : ending === "commit" && text !== guarded?.text;
     this.#hasSentEnding ||= ending !== undefined;
     if (isRejected) {

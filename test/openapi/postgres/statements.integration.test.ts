@@ -280,6 +280,37 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("a fenced transaction", () => {
     },
   );
 
+  test("rethrows after a ROLLBACK, and keeps the connection, if a tracer adds comments", async () => {
+    const { address, payments } = await setUp();
+    const pool = openPool({ ...address, Client: Subclass }).on("connect", (client) => {
+      const query = client.query.bind(client);
+      client.query = (text, ...rest) => query(`/*app='shop'*/ ${text} -- traced`, ...rest);
+    });
+    const error = new Error("out of stock");
+    const done = fencedPostgres(pool).transaction(holdOf(1), async (tx) => {
+      await senders.awaited(tx, [insert("a"), "ROLLBACK"]);
+      throw error;
+    });
+    await expect(done).rejects.toBe(error);
+    expect([pool.idleCount, await payments()]).toEqual([1, []]);
+  });
+
+  test("rethrows while a method is still writing, and stops that method", async () => {
+    const { address, payments } = await setUp();
+    const db = fencedPostgres(openPool({ ...address, Client: Subclass }));
+    const error = new Error("out of stock");
+    let writing: Promise<unknown> | undefined;
+    const done = db.transaction(holdOf(1), (tx) => {
+      writing = (async () => {
+        for (const id of "abcdefgh") await tx.run(insert(id));
+      })().catch(String);
+      throw error;
+    });
+    await expect(done).rejects.toBe(error);
+    await writing;
+    expect(await payments()).toEqual([]);
+  });
+
   test("does not vouch for SQL that it could not read", async () => {
     const { address, pool } = await setUp();
     for (const [each, send, detail] of [
