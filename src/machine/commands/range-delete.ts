@@ -178,8 +178,8 @@ export function planRangeDelete(
  * fits one delete, which stays atomic unless an earlier part has left it behind.
  *
  * Each part begins at the start of the prefix, so keys that clients write again could fill every
- * part. A part therefore takes those in addition, and as many further bytes, so that at most half
- * of the work is repeated.
+ * part. A part therefore takes those in addition, and as many further bytes of the keys that
+ * follow.
  */
 export function deletePartEnd(
   tables: TableReader,
