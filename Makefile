@@ -99,7 +99,8 @@ coverage: build $(tools) ## Show the code that no test runs, in dist/coverage (T
 # Stryker needs Node.js 22 or later.
 mutate: build $(tools) $(pinned) ## Let Stryker mutate the source, and list what the tests miss (FILES=, SINCE=, SAMPLE=)
 	@NODE_COMPILE_CACHE="$(CURDIR)/node_modules/.cache/compiled" $(node24) --import tsx test/tools/mutate.ts $(FILES) \
-	  --since="$(SINCE)" --sample="$(SAMPLE)" --seed="$(SEED)" --only="$(MUTANTS)" --tests="$(TESTS)" --workers="$(WORKERS)"
+	  --since="$(SINCE)" --sample="$(SAMPLE)" --seed="$(SEED)" --only="$(MUTANTS)" --tests="$(TESTS)" --workers="$(WORKERS)" \
+	  --budget="$(BUDGET)"
 
 # An earlier name.
 versions: test-versions

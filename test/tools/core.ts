@@ -4,33 +4,41 @@ import { join } from "node:path";
 export const root = join(import.meta.dirname, "../..");
 
 export type Module = {
+  /** Reports use it, because several modules can share a directory. */
+  readonly name: string;
   /** The module's directory. */
   readonly path: string;
   /** The directories and files in `path` that belong to the core. Default: all. */
   readonly core?: readonly string[];
-  /** The module's own tests, as globs. */
+  /** The tests that exercise the module, as globs. */
   readonly tests: readonly string[];
   /** Those of them that take too long to run for each mutant. */
   readonly slow?: readonly string[];
 };
 
-/** The code in which a bug can lose a write or allow a second holder. */
+const restSuites = "test/api/rest/rest.test.ts";
+
+/** The code that docs/guarantees.md and SECURITY.md rely on. */
 export const coreModules: readonly Module[] = [
   {
+    name: "src/raft",
     path: "src/raft",
     tests: ["test/src/raft/*.test.ts"],
     slow: ["test/src/raft/{random-cluster,hostile-messages}.test.ts"],
   },
   {
+    name: "src/replica",
     path: "src/replica",
     tests: ["test/src/replica/*.test.ts"],
   },
   {
+    name: "src/storage",
     path: "src/storage",
     tests: ["test/src/storage/**/*.test.ts", "test/frozen/storage.test.ts"],
     slow: ["**/*.integration.test.ts"],
   },
   {
+    name: "src/machine (locks, identity)",
     path: "src/machine",
     core: [
       "apply.ts",
@@ -46,6 +54,97 @@ export const coreModules: readonly Module[] = [
     slow: ["test/src/machine/bounded-work/*"],
   },
   {
+    name: "src/machine (config, jobs)",
+    path: "src/machine",
+    core: [
+      "commands/change-request-commands.ts",
+      "commands/config-commands.ts",
+      "commands/history-commands.ts",
+      "commands/job-commands.ts",
+      "commands/range-delete.ts",
+      "commands/rollout-commands.ts",
+      "commands/transaction.ts",
+      "config",
+      "jobs",
+      "reads/lookups.ts",
+      "restore-keys.ts",
+      "restore.ts",
+    ],
+    tests: [
+      "test/src/machine/**/*.test.ts",
+      restSuites,
+      "test/api/rest/config/{change-records,change-requests,incidents,purge}.test.ts",
+    ],
+    slow: ["test/src/machine/bounded-work/*"],
+  },
+  {
+    name: "src/service",
+    path: "src/service",
+    core: [
+      "authorization.ts",
+      "lock-waits.ts",
+      "reads",
+      "state-waits.ts",
+      "store.ts",
+      "tokens.ts",
+      "watches",
+      "writes",
+    ],
+    tests: [
+      "test/src/service/*.test.ts",
+      restSuites,
+      "test/api/{auth,operations}/*.test.ts",
+      "test/api/rest/batches/*.test.ts",
+      "test/api/watch/watch{,-access,-confirm,-options}.test.ts",
+    ],
+    slow: ["test/src/service/{autopilot,costs,members,state-check,stop-permits}.test.ts"],
+  },
+  {
+    name: "api (auth, watch)",
+    path: "api",
+    core: ["auth", "watch"],
+    tests: [
+      "test/api/{auth,calls,watch}/*.test.ts",
+      restSuites,
+      "test/api/http/{cors,tls}.test.ts",
+      "test/src/service/{revoked-permissions,shared-snapshots}.test.ts",
+      "test/openapi/client/{broken-locks,token-rotation}.test.ts",
+    ],
+  },
+  {
+    name: "src/security",
+    path: "src/security",
+    tests: [
+      "test/src/security/**/*.test.ts",
+      "test/src/storage/at-rest.test.ts",
+      "test/{src/transport,api/http}/tls.test.ts",
+      "test/api/{auth/sign-on,limits/connection-storm}.test.ts",
+    ],
+    slow: ["**/*.integration.test.ts"],
+  },
+  {
+    name: "src/backup",
+    path: "src/backup",
+    tests: ["test/src/backup/*.test.ts"],
+    slow: ["**/*.integration.test.ts"],
+  },
+  {
+    name: "openapi/client (watches, live config)",
+    path: "openapi/client",
+    core: ["live", "watches"],
+    tests: [
+      "test/openapi/client/{live,watch}*.test.ts","test/simulation/{watch-moves,programs/watch-starts}.test.ts",
+      "test/openapi/client/{cache-file,causes,connection,custom-json,layers,odd-values,openfeature,own-stops,rollouts,shared-connection,token-rotation}.test.ts",
+    ],
+  },
+  {
+    name: "openapi/client (jobs)",
+    path: "openapi/client",
+    core: ["jobs"],
+    tests: ["test/openapi/client/{jobs,jobs-cron,once,own-stops}.test.ts", "test/simulation/programs/{deadlines,endings,shutdown}.test.ts"],
+  },
+  {
+    name: "openapi/client (locks)",
     path: "openapi/client",
     core: [
       "connection/name-tree.ts",
@@ -58,11 +157,13 @@ export const coreModules: readonly Module[] = [
     slow: ["**/*.integration.test.ts", "test/openapi/client/{browser,examples}.test.ts"],
   },
   {
+    name: "openapi/postgres",
     path: "openapi/postgres",
     tests: ["test/openapi/postgres/*.test.ts"],
     slow: ["test/openapi/postgres/{guide,transfers}.integration.test.ts"],
   },
   {
+    name: "openapi/redis",
     path: "openapi/redis",
     tests: ["test/openapi/redis/*.test.ts"],
   },
@@ -84,8 +185,11 @@ export function coreFilesOf({ path, core = ["."] }: Module): string[] {
 /** Outside the core, a module's tests are those at its own path under `test`. */
 export function moduleOf(file: string): Module {
   const path = file.split("/").slice(0, -1).slice(0, 2).join("/");
+  const contains = ({ path, core = ["."] }: Module): boolean =>
+    core.some((part) => `${file}/`.startsWith(`${join(path, part)}/`));
   return (
-    coreModules.find((module) => module.path === path) ?? {
+    coreModules.find(contains) ?? {
+      name: path,
       path,
       tests: [`test/${path}/**/*.test.ts`],
       slow: ["**/*.integration.test.ts"],

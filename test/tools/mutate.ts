@@ -13,7 +13,8 @@ const usage = `Choose the mutants with one or more of these:
   SINCE=main                                       the lines changed since a commit
   SAMPLE=300 SEED=7                                a random sample
   MUTANTS=name,name                                mutants that an earlier run printed
-TESTS= replaces the module's own tests with files, directories or globs. WORKERS= mutants run at a time.`;
+TESTS= replaces the module's own tests with files, directories or globs. WORKERS= mutants run at a time.
+BUDGET= limits the tests of one mutant to those that take that many seconds together.`;
 
 const resultsFile = join(root, "dist/mutation/results.jsonl");
 const wholeFile: Lines = [1, Number.POSITIVE_INFINITY];
@@ -29,7 +30,15 @@ const outcomes: Readonly<Record<string, string>> = {
 const text = { type: "string", default: "" } as const;
 const { values, positionals } = parseArgs({
   allowPositionals: true,
-  options: { since: text, sample: text, seed: text, only: text, tests: text, workers: text },
+  options: {
+    since: text,
+    sample: text,
+    seed: text,
+    only: text,
+    tests: text,
+    workers: text,
+    budget: text,
+  },
 });
 /** Explains why a change or a name was not found. */
 const scope = `Only ${positionals.join(", ") || "the core"} was searched; FILES= names other code.`;
@@ -43,6 +52,7 @@ try {
 
 async function main(): Promise<void> {
   const workers = values.workers ? count("WORKERS", values.workers) : availableParallelism();
+  const budgetMs = values.budget ? 1000 * count("BUDGET", values.budget) : undefined;
   const tests = values.tests.split(/\s+/).filter(Boolean).flatMap(testsAt);
   const chosen = await choose();
   if (chosen.length === 0) {
@@ -52,11 +62,15 @@ async function main(): Promise<void> {
 
   mkdirSync(dirname(resultsFile), { recursive: true });
   writeFileSync(resultsFile, "");
-  for (const [path, mutants] of Map.groupBy(chosen, ({ fileName }) => moduleOf(fileName).path)) {
+  for (const [name, mutants] of Map.groupBy(chosen, ({ fileName }) => moduleOf(fileName).name)) {
     const own = moduleOf(mutants[0].fileName);
     const module = tests.length > 0 ? { ...own, tests, slow: [] } : own;
-    print(`${path}: ${mutants.length} mutants, after one run of its tests without any`);
-    await runMutants(module, mutants, Math.min(workers, mutants.length), resultsFile);
+    print(`${name}: ${mutants.length} mutants, after one run of its tests without any`);
+    await runMutants(module, mutants, {
+      workers: Math.min(workers, mutants.length),
+      budgetMs,
+      resultsFile,
+    });
   }
 
   const results = readResults(resultsFile);
@@ -129,17 +143,27 @@ function report(results: readonly Result[]): void {
       (a, b) =>
         a.fileName.localeCompare(b.fileName) || a.location.start.line - b.location.start.line,
     );
-  for (const { fileName, location, name, status, original, replacement } of missed) {
-    print(`\n${fileName}:${location.start.line + 1} ${outcomes[status]} (${name})`);
+  for (const {
+    fileName,
+    location,
+    name,
+    status,
+    original,
+    replacement,
+    testsRun,
+    testsReaching,
+  } of missed) {
+    const part = testsRun < testsReaching ? ` ${testsRun} of its ${testsReaching} tests` : "";
+    print(`\n${fileName}:${location.start.line + 1} ${outcomes[status]}${part} (${name})`);
     print(`  - ${brief(original)}\n  + ${brief(replacement)}`);
   }
 
   print("");
-  for (const [path, group] of Map.groupBy(results, ({ fileName }) => moduleOf(fileName).path)) {
+  for (const [name, group] of Map.groupBy(results, ({ fileName }) => moduleOf(fileName).name)) {
     const counts = Object.entries(
       Object.groupBy(group, ({ status }) => outcomes[status] ?? status),
     );
-    print(`${path}: ${counts.map(([outcome, { length }]) => `${length} ${outcome}`).join(", ")}`);
+    print(`${name}: ${counts.map(([outcome, { length }]) => `${length} ${outcome}`).join(", ")}`);
   }
   print(
     `The tests missed ${missed.length} of ${results.length}. See ${relative(root, resultsFile)}.`,

@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import { basename } from "node:path";
 
 /** Lines and columns count from 0. */
 type Position = { readonly line: number; readonly column: number };
@@ -55,4 +56,43 @@ export function changedLines(diff: string): Lines[] {
 
 export function overlaps({ location }: Mutant, [first, last]: Lines): boolean {
   return location.start.line + 1 <= last && location.end.line + 1 >= first;
+}
+
+/** Tests of one file that run together. A test's ID is `FILE#NAME`. */
+type Batch = { name: string; file: string; tests: string[]; costMs: number };
+
+/** About what Vitest needs to start a file whose imports are loaded. */
+const startMs = 200;
+
+/**
+ * Splits the tests that reach a mutant of `source` by file and by speed. The first failure ends a
+ * mutant's run, so cheap batches come first. So do those that share a word with the name of
+ * `source`, and those in `catches`, which have caught other mutants of it.
+ */
+export function batchesOf(
+  source: string,
+  tests: readonly string[],
+  durationsMs: ReadonlyMap<string, number>,
+  catches: readonly string[],
+): Batch[] {
+  const batches = new Map<string, Batch>();
+  for (const test of tests) {
+    const [file] = test.split("#");
+    const ms = durationsMs.get(test) ?? 0;
+    const name = ms > 5 * startMs ? test : `${file}#${ms > startMs ? "slower" : "quick"}`;
+    const batch = batches.get(name) ?? { name, file, tests: [], costMs: startMs };
+    batch.tests.push(test);
+    batch.costMs += ms;
+    batches.set(name, batch);
+  }
+
+  const words = basename(source, ".ts")
+    .split(/s?-|s$/)
+    .filter(Boolean);
+  const rank = ({ name, file, tests, costMs }: Batch): number => {
+    const shared = words.filter((word) => basename(file).includes(word)).length;
+    const caught = catches.filter((batch) => batch === name).length;
+    return costMs / Math.sqrt(tests.length) / (1 + 5 * (shared + caught));
+  };
+  return [...batches.values()].sort((a, b) => rank(a) - rank(b));
 }

@@ -28,8 +28,14 @@ export const strykerPlugins = [
       // Unlike a mutant, a result counts lines and columns from 1.
       const mutant = chosen.get(keyOf(result, 1));
       if (mutant === undefined) return;
-      const { status, statusReason } = result;
-      const line = JSON.stringify({ ...mutant, status, reason: statusReason?.slice(0, 300) });
+      const line = JSON.stringify({
+        ...mutant,
+        status: result.status,
+        reason: result.statusReason?.slice(0, 400),
+        testsReaching: result.coveredBy?.length ?? 0,
+        testsRun: result.testsCompleted,
+        durationMs: Math.round(result.duration ?? 0),
+      });
       appendFileSync(resultsFile, `${line}\n`);
       done += 1;
       if (done % 25 === 0) process.stdout.write(`  ${done} of ${chosen.size}\n`);

@@ -17,7 +17,12 @@ import { Instrumenter } from "@stryker-mutator/instrumenter";
 import { type Module, root } from "./core.ts";
 import { type Mutant, named } from "./selection.ts";
 
-export type Result = Mutant & { readonly status: string };
+export type Result = Mutant & {
+  readonly status: string;
+  /** How many tests reach the mutant, and how many of them ran. */
+  readonly testsReaching: number;
+  readonly testsRun?: number;
+};
 
 /** Most strings are messages, whose words no test should pin. */
 const excludedMutations = ["StringLiteral"];
@@ -47,8 +52,7 @@ export function readResults(file: string): Result[] {
 export async function runMutants(
   module: Module,
   mutants: readonly Mutant[],
-  workers: number,
-  resultsFile: string,
+  { workers, budgetMs, resultsFile }: { workers: number; budgetMs?: number; resultsFile: string },
 ): Promise<void> {
   const copy = mkdtempSync(join(tmpdir(), "mutate-"));
   // Ctrl-C also reaches Stryker. This process outlives it, to remove the copy.
@@ -56,7 +60,10 @@ export async function runMutants(
   process.on("SIGINT", outlive);
   try {
     copyCheckout(copy);
-    writeFileSync(join(copy, "mutation.json"), JSON.stringify({ module, mutants, resultsFile }));
+    writeFileSync(
+      join(copy, "mutation.json"),
+      JSON.stringify({ module, mutants, budgetMs, resultsFile }),
+    );
     writeFileSync(join(copy, "stryker.conf.json"), JSON.stringify(settings(mutants, workers)));
     const stryker = spawn(process.execPath, [join(packages, "core/bin/stryker.js"), "run"], {
       cwd: copy,
@@ -67,7 +74,7 @@ export async function runMutants(
     const [code] = await once(stryker, "close");
     if (code !== 0)
       throw new Error(
-        `Stryker stopped early in ${module.path}. It changed only its copy of the checkout. ` +
+        `Stryker stopped early in ${module.name}. It changed only its copy of the checkout. ` +
           "If a test failed without a mutant, fix that first: npm test -- -t NAME",
       );
   } finally {
@@ -101,10 +108,11 @@ function settings(mutants: readonly Mutant[], workers: number): object {
     plugins: [
       join(packages, "vitest-runner/dist/src/index.js"),
       join(import.meta.dirname, "stryker-plugin.mjs"),
+      join(import.meta.dirname, "stryker-runner.mjs"),
     ],
     checkers: ["chosen"],
     reporters: ["chosen"],
-    testRunner: "vitest",
+    testRunner: "warm",
     vitest: { configFile: "test/tools/mutation.config.ts", related: false, pool: "forks" },
     inPlace: true,
     ignorePatterns: ["dist"],
@@ -112,7 +120,7 @@ function settings(mutants: readonly Mutant[], workers: number): object {
     ignoreStatic: true,
     concurrency: workers,
     // A timeout counts as caught, so a busy machine must not cause one.
-    timeoutMS: 30_000,
+    timeoutMS: 120_000,
     timeoutFactor: 3,
     dryRunTimeoutMinutes: 20,
     logLevel: "warn",

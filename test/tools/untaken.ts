@@ -25,7 +25,7 @@ for (const module of coreModules) {
   }
   const taken = counts.filter((count) => count !== 0).length;
   process.stdout.write(
-    `${module.path}: the tests took ${taken} of ${counts.length} core branches\n`,
+    `${module.name}: the tests took ${taken} of ${counts.length} core branches\n`,
   );
 }
 
