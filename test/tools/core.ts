@@ -73,7 +73,8 @@ export const coreModules: readonly Module[] = [
     tests: [
       "test/src/machine/**/*.test.ts",
       restSuites,
-      "test/api/rest/config/{change-records,change-requests,incidents,purge}.test.ts",
+      "test/api/rest/config/{change-records,change-requests,incidents,parts,purge}.test.ts",
+      "test/api/operations/holder-writes.test.ts",
     ],
     slow: ["test/src/machine/bounded-work/*"],
   },
@@ -120,7 +121,7 @@ export const coreModules: readonly Module[] = [
       "test/{src/transport,api/http}/tls.test.ts",
       "test/api/{auth/sign-on,limits/connection-storm}.test.ts",
     ],
-    slow: ["**/*.integration.test.ts"],
+    slow: ["test/src/security/tls/reload.integration.test.ts"],
   },
   {
     name: "src/backup",
@@ -133,7 +134,8 @@ export const coreModules: readonly Module[] = [
     path: "openapi/client",
     core: ["live", "watches"],
     tests: [
-      "test/openapi/client/{live,watch}*.test.ts","test/simulation/{watch-moves,programs/watch-starts}.test.ts",
+      "test/openapi/client/{live,watch}*.test.ts",
+      "test/simulation/{watch-moves,programs/watch-starts}.test.ts",
       "test/openapi/client/{cache-file,causes,connection,custom-json,layers,odd-values,openfeature,own-stops,rollouts,shared-connection,token-rotation}.test.ts",
     ],
   },
@@ -141,7 +143,11 @@ export const coreModules: readonly Module[] = [
     name: "openapi/client (jobs)",
     path: "openapi/client",
     core: ["jobs"],
-    tests: ["test/openapi/client/{jobs,jobs-cron,once,own-stops}.test.ts", "test/simulation/programs/{deadlines,endings,shutdown}.test.ts"],
+    tests: [
+      "test/openapi/client/{job*,once,own-stops,run-recorder,shared-connection}.test.ts",
+      "test/src/server/test-cluster.test.ts",
+      "test/simulation/programs/{deadlines,endings,shutdown}.test.ts",
+    ],
   },
   {
     name: "openapi/client (locks)",

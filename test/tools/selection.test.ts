@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { expect, test } from "vitest";
 import { coreFilesOf, coreModules, moduleOf } from "./core.ts";
-import { changedLines, named, overlaps, sample } from "./selection.ts";
+import { batchesOf, changedLines, named, overlaps, sample } from "./selection.ts";
 
 const at = (line, column, endLine, endColumn) => ({
   fileName: "src/a.ts",
@@ -13,11 +13,14 @@ test("every file that is listed as the core exists", () => {
   const files = coreModules.flatMap(coreFilesOf);
   expect(files).toContain("src/storage/log/segment.ts");
   expect(files.filter((file) => !existsSync(file))).toEqual([]);
+  expect(new Set(files).size).toBe(files.length);
 });
 
 test.each([
   ["src/replica/snapshots/compaction.ts", "test/src/replica/*.test.ts"],
   ["src/flow/semaphore.ts", "test/src/flow/**/*.test.ts"],
+  ["api/authors.ts", "test/api/**/*.test.ts"],
+  ["openapi/client/locks/hold.ts", "test/openapi/client/*.test.ts"],
   ["api/server.ts", "test/api/**/*.test.ts"],
 ])("the mutants of %s run against %s", (file, tests) => {
   expect(moduleOf(file).tests).toEqual([tests]);
@@ -55,4 +58,16 @@ test("a diff's added and changed lines count, and its deleted lines do not", () 
 test("a mutant belongs to a change of any of its lines", () => {
   const lines = [1, 2, 3, 4, 5].filter((line) => overlaps(at(1, 0, 3, 1), [line, line]));
   expect(lines).toEqual([2, 3, 4]);
+});
+
+test("each test is in one batch, and cheap, related or successful batches come first", () => {
+  const durationsMs = new Map(
+    Object.entries({ "a#slow": 3_000, "a#1": 1, "a#2": 1, "b#1": 100, "job#1": 300 }),
+  );
+  const order = (catches) =>
+    batchesOf("src/jobs.ts", [...durationsMs.keys()], durationsMs, catches).map(({ tests }) =>
+      tests.join(),
+    );
+  expect(order([])).toEqual(["job#1", "a#1,a#2", "b#1", "a#slow"]);
+  expect(order(["b#quick"])[0]).toBe("b#1");
 });

@@ -62,7 +62,8 @@ class Runner {
 
       this.#catches.set(source, [...catches, batch.name]);
       const duration = performance.now() - beganMs;
-      const reason = `${result.killedBy?.[0]}: ${result.failureMessage}`;
+      if (result.status !== "killed") return { ...result, duration };
+      const reason = `${result.killedBy[0]}: ${result.failureMessage}`;
       if (timedOut.test(result.failureMessage)) return { status: "timeout", reason, duration };
       return { ...result, failureMessage: reason, nrOfTests, duration };
     }
@@ -71,29 +72,40 @@ class Runner {
 
   async #runBatch({ file, tests }, options) {
     const pool = this.#pools[mocksModules(file) ? "mocking" : "plain"];
-    const run = (testFilter, activeMutant = options.activeMutant) => {
-      const longestMs = Math.max(...testFilter.map((id) => this.#durationsMs.get(id) ?? 0));
+    const run = async (testFilter, activeMutant = options.activeMutant) => {
+      const usualMs = testFilter.map((id) => this.#durationsMs.get(id) ?? 0);
       const { ctx } = this.#vitest;
       Object.assign(ctx.projects[0].config, {
         pool: pool.name,
         poolRunner: pool,
-        testTimeout: 10_000 + 5 * longestMs,
+        testTimeout: 10_000 + 5 * Math.max(...usualMs),
       });
-      return this.#vitest.mutantRun({ ...options, testFilter, activeMutant });
+
+      // An endless loop also blocks the timer of its test.
+      let stuck;
+      const timer = setTimeout(
+        () => {
+          stuck = { status: "timeout", reason: `${file} did not end` };
+          pool.abort();
+        },
+        usualMs.reduce((sum, ms) => sum + 5 * ms, 70_000),
+      );
+      const result = await this.#vitest.mutantRun({ ...options, testFilter, activeMutant });
+      clearTimeout(timer);
+      return stuck ?? result;
     };
 
     const result = await run(tests);
     if (result.status === "survived") return result;
 
+    // A test that timed out is still running.
+    if (result.status === "timeout" || timedOut.test(result.failureMessage)) pool.discard();
+
     // A test can also fail because an earlier mutant has damaged the process, because the machine
     // is busy, or because it needs the tests before it. Then it fails without the mutant too.
     const control = await run(result.killedBy ?? tests, { id: "none" });
     const isMutantsFault = control.status === "survived";
-    if (isMutantsFault && result.status !== "error") {
-      // A test that timed out is still running.
-      if (result.status === "timeout" || timedOut.test(result.failureMessage)) pool.discard();
-      return result;
-    }
+    if (isMutantsFault && result.status !== "error") return result;
 
     pool.discard();
     const wholeFile = [...this.#durationsMs.keys()].filter((id) => id.startsWith(`${file}#`));

@@ -15,6 +15,12 @@ export class WarmPool {
     this.#process = undefined;
   }
 
+  /** Ends the run in progress. */
+  abort() {
+    this.discard();
+    this.#worker?.emit("exit");
+  }
+
   createPoolWorker(options) {
     const isWarm = this.#process !== undefined;
     const worker = new EventEmitter();
