@@ -39,7 +39,7 @@ async function started(directory, storeId, state = {}) {
     },
     intervalMs: 1000,
     quorumTimeoutMs: 1000,
-    clocksMs: () => node.clocksMs ?? [0, 0],
+    clocksMs: () => (node.clocksMs ?? [0, 0]).map((ms) => ms + 1e6),
     term: () => node.term,
     termBeforeStart: 1,
     store: () => ({ storeId, from: undefined, ...(node.store ?? stores[storeId]) }),
@@ -315,3 +315,38 @@ test.each([
     expect((await node.check()).replacedBy).toBe(after);
   },
 );
+
+test("a takeover writes nothing for a mistyped store, or if it would stop more than it announced", async () => {
+  const directory = await locationOf("old", "restored");
+  const attempt = (storeId, options) =>
+    takeOver(directoryLocation(directory), storeId, { wallTimeMs: 0, ...options });
+  await expect(attempt("typo")).rejects.toThrow("no file of store typo");
+  await expect(attempt("typo", { from: "old" })).rejects.toThrow("no file of store typo");
+  await expect(
+    attempt("restored", { announce: () => started(directory, "again") }),
+  ).rejects.toThrow("also stop store again");
+  expect(readdirSync(directory).join()).not.toContain("-owns-");
+});
+
+test("a takeover records whom it replaces, and for release 0.4.0 which later stores it outlives", async () => {
+  const directory = await locationOf("old", "restored", "again");
+  const before = readdirSync(directory);
+  await take(directory, "restored", 7);
+  expect(
+    readdirSync(directory)
+      .filter((name) => !before.includes(name))
+      .sort(),
+  ).toEqual(
+    ["outlives-again", "owns-7", "owns-7-not-again", "owns-7-not-old"].map(
+      (end) => `keyhold-store-restored-${end}`,
+    ),
+  );
+});
+
+test("a store that was replaced stays so when the later store's files are deleted", async () => {
+  const directory = await locationOf("old", "restored");
+  const node = await started(directory, "old");
+  for (const name of readdirSync(directory))
+    if (name.includes("restored")) rmSync(join(directory, name));
+  expect((await node.check()).replacedBy).toBe("restored");
+});

@@ -1,5 +1,5 @@
 import { createHash, randomBytes } from "node:crypto";
-import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { findSnapshot, reserveFirstRevision } from "../../../src/backup/catalog.ts";
@@ -100,6 +100,7 @@ test("a restore from a full snapshot has exactly the rows of one that skips the 
     base: null,
     outcome: "replaced",
   });
+  expect(Object.values(restored.members).map(({ voters }) => voters)).toEqual([["m1"], ["m1"]]);
   expect(restored.config.flag.rollout.step).toBe(0);
   expect(restored.jobs.report.runs).toMatchObject([{ tick: 7, end: { error: "é" } }]);
   expect(restored.tokens.t1.label).toBe("first");
@@ -225,6 +226,7 @@ test("a directory stands for the newest verified backup of its last store, if it
     "keyhold-20260101T000500000Z-lost-r800.snapshot",
   );
   writeFileSync(join(directory, "keyhold-20260101T010000000Z-lost-r950.snapshot"), "");
+  mkdirSync(join(directory, "keyhold-20260101T010000000Z-lost-r950.snapshot.verified"));
   await expect(findSnapshot(directory, noS3)).rejects.toThrow("several stores");
   for (const name of ["keyhold-store-earlier", "keyhold-store-lost-from-earlier-r700"])
     writeFileSync(join(directory, name), "");
@@ -334,4 +336,19 @@ test("a cluster that was migrated from storage format 2 is recovered under the n
     recoverCluster(directory, { clusterName: "c", isNameGiven, delaysLocks: true });
   await expect(recover(false)).rejects.toThrow("--cluster-name");
   expect((await recover(true)).recovered.revision).toBeGreaterThan(revision);
+});
+
+test("a restore overwrites no data directory, and a recovery needs one", async () => {
+  const snapshot = await checked(Buffer.from(snapshotOf(newStore()).join("")));
+  const plan = { directory: memoryDirectory(), clusterName: "c", members, revision, wallTimeMs: 9 };
+  for (const path of [plan.directory, join(plan.directory, "absent")])
+    await expect(recoverCluster(path, { isDryRun: true })).rejects.toThrow(
+      "is not a member's data directory",
+    );
+  expect(readdirSync(plan.directory)).toEqual([]);
+
+  const [directory] = (await restoreCluster(snapshot, plan)).directories;
+  const identity = readIdentity(directory);
+  await expect(restoreCluster(snapshot, plan)).rejects.toThrow(`${directory} exists`);
+  expect(readIdentity(directory)).toEqual(identity);
 });

@@ -68,6 +68,30 @@ describe("differences between stores", () => {
     await expect(location.list("")).rejects.toThrow("must support ListObjectsV2");
   });
 
+  test("a listing follows its continuation tokens, unless one repeats", async () => {
+    const { location, files, faults, seen } = await bucket();
+    const page = ({ response }) =>
+      response.end(
+        "<ListBucketResult><Contents><Key>a</Key></Contents><IsTruncated>true</IsTruncated><NextContinuationToken>t</NextContinuationToken></ListBucketResult>",
+      );
+    files.set("b", Buffer.of());
+    faults.push(page);
+    expect(await location.list("")).toMatchObject([{ name: "a" }, { name: "b" }]);
+    expect(seen[1].url.searchParams.get("continuation-token")).toBe("t");
+    faults.push(page, page);
+    await expect(location.list("")).rejects.toThrow("must support ListObjectsV2");
+  });
+
+  test("a URL names a file, or else a prefix whose parent need not be listable", async () => {
+    const { settings, files, faults } = await bucket();
+    const name = "keyhold-20260101T000000000Z-old-r9.snapshot";
+    for (const file of ["saved", name, `${name}.verified`]) files.set(`prod/${file}`, Buffer.of());
+    expect((await findSnapshot("s3://backups/prod/saved", settings)).name).toBe("saved");
+    expect((await findSnapshot("s3://backups/prod", settings)).name).toBe(name);
+    faults.push(failure(403, "AccessDenied"));
+    expect((await findSnapshot("s3://backups/prod", settings)).name).toBe(name);
+  });
+
   test("names in a listing are unescaped", async () => {
     const { location, files } = await bucket();
     files.set("a&amp;&#43;&#x27;", Buffer.of());
@@ -120,6 +144,13 @@ describe("endpoints", () => {
     ["http://127.0.0.1:3", ignored, "http://127.0.0.1:3/backups"],
   ])("the setting %j with the variables %j leads to %s", (endpoint, env, url) => {
     expect(urlWith(endpoint, env)).toBe(url);
+  });
+
+  test("virtual addressing puts the bucket into the host name, if it can be part of one", () => {
+    const settings = { endpoint: "http://localhost:1/s3/", addressing: "virtual" };
+    expect(bucketUrlOf("my-backups", settings)).toBe("http://my-backups.localhost:1/s3");
+    for (const name of ["Backups", "back_ups"])
+      expect(() => bucketUrlOf(name, settings)).toThrow("Use path addressing");
   });
 
   test("STS takes its own variable before the one for all services, and never that of S3", () => {
@@ -243,6 +274,16 @@ describe("failures", () => {
     expect([faults.length, files.get("file")?.equals(large)]).toEqual([0, true]);
   });
 
+  test("an upload whose part is rejected fails, and is aborted", async () => {
+    const { location, faults, handle, seen } = await bucket();
+    faults.push(handle, failure(400, "EntityTooLarge"));
+    await expect(location.write("file", [large])).rejects.toThrow("EntityTooLarge");
+    expect(seen.at(-1).request).toMatchObject({
+      method: "DELETE",
+      url: "/backups/file?uploadId=1",
+    });
+  });
+
   test("a rejected replacement counts as written only if the file has the right size", async () => {
     const { location, files, retained } = await bucket();
     files.set("file", Buffer.of(1));
@@ -336,7 +377,7 @@ describe("credentials", () => {
   test("STS gets the role, and the token that is in the file at each renewal", async () => {
     const { service, file, keyAfter } = await withSource("webIdentity");
     await keyAfter(0);
-    writeFileSync(file, "second-token");
+    writeFileSync(file, "second-token\n");
     await keyAfter(60 * minutes);
     expect(Object.fromEntries(new URLSearchParams(String(service.seen[1]?.body)))).toEqual({
       Action: "AssumeRoleWithWebIdentity",
@@ -356,6 +397,35 @@ describe("credentials", () => {
       "first-token",
       "second-token",
     ]);
+  });
+
+  test.each([
+    ["fixed\n", "fixed"],
+    [undefined, undefined],
+  ])("without a file, the container agent gets the token %j as %j", async (token, sent) => {
+    const { service, settings } = await withSource("container");
+    const variables = {
+      AWS_CONTAINER_CREDENTIALS_FULL_URI: service.url,
+      AWS_CONTAINER_AUTHORIZATION_TOKEN: token,
+    };
+    service.faults.push(...always(failure(400, "NoRole")));
+    await expect(s3Location("s3://backups", { ...settings, variables }).list("")).rejects.toThrow(
+      "NoRole",
+    );
+    expect(service.seen[0].request.headers.authorization).toBe(sent);
+  });
+
+  test("fixed credentials may end with a line break", async () => {
+    const { settings, seen } = await strictStore();
+    await s3Location("s3://backups", {
+      ...settings,
+      accessKeyId: "id\n",
+      sessionToken: "token\n",
+    }).list("");
+    expect(seen[0].request.headers).toMatchObject({
+      "x-amz-security-token": "token",
+      authorization: expect.stringContaining("Credential=id/"),
+    });
   });
 
   test("the instance role is read with a session token", async () => {

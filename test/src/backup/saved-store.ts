@@ -9,8 +9,8 @@ export const noS3 = {
   sessionToken: "",
 };
 
-/** An empty store with the id `old`. */
-export function newStore(): MachineFixture {
+/** An empty store. */
+export function newStore(storeId = "old"): MachineFixture {
   const machine = new MachineFixture();
   const membership = {
     voters: ["n1"],
@@ -20,7 +20,7 @@ export function newStore(): MachineFixture {
     addresses: {},
     removed: [],
   };
-  machine.initialize({ storeId: "old", membership });
+  machine.initialize({ storeId, membership });
   return machine;
 }
 

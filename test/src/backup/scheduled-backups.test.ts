@@ -164,6 +164,7 @@ test("a backup that reads back wrong is removed and reported, and the last good 
   await eventually(() => expect(backups.failures).toBe(1));
   const status = await backups.status();
   expect(status).toMatchObject({
+    encrypted: false,
     lastSuccessAtMs: Date.parse("2020-01-01"),
     lastFailure: { message: expect.stringContaining("checksum") },
   });
@@ -201,6 +202,7 @@ test("a backup with a date in the future does not suspend the schedule, and a ke
   const text = readFileSync(join(directory, (await backups.status()).backups[0].name), "latin1");
   expect(text).toMatch(/^keyhold encrypted 1\n/);
   expect(text).not.toContain("private");
+  expect((await backups.status()).encrypted).toBe(true);
 });
 
 test("a backup from the future is reported by doctor and by a restore, and hides no failure", async () => {
@@ -316,6 +318,13 @@ test.each([
     }),
     1,
   ],
+  ["a purge before the last backup", undefined, () => ({ purgedAtMs: () => 1 }), 0],
+  [
+    "a purge within the delay",
+    undefined,
+    () => ({ purgedAtMs: Date.now, extraDelayMs: hourMs }),
+    0,
+  ],
   ["a rotation", [oldKey], () => ({ masterKeys: () => keyringOf([nextKey, oldKey]) }), 1],
   ["turning encryption on", undefined, () => ({ masterKeys: () => keyringOf([oldKey]) }), 1],
   ["adding a second key", [oldKey], () => ({ masterKeys: () => keyringOf([oldKey, nextKey]) }), 0],
@@ -352,4 +361,58 @@ test("doctor warns about a missing or late backup, and says nothing without a sc
     ["ok"],
     ["warning"],
   ]);
+});
+
+const refuse = () => Promise.reject(new Error("refused"));
+
+test.each([
+  ["failed to list the backups", { list: refuse }, { isLeader: false }, 1],
+  ["failed to delete old backups", { remove: refuse }, { keep: 1 }, 2],
+  [
+    "differs from what was written",
+    {
+      async *read() {
+        yield Buffer.from(snapshotOf(newStore()).join(""));
+      },
+    },
+    {},
+    1,
+  ],
+  ["a majority contradicts", {}, { confirmState: (settle) => settle("contradicted") ?? true }, 1],
+])("the status says %j, and no good backup is lost", async (why, faults, options, verified) => {
+  const directory = memoryDirectory();
+  plant(directory, { revision: 1 });
+  const running = schedule(directory, {
+    location: { ...directoryLocation(directory), ...faults },
+    ...options,
+  });
+  await eventually(() => expect(running.backups.failures).toBeGreaterThan(0));
+  await someRounds(running);
+  expect((await running.backups.status()).lastFailure.message).toContain(why);
+  expect(filesEndingIn(directory, ".verified")).toHaveLength(verified);
+});
+
+test("the withdrawal of a contradicted backup is repeated until it succeeds", async () => {
+  const directory = memoryDirectory();
+  const real = directoryLocation(directory);
+  const [location, waiting] = [{ ...real, remove: refuse }, []];
+  const options = {
+    location,
+    intervalMs: 1,
+    confirmState(settle) {
+      options.isLeader = false;
+      return waiting.push(settle) > 0;
+    },
+  };
+  const { backups, seen } = schedule(directory, options);
+  await eventually(() => expect(backups.unconfirmed).toBe(1));
+  waiting[0]("contradicted");
+  await eventually(() => expect(seen.logged.join()).toContain("must not be restored"));
+  location.remove = real.remove;
+  await eventually(() => expect(filesEndingIn(directory, ".verified")).toEqual([]));
+
+  // A later backup by another leader clears the failure.
+  const name = backupName({ storeId: "old", revision: 11, createdAtMs: Date.now() + 1 });
+  for (const suffix of ["", ".verified"]) writeFileSync(join(directory, name + suffix), "");
+  await eventually(async () => expect((await backups.status()).lastFailure).toBeUndefined());
 });
