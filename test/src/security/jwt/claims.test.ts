@@ -30,6 +30,7 @@ test.each([
   ["groups", { groups: ["g".repeat(123)] }, "longer than 128"],
   ["groups", { "ro\nles": [] }, "It has: sub, ro+0Ales."],
   ["constructor.name", {}, "no groups"],
+  ["realm.roles", { realm: null }, "no groups"],
 ])("the claim %s of %j gives no group, and a reason", (claim, claims, note) => {
   expect(map(claims, { groups: { claim, prefix: "group:" } })).toEqual({
     groups: [],

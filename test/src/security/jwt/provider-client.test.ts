@@ -54,9 +54,15 @@ test("a node recovers from a failed discovery, and keeps the metadata of a silen
   (await until(() => state.unanswered.pop())).writeHead(502).end();
   expect(await first).toEqual({ ok: false, error: "the response has status 502" });
 
-  Object.assign(state, { isSilent: false, nowMs: 2_000 });
+  Object.assign(state, { isSilent: false, nowMs: 1_999 });
+  expect(await relay.relay("token", new URLSearchParams(), "a")).toEqual(await first);
+
+  state.nowMs = 2_000;
   const loaded = await relay.settings();
-  expect(loaded.ok).toBe(true);
+  expect(loaded).toMatchObject({ value: { requiresRelay: false } });
+  expect(await relay.relay("revocation", new URLSearchParams(), "a")).toMatchObject({
+    error: "it has no revocation endpoint",
+  });
   Object.assign(state, { isSilent: true, nowMs: 400_000 });
   expect(await relay.settings()).toEqual(loaded);
   await until(() => state.unanswered.length === 1);
@@ -116,6 +122,8 @@ test("a public client names itself in the form", async () => {
     sent: [undefined, "code=c&client_id=keyhold"],
     relayed: { ok: true, value: { status: 200, body: "{}" } },
   });
+  const body = '{"error":"invalid_grant","error_description":"the code is undefined"}';
+  expect((await exchange(() => [400, body])).relayed.value).toEqual({ status: 400, body });
 });
 
 test.each([

@@ -1,9 +1,19 @@
 import { createHmac } from "node:crypto";
 import { once } from "node:events";
+import { writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
+import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { FetchedKeys, parseKeySet, urlOrigin } from "../../../../src/security/jwt/key-set.ts";
+import {
+  FetchedKeys,
+  fileOrigin,
+  parseKeySet,
+  urlOrigin,
+} from "../../../../src/security/jwt/key-set.ts";
+import { memoryDirectory } from "../../../kit/temporary-directory.ts";
+import { until } from "../../../kit/until.ts";
+import { standIn } from "../../backup/s3-stand-in.ts";
 import { encoded, newProvider, newVerifier, provider } from "./provider.ts";
 
 const ann = { ok: true, value: { jwtPrincipal: "jwt:ann", expiresAtMs: 4_102_444_800_000 } };
@@ -45,6 +55,8 @@ test.each([
     `${symmetric}.${createHmac("sha256", provider.jwks).update(symmetric).digest("base64url")}`,
     "algorithm",
   ],
+  ["no issuer", provider.tokenOf({ iss: undefined }), '"iss"'],
+  ["a header that is no JSON", `AAAA.${claims}.AAAA`, "malformed"],
   ["nothing but dots", "..", "malformed"],
 ])("a token with %s is rejected, and the reason is logged", async (_, token, why) => {
   const told: string[] = [];
@@ -227,4 +239,44 @@ test.each([0, 1, 2])("a set of three keys is rejected if key %i is private or sy
       error: "it contains a private key: list public keys only",
     });
   }
+});
+
+test("a key that is removed from a file is withdrawn at the next poll, and a broken file is reported once", async () => {
+  vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const [path, events] = [join(memoryDirectory(), "keys"), []];
+  const keys = new FetchedKeys(
+    {
+      origin: fileOrigin(path),
+      nowMs: () => 0,
+      onFailed: () => events.push("failed"),
+      onReplaced: () => events.push("replaced"),
+    },
+    provider.jwks,
+  );
+  const [verifier, token] = [newVerifier({ keys }), provider.tokenOf()];
+  for (const text of ["{", "{", provider.jwks, "{"]) {
+    writeFileSync(path, text);
+    await keys.reload();
+  }
+  expect([await verifier.verify(token), events]).toEqual([ann, ["failed", "failed"]]);
+
+  writeFileSync(path, next.jwks);
+  vi.advanceTimersByTime(5_000);
+  await until(() => events.includes("replaced"));
+  expect(await verifier.verify(token)).toEqual(nobody);
+});
+
+test("each fetch of the keys sends the token that is in its file, if that is one line", async () => {
+  const { url } = await standIn(({ request, response }) =>
+    response.end(request.headers.authorization),
+  );
+  const keysTokenFile = join(memoryDirectory(), "token");
+  const { fetch } = urlOrigin(url, { keysTokenFile });
+  for (const token of ["first", "second"]) {
+    writeFileSync(keysTokenFile, `${token}\n`);
+    expect(await fetch()).toBe(`Bearer ${token}`);
+  }
+  writeFileSync(keysTokenFile, "two\nlines");
+  await expect(fetch()).rejects.toThrow("must contain one line");
 });

@@ -32,6 +32,8 @@ test("OpenSSL reads the names, usages and validity of an issued certificate, and
     "URI:keyhold:node/n1, DNS:localhost, IP Address:127.0.0.1, IP Address:0:0:0:0:0:0:0:1, IP Address:2001:DB8:0:0:0:7:0:1, IP Address:0:0:0:0:0:FFFF:A00:1",
   );
   expect(authority.ca).toBe(true);
+  // The basic constraints are critical, which strict verifiers demand (RFC 5280, section 4.2.1.9).
+  expect(authority.raw.toString("hex")).toContain("0603551d130101ff");
   expect(own.ca).toBe(false);
   expect(own.keyUsage).toEqual(["1.3.6.1.5.5.7.3.1", "1.3.6.1.5.5.7.3.2"]);
   expect(own.checkIssued(authority)).toBe(true);
@@ -150,11 +152,17 @@ const wrong = [
     texts: { ...n1, cert: n1.cert.replace(/\n.{20}/, "\nAAAAAAAAAAAAAAAAAAAA") },
     says: "cannot be read",
   },
+  { name: "an empty CA file", texts: { ...n1, ca: "" }, says: "found in the CA file" },
+  {
+    name: "a damaged CA",
+    texts: { ...n1, ca: lab.cert.replace(/\n.{4}/, "\nAAAA") },
+    says: "the CA cannot be read",
+  },
   { name: "no key", texts: { ...n1, key: "" }, says: "cannot be used" },
 ];
 for (const { name, texts, says } of wrong) {
   test(`${name} is rejected before use`, async () => {
-    const checked = await checkCredentials({ ...texts, ca: lab.cert }, "n1");
+    const checked = await checkCredentials({ ca: lab.cert, ...texts }, "n1");
     expect(checked.ok ? "taken" : checked.error).toContain(says);
   });
 }

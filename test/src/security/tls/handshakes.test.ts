@@ -1,6 +1,8 @@
+import { once } from "node:events";
+import { PassThrough } from "node:stream";
 import { describe, expect, test } from "vitest";
 import { HandshakeLimiter } from "../../../../src/security/tls/handshake-limiter.ts";
-import { protocolOf } from "../../../../src/security/tls/protocol-detection.ts";
+import { detectProtocol, protocolOf } from "../../../../src/security/tls/protocol-detection.ts";
 import { manualScheduler } from "../../flow/manual-scheduler.ts";
 import { clientHello } from "./lab.ts";
 
@@ -38,6 +40,7 @@ describe("handshakes", () => {
   test("wait while 32 are in progress, and then start round-robin by address", async () => {
     const { add, addMany, begun, aborted, iterate } = setUp(0);
     const finishes = addMany(40);
+    add("left while waiting", "c")();
     add("b1", "b");
     await iterate();
     expect(begun).toHaveLength(32);
@@ -82,6 +85,31 @@ describe("a connection", () => {
     for (const length of [1, 5, 6, hello.length - 1])
       expect(protocolOf(hello.subarray(0, length))).toBeUndefined();
   });
+
+  test.each([
+    ["GET / HTTP/1.1", "http"],
+    ["PO", "http"],
+    ["xGET /", "neither"],
+    ["SSH-2.0", "neither"],
+  ])("that begins with %j speaks %s", (text, kind) => {
+    expect(protocolOf(Buffer.from(text)).kind).toBe(kind);
+  });
+
+  test.each([
+    [1, false],
+    [17_000, true],
+  ])(
+    "that sends %i bytes more while its handshake is queued is closed: %s",
+    async (bytes, isClosed) => {
+      const [socket, detected] = [new PassThrough(), []];
+      detectProtocol(socket, ({ kind }) => detected.push(kind));
+      for (const chunk of [await clientHello(), Buffer.alloc(bytes)]) {
+        socket.write(chunk);
+        await once(socket, "readable");
+      }
+      expect([detected, socket.destroyed]).toEqual([["tls"], isClosed]);
+    },
+  );
 
   for (const { name, begin } of [
     { name: "a record that is too long", begin: [0x16, 3, 1, 0xff, 0xff, 1] },
