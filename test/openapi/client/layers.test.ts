@@ -56,6 +56,11 @@ test("by default, a later key updates a field of an earlier map, but adds or hid
   });
 });
 
+test("by default, a key of the same layer does not update a map's field", () => {
+  const stored = { "a/db": { port: 1, host: 1 }, "a/db/port": 2, "b/db/host": 2 };
+  expect(valuesIn(stored).db).toEqual({ port: 1, host: 2 });
+});
+
 test("a variable has one value and origin, however the layers spell its name", () => {
   const stored = { "a/POOL_SIZE": 1, "a/db/port": 1, "b/pool-size": 2, "b/DB_PORT": 2 };
   const { variables, origins } = environmentOf(namesIn(stored).values()).value;

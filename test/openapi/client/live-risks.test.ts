@@ -66,6 +66,8 @@ describe.each([false, true])("in another store, with resolve: %s", (resolve) => 
 
     await node.commit(live, [entries({ "base/host": "localhost", "base/port": 1 })]);
     expect([live.value, rejected()]).toEqual([{ host: "db1", pool: 5, port: 1 }, ["prod/"]]);
+    await node.commit(live, [[["base/port", 1]]]);
+    expect(live.value).toEqual({ host: "db1", pool: 5, port: 1 });
     await node.commit(live, [[["prod/host", "db2"]]]);
     expect([live.value, rejected()]).toEqual([{ host: "db2", port: 1 }, []]);
     expect(JSON.parse(cache.text).storeId).toBe("s2");
@@ -83,6 +85,24 @@ describe.each([false, true])("in another store, with resolve: %s", (resolve) => 
       expect([live.status.source, warnings.length]).toEqual(["cache", 1]);
       live.close();
     }
+  });
+
+  test("the cache names the new store, although no value has changed", async () => {
+    const cache = memoryCache();
+    const { restart } = await follow(new ScriptedNode(entries(layers)), { cache, resolve });
+    await restart("s2", layers);
+    expect(JSON.parse(cache.text).storeId).toBe("s2");
+  });
+
+  test("an unusable value is forgotten when its key is replaced, deleted or gone", async () => {
+    const tooDeep = JSON.parse(`${"[".repeat(1_100)}${"]".repeat(1_100)}`);
+    const node = new ScriptedNode(["a", "b", "c"].map((name) => [`prod/${name}`, tooDeep]));
+    const { live, restart, rejected } = await follow(node, { resolve });
+    expect(rejected()).toEqual(["a", "b", "c"]);
+    await node.commit(live, [entries({ "prod/a": 1, "prod/b": undefined })]);
+    expect(rejected()).toEqual(["c"]);
+    await restart("s2", { "prod/a": 2 });
+    expect([live.value, rejected()]).toEqual([{ a: 2 }, []]);
   });
 
   test("restored keys apply, and so does a deletion in the store that had them", async () => {
@@ -142,8 +162,29 @@ describe.each([
 });
 
 describe("one warning reports", () => {
-  test("a damaged cache, without its content", async () => {
-    const { warnings } = await follow(new ScriptedNode([]), { cache: memoryCache("secret") });
+  const cached = {
+    keyhold: 1,
+    prefix: ["base/", "prod/"],
+    storeId: "s1",
+    revision: 1,
+    values: [{ name: "prod/pool", value: "secret" }],
+  };
+
+  test("cached values that the schema rejects", async () => {
+    const options = {
+      cache: memoryCache(JSON.stringify(cached)),
+      schema: z.object({ pool: z.number().default(1) }),
+    };
+    const { warnings } = await follow(new ScriptedNode([]), options);
+    expect(warnings).toEqual([expect.stringContaining("cached values are rejected")]);
+  });
+
+  test.each([
+    "secret",
+    "null",
+    ...Object.keys(cached).map((field) => JSON.stringify({ ...cached, [field]: null })),
+  ])("the damaged cache %s, without its content", async (text) => {
+    const { warnings } = await follow(new ScriptedNode([]), { cache: memoryCache(text) });
     expect(warnings).toEqual([expect.stringContaining("cannot be read")]);
     expect(warnings[0]).not.toContain("secret");
   });
@@ -178,4 +219,22 @@ test("a misplaced key is no longer reported once a snapshot lacks it", async () 
   expect(rejected()).toHaveLength(1);
   await restart("s2", { "prod/db": { port: 2 } });
   expect(rejected()).toEqual([]);
+});
+
+test("a rule on the whole object does not uncover a deleted base value", async () => {
+  const node = new ScriptedNode(
+    entries({ "base/db": { host: "localhost", port: 1 }, "prod/db/host": "db1" }),
+  );
+  const schema = z.looseObject({}).refine(({ db }) => db?.port !== undefined);
+  const { live } = await follow(node, { schema });
+  await node.commit(live, [entries({ "base/db": undefined, "prod/db/host": undefined })]);
+  expect(live.value).toEqual({ db: { host: "db1", port: 1 } });
+});
+
+test("a schema's frozen output may contain itself", async () => {
+  const schema = z
+    .object({})
+    .transform((value) => Object.freeze(Object.assign(value, { self: value, inner: {} })));
+  const { live } = await follow(new ScriptedNode([]), { schema });
+  expect([live.value.self === live.value, Object.isFrozen(live.value.inner)]).toEqual([true, true]);
 });

@@ -100,6 +100,22 @@ describe("a tick whose runner loses the lock", () => {
     });
   });
 
+  test.each([
+    ["its signal's reason", (hold) => hold.signal.reason, { error: { code: "lock_lost" } }],
+    ["its own error", () => new Error("own"), { message: "own" }],
+  ])("is not recorded as failed if it throws %s", async (name, errorOf, expected) => {
+    const { locks, config } = connect();
+    const result = locks.once(name, { tick: 1, ttlMs }, async (hold) => {
+      await must(locks.break(name));
+      await hold.verify();
+      throw errorOf(hold);
+    });
+    expect(await result.catch((error) => error)).toMatchObject(expected);
+    expect((await must(config.get(`${name}/last-run`))).value).toMatchObject({
+      outcome: "started",
+    });
+  });
+
   test("is run again by one of the callers that wait with rerun", async () => {
     const client = connect();
     const first = await startJob(connect(), "rerun", { tick: 1 });

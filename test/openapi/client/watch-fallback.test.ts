@@ -98,6 +98,22 @@ test("a watch of several targets gets a snapshot, then each change once and in o
   await expect.poll(() => states.slice(-2)).toEqual(["away", "live"]);
 });
 
+test("a watch streams through the caller's own fetch, and warns that it has no WebSocket", async () => {
+  const warnings = [];
+  const environment = { fetch: (sent) => fetch(sent), warn: (text) => warnings.push(text) };
+  const { items, states } = follow(
+    (await proxyTo(api.url)).url,
+    { prefix: "own/" },
+    { environment },
+  );
+  await until(() => states.includes("live"));
+  await must(direct.config.put("own/a", 1));
+  expect(await until(() => items.find(({ kind }) => kind === "events"))).toMatchObject({
+    events: [{ key: "own/a", value: 1 }],
+  });
+  expect(warnings).toEqual([expect.stringContaining("WebSocket")]);
+});
+
 test("a watch falls back when the proxy never answers the upgrade", async () => {
   const { url } = await proxyTo(api.url, "ignored");
   const { states, watch } = follow(url, { prefix: "c/" }, { attemptTimeoutMs: 300 });
