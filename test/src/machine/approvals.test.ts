@@ -75,3 +75,17 @@ test("a rollout from before the policy is aborted when its step is over", () => 
     { record: { value: bytes("1"), comment: expect.stringContaining("aborted") } },
   ]);
 });
+
+test.each([
+  [" true\r\n", true],
+  ["truest", false],
+  ["untrue", false],
+  ["false", false],
+])("a rollout whose health key becomes %j continues: %s", (health, continues) => {
+  const machine = new MachineFixture();
+  for (const name of ["a", "health"]) machine.do(make.put(name, "true"));
+  machine.do(make.rollout("a", "2", { healthKey: "health" }));
+  for (const value of [health, "true"]) machine.do(make.put("health", value));
+  machine.tick();
+  expect(machine.tables.get("config", "a").rollout !== undefined).toBe(continues);
+});

@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { thisNode } from "../../../src/machine/caller.ts";
+import { commandSize } from "../../../src/machine/commands/table.ts";
 import {
   changeRequestKeptMs,
   changeRequestStepsMax,
@@ -9,7 +10,7 @@ import { runQuery } from "../../../src/machine/reads/run-query.ts";
 import { deletionType } from "../../../src/machine/rule-keys.ts";
 import { readMeta } from "../../../src/machine/state/meta.ts";
 import { tableNames } from "../../../src/machine/state/tables.ts";
-import { bytes, MachineFixture, make } from "./machine-fixture.ts";
+import { bytes, certified, MachineFixture, make } from "./machine-fixture.ts";
 import { countState } from "./questions.ts";
 
 const none = { kind: "none" } as const;
@@ -262,4 +263,89 @@ describe("a decided record is dropped", () => {
     for (let i = 0; i < changeRequestsDecidedMax + 2; i++) machine.do(make.put("_staged/k", "1"));
     expect([records(machine, 1).length, records(machine, 2).length]).toEqual([0, 1]);
   });
+});
+
+const changing = (change, more = {}) =>
+  proposal([], { changes: [{ ...proposal(["k"]).changes[0], ...change }], ...more });
+const rollout = { ...make.rollout("k", "").plan, healthKey: "health" };
+
+test.each([
+  ["of one JSON value", changing({}), undefined],
+  ["at the size limit", changing({ value: bytes("1".repeat(65_536)) }), undefined],
+  ["above the size limit", changing({ value: bytes("1".repeat(65_537)) }), "incomplete"],
+  ["of text", changing({ contentType: "text/plain" }), "incomplete"],
+  ["of a rule", changing({ key: "_policies/k" }), "incomplete"],
+  ["of two keys", proposal(["k", "l"]), "incomplete"],
+])("the approval of a rollout %s is checked", (_, { changes }, cause) => {
+  const machine = new MachineFixture();
+  for (const key of ["k", "l", "health"]) machine.do(json(key, "true"));
+  const { revision } = machine.do(proposal([], { changes, rollout }));
+  const { error } = machine.run(
+    decision("approved", revision, [], { changes, size: changes.length }),
+  );
+  expect(error).toEqual(cause && { kind: "reviewConflict", cause, key: null });
+});
+
+test.each([
+  ["proposing a schema for it", () => changing({ key: "_schemas/health", value: bytes("{}") })],
+  ["approving a rollout that depends on it", (revision) => decision("approved", revision, ["k"])],
+])("a key must be readable for %s", (_, commandOf) => {
+  for (const mayRead of [false, true]) {
+    const machine = new MachineFixture();
+    for (const key of ["k", "health"]) machine.do(json(key, "true"));
+    const { revision } = machine.do(changing({}, { rollout }));
+    const grants = ["k", "_staged/", ...(mayRead ? ["health"] : [])].map((prefix) => ({
+      kind: "config",
+      verbs: ["read", "write", "delete"],
+      prefix,
+    }));
+    machine.do({ kind: "rolePut", name: "ann", grants });
+    machine.do({ kind: "principalPut", name: "ann", roles: ["ann"] });
+    machine.caller = certified("ann");
+    expect(machine.run(commandOf(revision)).error?.kind).toBe(
+      mayRead ? undefined : "permissionDenied",
+    );
+  }
+});
+
+test.each([false, true])(
+  "a request counts as a precondition, and records that it deletes: %s",
+  (deletes) => {
+    const machine = new MachineFixture();
+    for (const prefix of ["k", "_staged/"])
+      machine.do(json(`_policies/${prefix}`, '{"preconditionRequired":true}'));
+    const { revision } = machine.do(changing(deletes ? { contentType: deletionType } : {}));
+    expect(records(machine, revision)).toMatchObject([{ keys: [{ key: "k", deletes }] }]);
+    machine.do(
+      decision(
+        "approved",
+        revision,
+        ["k"],
+        deletes ? { changes: [{ key: "k", value: null }] } : {},
+      ),
+    );
+    expect(textOf(machine, "k")).toBe(deletes ? "" : "2");
+  },
+);
+
+test("a proposal weighs as much as its values, and never takes a store above its quota", () => {
+  expect(commandSize(changing({ value: new Uint8Array(9_000) }))).toBeGreaterThan(9_000);
+  const results = new Set();
+  for (let quotaBytes = 100; quotaBytes < 20_000; quotaBytes += 200) {
+    const machine = new MachineFixture();
+    machine.setMeta({ quotaBytes });
+    results.add(machine.run(proposal(["k"], { comment: "c".repeat(1_000) })).ok);
+    expect(readMeta(machine.tables).usedBytes).toBeLessThanOrEqual(quotaBytes);
+  }
+  expect([...results]).toEqual([false, true]);
+});
+
+test.each([
+  [6, undefined],
+  [7, "withdrawn"],
+])("at cluster version %i, deleting one's proposal records it as %s", (version, state) => {
+  const machine = MachineFixture.at(version);
+  machine.do(json("_staged/k", "2"));
+  machine.do(make.remove("_staged/k"));
+  expect(machine.batches.at(-1).changes[0].review?.state).toBe(state);
 });

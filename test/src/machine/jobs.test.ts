@@ -1,4 +1,5 @@
 import { describe, expect, test, vi } from "vitest";
+import { hasUsableTarget } from "../../../src/machine/reads/lookups.ts";
 import { restoreState } from "../../../src/machine/restore.ts";
 import { readMeta } from "../../../src/machine/state/meta.ts";
 import { bytes, MachineFixture, make } from "./machine-fixture.ts";
@@ -592,4 +593,51 @@ describe("beside `locks.once`", () => {
     jobs.do(make.put(key, JSON.stringify({ tick: 1, attempt: 1, fence, outcome: "succeeded" })));
     expect(jobs.outcomes()).toEqual(["1.1 running"]);
   });
+});
+
+test.each([
+  [{ tick: 6 }, true],
+  [{ attempt: 2 }, true],
+  [{}, false],
+  [{ tick: 4, attempt: 2 }, false],
+  [{ tick: 6, attempt: 0 }, false],
+  [{ tick: 6, attempt: 2 ** 32 + 1 }, false],
+  [{ tick: 6, fence: 0 }, false],
+  [{ tick: 6, owner: "x".repeat(4_096) }, false],
+])(
+  "after tick 5, a run in the legacy key is adopted only if it is valid and later (%#)",
+  (fields, isAdopted) => {
+    const jobs = new Jobs();
+    jobs.complete(5, "failed");
+    jobs.do(
+      make.put(
+        key,
+        JSON.stringify({ tick: 5, attempt: 1, fence: 99, outcome: "failed", ...fields }),
+      ),
+    );
+    expect(jobs.outcomes()).toHaveLength(isAdopted ? 2 : 1);
+  },
+);
+
+test("a full store records no retry", () => {
+  const jobs = new Jobs();
+  jobs.complete(1, "failed");
+  jobs.fill();
+  expect([jobs.retry().ok, jobs.job().retry]).toEqual([false, null]);
+});
+
+test("only the finish of one's own open run counts as a holder's write", () => {
+  const jobs = new Jobs();
+  jobs.as("ann", ["acquire"]);
+  const run = jobs.begin(1);
+  const isUsable = (principal, name = "j", fence = run.fence) =>
+    hasUsableTarget(jobs.tables, make.finishJob(name, fence, "failed"), { principal, grants: [] });
+  expect([
+    isUsable("ann"),
+    isUsable("bob"),
+    isUsable("ann", "other"),
+    isUsable("ann", "j", 99),
+  ]).toEqual([true, false, false, false]);
+  jobs.finish(run);
+  expect(isUsable("ann")).toBe(false);
 });

@@ -257,3 +257,14 @@ test("a flood of changed rules displaces only the oldest records of rules", () =
   expect(actions.slice(0, 3)).toEqual(["rolePut", "principalPut", "approvalOverridden"]);
   expect(actions).toHaveLength(3 + auditRecordsMax);
 });
+
+test.each([
+  [8, key],
+  [9, `${key} until lease l3 ends`],
+])("at cluster version %i, a leased override is recorded as %j", (clusterVersion, text) => {
+  const machine = protectedStore();
+  machine.setMeta({ clusterVersion });
+  const { leaseId } = machine.do(make.lease(1_000));
+  machine.do({ ...make.put(key, "2", { lease: leaseId }), override });
+  expect(overridesOf(machine)[0].about.at(-1)).toBe(text);
+});

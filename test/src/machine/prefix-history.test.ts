@@ -433,3 +433,24 @@ describe("a sample of the changes", () => {
     expect(sample().items.map(({ key }) => key)).toEqual(["a"]);
   });
 });
+
+test("a deletion from before long history is listed while the window has it, and then limits rollbacks", () => {
+  begin(5);
+  const first = put("old/a");
+  remove("old/a");
+  expect(changes("old/", {}).items).toMatchObject([
+    { kind: "configDeleted", key: "old/a", reason: "deleted" },
+    { kind: "configPut" },
+  ]);
+  leaveWindow();
+  machine.apply({ kind: "clusterVersion", version: clusterVersionSupported });
+  expect(rollback("old/", first)).toBe("compacted");
+});
+
+test("the dropped versions of a leased key leave no gap", () => {
+  const { leaseId } = machine.do(make.lease(60_000));
+  for (const value of [1, 2]) put("leased/a", value, leaseId);
+  leaveWindow();
+  for (const i of upTo(200)) put("other", i);
+  expect(changes("leased/", {})).toMatchObject({ isComplete: true });
+});

@@ -3,6 +3,7 @@ import { expect, test, vi } from "vitest";
 import { readChanges } from "../../../src/machine/config/change-log.ts";
 import { endedVersions } from "../../../src/machine/config/history.ts";
 import { purgeableVersions } from "../../../src/machine/config/purge.ts";
+import { nameBytesMax } from "../../../src/machine/limits.ts";
 import { keptRows } from "../../../src/machine/state/keys.ts";
 import { readMeta } from "../../../src/machine/state/meta.ts";
 import { rowBytes } from "../../../src/machine/state/usage.ts";
@@ -134,4 +135,23 @@ test("a purge leaves the versions of similar keys that ended in the same revisio
   const versions = [{ isStaged: false, endRevision: machine.revision }];
   machine.do({ kind: "configPurge", key: "k", versions });
   expect(pastValues(machine).sort()).toEqual(["", "longer", "other"]);
+});
+
+test("a purge reaches the proposal of the longest key that can have one, inside the window", () => {
+  const machine = new MachineFixture();
+  const key = "k".repeat(nameBytesMax - "_staged/".length);
+  for (const value of ["secret".repeat(400), "rotated"])
+    machine.do(make.put(`_staged/${key}`, value));
+  const found = purgeableVersions(
+    machine.tables,
+    { key, values: null, after: null },
+    readMeta(machine.tables),
+  );
+  machine.do({
+    kind: "configPurge",
+    key,
+    versions: [...found].flatMap(({ read }) => read() ?? []),
+  });
+  expect(pastValues(machine).join()).not.toContain("secret");
+  expectExactCounts(machine);
 });

@@ -289,3 +289,37 @@ test.each([
   }));
   expect([transaction.changes, transaction.stored]).toEqual([expected, expected]);
 });
+
+test.each([
+  [
+    "a condition on its absence",
+    make.transaction([{ kind: "key", key: "due/a", precondition: { kind: "absent" } }], { b: "1" }),
+  ],
+  [
+    "a condition on its version",
+    make.transaction([{ kind: "version", key: "due/a", version: 0 }], { b: "1" }),
+  ],
+  ["a range that must be unchanged", make.removeRange("due/", { unchangedSince: 1 })],
+])("a key whose lease is due, behind many others, is gone for %s", (_, body) => {
+  const machine = new MachineFixture();
+  for (let i = 0; i < 400; i++) machine.do(make.lease(1_000));
+  machine.do(make.put("due/a", "1", { lease: machine.do(make.lease(1_001)).leaseId }));
+  machine.advance(2_000).do(body);
+  const keys = [...machine.tables.range("config", {})].map(([key]) => key);
+  expect(keys).toEqual(body.kind === "transaction" ? ["b", "due/a"] : []);
+});
+
+test.each([
+  [{}, "preconditionRequired"],
+  [{ unchangedSince: 3 }, undefined],
+  [{ guard: { name: "l", fence: 1 } }, undefined],
+])("under a policy that requires preconditions, a range with %j fails with %s", (more, kind) => {
+  const machine = new MachineFixture();
+  for (const body of [
+    make.acquire("l"),
+    make.put("p/a", "1"),
+    make.put("_policies/p/", '{"preconditionRequired":true}'),
+  ])
+    machine.do(body);
+  expect(machine.run(make.removeRange("p/", more)).error?.kind).toBe(kind);
+});

@@ -159,16 +159,19 @@ describe("renewals", () => {
     ]);
   });
 
-  test("in one command share its failure", () => {
+  test.each([
+    { kind: "noLeader" },
+    { kind: "applied", outcome: { ok: false, error: { kind: "unauthenticated" } } },
+  ])("in one command share its failure %j", (failure) => {
     const renewals = new Renewals({ leaseIdsMax: 10, clock });
     const ends: string[] = [];
     renewals.add({
       caller: null,
       leaseIds: [l1],
       deadlineMs: 1,
-      settle: (end) => ends.push(end.kind),
+      settle: (end) => ends.push(JSON.stringify(end)),
     });
-    renewals.take(0)[0]?.settle({ kind: "noLeader" });
-    expect(ends).toEqual(["noLeader"]);
+    renewals.take(0)[0]?.settle(failure);
+    expect(ends).toEqual([JSON.stringify(failure)]);
   });
 });

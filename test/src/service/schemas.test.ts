@@ -3,7 +3,7 @@ import type { Result } from "../../../src/base/result.ts";
 import { anyone } from "../../../src/machine/caller.ts";
 import type { CommandBody } from "../../../src/machine/command.ts";
 import type { ServiceError } from "../../../src/service/service.ts";
-import { make } from "../machine/machine-fixture.ts";
+import { certified, make } from "../machine/machine-fixture.ts";
 import { NodeCluster } from "./node-cluster.ts";
 
 let cluster: NodeCluster;
@@ -119,4 +119,40 @@ test("policies set together or concurrently count toward the same limit", async 
   expect(await run(0, policies("c", 24))).toMatchObject({ ok: true });
   expect(await run(0, policies("c", 1)), "one that is there").toMatchObject({ ok: true });
   expect(await run(0, policies("d", 1))).toMatchObject({ error: { kind: "schemaViolation" } });
+});
+
+test("a dry run on a node without a quorum gives no verdict", async () => {
+  cluster.member(2).loses = () => true;
+  await run(0, make.put("_schemas/n/", '{"type":"number"}'));
+  const checked = cluster
+    .member(2)
+    .node.check(make.put("n/1", '"text"'), { caller: anyone, timeoutMs: 50 });
+  await cluster.tick(20);
+  expect(await checked).toMatchObject({ error: { kind: "noLeader" } });
+});
+
+test("a node that has not applied a grant accepts the write that it allows", async () => {
+  cluster.member(2).away = true;
+  await run(0, { kind: "principalPut", name: "ann", roles: ["admin"] });
+  const written = cluster
+    .member(2)
+    .node.execute(make.put("a", "1"), {
+      caller: certified("ann"),
+      requestId: null,
+      timeoutMs: 60_000,
+    });
+  cluster.member(2).away = false;
+  await cluster.tick(50);
+  expect(await written).toMatchObject({ ok: true });
+});
+
+test("the 257th schema is rejected, and one of 256 can be replaced", async () => {
+  for (const part of [0, 1, 2, 3]) {
+    const schemas = Array.from({ length: 64 }, (_, i) => [`_schemas/${part}/${i}/`, "{}"]);
+    expect(await run(0, make.transaction([], Object.fromEntries(schemas)), true)).toMatchObject({
+      ok: true,
+    });
+  }
+  expect(JSON.stringify(await run(0, make.put("_schemas/new/", "{}")))).toContain("limit of 256");
+  expect(await run(0, make.put("_schemas/0/0/", "true"))).toMatchObject({ ok: true });
 });

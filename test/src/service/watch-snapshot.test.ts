@@ -324,3 +324,14 @@ describe("a paged snapshot", () => {
     expect(readPage(snapshot, found, 1)).toBe("compacted");
   });
 });
+
+test("a snapshot has a named lease that has ended since, and none for other names", () => {
+  const world = new World();
+  world.fixture.do(make.lease(1_000));
+  const targets = ["l1", "l2", "nonsense"].map((key) => ({ kind: "lease", key }));
+  const snapshot = openSnapshot(world.tables, { targets, granted: allPermissions });
+  world.fixture.do(make.revoke("l1"));
+  const found = nothing();
+  while (readPage(snapshot, found, 1) === "more");
+  expect(found.leases).toMatchObject([{ leaseId: "l1", ttlMs: 1_000 }]);
+});
