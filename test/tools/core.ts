@@ -94,7 +94,8 @@ export const coreModules: readonly Module[] = [
     tests: [
       "test/src/service/*.test.ts",
       restSuites,
-      "test/api/{auth,operations}/*.test.ts",
+      "test/api/{auth,calls,operations}/*.test.ts",
+      "test/simulation/write-order.test.ts",
       "test/api/rest/batches/*.test.ts",
       "test/api/watch/watch{,-access,-confirm,-options}.test.ts",
     ],

@@ -167,7 +167,7 @@ test("a denial names at most 50 groups, or says why there are none", async () =>
   expect(many.body["detail"]).toContain(" and 10 more.");
   const none = await sendAs(guarded.on, provider.tokenOf({ sub: "8", roles: ["web"] }), self);
   const note = 'It has no groups in the claim "groups". It has: iss, aud, sub, exp, roles.';
-  expect(none.body["detail"]).toContain(note);
+  expect(none.body["detail"]).toContain(`does not exist. ${note}`);
   expect(denials("jwt:8")).toMatchObject([{ fields: { note } }]);
 });
 

@@ -3,7 +3,7 @@ import { request as httpRequest } from "node:http";
 import { request as httpsRequest, type RequestOptions } from "node:https";
 import { connect as connectPlain } from "node:net";
 import { connect, type SecureVersion } from "node:tls";
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { createClient } from "../../../openapi/client/index.ts";
 import { createAuthority, issue } from "../../../src/security/ca/issuer.ts";
 import type { Credentials } from "../../../src/security/tls/credentials.ts";
@@ -327,6 +327,10 @@ describe("an API with authentication and client certificates", () => {
 
   test("accepts a forwarded principal only from a member", async () => {
     const forAdmin = { "keyhold-forwarded-principal": "admin" };
+    const status = guarded.on.service.status();
+    const members = [{ ...status.members[0], id: "n0" }, ...status.members];
+    const spy = vi.spyOn(guarded.on.service, "status").mockReturnValue({ ...status, members });
+    onTestFinished(() => spy.mockRestore());
     expect(await known(await client("ada"), forAdmin)).toBe("ada");
     expect(await known(await certificateOf("n1"))).toBe(401);
     expect(await known(await certificateOf("n1"), forAdmin)).toBe("admin");

@@ -2,6 +2,7 @@
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import type { OperationId } from "../../../api/contract/contract.ts";
 import { parseLeaseId, toRevision, toTicket } from "../../../src/service/service.ts";
+import { ownApi } from "../../kit/api/call-client.ts";
 import { responsesDocumented } from "../../kit/api/contract-recorder.ts";
 import type { Fault } from "../../kit/api/faulty-service.ts";
 import { type RequestOptions, send, type TestApi } from "../../kit/api/harness.ts";
@@ -258,11 +259,13 @@ export function describeFailures(api: () => TestApi): void {
   });
 
   test("an exceeded quota is logged once, with the usage and the limit", async () => {
+    // On the shared node, other tests may have caused this warning more than 30 seconds ago.
+    const own = await ownApi({ monotonicMs: () => 0 });
     for (let i = 0; i < 2; i++) {
-      api().service.failNext({ kind: "quotaExceeded", used: 99, limit: 100 });
-      expect((await send(api(), "PUT", "/v1/config/k", { body: {} })).status).toBe(507);
+      own.service.failNext({ kind: "quotaExceeded", used: 99, limit: 100 });
+      expect((await send(own, "PUT", "/v1/config/k", { body: {} })).status).toBe(507);
     }
-    const told = api().logged.filter(
+    const told = own.logged.filter(
       ({ fields }) => "code" in fields && fields.code === "quota_exceeded",
     );
     expect(told).toEqual([

@@ -1,6 +1,6 @@
 import { connect as connectPlain } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
-import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { type GuardedApi, sendAs, startGuardedApi } from "../../kit/api/guarded-api.ts";
 import { voidTokens } from "../../kit/api/invalid-tokens.ts";
 import { WatchClient } from "../../kit/api/watch-client.ts";
@@ -115,6 +115,9 @@ test("watch:open shows what the caller may read and fails if that is nothing, an
       ok: false,
       error: { code: "permission_denied" },
     });
+  expect(api.on.logged.map(({ fields }) => fields)).toContainEqual(
+    expect.objectContaining({ route: "watch:open", status: 403 }),
+  );
   client.socket.emit("watch:ack", { watchId: "x" });
   expect(await client.ask("watch:close", { watchId: "x" })).toEqual({ ok: true });
 });
@@ -288,4 +291,15 @@ test("a socket without auth.token is authenticated by its Authorization header",
     "hello",
     "unauthenticated",
   ]);
+});
+
+test("a watch whose denial cannot be confirmed is told to try another node", async () => {
+  const spy = vi
+    .spyOn(api.on.service, "visibleTargets")
+    .mockResolvedValue({ ok: false, error: { kind: "noLeader" } });
+  onTestFinished(() => spy.mockRestore());
+  const client = await connected(api.admin);
+  expect(await client.ask("watch:open", watchOf("w", { kind: "member" }))).toMatchObject({
+    error: { code: "recovering" },
+  });
 });

@@ -180,3 +180,22 @@ test("only a client that asks for rare pings gets them", async () => {
   };
   expect([await intervalOf({}), await intervalOf({ ping: "rare" })]).toEqual([10_000, 60_000]);
 });
+
+test("a confirmation that carries a renewal's result allows the next renewal", async () => {
+  const [leaseId, client] = [await grant(watched.api), await open()];
+  const results = () => client.heard.flatMap(({ message }) => message.renewals ?? []);
+  for (const count of [1, 2]) {
+    expect((await confirm(client, [leaseId])).renewals).not.toEqual([]);
+    await client.until(() => results().length === count);
+  }
+});
+
+test("the rejection of an invalid watch names it and the field", async () => {
+  const watchId = "w".repeat(64);
+  const { error } = await (await watched.client()).ask("watch:open", {
+    watchId,
+    targets: 1,
+    from: "now",
+  });
+  expect(error).toMatchObject({ watchId, detail: expect.stringContaining("targets") });
+});

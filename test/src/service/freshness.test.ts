@@ -178,3 +178,14 @@ test("closing a watch does not keep another from ending on a stale node", async 
   await cluster.tick(310);
   expect(errors).toEqual(["noLeader"]);
 });
+
+test("one confirmation that timed out does not reject the next", async () => {
+  const cluster = await startCluster();
+  const member = cluster.member(2);
+  for (const isCutOff of [true, false]) {
+    member.loses = () => isCutOff;
+    const confirmed = member.node.confirmCurrent({ timeoutMs: isCutOff ? 10 : 1_000 });
+    await cluster.tick(isCutOff ? 2 : 100);
+    expect((await confirmed).ok).toBe(!isCutOff);
+  }
+});

@@ -193,3 +193,11 @@ test("a principal that floods a node with urgent writes leaves room for the puts
     expect(writes.count).toBe(0);
   }
 });
+
+test.each([false, true])("pending writes (urgent: %s) are limited by their bytes", (isUrgent) => {
+  const writes = new PendingWrites({ pendingProposalsMax: 100, pendingBytesMax: 100 });
+  const errors = [20, 90].map(
+    (weight) => writes.tryAcquire(anyone, { weight, isUrgent }).error?.limit,
+  );
+  expect(errors).toEqual([undefined, "pendingBytesMax"]);
+});

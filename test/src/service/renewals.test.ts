@@ -175,3 +175,16 @@ describe("renewals", () => {
     expect(ends).toEqual([JSON.stringify(failure)]);
   });
 });
+
+test("a renewal that never reached a leader is not reported as unknown", () => {
+  const [renewals, ends] = [new Renewals({ leaseIdsMax: 10, clock }), []];
+  for (const deadlineMs of [5, 9])
+    renewals.add({
+      caller: null,
+      leaseIds: [l1],
+      deadlineMs,
+      settle: ({ kind }) => ends.push(kind),
+    });
+  for (const nowMs of [0, 5]) renewals.take(nowMs)[0].settle({ kind: "noLeader" });
+  expect(ends).toEqual(["noLeader", "noLeader"]);
+});

@@ -136,3 +136,26 @@ test("a snapshot fails when its permission is revoked, even if its pages were re
   );
   expect(pages).toMatchObject([{ ok: true }, { ok: false, error: { kind: "permissionDenied" } }]);
 });
+
+test("a denied write does not reach the log", async () => {
+  await run(takeAway);
+  const { node } = cluster.member(0);
+  const { appliedIndex } = node.position();
+  const { error } = await settled(node.execute(make.put("a", "1"), { ...write, caller: ada }));
+  expect([error.kind, node.position().appliedIndex]).toEqual(["permissionDenied", appliedIndex]);
+});
+
+test("a principal's watch reports its progress, and is not woken once it is closed", async () => {
+  let wakes = 0;
+  const targets = [{ kind: "config", prefix: "" }];
+  const { value: watch } = cluster
+    .member(0)
+    .node.openWatch({ caller: ada, targets, from: null, onReady: () => wakes++ });
+  await run(make.put("a", "1"));
+  watch.next({ batchesMax: 10, bytesMax: 10_000 });
+  expect(watch.revision).toBe(1);
+  watch.close();
+  wakes = 0;
+  for (const body of [make.put("a", "2"), takeAway]) await run(body);
+  expect(wakes).toBe(0);
+});

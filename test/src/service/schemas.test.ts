@@ -134,13 +134,11 @@ test("a dry run on a node without a quorum gives no verdict", async () => {
 test("a node that has not applied a grant accepts the write that it allows", async () => {
   cluster.member(2).away = true;
   await run(0, { kind: "principalPut", name: "ann", roles: ["admin"] });
-  const written = cluster
-    .member(2)
-    .node.execute(make.put("a", "1"), {
-      caller: certified("ann"),
-      requestId: null,
-      timeoutMs: 60_000,
-    });
+  const written = cluster.member(2).node.execute(make.put("a", "1"), {
+    caller: certified("ann"),
+    requestId: null,
+    timeoutMs: 60_000,
+  });
   cluster.member(2).away = false;
   await cluster.tick(50);
   expect(await written).toMatchObject({ ok: true });
@@ -155,4 +153,10 @@ test("the 257th schema is rejected, and one of 256 can be replaced", async () =>
   }
   expect(JSON.stringify(await run(0, make.put("_schemas/new/", "{}")))).toContain("limit of 256");
   expect(await run(0, make.put("_schemas/0/0/", "true"))).toMatchObject({ ok: true });
+});
+
+test("concurrent additions to a counter with a schema all succeed", async () => {
+  await run(0, make.put("_schemas/n/", '{"type":"number"}'));
+  const ends = await Promise.all(Array.from({ length: 20 }, () => run(0, make.add("n/1", 1))));
+  expect(ends.filter((end) => !end?.ok)).toEqual([]);
 });

@@ -5,6 +5,7 @@ import type { Change, ChangeBatch, WatchTarget } from "../../../src/machine/chan
 import { toRevision } from "../../../src/machine/types.ts";
 import { toNodeId } from "../../../src/raft/types.ts";
 import type { Watch } from "../../../src/service/service.ts";
+import { RecentBatches } from "../../../src/service/watches/recent-batches.ts";
 import { selectorOf } from "../../../src/service/watches/selections.ts";
 import { WatchHub } from "../../../src/service/watches/watch-hub.ts";
 
@@ -305,4 +306,43 @@ describe("watches with the same targets that resume", () => {
     });
     fc.assert(property, { numRuns: 20 });
   });
+});
+
+test.each([
+  [{ key: "a/b/c" }, [2, 3]],
+  [{ prefix: "a/b/" }, [2, 3, 4]],
+])(
+  "a watch of %j gets the rules that apply to it, from its permitted prefix on",
+  (target, expected) => {
+    const { hub, publish } = setUp();
+    const targets = [{ kind: "config", rulesUnder: "a/", ...target }];
+    publish("_schemas/", "_schemas/a/", "_policies/a/b/", "_schemas/a/b/d/", "_schemas/a/x/", "x");
+    expect(revisions(opened(hub.open({ targets, from: 1, onReady() {} })))).toEqual(expected);
+  },
+);
+
+test.each([
+  { ...limits, batchesMax: 2 },
+  { ...limits, bytesMax: 300 },
+])("a read of history that skips changes stays within %j", (within) => {
+  const { hub, publish } = setUp();
+  publish("a", "b", "a", "a", "a");
+  const watch = opened(
+    hub.open({ targets: [{ kind: "config", key: "a" }], from: 1, onReady() {} }),
+  );
+  expect(revisions(watch, within)).toEqual([1, 3]);
+});
+
+test.each([
+  { recentBatchesMax: 10, recentBytesMax: 1e9 },
+  { recentBatchesMax: 1e9, recentBytesMax: 2_560 },
+])("the batches in memory stay within %j", (options) => {
+  const recent = new RecentBatches(options);
+  for (let revision = 1; revision < 50; revision++) {
+    recent.add({ revision, changes: [deletion("a")] });
+    expect([recent.reachBackTo(revision - 1), recent.reachBackTo(revision - 11)]).toEqual([
+      true,
+      false,
+    ]);
+  }
 });

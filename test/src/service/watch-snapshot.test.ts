@@ -333,5 +333,5 @@ test("a snapshot has a named lease that has ended since, and none for other name
   world.fixture.do(make.revoke("l1"));
   const found = nothing();
   while (readPage(snapshot, found, 1) === "more");
-  expect(found.leases).toMatchObject([{ leaseId: "l1", ttlMs: 1_000 }]);
+  expect(found.leases).toMatchObject([{ leaseId: "l1", remainingMs: 1_000 }]);
 });
