@@ -1,5 +1,5 @@
 /** Whom a JWT stands for with single sign-on. test/api/ui has the flows against a real provider. */
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { createClient, type KeyholdClient, unwrap } from "../../../openapi/client/index.ts";
 import { signOnSinceVersion } from "../../../src/machine/versions.ts";
 import { JwtVerifier } from "../../../src/security/jwt/verifier.ts";
@@ -183,4 +183,13 @@ test("deleting a group's principal ends the access of a token that is still vali
   unwrap(await config.put("temporary", 1));
   unwrap(await admin.identity.deletePrincipal("group:temporary"));
   expect(codeOf(await config.put("temporary", 2))).toBe("unauthenticated");
+});
+
+test("a node without a leader does not claim that a principal is missing", async () => {
+  const spy = vi
+    .spyOn(guarded.on.service, "identify")
+    .mockResolvedValue({ ok: false, error: { kind: "noLeader" } });
+  onTestFinished(() => spy.mockRestore());
+  const { body } = await sendAs(guarded.on, provider.tokenOf({ sub: "new" }), self);
+  expect([body["code"], body["principal"]]).toEqual(["no_leader", undefined]);
 });

@@ -50,6 +50,8 @@ test("a large revision comes in fragments on request, with as many previous vers
   for (const key of keys) await put(key, "x".repeat(600_000));
   const target = { prefix: "large/", previous: true };
   const [whole, cut] = [await opened(target), await opened(target, { fragments: true })];
+  await put("small", 1);
+  const { revision } = fixture.api.service.position();
   await post("txn", { writes: keys.map((key) => ({ key, delete: true })) });
   expect(await cut.first(3)).toEqual(await whole.first(3));
   expect((await whole.first(3)).map((event) => event["previous"] === "omitted")).toEqual([
@@ -59,6 +61,12 @@ test("a large revision comes in fragments on request, with as many previous vers
   ]);
   expect(whole.client.batches("w").map((batch) => "more" in batch)).toEqual([false]);
   expect(cut.client.batches("w").map((batch) => "more" in batch)).toEqual([true, true, false]);
+
+  const late = await opened(
+    { prefix: "", previous: true },
+    { fragments: true, from: { revision } },
+  );
+  expect((await late.first(4)).map((event) => event["key"])).toEqual(["small", ...keys]);
 });
 
 test("a key says whether its lease expired, or was ended", async () => {

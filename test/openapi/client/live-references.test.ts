@@ -45,3 +45,7 @@ test.each([
   const { items } = await follow([first, second], ["s1", storeId]);
   expect(items.map(({ revision, kind }) => revision ?? kind)).toEqual(expected);
 });
+
+test("a watch that is closed before its snapshot is not opened again", async () => {
+  expect(await follow([[], []])).toEqual({ items: [], opened: [["a"]] });
+});

@@ -203,3 +203,10 @@ test.each([{}, { tick: 1, everyMs: 1 }, { everyMs: 0 }, { tick: 1.5 }, { tick: n
     await expect(call).rejects.toThrow(/^locks.once needs either everyMs/);
   },
 );
+
+test("a job that releases its own lock has lost it", async () => {
+  const result = await connect().locks.once("released", { tick: 1, ttlMs }, (hold) =>
+    hold.release(),
+  );
+  expect(result.error).toMatchObject({ code: "lock_lost", reason: "notHolder" });
+});

@@ -349,3 +349,16 @@ test("a stream that goes silent before the watch has caught up is left", async (
   clock.advance(20_000);
   await expect.poll(() => watch.lastError()).toBe("no data for 20000 ms");
 });
+
+test("a node that is busy for one WebSocket gets a second before it is asked for an event stream", async () => {
+  const requests = [];
+  const server = createServer(() => requests.push("stream")).on("upgrade", (_, socket) => {
+    requests.push("socket");
+    socket.on("error", () => undefined).end("HTTP/1.1 503 Service Unavailable\r\n\r\n");
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => server.close().closeAllConnections());
+  follow(`http://127.0.0.1:${server.address().port}`, { prefix: "" }, { attemptTimeoutMs: 60_000 });
+  await until(() => requests.includes("stream"));
+  expect(requests.slice(0, 2)).toEqual(["socket", "socket"]);
+});

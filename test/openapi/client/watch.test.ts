@@ -371,3 +371,12 @@ test("the time for which a watch accepts lagging nodes restarts once a node has 
     "events 2",
   ]);
 });
+
+test("disposing of a watch ends a read that waits", async () => {
+  const node = await startNode((session) => session.accept(41));
+  const items = watch([node], { from: "now" });
+  const taken = take(items, 1);
+  await until(() => node.opened.length === 1);
+  await items[Symbol.asyncDispose]();
+  expect(await taken).toEqual([]);
+});

@@ -36,6 +36,7 @@ function locationOf(url, files) {
  * `file` is the one that it names. A node with `isSpare` is no founder.
  */
 async function started(...plans) {
+  const failures = [];
   const nodes = plans.map(({ to, from, file, log, isSpare, ...rest }, i) => {
     const nodeId = `n${i + 1}`;
     const restoreFrom = from || file ? "/from" : "";
@@ -49,7 +50,7 @@ async function started(...plans) {
           return { location: locationOf("/from", from ?? []), name: file };
         },
         masterKeys: () => undefined,
-        onFailure: () => undefined,
+        onFailure: (url, why) => failures.push(`${url}: ${why}`),
       },
     );
     const offers = restoreFrom || rest.abandonStore ? "-restoring" : "";
@@ -71,6 +72,7 @@ async function started(...plans) {
   };
   return {
     set,
+    failures,
     founder: nodes[0].check,
     agree,
     /** The first node's wait, or undefined. */
@@ -106,6 +108,11 @@ test.each([
     reason: "backups_unavailable",
     detail: expect.stringMatching(`^n2 .*${why}.*KEYHOLD_RESTORE_FROM`),
   });
+});
+
+test("a location that cannot be listed is reported with the reason", async () => {
+  const { failures } = await started({ to: denied, from: denied });
+  expect(failures.sort()).toEqual(["/from: access denied", "/to: access denied"]);
 });
 
 test("a spare node needs no access, and only the restoring node needs the path", async () => {

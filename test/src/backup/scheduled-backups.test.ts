@@ -33,7 +33,10 @@ function schedule(directory, options = {}) {
   for (let i = 0; i < 10; i++) machine.do(make.put("a", "a private value"));
   const stopping = new AbortController();
   const seen = { opened: 0, closed: 0, checks: 0, logged: [] };
-  const log = (_, message) => seen.logged.push(message);
+  const log = (fields, message) => {
+    seen.logged.push(message);
+    seen.fields = fields;
+  };
   const backups = new ScheduledBackups({
     location: directoryLocation(directory),
     intervalMs: hourMs,
@@ -100,6 +103,7 @@ test("retention deletes only this store's old and incomplete backups", async () 
     expect(readdirSync(directory).sort()).toEqual([...kept, name, `${name}.verified`].sort()),
   );
   expect(seen).toMatchObject({ opened: 1, closed: 1, logged: ["backup verified"] });
+  expect(seen.fields).toMatchObject({ destination: directory, name, revision: 10 });
 });
 
 test.each([
@@ -415,4 +419,16 @@ test("the withdrawal of a contradicted backup is repeated until it succeeds", as
   const name = backupName({ storeId: "old", revision: 11, createdAtMs: Date.now() + 1 });
   for (const suffix of ["", ".verified"]) writeFileSync(join(directory, name + suffix), "");
   await eventually(async () => expect((await backups.status()).lastFailure).toBeUndefined());
+});
+
+test("old backups that cannot be deleted do not keep later ones from being confirmed", async () => {
+  const directory = memoryDirectory();
+  plant(directory, { revision: 1 });
+  schedule(directory, {
+    location: { ...directoryLocation(directory), remove: refuse },
+    keep: 1,
+    intervalMs: 1,
+    confirmState: (settle) => settle("confirmed") ?? true,
+  });
+  await eventually(() => expect(filesEndingIn(directory, ".confirmed").length).toBeGreaterThan(1));
 });

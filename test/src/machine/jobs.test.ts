@@ -641,3 +641,17 @@ test("only the finish of one's own open run counts as a holder's write", () => {
   jobs.finish(run);
   expect(isUsable("ann")).toBe(false);
 });
+
+test.each([
+  [5, 2, undefined],
+  [5, 1, "revisionMismatch"],
+  [4, 2, "revisionMismatch"],
+])(
+  "after tick 5 is interrupted, a claim of tick %i, attempt %i fails with %s",
+  (tick, attempt, error) => {
+    const jobs = new Jobs();
+    jobs.begin(5);
+    jobs.crash();
+    expect(jobs.once(tick, { attempt }).error).toBe(error);
+  },
+);

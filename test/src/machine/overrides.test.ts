@@ -263,6 +263,9 @@ test.each([
   [9, `${key} until lease l3 ends`],
 ])("at cluster version %i, a leased override is recorded as %j", (clusterVersion, text) => {
   const machine = protectedStore();
+  machine.caller = null;
+  machine.do({ kind: "principalPut", name: "ann", roles: ["admin"] });
+  machine.caller = as("ann");
   machine.setMeta({ clusterVersion });
   const { leaseId } = machine.do(make.lease(1_000));
   machine.do({ ...make.put(key, "2", { lease: leaseId }), override });

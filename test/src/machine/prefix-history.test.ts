@@ -454,3 +454,14 @@ test("the dropped versions of a leased key leave no gap", () => {
   for (const i of upTo(200)) put("other", i);
   expect(changes("leased/", {})).toMatchObject({ isComplete: true });
 });
+
+test.each([6, clusterVersionSupported])(
+  "at cluster version %i, a compaction keeps the changes of its own revision",
+  (version) => {
+    begin(version);
+    const [, revision] = ["a", "b", "c"].map((key) => put(key));
+    machine.do({ kind: "historyCompact", revision });
+    review(2);
+    expect(readMeta(machine.tables).oldestChanges).toMatchObject({ changes: [{ key: "b" }] });
+  },
+);

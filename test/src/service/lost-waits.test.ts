@@ -81,3 +81,15 @@ test("a snapshot replaces a node's cached entries, and wakes the watchers of its
   expect((await read()).record.version).toBe(2);
   expect(onChange).toHaveBeenCalled();
 });
+
+test("a read that waits for a revision is told that a stopping node has not reached it", async () => {
+  const cluster = new NodeCluster();
+  const read = cluster
+    .member(1)
+    .node.read(
+      { kind: "config", key: "k", revision: null },
+      { ...write, consistency: "stale", minRevision: 99 },
+    );
+  cluster.stop();
+  expect(await read).toMatchObject({ error: { kind: "revisionNotReached" } });
+});

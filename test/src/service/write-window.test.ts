@@ -92,7 +92,7 @@ function fixture() {
     results,
     add(
       name: string,
-      { bytes = 6_000, timeoutMs = 1_000, isPatient = false, caller = anyone as Caller } = {},
+      { bytes = 6_000, timeoutMs = 1_000, isPatient = undefined, caller = anyone as Caller } = {},
     ) {
       const settle = ({ kind }: { readonly kind: string }) =>
         void Object.assign(results, { [name]: kind });
@@ -136,6 +136,7 @@ test.each([
   (leaderId, kind) => {
     const { add, advance, apply, status, proposed, results } = fixture();
     status.leaderId = leaderId;
+    advance(5_000);
     add("first");
     add("heavy");
     add("light", { bytes: 200 });
