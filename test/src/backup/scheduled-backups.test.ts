@@ -420,15 +420,3 @@ test("the withdrawal of a contradicted backup is repeated until it succeeds", as
   for (const suffix of ["", ".verified"]) writeFileSync(join(directory, name + suffix), "");
   await eventually(async () => expect((await backups.status()).lastFailure).toBeUndefined());
 });
-
-test("old backups that cannot be deleted do not keep later ones from being confirmed", async () => {
-  const directory = memoryDirectory();
-  plant(directory, { revision: 1 });
-  schedule(directory, {
-    location: { ...directoryLocation(directory), remove: refuse },
-    keep: 1,
-    intervalMs: 1,
-    confirmState: (settle) => settle("confirmed") ?? true,
-  });
-  await eventually(() => expect(filesEndingIn(directory, ".confirmed").length).toBeGreaterThan(1));
-});

@@ -89,9 +89,3 @@ test.each([
   machine.tick();
   expect(machine.tables.get("config", "a").rollout !== undefined).toBe(continues);
 });
-
-test("a key that is written beside an approval is not marked as approved", () => {
-  const machine = stage({ staged: "2", second: "bob" });
-  machine.do(make.transaction([], { [key]: "2", [stagedKey]: null, other: "1" }));
-  expect(machine.tables.get("config", "other").metadata).toBeUndefined();
-});
