@@ -122,6 +122,15 @@ describe("a schedule", { timeout: 60_000 }, () => {
     });
   });
 
+  test("records its owner, cut to the characters that fit", async () => {
+    const { replicas, goTo, admin, name } = setUp("11:59:59");
+    await replicas.start(`a${"é".repeat(200)}`);
+    await goTo("12:00:01");
+    expect((await must(admin.jobs.get(name))).runs).toMatchObject([
+      { owner: `a${"é".repeat(127)}` },
+    ]);
+  });
+
   test("makes up a first tick that fell between two processes", async () => {
     const { replicas, starts, goTo } = setUp("11:59");
     await (await replicas.start("old")).stop();
@@ -132,6 +141,8 @@ describe("a schedule", { timeout: 60_000 }, () => {
 
   test.each<[string, JobFunction<unknown>, string]>([
     ["throws", () => Promise.reject(new Error("no database")), "no database"],
+    ["throws an empty string", () => Promise.reject(""), "an empty string"],
+    ["throws an error without a message", () => Promise.reject(new RangeError()), "RangeError"],
     ["throws a string", () => Promise.reject("down"), "down"],
     ["returns a failure", () => ({ ok: false, error: { code: "a", detail: "b" } }), "a: b"],
     ["returns a failed response", () => new Response("", { status: 502 }), "status 502"],
@@ -457,6 +468,37 @@ describe("a cluster that fails requests", { timeout: 60_000 }, () => {
     expect(starts).toEqual(["ada 01T12:00"]);
   });
 
+  test.each([
+    ["reads", ({ method }) => method === "GET"],
+    ["starts", ({ url }) => url.endsWith("/start")],
+  ])("only for %s delays a tick, and also its retry", async (_, fails) => {
+    const { replicas, starts, admin, name } = setUp("11:59:59");
+    await replicas.start("ada", {}, () => ({ ok: false }));
+    for (const attempt of [1, 2]) {
+      replicas.intercept = (request) => (fails(request) ? problem(404, "not_found") : undefined);
+      await replicas.pass(11_000);
+      expect([starts.length, replicas.reported()]).toEqual([attempt - 1, ["ada not_found"]]);
+      replicas.intercept = () => undefined;
+      await replicas.pass(3_000);
+      expect([starts.length, replicas.reported()]).toEqual([attempt, ["ada job_failed"]]);
+      await must(admin.jobs.retry(name));
+    }
+  });
+
+  test.each([
+    [/\d$/, { code: "unreachable" }],
+    [/start$/, { code: "outcome_unknown" }],
+    [/finish$/, { code: "job_unrecorded", cause: { code: "outcome_unknown" } }],
+  ])("by losing those to %s ends a call with %j", async (path, error) => {
+    const { replicas, name } = setUp("12:00");
+    replicas.intercept = ({ url }) => {
+      if (path.test(url)) throw new Error("connection reset");
+    };
+    const result = replicas.connect().client.jobs.run(name, { tick: 1 }, () => 1);
+    await replicas.pass(26_000);
+    expect(await result).toMatchObject({ error });
+  });
+
   test("to record a success makes the call fail, and the next call records it", async () => {
     const { replicas, name } = setUp("12:00");
     replicas.intercept = ({ url }) =>
@@ -500,6 +542,26 @@ describe("a cluster that fails requests", { timeout: 60_000 }, () => {
     afterAll(() => {
       admin.close();
       return api.on.stop();
+    });
+
+    test("to read its lock still lets a job run, and make up a tick", async () => {
+      const replicas = new Replicas(at("11:59"), { url: api.on.url, name: "blind" });
+      const token = await api.principal(
+        [{ kind: "lock", prefix: "blind", verbs: ["acquire"] }],
+        "blind",
+      );
+      await (await replicas.start("ada", { token })).stop();
+      await replicas.goTo(at("12:10"));
+      await replicas.start("bob", { token });
+      expect([replicas.starts, replicas.reported()]).toEqual([
+        ["bob 01T12:00"],
+        ["ada permission_denied", "bob permission_denied"],
+      ]);
+      const { jobs } = replicas.connect({ token }).client;
+      expect(await must(jobs.run("blind2", { tick: new Date(5) }, () => {}))).toMatchObject({
+        ran: true,
+        tick: 5,
+      });
     });
 
     test("is reported, and the job runs once the lock's permissions are granted", async () => {
@@ -595,6 +657,49 @@ describe("a one-shot call", { timeout: 60_000 }, () => {
     await must(admin.locks.break(name));
     await replicas.pass(5_000);
     expect(await second).toMatchObject({ value: { ran } });
+  });
+
+  test.each([
+    [0, 1_000, { value: { ran: true } }],
+    [60_000, 4_000, { value: { ran: true } }],
+    [0, 4_000, { error: { code: "job_blocked" } }],
+  ])(
+    "with waitMs %i, whose lock a client holds for %i ms, gets %j",
+    async (waitMs, heldMs, expected) => {
+      const { replicas, admin, name } = setUp("12:00");
+      const hold = await must(admin.locks.acquire(name, { ttlMs: 600_000 }));
+      const result = replicas.connect().client.jobs.run(name, { tick: 1, waitMs }, () => {});
+      await replicas.pass(heldMs);
+      await hold.release();
+      await replicas.pass(1_000);
+      expect(await result).toMatchObject(expected);
+    },
+  );
+
+  test.each([
+    [{ tick: -1 }, /tick/],
+    [{ tick: 1.5 }, /tick/],
+    [{ everyMs: 0 }, /everyMs/],
+    [{ everyMs: 1.5 }, /everyMs/],
+    [{ tick: 1, everyMs: 1 }, /exactly one/],
+    [{ tick: 1, timeZone: "UTC" }, /timeZone/],
+    [{ tick: 1, waitMs: -1 }, /waitMs/],
+  ])("with %j is a TypeError", async (options, message) => {
+    await expect(connect().jobs.run("bad", options, () => {})).rejects.toThrow(message);
+  });
+
+  test("warns of missed ticks, and of an earlier tick that fails again", async () => {
+    const { replicas, admin, name, goTo } = setUp("12:00");
+    const call = () =>
+      replicas.connect().client.jobs.run(name, { cron: "@hourly" }, () => Promise.reject("down"));
+    await call();
+    await must(admin.jobs.retry(name));
+    await goTo("15:00");
+    await call();
+    expect(replicas.warnings).toEqual([
+      expect.stringMatching(/T12:00.* failed: down$/),
+      expect.stringMatching(/no host ran: 2$/),
+    ]);
   });
 
   test("leaves its tick to a runner that renews its lock", async () => {
@@ -746,6 +851,8 @@ test.each([
   [{ cron: "@daily", rerun: "false" }, /rerun/],
   [{ cron: "@daily", ttlMs: 15 }, /ttlMs/],
   [{ cron: "@daily", timeLimitMs: 0 }, /timeLimitMs/],
+  [{ cron: "0 @every 1h" }, /invalid cron/],
+  [{ cron: "@daily", graceMs: -1 }, /graceMs/],
   [{ cron: "daily" }, /invalid cron expression "daily"/],
   [{}, /cron/],
   ["@daily", /options/],
