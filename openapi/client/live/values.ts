@@ -531,6 +531,9 @@ export function frozen<Value>(value: Value): Value {
   const prototype = Object.getPrototypeOf(value) ?? Object.prototype;
   if (!Array.isArray(value) && prototype !== Object.prototype) return value;
   // `Object.values` takes twice as long on an object with thousands of names.
-  for (const name of Object.keys(value)) frozen((value as Fields)[name]);
-  return Object.freeze(value);
+  const fields = Object.keys(value).map((name) => (value as Fields)[name]);
+  // After its getters, which may cache in it, and before its fields, which may lead back to it.
+  Object.freeze(value);
+  for (const field of fields) frozen(field);
+  return value;
 }

@@ -350,3 +350,33 @@ describe("layers", () => {
     expect(() => connect().config.live([])).toThrow(/^config.live needs a prefix/);
   });
 });
+
+test("a schema may return an object with a cycle, or with a getter that caches", async () => {
+  await write("cycle/", { size: 1 });
+  const schema = z.object({ size: z.number() }).transform(({ size }) => {
+    const root = {
+      children: [],
+      get double() {
+        this.cached ??= 2 * size;
+        return this.cached;
+      },
+    };
+    root.children.push({ parent: root });
+    return root;
+  });
+  const live = listening().config.live("cycle/", { schema });
+  expect((await must(live.ready())).double).toBe(2);
+  await write("cycle/", { size: 2 }, live);
+  const [child] = live.value.children;
+  expect([child.parent.double, Object.isFrozen(child)]).toEqual([4, true]);
+});
+
+test("the differences of one change are in the order of the defaults", async () => {
+  const { config } = connect();
+  const live = config.live("ranked/", { defaults: { b: 0, a: 0 } });
+  await must(live.ready());
+  const changed = new Promise((resolve) => live.onChange(resolve));
+  const writes = ["a", "b"].map((name) => ({ key: `ranked/${name}`, value: 1 }));
+  await must(config.transact({ writes }));
+  expect(await changed).toMatchObject({ differences: [{ name: "b" }, { name: "a" }] });
+});
