@@ -102,6 +102,15 @@ export const coreModules: readonly Module[] = [
     slow: ["test/src/service/{autopilot,costs,members,state-check,stop-permits}.test.ts"],
   },
   {
+    name: "src/service/config",
+    path: "src/service/config",
+    tests: [
+      "test/src/service/{change-records,clean-ups,prefix-delete}.test.ts",
+      restSuites,
+      "test/api/rest/config/*.test.ts",
+    ],
+  },
+  {
     name: "api (auth, watch)",
     path: "api",
     core: ["auth", "watch"],
