@@ -98,3 +98,11 @@ test("at the limit of the backlog, the connection that holds the most is evicted
   for (const check of checks) check();
   expect([evicted, budget.bytes]).toEqual([[60], 50]);
 });
+
+test("small messages count toward the node's backlog while others wait before them", () => {
+  const budget = new ByteBudget(1_000);
+  const backlog = new InboundBacklog({ budget, soon() {}, unfinishedBytes: () => 0 });
+  backlog.hasQueuedMessages = true;
+  backlog.received(10);
+  expect(budget.bytes).toBe(10);
+});

@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import { connect } from "node:net";
 import { describe, expect, test } from "vitest";
 import { ownApi } from "../../kit/api/call-client.ts";
@@ -164,6 +165,54 @@ describe("a slow client", () => {
     } finally {
       await small.stop();
     }
+  });
+});
+
+describe("output that the kernel has not taken", () => {
+  /** The API's clock stands still, so no heartbeat or timeout can resume a watch. */
+  async function start(watch = {}) {
+    const api = await ownApi({ monotonicMs: () => 0, watch });
+    const open = async (prefix: string) => {
+      const upgraded = once(api.api.server, "upgrade");
+      const watcher = await client(api);
+      const [, socket] = await upgraded;
+      await watcher.ask("watch:open", { watchId: "w", targets: configUnder(prefix), from: "now" });
+      await watcher.until(() => watcher.of("watch:synced").length === 1);
+      return { watcher, socket };
+    };
+    const slow = await open("slow/");
+    // A corked socket keeps its output, as if the kernel's buffer were full.
+    slow.socket.cork();
+    const first = await put("slow/1", "1", api);
+    await until(() => slow.socket.writableLength > 0);
+    return { api, open, slow, first };
+  }
+
+  test("pauses a watch, which resumes without a further change", async () => {
+    const { api, open, slow, first } = await start();
+    const unsentBytes = slow.socket.writableLength;
+    const second = await put("slow/2", "1", api);
+    // A new watch is served after those that are synced.
+    await open("other/");
+    expect(slow.socket.writableLength).toBe(unsentBytes);
+
+    slow.socket.uncork();
+    await slow.watcher.until(() => slow.watcher.batches("w").length === 2);
+    expect(slow.watcher.revisions("w")).toEqual([first, second]);
+  });
+
+  test("pauses other clients at the node's limit, and all of them resume", async () => {
+    const { api, slow } = await start({ sendingBytesMax: 1 });
+    const others = [await client(api), await client(api), await client(api)];
+    for (const other of others)
+      await other.ask("watch:open", { watchId: "w", targets: configUnder(""), from: "now" });
+    await put("other", "1", api);
+    expect(others.flatMap((other) => other.batches("w"))).toEqual([]);
+    // The first in line has nothing left to send, and must pass its turn on.
+    await others.shift().ask("watch:close", { watchId: "w" });
+
+    slow.socket.uncork();
+    for (const other of others) await other.until(() => other.batches("w").length === 1);
   });
 });
 

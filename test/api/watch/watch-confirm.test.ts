@@ -92,6 +92,10 @@ test("only one watch of a socket renews leases at a time, and gets its result ev
     client.socket.emit("watch:confirm", { watchId, leaseIds: [leaseId] });
   await client.until(() => client.of("watch:confirmed", "v").length === 1);
   expect(client.of("watch:confirmed", "v")[0]["renewals"]).toEqual([]);
+  await client.ask("watch:open", { ...request, watchId: "no-leases" });
+  client.socket.emit("watch:confirm", { watchId: "no-leases" });
+  await client.until(() => client.of("watch:confirmed", "no-leases").length === 1);
+  expect(client.of("watch:confirmed", "no-leases")[0]).not.toHaveProperty("renewals");
   commit();
   await client.until(() => client.of("watch:renewed", "w").length === 1);
 
