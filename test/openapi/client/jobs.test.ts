@@ -408,6 +408,15 @@ describe("a deploy that changes the expression", { timeout: 60_000 }, () => {
     expect([starts, replicas.reported()]).toEqual([["old 01T03:00", "new 02T04:00"], []]);
   });
 
+  test("does not make up a tick of the old expression behind a later run", async () => {
+    const { replicas, starts, goTo, admin, name } = setUp("02:59");
+    await (await replicas.start("old", { cron: "0 3 * * *" })).stop();
+    await goTo("03:01");
+    await must(admin.jobs.run(name, { tick: new Date(at("03:00:30")) }, () => {}));
+    await replicas.start("new", { cron: "0 2 * * *" });
+    expect([starts, replicas.reported()]).toEqual([[], []]);
+  });
+
   test("makes up a tick of the old expression that fell into the gap", async () => {
     const { replicas, starts, goTo } = setUp("02:59");
     await (await replicas.start("old", { cron: "0 3 * * *" })).stop();

@@ -312,3 +312,8 @@ describe("a live config", () => {
     expect(() => connect().config.live("x/", { merge: "shallow" })).toThrow(/"deep" or "replace"/);
   });
 });
+
+test("a deep merge keeps a key below a name to which a later layer gives a map", () => {
+  const stored = { "a/db": 0, "a/db/port": 1, "b/db": { host: "h" } };
+  expect(valuesIn(stored, "deep")["db"]).toEqual({ port: 1, host: "h" });
+});

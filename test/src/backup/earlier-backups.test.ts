@@ -250,3 +250,8 @@ test("nodes that wait because of a copy's backups also name the owner", async ()
   const nodes = await started({ to: [...twoStores, outlived], abandonStore: third });
   expect(nodes.wait().detail).toMatch(RegExp(`is a copy.*${first}`));
 });
+
+test("an invalid file to restore is an error, even if a peer has a backup", async () => {
+  const nodes = await started({ file: "notes.txt" }, { to: verified(first, 70) });
+  expect(nodes.agree).toThrow("not a Keyhold snapshot");
+});

@@ -350,3 +350,12 @@ test("a store that was replaced stays so when the later store's files are delete
     if (name.includes("restored")) rmSync(join(directory, name));
   expect((await node.check()).replacedBy).toBe("restored");
 });
+
+test("a replaced store does not serve again when an unrelated store takes the location over", async () => {
+  const directory = await locationOf("old", "restored");
+  const node = await started(directory, "old");
+  for (const name of readdirSync(directory)) rmSync(join(directory, name));
+  await started(directory, "unrelated");
+  await take(directory, "unrelated");
+  expect((await node.check()).replacedBy).toBe("restored");
+});

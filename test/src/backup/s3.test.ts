@@ -5,6 +5,7 @@ import { buffer, text } from "node:stream/consumers";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { findSnapshot, removeBackup, reserveFirstRevision } from "../../../src/backup/catalog.ts";
 import { LocationUnavailable } from "../../../src/backup/location.ts";
+import { credentialProvider } from "../../../src/backup/s3-credentials.ts";
 import { bucketUrlOf, s3Location } from "../../../src/backup/s3-location.ts";
 import {
   awsVariablesOf,
@@ -160,6 +161,13 @@ describe("endpoints", () => {
       "http://127.0.0.1:3",
       undefined,
     ]);
+  });
+
+  test("a web identity needs no endpoint for STS", () => {
+    const variables = { AWS_ROLE_ARN: "role", AWS_WEB_IDENTITY_TOKEN_FILE: "/absent" };
+    const settings = { region: "eu-west-1", accessKeyId: "", secretAccessKey: "", variables };
+    // Only `get` would send a request.
+    expect(() => credentialProvider(settings, 1)).not.toThrow();
   });
 
   test("a variable that is no URL is named by the CLI and by a node that uses S3", () => {

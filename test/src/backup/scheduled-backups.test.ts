@@ -420,3 +420,20 @@ test("the withdrawal of a contradicted backup is repeated until it succeeds", as
   for (const suffix of ["", ".verified"]) writeFileSync(join(directory, name + suffix), "");
   await eventually(async () => expect((await backups.status()).lastFailure).toBeUndefined());
 });
+
+test("an old backup that cannot be deleted does not keep later ones from being confirmed", async () => {
+  const directory = memoryDirectory();
+  plant(directory, { revision: 1, isConfirmed: true });
+  const { seen } = schedule(directory, {
+    location: { ...directoryLocation(directory), remove: refuse },
+    keep: 1,
+    intervalMs: 1,
+    confirmState: (settle) => settle("confirmed") ?? true,
+  });
+  // Time passes only between rounds, so the pause after a failure lasts until the next one.
+  const startMs = performance.now();
+  const clock = vi.spyOn(performance, "now").mockImplementation(() => startMs + 10 * seen.checks);
+  onTestFinished(() => clock.mockRestore());
+  await eventually(() => expect(seen.opened).toBeGreaterThan(3));
+  expect(filesEndingIn(directory, ".confirmed").length).toBeGreaterThan(2);
+});

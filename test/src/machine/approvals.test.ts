@@ -5,6 +5,8 @@
 import { expect, test } from "vitest";
 import type { CommandBody, Write } from "../../../src/machine/command.ts";
 import { deletionType } from "../../../src/machine/rule-keys.ts";
+import { readMeta } from "../../../src/machine/state/meta.ts";
+import { putGrowth } from "../../../src/machine/state/usage.ts";
 import { bytes, MachineFixture, make } from "./machine-fixture.ts";
 
 const [key, stagedKey] = ["prod/pool", "_staged/prod/pool"];
@@ -88,4 +90,14 @@ test.each([
   for (const value of [health, "true"]) machine.do(make.put("health", value));
   machine.tick();
   expect(machine.tables.get("config", "a").rollout !== undefined).toBe(continues);
+});
+
+test("a proposal needs room in the quota for its record too", () => {
+  const fits = (name: string) => {
+    const machine = new MachineFixture();
+    const put = make.put(name, "1");
+    machine.setMeta({ quotaBytes: readMeta(machine.tables).usedBytes + putGrowth(name, put) });
+    return machine.run(put).ok;
+  };
+  expect([key, stagedKey].map(fits)).toEqual([true, false]);
 });

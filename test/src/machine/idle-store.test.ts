@@ -75,3 +75,11 @@ test("after any deletes, compactions and policies, an idle store stops asking fo
   });
   fc.assert(property, { numRuns: Number(process.env.RUNS ?? sized(10, 60)), endOnFailure: true });
 });
+
+test("an idle store goes on to drop history that exceeds its space", () => {
+  const machine = new MachineFixture();
+  machine.do(make.put("k", "1"));
+  expect(hasBacklog(machine.tables)).toBe(false);
+  machine.setMeta({ quotaBytes: 1_000, usedBytes: 1_000, pastBytes: 900 });
+  expect(hasBacklog(machine.tables)).toBe(true);
+});

@@ -1,4 +1,5 @@
 import { describe, expect, test, vi } from "vitest";
+import { readLock } from "../../../src/machine/locks/locks.ts";
 import { hasUsableTarget } from "../../../src/machine/reads/lookups.ts";
 import { restoreState } from "../../../src/machine/restore.ts";
 import { readMeta } from "../../../src/machine/state/meta.ts";
@@ -655,3 +656,11 @@ test.each([
     expect(jobs.once(tick, { attempt }).error).toBe(error);
   },
 );
+
+test("a run that asks for no lock-delay holds its lock without one", () => {
+  const machine = new MachineFixture();
+  machine.do(make.startJob("j", 1, { lockDelayMs: 0 }));
+  expect(readLock(machine.tables, "j").holders.map((hold) => hold.lockDelayMs)).toEqual([
+    undefined,
+  ]);
+});

@@ -1,5 +1,5 @@
 import { describe, expect, test, vi } from "vitest";
-import { nextDeadline } from "../../../src/machine/reads/lookups.ts";
+import { hasUsableTarget, nextDeadline } from "../../../src/machine/reads/lookups.ts";
 import { certified, leaseId, MachineFixture, make } from "./machine-fixture.ts";
 import { answer } from "./questions.ts";
 
@@ -312,3 +312,13 @@ test.each([
     expect(machine.tables.get("meta", "state").dueFrom).toBe(dueFrom);
   },
 );
+
+test("only a command for one's own live lease counts as a holder's write", () => {
+  const own = new MachineFixture();
+  const { leaseId } = own.do(make.lease(10_000));
+  for (const [key, lease] of [...own.tables.range("leases", {})])
+    own.tables.put("leases", key, { ...lease, principal: "ann" });
+  const isUsable = (principal: string, id = leaseId) =>
+    hasUsableTarget(own.tables, make.renew(id), { principal, grants: [] });
+  expect([isUsable("ann"), isUsable("bob"), isUsable("ann", "l999")]).toEqual([true, false, false]);
+});

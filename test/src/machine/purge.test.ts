@@ -155,3 +155,11 @@ test("a purge reaches the proposal of the longest key that can have one, inside 
   expect(pastValues(machine).join()).not.toContain("secret");
   expectExactCounts(machine);
 });
+
+test("a purge of a large recent version leaves the count of kept bytes alone", () => {
+  const machine = machineAt(clusterVersionSupported);
+  for (const value of ["x".repeat(20_000), "1"]) machine.do(make.put("k", value));
+  const versions = [{ isStaged: false, endRevision: machine.revision }];
+  expect(machine.do({ kind: "configPurge", key: "k", versions })).toEqual({ purged: 1 });
+  expectExactCounts(machine);
+});

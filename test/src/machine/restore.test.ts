@@ -5,6 +5,7 @@ import { restoreState } from "../../../src/machine/restore.ts";
 import { readMeta } from "../../../src/machine/state/meta.ts";
 import { toRevision } from "../../../src/machine/types.ts";
 import { clusterVersionSupported } from "../../../src/machine/versions.ts";
+import { clusterInfoOf } from "../../../src/service/cluster/instances.ts";
 import { MachineFixture, make } from "./machine-fixture.ts";
 import { countState } from "./questions.ts";
 
@@ -162,4 +163,10 @@ test.each([false, true])("no waiting set survives, with delaysLocks %s", (delays
   for (const table of ["leases", "holdings", "waiters"]) expect(rows(machine, table)).toEqual([]);
   machine.advance(60_000).tick();
   for (const table of ["locks", "deadlines"]) expect(rows(machine, table)).toEqual([]);
+});
+
+test("a restored store names its own founders to a node that joins", () => {
+  const machine = new MachineFixture();
+  restore(machine);
+  expect(clusterInfoOf(machine.tables)).toMatchObject({ membership, first: { m1: "i1" } });
 });

@@ -90,3 +90,11 @@ test("before the cluster version that brought schemas their keys are like others
   expect(readMeta(machine.tables).schemasRevision).toBeUndefined();
   expect(machine.run(make.put("a/1", "x")).ok).toBe(true);
 });
+
+test("a schema is not set if the changes since its check have been compacted", () => {
+  const at = machine.revision;
+  machine.do(make.put("b/1", "x"));
+  for (let i = 0; i < 40; i++) machine.do(make.put("other", "x"));
+  machine.do({ kind: "historyCompact", revision: machine.revision });
+  expect(run(make.put("_schemas/b/", "{}"), { at })).toEqual(outdated);
+});

@@ -155,3 +155,26 @@ test("no change lowers the number of further failures that a cluster of up to se
   }
   expect([...kinds].sort()).toEqual(["promote", "remove", "replace"]);
 });
+
+test("one response of a voter restarts the count of its silence", () => {
+  const silent = ["b"];
+  const { autopilot, started } = upgrading({ outdated: [], silent, clusterSize: () => 3 });
+  autopilot.check(19, 0);
+  silent.pop();
+  autopilot.check(1, 0);
+  silent.push("b");
+  autopilot.check(19, 0);
+  expect(started).toEqual([]);
+  autopilot.check(1, 0);
+  expect(started).toEqual([{ kind: "remove", id: "b" }]);
+});
+
+test("an outdated member that responds again no longer counts as replaced", () => {
+  const silent = ["d", "e"];
+  const { autopilot, register } = upgrading({ outdated: ["d", "e"], silent });
+  register(learner);
+  silent.shift();
+  autopilot.check(1, 0);
+  silent.push("d");
+  expect(register("e.i0123abcd")).toMatch(/^d runs an earlier release/);
+});

@@ -189,3 +189,17 @@ test("one confirmation that timed out does not reject the next", async () => {
     expect((await confirmed).ok).toBe(!isCutOff);
   }
 });
+
+test("a node that was current just before a pause gets time for a probe", () => {
+  let [nowMs, isEnded] = [0, false];
+  const freshness = new Freshness({
+    driver: { readIndex() {} },
+    clock: { monotonicMs: () => nowMs },
+    timing: { tickMs: 100, electionTicks: 10 },
+  });
+  freshness.guard({}, () => {
+    isEnded = true;
+  });
+  for (nowMs of [5_000, 5_100, 9_100]) freshness.tick(false);
+  expect([freshness.currentForMs(), isEnded]).toEqual([-1_100, false]);
+});

@@ -1,8 +1,9 @@
 import { setImmediate } from "node:timers/promises";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { thisNode } from "../../../src/service/service.ts";
 import { Predecessors } from "../../../src/service/writes/predecessors.ts";
-import { MachineFixture } from "../machine/machine-fixture.ts";
+import { MachineFixture, make } from "../machine/machine-fixture.ts";
+import { NodeCluster } from "./node-cluster.ts";
 
 function start() {
   const predecessors = new Predecessors(new MachineFixture().tables);
@@ -73,4 +74,17 @@ test("a write still follows its predecessor after another successor has timed ou
   predecessors.expire(10);
   predecessors.proposed("a");
   expect(await Promise.all(ends)).toEqual([false, "goes"]);
+});
+
+test("a write whose predecessor never arrives fails within its timeout", async () => {
+  const cluster = new NodeCluster();
+  onTestFinished(() => cluster.stop());
+  await cluster.tick(30);
+  const options = { caller: thisNode, requestId: "b", follows: ["a"], timeoutMs: 100 };
+  const written = cluster.member(0).node.execute(make.put("k", "1"), options);
+  await setImmediate();
+  await cluster.tick(10);
+  expect(await Promise.race([written, setImmediate("waits")])).toMatchObject({
+    error: { limit: "followsMs" },
+  });
 });

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { ReadQueue, type ReadyRead } from "../../../src/service/reads/read-queue.ts";
+import { Reader } from "../../../src/service/reads/reader.ts";
 import { manualScheduler } from "../flow/manual-scheduler.ts";
 
 /** Lists take a whole slice, and lookups no time. */
@@ -60,4 +61,20 @@ test("no read runs after the node has stopped", async () => {
   add("c");
   await iterate();
   expect(outcomes).toEqual(["a", "b shuttingDown", "c shuttingDown"]);
+});
+
+test("a reader's tick ends a queued read at its deadline, even if the read never gets its turn", async () => {
+  const { clock, scheduler, world } = manualScheduler();
+  const state = {
+    run: () => {
+      world.nowMs += 10;
+    },
+  };
+  const store = { driver: { readIndex: ({ settle }) => settle({ kind: "ready" }) } };
+  const reader = new Reader({ store, state, clock, scheduler, pendingReadsMax: 10 });
+  const options = { consistency: "linearizable", minRevision: null, timeoutMs: 100 };
+  const [, queued] = [1, 2].map(() => reader.read({ kind: "leaseList" }, options));
+  world.nowMs = 1_000;
+  reader.expire(world.nowMs);
+  expect(await Promise.race([queued, "waits"])).toMatchObject({ error: { kind: "overloaded" } });
 });

@@ -1,8 +1,11 @@
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { ok } from "../../../src/base/result.ts";
+import { thisNode } from "../../../src/machine/caller.ts";
 import type { LeaseId } from "../../../src/machine/types.ts";
 import type { CommandResult } from "../../../src/service/types.ts";
 import { Renewals } from "../../../src/service/writes/renewals.ts";
+import { make } from "../machine/machine-fixture.ts";
+import { NodeCluster } from "./node-cluster.ts";
 
 const l1 = "l1" as LeaseId;
 const l2 = "l2" as LeaseId;
@@ -187,4 +190,22 @@ test("a renewal that never reached a leader is not reported as unknown", () => {
     });
   for (const nowMs of [0, 5]) renewals.take(nowMs)[0].settle({ kind: "noLeader" });
   expect(ends).toEqual(["noLeader", "noLeader"]);
+});
+
+test("a renewal outlasts an overload of the leader that fails a put", async () => {
+  const cluster = new NodeCluster();
+  onTestFinished(() => cluster.stop());
+  const { node } = cluster.member(0);
+  const { options } = node.inside.raft;
+  options.applyLagEntriesMax = -1;
+  const results = [make.put("k", "1"), make.renew("l1")].map((body) =>
+    node.execute(body, { caller: thisNode, requestId: null, timeoutMs: 5_000 }),
+  );
+  await cluster.tick(10);
+  options.applyLagEntriesMax = 1_000;
+  await cluster.tick(10);
+  expect(await Promise.all(results)).toMatchObject([
+    { error: { kind: "overloaded" } },
+    { ok: true },
+  ]);
 });

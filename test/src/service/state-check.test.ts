@@ -349,6 +349,29 @@ test.each([
   },
 );
 
+test("a state from a snapshot is not judged by the hashes of the state before it", () => {
+  const tables = { get: () => ({ clusterVersion: 7, appliedIndex: 5 }), range: () => [] };
+  const membership = { voters: ["n1"], votersOutgoing: [], learners: ["n2"], learnersNext: [] };
+  const outcomes: string[] = [];
+  const replica = {
+    tables,
+    checkpoint: () => tables,
+    clock: { monotonicMs: () => 0 },
+    status: () => ({ id: "n2", membership }),
+    propose() {},
+    diverge: () => outcomes.push("diverged"),
+  };
+  const check = new StateCheck(replica, 100);
+  check.confirm((verdict) => outcomes.push(verdict));
+  check.applied({ kind: "stateCheck", member: "n1", previous: null, slice: firstSlice });
+  check.stateReplaced();
+
+  const hashed = { index: 5, hash: "another" };
+  check.applied({ kind: "stateReport", member: "n1", hashed });
+  check.applied({ kind: "stateCheck", member: "n1", previous: hashed, slice: null });
+  expect([outcomes, check.mismatch]).toEqual([["unknown"], null]);
+});
+
 test("a request for confirmation starts a pass at once, and a pass that began earlier does not answer it", async () => {
   using test = await started({ stateCheckIntervalMs: 3_600_000 });
   const [leader] = test.nodes;

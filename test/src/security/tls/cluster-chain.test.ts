@@ -8,8 +8,9 @@ import { text } from "node:stream/consumers";
 import * as x509 from "@peculiar/x509";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { UnauthenticatedConnections } from "../../../../src/flow/net/unauthenticated-connections.ts";
-import { type Issued, issue } from "../../../../src/security/ca/issuer.ts";
+import { createAuthority, type Issued, issue } from "../../../../src/security/ca/issuer.ts";
 import { callerNodeOf } from "../../../../src/security/tls/certificate-names.ts";
+import { checkCredentials } from "../../../../src/security/tls/credentials.ts";
 import { requireCertificates } from "../../../../src/transport/tls-listener.ts";
 import { startGuardedApi } from "../../../kit/api/guarded-api.ts";
 import { certificateOf, credentialsFrom, expired, lab, replaceable, valid } from "./lab.ts";
@@ -221,4 +222,18 @@ test("open connections follow the replacement of a cluster CA that clients still
   expect(await callers()).toEqual(["admin", "admin"]);
   peers.replace({ ca: company.cert });
   expect(await callers()).toEqual([401, "admin"]);
+});
+
+test("a renewed CA that is not valid yet does not hide the current one", async () => {
+  const validity = { fromMs: valid.untilMs - 60_000, untilMs: valid.untilMs + 60_000 };
+  const renewed = await authority("cluster", undefined, { keys: root.keys, validity });
+  const own = await certificateOf("n1", { authority: root });
+  const { value } = await checkCredentials({ ...own, ca: pem([root, renewed]) }, "n1");
+  expect(value.startsAtMs).toBeLessThanOrEqual(valid.fromMs);
+});
+
+test("a generated CA has a critical constraint that forbids intermediate CAs", async () => {
+  const { cert } = await createAuthority("new", valid);
+  const constraints = new x509.X509Certificate(cert).getExtension(x509.BasicConstraintsExtension);
+  expect(constraints).toMatchObject({ ca: true, pathLength: 0, critical: true });
 });
