@@ -1,7 +1,9 @@
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { SocketWriter } from "../../../api/watch/socket-writer.ts";
 import { send, startApi, type TestApi } from "../../kit/api/harness.ts";
 import { atEachPosition } from "../../kit/api/positions.ts";
 import { WatchClient } from "../../kit/api/watch-client.ts";
+import { until } from "../../kit/until.ts";
 import { configUnder, useWatchApi } from "./watch-fixture.ts";
 
 const watched = useWatchApi();
@@ -202,4 +204,26 @@ test("the rejection of an invalid watch names it and the field", async () => {
     from: "now",
   });
   expect(error).toMatchObject({ watchId, detail: expect.stringContaining("targets") });
+});
+
+test("the greeting offers calls", async () => {
+  expect((await watched.client()).of("hello")).toMatchObject([
+    { calls: { connectionId: expect.any(String) } },
+  ]);
+});
+
+test("an unexpected error while a session sends is logged, and closes the connection", async () => {
+  const api = await startApi();
+  onTestFinished(() => api.stop());
+  const client = await watched.client(api);
+  const fault = vi
+    .spyOn(SocketWriter.prototype, "gathersMore", "get")
+    .mockImplementationOnce(() => {
+      throw new Error("a bug");
+    });
+  onTestFinished(() => fault.mockRestore());
+  client.socket.emit("watch:open", { watchId: "w", targets: configUnder("a/"), from: "now" });
+  await until(() => fault.mock.calls.length > 0);
+  expect(api.logged.map(({ message }) => message)).toContain("watch message failed");
+  await until(() => client.socket.disconnected);
 });

@@ -870,3 +870,84 @@ test.each([
   expect(() => jobs.schedule("bad", options as never, () => {})).toThrow(message);
   await expect(jobs.run("bad", options as never, () => {})).rejects.toThrow(message);
 });
+
+const notFound = () =>
+  Response.json(
+    {
+      type: "urn:keyhold:problem:not_found",
+      title: "",
+      status: 404,
+      code: "not_found",
+      detail: "",
+    },
+    { status: 404, headers: { "content-type": "application/problem+json" } },
+  );
+const failStarts = ({ url }) => (url.endsWith("/start") ? notFound() : undefined);
+
+/** Makes the replicas read the job's present record from now on. */
+async function freezeRecord({ replicas, name }) {
+  const path = `/v1/jobs/${name}`;
+  const record = await (await fetch(new URL(path, connect.endpoints()[0]))).json();
+  replicas.intercept = ({ method, url }) =>
+    method === "GET" && url.includes(path) ? Response.json(record) : undefined;
+}
+
+test("a run that fails between a caller's read and its start is reported as failed", async () => {
+  const { replicas, name } = setUp("12:00");
+  await connect({ environment: { owner: () => undefined } }).jobs.run(
+    name,
+    { tick: 1 },
+    async () => {
+      await freezeRecord({ replicas, name });
+      throw new Error("no database");
+    },
+  );
+  const { error } = await replicas.connect().client.jobs.run(name, { tick: 1 }, () => {});
+  expect(error?.code).toBe("job_failed");
+  expect(error.detail).toContain("failed, and runs again");
+});
+
+test("a job does not start after a failed read of its record", async () => {
+  const { replicas, name } = setUp("12:00");
+  replicas.intercept = ({ method }) => (method === "GET" ? notFound() : undefined);
+  expect(await replicas.connect().client.jobs.run(name, { tick: 1 }, () => {})).toMatchObject({
+    error: { code: "not_found" },
+  });
+});
+
+test("a missed tick of a replaced expression survives failed starts and a restart", async () => {
+  const { replicas, starts, goTo } = setUp("02:59");
+  await (await replicas.start("old", { cron: "0 3 * * *" })).stop();
+  await goTo("03:01");
+  replicas.intercept = failStarts;
+  await (await replicas.start("ada", { cron: "0 2 * * *" })).stop();
+  replicas.intercept = () => undefined;
+  await replicas.start("bob", { cron: "0 2 * * *" });
+  expect(starts).toEqual(["bob 01T03:00"]);
+});
+
+test("a schedule tries a tick again after its start has failed", async () => {
+  const { replicas, starts } = setUp("11:59:59");
+  replicas.intercept = failStarts;
+  await replicas.start("ada");
+  await replicas.pass(2_000);
+  replicas.intercept = () => undefined;
+  await replicas.pass(10_000);
+  expect(starts).toEqual(["ada 01T12:00"]);
+});
+
+test("a tick does not overtake a run that is handed over just after the read", async () => {
+  const { replicas, name, starts, goTo } = setUp("11:59:59");
+  const stop = new AbortController();
+  await replicas.start("ada", { signal: stop.signal }, untilAborted);
+  await goTo("12:00:01");
+  await freezeRecord({ replicas, name });
+  stop.abort();
+  await replicas.pass(100);
+  await goTo("12:59:59");
+  await replicas.start("bob");
+  await goTo("13:00:01");
+  replicas.intercept = () => undefined;
+  await replicas.pass(10_000);
+  expect(starts).toEqual(["ada 01T12:00", "bob 01T12:00 #2", "bob 01T13:00"]);
+});

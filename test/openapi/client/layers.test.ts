@@ -317,3 +317,14 @@ test("a deep merge keeps a key below a name to which a later layer gives a map",
   const stored = { "a/db": 0, "a/db/port": 1, "b/db": { host: "h" } };
   expect(valuesIn(stored, "deep")["db"]).toEqual({ port: 1, host: "h" });
 });
+
+test("a deep merge lists no origins inside a map that one key supplies", () => {
+  const names = namesIn({ "a/db": { host: 1 }, "b/db/pool": { size: 2 } }, "deep");
+  expect([...originsOf(names.values()).keys()].sort()).toEqual(["db", "db/host", "db/pool"]);
+});
+
+test("every key that a strict schema does not know is rejected by name", () => {
+  const live = new LiveValues({ prefixes, schema: z.strictObject({ db: z.string() }), json: JSON });
+  live.take(Object.entries({ "a/p": 1, "a/q": 1 }), true);
+  expect(live.accept().rejected.map(({ name }) => name)).toEqual(["p", "q", "db"]);
+});

@@ -12,7 +12,7 @@ import {
   readCatalog,
 } from "../../../src/backup/catalog.ts";
 import { LocationUnavailable } from "../../../src/backup/location.ts";
-import { ownershipOf } from "../../../src/backup/ownership.ts";
+import { backupsLeftOut, ownershipOf } from "../../../src/backup/ownership.ts";
 import { noVerdict, ReplacementCheck } from "../../../src/backup/replacement-check.ts";
 import { foundingBlocker } from "../../../src/backup/restore-check.ts";
 import { takeOver, takeOverAsFounder, takeoverBlocker } from "../../../src/backup/takeover.ts";
@@ -393,4 +393,26 @@ test("the setting can stay set after the files of its store are deleted", async 
   await events.restore(world, old);
   await events.cleanUp(world, old);
   expect(world.seen).toContain("cleaned up");
+});
+
+const ownershipIn = (names) => ownershipOf(parseCatalog(names.map((name) => ({ name }))));
+
+test("an owner without any backup has none that a new cluster would leave out", () => {
+  const ownership = ownershipIn(["keyhold-store-a", "keyhold-store-a-owns-1-not-b"]);
+  expect(ownership.candidates).toMatchObject([{ storeId: "a" }]);
+  expect(backupsLeftOut(ownership, { storeId: "b", revision: 1 })).toEqual([]);
+});
+
+test("a store without addresses stays a candidate only if its backup is later than its successor's", () => {
+  const candidatesAt = (createdAtMs) => {
+    const backups = [
+      { storeId: "a", revision: 1, createdAtMs },
+      { storeId: "b", revision: 9, createdAtMs: 5 },
+    ].map(backupName);
+    const files = backups.flatMap((name) => [name, `${name}.verified`]);
+    return ownershipIn(["keyhold-store-a", "keyhold-store-b-from-a-r9", ...files]).candidates.map(
+      ({ storeId }) => storeId,
+    );
+  };
+  expect([4, 5, 6].map(candidatesAt)).toEqual([["b"], ["b"], ["a", "b"]]);
 });

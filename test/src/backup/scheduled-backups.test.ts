@@ -437,3 +437,17 @@ test("an old backup that cannot be deleted does not keep later ones from being c
   await eventually(() => expect(seen.opened).toBeGreaterThan(3));
   expect(filesEndingIn(directory, ".confirmed").length).toBeGreaterThan(2);
 });
+
+test("the delay of an extra backup begins with the purge, however long the leader was idle", async () => {
+  let [nowMs, purgedAtMs] = [0, 0];
+  const clock = vi.spyOn(performance, "now").mockImplementation(() => nowMs);
+  onTestFinished(() => clock.mockRestore());
+  const leader = schedule(memoryDirectory(), { purgedAtMs: () => purgedAtMs, extraDelayMs: 1_000 });
+  await eventually(() => expect(leader.backups.lastSuccessAtMs).toBeDefined());
+  await someRounds(leader);
+  [nowMs, purgedAtMs] = [5_000, Date.now()];
+  await someRounds(leader);
+  expect(leader.seen.opened).toBe(1);
+  nowMs += 1_000;
+  await eventually(() => expect(leader.seen.opened).toBe(2));
+});

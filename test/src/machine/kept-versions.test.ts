@@ -237,3 +237,33 @@ test.each([
     expect(historyOf("_staged/a/k")).toEqual(kept);
   },
 );
+
+/** Lowers the quota until history is one byte too large. */
+function runShortOfSpace(): void {
+  const { usedBytes, pastBytes } = readMeta(machine.tables);
+  machine.setMeta({ quotaBytes: usedBytes + pastBytes - 2 });
+  machine.tick();
+}
+
+test("before kept bytes are counted, a lack of space drops kept versions and spares the window", () => {
+  setPolicy("a/", { keptVersionsMax: 3 });
+  write("a/k", "1", "2");
+  passAll();
+  write("b", "1", "2");
+  expect(historyOf("a/k")).toContain("1");
+  runShortOfSpace();
+  expect([historyOf("a/k"), historyOf("b")]).toEqual([["2"], ["2", "1"]]);
+});
+
+test("versions that were kept before an upgrade count when the largest folder must give up space", () => {
+  machine = MachineFixture.at(6);
+  const large = (count) => Array.from({ length: count }, (_, i) => String(i).repeat(50_000));
+  write("old/k", ...large(8));
+  passAll();
+  machine.apply({ kind: "clusterVersion", version: 7 });
+  review();
+  write("new/k", ...large(4));
+  passAll();
+  runShortOfSpace();
+  expect([historyOf("old/k").length, historyOf("new/k").length]).toEqual([7, 4]);
+});

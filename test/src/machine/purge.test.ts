@@ -163,3 +163,42 @@ test("a purge of a large recent version leaves the count of kept bytes alone", (
   expect(machine.do({ kind: "configPurge", key: "k", versions })).toEqual({ purged: 1 });
   expectExactCounts(machine);
 });
+
+test("a purge plan resumes after each of its positions, and repeats nothing", () => {
+  const machine = machineAt(clusterVersionSupported);
+  // The revisions of a restored store are as long as the names of chunks, and sort among them.
+  const revision = toRevision(2e15);
+  machine.setMeta({ revision, compactRevision: revision });
+  for (const size of [2_000, 1, 2_000, 1, 1, 1, 1, 1, 1, 1])
+    machine.do(make.put("k", "x".repeat(size)));
+  const positionsAfter = (after) =>
+    [
+      ...purgeableVersions(
+        machine.tables,
+        { key: "k", values: null, after },
+        readMeta(machine.tables),
+      ),
+    ].map(({ cursor }) => cursor);
+  const all = positionsAfter(null);
+  expect(new Set(all.map((position) => position.split(" ")[0]))).toEqual(new Set(["chunks", "0"]));
+  expect(all.map(positionsAfter)).toEqual(all.map((_, index) => all.slice(index + 1)));
+});
+
+test("a requested compaction erases packed versions from the disk", () => {
+  const machine = machineAt(clusterVersionSupported);
+  for (let i = 0; i < 18; i++) machine.do(make.put("k", i === 0 ? "secret" : "1"));
+  expect(pastValues(machine)).toContain("secret");
+  machine.do({ kind: "historyCompact", revision: machine.revision });
+  for (let i = 0; i < 20; i++) machine.tick();
+  expect(pastValues(machine)).not.toContain("secret");
+});
+
+test("versions beyond the default number do not pile up under constant writes", () => {
+  const machine = machineAt(clusterVersionSupported);
+  for (let i = 0; i < 120; i++) {
+    const writes = Array.from({ length: 8 }, (_, key) => [`${i % 4}/${key}`, "x".repeat(2_000)]);
+    machine.do(make.transaction([], Object.fromEntries(writes)));
+  }
+  // Each of the 32 keys has had 30 versions, and keeps 5.
+  expect(storedVersions(machine.tables).length).toBeLessThan(32 * 10);
+});

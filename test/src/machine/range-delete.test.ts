@@ -323,3 +323,9 @@ test.each([
     machine.do(body);
   expect(machine.run(make.removeRange("p/", more)).error?.kind).toBe(kind);
 });
+
+test("a prefix that fits one delete is not split, however small the parts are", () => {
+  fill("a/", 100, "value");
+  const query = { kind: "deletePartEnd", prefix: "a/", bytesMax: 1 } as const;
+  expect(answer(machine.tables, query)).toEqual({ ok: true, value: null });
+});
