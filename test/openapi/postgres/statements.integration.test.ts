@@ -311,7 +311,7 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("a fenced transaction", () => {
     expect(await payments()).toEqual([]);
   });
 
-  test("does not vouch for SQL that it could not read", async () => {
+  test("does not promise a rollback after SQL that it could not read", async () => {
     const { address, pool } = await setUp();
     for (const [each, send, detail] of [
       [pool, (tx, text) => tx.query(text), "Nothing was committed: "],
