@@ -141,8 +141,7 @@ async function settleTick<Value>(
       if (failure !== undefined) return err(failure);
       if (run?.outcome !== "running") return ok({ ran: false, tick, run });
       const recheckMs = await renewal?.check(run.fence);
-      if (recheckMs !== undefined)
-        untilMs = Math.min(waitedMs() + recheckMs, waitedMs() < waitMs ? waitMs : Infinity);
+      if (recheckMs !== undefined) untilMs = Math.max(waitMs, waitedMs() + recheckMs);
       else if (waitedMs() >= waitMs) return ok({ ran: false, tick, run });
     } else {
       if (running === undefined) untilMs = Math.max(waitMs, briefHoldMs);

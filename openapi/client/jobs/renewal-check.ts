@@ -1,6 +1,14 @@
 import type { Transport } from "../connection/transport.ts";
 import { verifyFence } from "../locks/lock-request.ts";
 
+type SeenLease = {
+  readonly fence: number;
+  readonly ceilingMs: number;
+  /** The highest `remainingMs` so far. A renewal gives the lease at least this much time. */
+  readonly highestMs: number;
+  readonly isRenewed: boolean;
+};
+
 /**
  * Finds out whether another host renews a job's lock. A run that outlasts the TTL need not be alive:
  * its own TTL may be longer, and a lease does not run down during an outage.
@@ -15,7 +23,8 @@ export class RenewalCheck {
   readonly #name: string;
   readonly #halt: AbortSignal;
   #writeSentMs = 0;
-  #lease: { fence: number; ceilingMs: number; isRenewed: boolean } | undefined;
+  #checkSentMs = 0;
+  #lease: SeenLease | undefined;
 
   constructor(transport: Transport, name: string, halt: AbortSignal) {
     this.#transport = transport;
@@ -28,9 +37,13 @@ export class RenewalCheck {
     this.#writeSentMs = this.#nowMs();
   }
 
-  /** The ceiling falls only after a write, and must fall for a renewal to exceed it. */
+  /**
+   * Whether a lease that was renewed right after the last check could be back under the ceiling by
+   * now. Checks at this interval can then miss a renewal, until a write has lowered the ceiling.
+   */
   needsWrite(): boolean {
-    return this.#lease?.isRenewed === false;
+    if (this.#lease === undefined || this.#lease.isRenewed) return false;
+    return this.#lease.highestMs - (this.#nowMs() - this.#checkSentMs) <= this.#lease.ceilingMs;
   }
 
   /** Returns when to call it again, or undefined once it has seen a renewal. */
@@ -38,6 +51,7 @@ export class RenewalCheck {
     if (this.#lease?.fence !== fence) this.#lease = undefined;
     if (this.#lease?.isRenewed) return undefined;
     const hold = { name: this.#name, fence };
+    this.#checkSentMs = this.#nowMs();
     const held = await verifyFence(this.#transport, hold, { signal: this.#halt });
     // A caller that may not read the lock can rely only on the wait.
     if (!held.ok) return held.error.code === "permission_denied" ? undefined : 1_000;
@@ -46,6 +60,7 @@ export class RenewalCheck {
     this.#lease = {
       fence,
       ceilingMs: Math.min(ceilingMs, remainingMs + this.#nowMs() - this.#writeSentMs),
+      highestMs: Math.max(this.#lease?.highestMs ?? 0, remainingMs),
       isRenewed: remainingMs > ceilingMs,
     };
     return this.#lease.isRenewed ? undefined : Math.max(50, remainingMs / 10);

@@ -726,8 +726,8 @@ describe("a one-shot call", { timeout: 60_000 }, () => {
     const second = jobs.run(name, { tick: 1 }, () => {});
     await replicas.pass(17_001);
     expect(await second).toMatchObject({ value: { ran: false, run: { outcome: "running" } } });
-    // There is one write for each check, and none after the renewal.
-    expect([remainingMs, startCalls]).toEqual([[], 3]);
+    // After the second write, the lease is low enough for any renewal to show.
+    expect([remainingMs, startCalls]).toEqual([[], 2]);
   });
 
   test("fails if its job returns a rejected write inside another result", async () => {

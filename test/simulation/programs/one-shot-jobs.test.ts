@@ -1,5 +1,6 @@
 /** `jobs.run` finds its tick running, and has to tell a crashed runner from a living one. */
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { JobRunner } from "../../../openapi/client/jobs/runner.ts";
 import { scriptedWithSdk } from "../scripted-sdk.ts";
 
 async function withRunner(ttlMs: number) {
@@ -30,7 +31,9 @@ test.each([
 );
 
 test.each([
-  { ttlMs: 15_000, afterMs: 1_000, withinMs: 17_200 },
+  { ttlMs: 15_000, afterMs: 0, withinMs: 17_200 },
+  // A call that gets notices does not poll during its wait, so it sees the first renewal after that.
+  { ttlMs: 15_000, afterMs: 1_000, withinMs: 22_000 },
   // The runner's first renewal comes after about a second, and adds only that much.
   { ttlMs: 120_000, afterMs: 0, withinMs: 17_200 },
   { ttlMs: 60_000, afterMs: 1_000, withinMs: 25_000 },
@@ -44,3 +47,18 @@ test.each([
     expect(await resultOf(calls, withinMs)).toMatchObject([skipped, skipped]);
   },
 );
+
+test.each([
+  { callsOver: "socket", isCrashed: false },
+  { callsOver: "socket", isCrashed: true },
+  { callsOver: "rest", isCrashed: false },
+  { callsOver: "rest", isCrashed: true },
+])("a waiting call makes only a few writes: %j", async ({ callsOver, isCrashed }) => {
+  const { runner, run, pass, resultOf } = await withRunner(15_000);
+  await pass(1_000);
+  if (isCrashed) runner.crash();
+  const starts = vi.spyOn(JobRunner.prototype, "take");
+  onTestFinished(() => starts.mockRestore());
+  expect(await resultOf(run(callsOver))).toMatchObject({ value: { ran: isCrashed } });
+  expect(starts.mock.calls.length).toBeLessThanOrEqual(6);
+});
