@@ -521,8 +521,8 @@ const deeplyFrozen = new WeakSet<object>();
  * Deeply freezes plain objects and arrays, because the whole program shares one value and copying
  * it on each read would be costly. Class instances and byte arrays are left alone.
  */
-export function frozen<Value>(value: Value): Value {
-  if (typeof value !== "object" || value === null) return value;
+export function frozen<Value>(value: Value, ancestors?: Set<object>): Value {
+  if (typeof value !== "object" || value === null || ancestors?.has(value)) return value;
   if (Object.isFrozen(value)) {
     if (deeplyFrozen.has(value)) return value;
     deeplyFrozen.add(value);
@@ -530,10 +530,10 @@ export function frozen<Value>(value: Value): Value {
   // Some parsers, such as json-bigint, make objects without a prototype.
   const prototype = Object.getPrototypeOf(value) ?? Object.prototype;
   if (!Array.isArray(value) && prototype !== Object.prototype) return value;
+  const path = (ancestors ?? new Set<object>()).add(value);
   // `Object.values` takes twice as long on an object with thousands of names.
-  const fields = Object.keys(value).map((name) => (value as Fields)[name]);
-  // After its getters, which may cache in it, and before its fields, which may lead back to it.
-  Object.freeze(value);
-  for (const field of fields) frozen(field);
-  return value;
+  for (const name of Object.keys(value)) frozen((value as Fields)[name], path);
+  path.delete(value);
+  // This comes last, because a getter at any depth may cache its result in this object.
+  return Object.freeze(value);
 }

@@ -356,6 +356,12 @@ test("a schema may return an object with a cycle, or with a getter that caches",
   const schema = z.object({ size: z.number() }).transform(({ size }) => {
     const root = {
       children: [],
+      nested: {
+        get triple() {
+          root.cachedByChild ??= 3 * size;
+          return root.cachedByChild;
+        },
+      },
       get double() {
         this.cached ??= 2 * size;
         return this.cached;
@@ -369,6 +375,7 @@ test("a schema may return an object with a cycle, or with a getter that caches",
   await write("cycle/", { size: 2 }, live);
   const [child] = live.value.children;
   expect([child.parent.double, Object.isFrozen(child)]).toEqual([4, true]);
+  expect(live.value.nested.triple).toBe(6);
 });
 
 test("the differences of one change are in the order of the defaults", async () => {
