@@ -858,7 +858,7 @@ paths:
           content:
             application/json:
               schema: { $ref: "#/components/schemas/LockVerified" }
-              example: { name: orders/42, fence: 44, storeId: 926a1b0dabd4396d, leaseId: l44, owner: worker-1, remainingMs: 9000 }
+              example: { name: orders/42, fence: 44, storeId: 926a1b0dabd4396d, leaseId: l44, owner: worker-1, remainingMs: 9000, leaseVersion: "73512" }
         "400": { $ref: "#/components/responses/InvalidRequest" }
         "401": { $ref: "#/components/responses/Unauthenticated" }
         "403": { $ref: "#/components/responses/PermissionDenied" }
@@ -5601,6 +5601,11 @@ components:
         leaseId: { $ref: "#/components/schemas/LeaseId" }
         owner: { type: [string, "null"] }
         remainingMs: { $ref: "#/components/schemas/RemainingMs" }
+        leaseVersion:
+          type: string
+          description: |
+            An opaque value that changes only when the lease is renewed. `remainingMs` does not prove a renewal, because a failover
+            can raise it too. Nodes before 1.1.0 leave this field out.
     LockReleased:
       type: object
       required: [name, fence, revision]

@@ -245,8 +245,10 @@ export async function verify(
   }
   const { fence, leaseId, owner, remainingMs } = found.value.hold;
   const { storeId } = context.service.position();
+  // Only a renewal moves the deadline of a live lease.
+  const leaseVersion = String(found.value.leaseDeadlineMs);
   return json(
-    { name, fence, storeId, leaseId, owner, remainingMs: remaining(remainingMs) },
+    { name, fence, storeId, leaseId, owner, remainingMs: remaining(remainingMs), leaseVersion },
     { headers: readHeaders(options, context) },
   );
 }

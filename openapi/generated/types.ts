@@ -2928,6 +2928,11 @@ export interface components {
             readonly leaseId: components["schemas"]["LeaseId"];
             readonly owner: string | null;
             readonly remainingMs: components["schemas"]["RemainingMs"];
+            /**
+             * @description An opaque value that changes only when the lease is renewed. `remainingMs` does not prove a renewal, because a failover
+             *     can raise it too. Nodes before 1.1.0 leave this field out.
+             */
+            readonly leaseVersion?: string;
         };
         readonly LockReleased: {
             readonly name: components["schemas"]["Key"];
@@ -8854,7 +8859,8 @@ export interface operations {
                      *       "storeId": "926a1b0dabd4396d",
                      *       "leaseId": "l44",
                      *       "owner": "worker-1",
-                     *       "remainingMs": 9000
+                     *       "remainingMs": 9000,
+                     *       "leaseVersion": "73512"
                      *     }
                      */
                     readonly "application/json": components["schemas"]["LockVerified"];

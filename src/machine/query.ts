@@ -248,7 +248,7 @@ export type HoldView = LockHold & {
  * release with the wrong token.
  */
 export type FenceView =
-  | { readonly kind: "held"; readonly hold: HoldView }
+  | { readonly kind: "held"; readonly hold: HoldView; readonly leaseDeadlineMs: number }
   | { readonly kind: "notHeld"; readonly fence: Fence | null };
 /** A lock and its queue, without whatever is due. A lock with no holder and no waiter is free. */
 export type LockView = {

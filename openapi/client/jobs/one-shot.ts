@@ -14,7 +14,7 @@ import {
   type JobRunOptions,
   jobDefaults,
 } from "./options.ts";
-import { RenewalCheck } from "./renewal-check.ts";
+import { renewalCheck } from "./renewal-check.ts";
 import { briefHoldMs, type JobParts, JobRunner, type TickOutcome } from "./runner.ts";
 import { periodsOf, punctualMs, type Timetable, timetableOf } from "./timetable.ts";
 
@@ -87,8 +87,8 @@ async function settleTick<Value>(
   // A runner that has crashed looks alive until its lease expires. Kubernetes restarts its pod
   // sooner than that, and the new pod must not report a success.
   const { ttlMs = jobDefaults.ttlMs, waitMs = ttlMs + expiryMarginMs } = options;
-  const renewal =
-    options.waitMs === undefined ? new RenewalCheck(transport, call.name, halt) : undefined;
+  const checkRenewal =
+    options.waitMs === undefined ? renewalCheck(transport, call.name, halt) : undefined;
   const isTooLate = options.catchUp === false && call.lateMs > punctualMs;
   const beganMs = clock.monotonicMs();
   const waitedMs = () => clock.monotonicMs() - beganMs;
@@ -119,10 +119,10 @@ async function settleTick<Value>(
     }
     if (isTooLate && own === undefined) return err(runner.tooLate(tick));
 
-    if (awaited?.fence !== running?.fence || own?.outcome === "succeeded") awaited = undefined;
-    if (awaited?.outcome.kind === "taken" && renewal?.needsWrite()) awaited = undefined;
-    if (awaited === undefined) renewal?.beforeWrite();
-    const outcome: TickOutcome<Value> = awaited?.outcome ?? (await runner.take(tick, record));
+    const outcome: TickOutcome<Value> =
+      awaited !== undefined && awaited.fence === running?.fence && own?.outcome !== "succeeded"
+        ? awaited.outcome
+        : await runner.take(tick, record);
     awaited = running && { fence: running.fence, outcome };
     if (outcome.kind === "ran") {
       if (outcome.missed !== undefined) warn?.(outcome.missed.detail);
@@ -140,7 +140,7 @@ async function settleTick<Value>(
       const failure = run === null ? undefined : runner.failureOf(known ?? run);
       if (failure !== undefined) return err(failure);
       if (run?.outcome !== "running") return ok({ ran: false, tick, run });
-      const recheckMs = await renewal?.check(run.fence);
+      const recheckMs = await checkRenewal?.(run);
       if (recheckMs !== undefined) untilMs = Math.max(waitMs, waitedMs() + recheckMs);
       else if (waitedMs() >= waitMs) return ok({ ran: false, tick, run });
     } else {

@@ -118,9 +118,10 @@ export function viewFence(
     viewHold(tables, { name, hold }, moment),
   );
   const hold = live.find((candidate) => candidate.fence === fence);
-  return hold === undefined
+  const lease = hold && tables.get("leases", leaseKey(hold.leaseId));
+  return hold === undefined || lease === undefined
     ? { kind: "notHeld", fence: live[0]?.fence ?? null }
-    : { kind: "held", hold };
+    : { kind: "held", hold, leaseDeadlineMs: lease.deadlineMs };
 }
 
 function viewHold(

@@ -636,30 +636,33 @@ describe("a one-shot call", { timeout: 60_000 }, () => {
     void dead.client.jobs.run(name, { tick: 1, ttlMs: 600_000 }, hang);
     await replicas.settle();
     dead.crash();
-    const { client, clock } = replicas.connect();
-    // The node keeps real time, and the client's clock must not stand still while that passes.
-    const manualMs = clock.monotonicMs;
-    Object.assign(clock, { monotonicMs: () => manualMs() + performance.now() });
-    const restarted = client.jobs.run(name, { tick: 1 }, () => {});
+    let startCalls = 0;
+    replicas.intercept = ({ url }) => {
+      if (url.endsWith("/start")) startCalls++;
+    };
+    const restarted = replicas.connect().client.jobs.run(name, { tick: 1 }, () => {});
     await replicas.pass(40_000);
     await must(admin.locks.break(name));
     await replicas.pass(5_000);
-    expect(await restarted).toMatchObject({ value: { ran: true, attempt: 2 } });
+    expect([await restarted, startCalls]).toMatchObject([{ value: { ran: true, attempt: 2 } }, 2]);
   });
 
   test.each([
-    [500, true],
-    [501, false],
-  ])("that sees a rise of %i ms after a check of 500 ms takes over: %s", async (riseMs, ran) => {
+    [1, ["a", "b"], false],
+    [1, ["a", "a"], true],
+    [0, ["a", "b"], true],
+    [1, [], false],
+    [1, ["a"], false],
+  ])("that sees a rise of %i ms and the versions %j takes over: %s", async (riseMs, seen, ran) => {
     const { replicas, admin, name } = setUp("12:00");
-    const { client, clock } = replicas.connect();
+    const { client } = replicas.connect();
     void replicas.connect().client.jobs.run(name, { tick: 1, ttlMs: 600_000 }, hang);
     await replicas.settle();
     let checks = 0;
     replicas.intercept = ({ url }) => {
       if (!url.includes("/verify")) return undefined;
-      if (++checks === 1) clock.advance(500);
-      return Response.json({ remainingMs: 590_000 + (checks === 1 ? 0 : riseMs) });
+      const step = Math.min(checks++, 1);
+      return Response.json({ remainingMs: 590_000 + step * riseMs, leaseVersion: seen[step] });
     };
     const second = client.jobs.run(name, { tick: 1 }, () => {});
     await replicas.pass(18_000);
@@ -726,8 +729,7 @@ describe("a one-shot call", { timeout: 60_000 }, () => {
     const second = jobs.run(name, { tick: 1 }, () => {});
     await replicas.pass(17_001);
     expect(await second).toMatchObject({ value: { ran: false, run: { outcome: "running" } } });
-    // After the second write, the lease is low enough for any renewal to show.
-    expect([remainingMs, startCalls]).toEqual([[], 2]);
+    expect([remainingMs, startCalls]).toEqual([[], 1]);
   });
 
   test("fails if its job returns a rejected write inside another result", async () => {

@@ -53,12 +53,19 @@ test.each([
   { callsOver: "socket", isCrashed: true },
   { callsOver: "rest", isCrashed: false },
   { callsOver: "rest", isCrashed: true },
-])("a waiting call makes only a few writes: %j", async ({ callsOver, isCrashed }) => {
+])("a waiting call writes again only to take over: %j", async ({ callsOver, isCrashed }) => {
   const { runner, run, pass, resultOf } = await withRunner(15_000);
   await pass(1_000);
   if (isCrashed) runner.crash();
   const starts = vi.spyOn(JobRunner.prototype, "take");
   onTestFinished(() => starts.mockRestore());
   expect(await resultOf(run(callsOver))).toMatchObject({ value: { ran: isCrashed } });
-  expect(starts.mock.calls.length).toBeLessThanOrEqual(6);
+  expect(starts).toHaveBeenCalledTimes(isCrashed ? 2 : 1);
+});
+
+test("a living runner is recognized although it renews faster than the call can check", async () => {
+  const { network, run, resultOf } = await withRunner(2_000);
+  network.delayMs = () => 125;
+  const skipped = { value: { ran: false, run: { outcome: "running", attempt: 1 } } };
+  expect(await resultOf(run("rest"), 25_000)).toMatchObject(skipped);
 });

@@ -98,6 +98,7 @@ describe("a lock", () => {
       });
       expect(verified(fixture, 4)).toEqual({
         kind: "held",
+        leaseDeadlineMs: 10_001,
         hold: expect.objectContaining({ fence: 4, leaseId: "l2" }),
       });
       expect(verified(fixture, 1)).toEqual({ kind: "notHeld", fence: 4 });
@@ -368,6 +369,7 @@ describe("a fence", () => {
       ok: true,
       value: {
         kind: "held",
+        leaseDeadlineMs: 5_001,
         hold: {
           fence: 1,
           leaseId: "l1",
