@@ -157,7 +157,7 @@ export const configMutants: readonly Mutant[] = [
   {
     name: "short-delete-part-claims-to-be-last",
     why: "A delete in parts leaves keys if a limit on bytes ends a part.",
-    caughtBy: "test/api/rest/config/purge.test.ts",
+    caughtBy: "test/src/service/clean-ups.test.ts",
     edits: [
       {
         file: "src/machine/commands/range-delete.ts",

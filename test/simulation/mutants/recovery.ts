@@ -10,8 +10,8 @@ export const recoveryMutants: readonly Mutant[] = [
     edits: [
       {
         file: stateCheck,
-        find: "if (!hasQuorum(membership, (voter) => reported.get(voter) === hash)) return;",
-        replace: "",
+        find: "hasQuorum(membership, (voter) => reported.get(voter) === each)",
+        replace: "each === hash",
       },
     ],
   },

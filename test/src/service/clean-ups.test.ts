@@ -106,14 +106,15 @@ async function startWithPrefix(clusterVersion: number) {
 const rollback = { prefix: "p/", toRevision: 0, fromRevision: 70, comment: null, exclude: [] };
 
 test.each([
-  ["delete", (call) => executePrefixDelete(call, part("p/"), new Map())],
+  ["delete", (call) => executePrefixDelete(call, part("p/"), new Map()), { more: true }],
   [
     "rollback",
     (call) => rollbackPrefix(call, { ...rollback, bytesMax: 2 ** 20, part: { after: null } }),
+    { cursor: expect.any(String) },
   ],
 ])(
   "until all nodes are upgraded, a part of a %s is as in 1.0.0, and so is its retry",
-  async (_, run) => {
+  async (_, run, unfinished) => {
     const { cluster, node, software, callOf } = await startWithPrefix(partBytesSinceVersion - 1);
     const attempt = async () => {
       const results = [];
@@ -122,6 +123,7 @@ test.each([
       return results[0];
     };
     const first = await attempt();
+    expect(first).toMatchObject({ value: unfinished });
     expect([...node.inside.tables.range("config", {})]).toHaveLength(70 - 64);
 
     software.supported = partBytesSinceVersion;
