@@ -161,7 +161,7 @@ paths:
         - name: inParts
           in: query
           description: |
-            Instead of 413, delete some of the first keys, usually with at most 1 MiB of values. Repeat the
+            Instead of 413, delete some of the first keys, usually with at most 4 MiB of values. Repeat the
             request, with a new `Idempotency-Key`, while the response has `more`. Each part is atomic, but the whole is not.
           schema: { type: boolean, default: false }
         - name: prefix

@@ -7,7 +7,7 @@ import { narrowedTargetsMax, targetsMax } from "../../api/watch/watch-opening.ts
 import { depthMax, fileBytesMax } from "../../src/isomorphic/formats/reading.ts";
 import * as machine from "../../src/machine/limits.ts";
 import { membersMax } from "../../src/raft/limits.ts";
-import { windowBytesDefault } from "../../src/service/writes/write-window.ts";
+import { partBytesMax } from "../../src/service/config/prefix-delete.ts";
 import { bytes, count, duration, table } from "./markdown.ts";
 
 const groups: Record<string, Record<string, string>> = {
@@ -21,7 +21,7 @@ const groups: Record<string, Record<string, string>> = {
     "`Idempotency-Key`": bytes(machine.requestIdBytesMax),
     Batch: `${batchOperationsMax} operations, ${bytes(batchBytesMax)}`,
     Transaction: `${machine.conditionsMax} conditions, ${machine.transactionWritesMax} writes, ${bytes(batchBytesMax)}`,
-    "Prefix delete": `${count(machine.rangeDeleteKeysMax)} keys; ${bytes(machine.rangeDeleteKeyBytesMax)} of key names; ${bytes(machine.rangeDeleteBytesMax)} of values if it has more than ${machine.transactionWritesMax} keys. A larger prefix is deleted in parts of up to ${machine.rangeDeletePartKeysMax} keys and ${bytes(windowBytesDefault)} of values; the last part can have more keys, and a part can have more bytes if clients write deleted keys again`,
+    "Prefix delete": `${count(machine.rangeDeleteKeysMax)} keys; ${bytes(machine.rangeDeleteKeyBytesMax)} of key names; ${bytes(machine.rangeDeleteBytesMax)} of values if it has more than ${machine.transactionWritesMax} keys. A larger prefix is deleted in parts of up to ${machine.rangeDeletePartKeysMax} keys and ${bytes(partBytesMax)} of values; the last part can have more keys, and a part can have more bytes if clients write deleted keys again`,
     "Config file read by the CLI": `${bytes(fileBytesMax)}, nested ${depthMax} levels deep`,
     "Any other request body": bytes(api.bodyBytesMax),
     "Request headers": `${api.headersMax}, ${bytes(api.headerBytesMax)} in total`,

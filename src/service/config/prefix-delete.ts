@@ -20,6 +20,11 @@ type Deleted = CommandResults["configDeleteRange"];
 export type LastParts = Map<string, LastPart>;
 type LastPart = { readonly revision: number; readonly below: string | null };
 const lastPartsMax = 1_024;
+/**
+ * Unlike a put, a delete neither sends its values to the peers nor logs them, so this delays other
+ * writes about as much as a full write window. Each further part would cost two round trips.
+ */
+export const partBytesMax = 4 * windowBytesDefault;
 
 function remember(lastParts: LastParts, prefix: string, part: LastPart): void {
   // A retry gets the result of an earlier range.
@@ -78,7 +83,7 @@ function withMore<Part extends Deleted>(part: Part, below: string | null): Part 
   return below === null ? part : { ...part, more: true };
 }
 
-/** Where the range must end to fit the write window, or null if it stays whole. */
+/** Where the range must end to fit a part, or null if it stays whole. */
 async function endOfPart(
   call: CompoundCall,
   { prefix, inParts }: PrefixDelete,
@@ -88,7 +93,7 @@ async function endOfPart(
   const lastPart = lastParts.get(prefix);
   const read = (consistency: "stale" | "linearizable") =>
     call.service.read(
-      { kind: "deletePartEnd", prefix, bytesMax: windowBytesDefault, lastPart },
+      { kind: "deletePartEnd", prefix, bytesMax: partBytesMax, lastPart },
       // A caller may delete keys that it may not read.
       { caller: thisNode, consistency, minRevision: null, timeoutMs: call.remainingMs() },
     );

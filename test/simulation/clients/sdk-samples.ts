@@ -64,7 +64,7 @@ async function folder({ config, name }: Stage): Promise<number> {
 
 async function largeValues({ config, name }: Stage): Promise<void> {
   // The checks compare a string with its stored bytes, so it must not be stored as JSON.
-  for (const key of ["a", "b"])
+  for (const key of "abcdefgh")
     await unwrap(config.put(`${name}/${key}`, key.repeat(530_000), { contentType: "text/plain" }));
   await beginDelete(config, `${name}/`);
 }
@@ -106,7 +106,7 @@ const configSamples: Record<string, Sample> = {
   "config.deletePrefix in parts": after(folder, ({ config, name, tie }) =>
     config.deletePrefix(`${name}/`, { inParts: true, ...tie }),
   ),
-  "config.deletePrefix in parts of one value": after(largeValues, ({ config, name, tie }) =>
+  "config.deletePrefix in parts of large values": after(largeValues, ({ config, name, tie }) =>
     config.deletePrefix(`${name}/`, { inParts: true, ...tie }),
   ),
   "config.rollback": after(versions, ({ config, name }, toRevision) =>

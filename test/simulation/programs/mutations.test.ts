@@ -18,7 +18,7 @@ const unordered = ["locks.once", "barriers.arrive"];
 const ofSeveralRequests = [
   "config.update",
   "config.policies.update",
-  "config.deletePrefix in parts of one value",
+  "config.deletePrefix in parts of large values",
   "config.rollbackPrefix in parts",
 ];
 

@@ -20,7 +20,7 @@ afterAll(async () => {
   await api.on.stop();
 });
 
-/** Writes the keys from `prefix` + 1000 on. By default, two of them fit a part. */
+/** Writes the keys from `prefix` + 1000 on. By default, two of them fit a part of a rollback. */
 async function fill(prefix: string, count: number, bytes = 400_000): Promise<number> {
   const put = (_: unknown, i: number) =>
     unwrap(client.config.put(prefix + (1000 + i), new Uint8Array(bytes)));
@@ -28,7 +28,8 @@ async function fill(prefix: string, count: number, bytes = 400_000): Promise<num
   return api.on.service.position().revision;
 }
 
-async function fillRest(prefix: string, count: number, bytes?: number): Promise<number> {
+/** By default, four of the values fit a part of a delete. */
+async function fillRest(prefix: string, count: number, bytes = 900_000): Promise<number> {
   await fill(prefix, count, bytes);
   return beginDelete(client.config, prefix);
 }
@@ -40,34 +41,34 @@ async function deletePart(query: string, { id = "", token = api.admin } = {}) {
 }
 
 test("the retry of any part gets its first result, whichever keys exist by then", async () => {
-  const revision = await fillRest("retry/", 5);
+  const revision = await fillRest("retry/", 9);
   const results = {
-    first: { prefix: "retry/", deleted: 2, revision: revision + 1, more: true },
-    second: { prefix: "retry/", deleted: 2, revision: revision + 2, more: true },
+    first: { prefix: "retry/", deleted: 4, revision: revision + 1, more: true },
+    second: { prefix: "retry/", deleted: 4, revision: revision + 2, more: true },
     last: { prefix: "retry/", deleted: 1, revision: revision + 3 },
   };
   for (const id of ["first", "first", "second", "second", "last", "last", "first"] as const)
     expect(await deletePart("retry/", { id })).toEqual(results[id]);
 
-  const refilled = await fillRest("retry/", 3);
+  const refilled = await fillRest("retry/", 5);
   expect(await deletePart("retry/", { id: "last" })).toEqual(results.last);
   expect(api.on.service.position().revision).toBe(refilled);
 });
 
 test("the idempotency key of a part is rejected for another request", async () => {
-  const revision = await fillRest("reused/", 5);
+  const revision = await fillRest("reused/", 9);
   await deletePart("reused/", { id: "reused" });
-  for (const query of ["reused/1", "reused/1004", `reused/&unchangedSince=${revision}`])
+  for (const query of ["reused/1", "reused/1008", `reused/&unchangedSince=${revision}`])
     expect(await deletePart(query, { id: "reused" })).toMatchObject({ code: "request_mismatch" });
   expect(api.on.service.position().revision).toBe(revision + 1);
 });
 
 test("a dry run names the keys of the next part", async () => {
-  const revision = await fillRest("dry/", 3);
-  const keys = ["dry/1000", "dry/1001"];
+  const revision = await fillRest("dry/", 5);
+  const keys = ["dry/1000", "dry/1001", "dry/1002", "dry/1003"];
   expect(await deletePart("dry/&dryRun=true")).toEqual({
     prefix: "dry/",
-    deleted: 2,
+    deleted: 4,
     keys,
     revision,
     more: true,
@@ -75,35 +76,35 @@ test("a dry run names the keys of the next part", async () => {
 });
 
 test("a dry run reports a changed key beyond the bytes of the next part", async () => {
-  const revision = await fillRest("late/", 4);
-  await unwrap(client.config.put("late/1003", 1));
+  const revision = await fillRest("late/", 6);
+  await unwrap(client.config.put("late/1005", 1));
   expect(await deletePart(`late/&dryRun=true&unchangedSince=${revision}`)).toMatchObject({
     code: "revision_mismatch",
   });
 });
 
 test.each([
-  { count: 2, bytes: 1024 * 1024, deleted: 1 },
-  { count: 150, bytes: 7_500, deleted: 128 },
+  { count: 5, bytes: 1024 * 1024, deleted: 4 },
+  { count: 150, bytes: 30_000, deleted: 128 },
 ])("a part of $count values of $bytes bytes has $deleted", async ({ count, bytes, deleted }) => {
   await fillRest(`${bytes}/`, count, bytes);
   expect(await deletePart(`${bytes}/`)).toMatchObject({ deleted, more: true });
 });
 
 test("a delete in parts finishes although its first keys are written again after each part", async () => {
-  await fillRest("hot/", 12);
+  await fillRest("hot/", 24);
   const parts = [];
   for (let more = true; more && parts.length < 10; ) {
-    await fill("hot/", 2);
+    await fill("hot/", 4, 900_000);
     const part = await deletePart("hot/");
     parts.push(part.deleted);
     more = part.more;
   }
-  expect(parts).toEqual([2, 6, 6, 4]);
+  expect(parts).toEqual([4, 12, 12, 8]);
 
   // The next clean-up of that prefix is not mistaken for such a repetition.
   await fill("hot/", 65, 140_000);
-  expect(await deletePart("hot/")).toMatchObject({ deleted: 7, more: true });
+  expect(await deletePart("hot/")).toMatchObject({ deleted: 29, more: true });
 });
 
 test("a delete that needs no parts waits for no linearizable read", async () => {
@@ -116,16 +117,16 @@ test("a delete that needs no parts waits for no linearizable read", async () => 
 });
 
 test("a part needs the permission to delete, and not that to read", async () => {
-  await fillRest("own/", 3);
+  await fillRest("own/", 5);
   const as = async (verb: "read" | "delete") => ({
     token: await api.principal([{ kind: "config", verbs: [verb], prefix: "own/" }], verb),
   });
   expect(await deletePart("own/", await as("read"))).toMatchObject({ code: "permission_denied" });
-  expect(await deletePart("own/", await as("delete"))).toMatchObject({ deleted: 2, more: true });
+  expect(await deletePart("own/", await as("delete"))).toMatchObject({ deleted: 4, more: true });
 });
 
 test("a part fails if one of its keys has changed", async () => {
-  const revision = await fillRest("changed/", 3);
+  const revision = await fillRest("changed/", 5);
   await fill("changed/", 1);
   const part = await deletePart(`changed/&unchangedSince=${revision}`);
   expect(part).toMatchObject({ code: "revision_mismatch" });
@@ -155,7 +156,7 @@ test("a rollback and a delete that fit one command stay atomic, even with inPart
 
 test.each([
   [64, 140_000],
-  [100, 20_000],
+  [100, 80_000],
 ])(
   "%i new values of %i bytes are one part, also after an earlier clean-up",
   async (count, bytes) => {

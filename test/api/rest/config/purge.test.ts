@@ -257,7 +257,7 @@ test("a delete in parts continues after parts that large values cut short", asyn
   const progress: number[] = [];
   const onProgress = (keys: number) => progress.push(keys);
   unwrap(await config.deletePrefix(prefix, { inParts: true, onProgress }));
-  expect(progress).toEqual([7, 14, 21, 28, 35, 42, 49, 56, 63, 70]);
+  expect(progress).toEqual([29, 58, 70]);
   expect(unwrap(await config.list({ prefix })).items).toEqual([]);
 });
 
