@@ -74,7 +74,7 @@ test-deploy: build ## Test packed installs, the Helm chart on a real control pla
 	@$(vitest) --project deploy
 
 # One part at a time, because several measure time or use every core. A failed part does not stop the others.
-test-long: ## Run the five parts below, for well over half an hour
+test-long: ## Run the five parts below, for well over an hour on two cores
 	@$(MAKE) -j1 --keep-going test-versions test-load test-power test-mutants test-soak
 
 test-versions: build $(pinned) ## Run the tests that depend on Node.js itself on each supported version (Linux)

@@ -6,8 +6,8 @@ import { verifyFence } from "../locks/lock-request.ts";
 
 /**
  * A run that outlasts the TTL need not be alive: its own TTL may be longer, and a lease does not run
- * down during an outage. The returned function compares the time that the lease has left with that
- * at its last call. It returns when to call it again, or undefined once it has seen a renewal.
+ * down during an outage. The returned function compares the lease with what it saw at
+ * its last call. It returns when to call it again, or undefined once it has seen a renewal.
  */
 export function renewalCheck(
   transport: Transport,

@@ -131,6 +131,8 @@ const stride = sized(4, 1);
 
 test.each(Object.keys(samples).filter((_, index) => (index + seed) % stride === 0))(
   "%s takes effect once and in order, and a hold ends before its lease",
+  // The sample with large values writes 4 MiB for each run, and each run replays the whole log.
+  { timeout: 180_000 },
   async (sample) => {
     const stage = await start(sample);
     const plain = await stage.run((call) => unwrap(call()));

@@ -64,6 +64,19 @@ export function describeLocks(api: () => TestApi): void {
       expect(stale.body).toMatchObject({ code: "not_holder", holderFence: null });
     });
 
+    test("is verified with a lease version that only a renewal changes", async () => {
+      const { fence, leaseId } = (await acquire("simple/version", { ttlMs: 600_000 })).body;
+      const verify = async () =>
+        (await send(api(), "POST", "/v1/locks/simple/version/verify", { body: { fence } })).body;
+      const { leaseVersion, remainingMs } = await verify();
+      await expect.poll(async () => (await verify()).remainingMs).toBeLessThan(remainingMs - 200);
+      await acquire("simple/another-entry", { ttlMs: 30_000 });
+      expect((await verify()).leaseVersion).toBe(leaseVersion);
+
+      expect((await send(api(), "POST", `/v1/leases/${leaseId}/keepalive`)).status).toBe(200);
+      expect((await verify()).leaseVersion).not.toBe(leaseVersion);
+    });
+
     test("that is held reports its holder and remaining time", async () => {
       const hold = await acquire("simple/held", { ttlMs: 30_000, owner: "w1" });
       const refused = await acquire("simple/held", { ttlMs: 30_000 });
