@@ -85,7 +85,10 @@ const lmdbDamageCodes: readonly unknown[] = [-30797, -30796, -30793, -30787, -30
 /** Whether an error indicates corruption on disk. */
 export function isDamage(error: unknown): error is Error {
   if (error instanceof CorruptRecord) return true;
-  if (!(error instanceof Error && "code" in error)) return false;
+  if (!(error instanceof Error)) return false;
+  // This has no code. lmdb has already copied the key past the end of its buffer.
+  if (error.message.startsWith("Invalid key size ")) return true;
+  if (!("code" in error)) return false;
   // A row with invalid flags gives MDB_BAD_TXN, which also has causes other than damage.
   return lmdbDamageCodes.includes(error.code) || error.message.includes("Invalid dupdata flag");
 }

@@ -15,6 +15,7 @@ import { baseAt, command, logWrite, noop } from "../../contracts/entries.ts";
 import { written } from "../../contracts/storage-contract.ts";
 import { failCalls, intercept, openFilesIn, systemError } from "../../kit/file-calls.ts";
 import { memoryDirectory } from "../../kit/temporary-directory.ts";
+import { projectRoot } from "../../kit/test-node.ts";
 import { receiveOwnSnapshot } from "./fixtures.ts";
 import { newLog, openLog, write } from "./log/log-rig.ts";
 import { optionsFor } from "./storage-options.ts";
@@ -124,6 +125,13 @@ test("a quota and a file size limit count as a full disk", () => {
     "ENOSPC",
   ];
   expect(errors.map(isOutOfSpace)).toEqual([true, true, true, false, false]);
+});
+
+// Provoking this error would corrupt the heap of the test's process.
+test("lmdb's error about an impossible key size counts as damage", () => {
+  const source = readFileSync(`${projectRoot()}/node_modules/lmdb/read.js`, "utf8");
+  const [, message] = source.match(/new Error\('([^']+)' \+ keySize/);
+  expect(isDamage(new Error(`${message}93e8`))).toBe(true);
 });
 
 test("only corrupt records and LMDB's errors about pages count as damage", () => {
