@@ -17,7 +17,7 @@ test.each([
   async ({ when, cases, found }) => {
     const trials = await searchDamage({ parent: memoryDirectory(), seed, when, cases });
     expect(trials.filter(({ outcome }) => outcome === "failed")).toEqual([]);
-    const quarantined = trials.filter(({ outcome }) => outcome.endsWith("quarantined"));
+    const quarantined = trials.filter(({ outcome }) => outcome === "quarantined");
     expect(quarantined.map(({ kind }) => kind)).toEqual(expect.arrayContaining([...found]));
   },
   600_000,

@@ -6,7 +6,8 @@ export type Trial = { number: number; kind: string; what: string; outcome: strin
 
 /**
  * Runs `cases` trials of damage to the file of a stopped or a running node, in child processes. A
- * running node may crash inside LMDB, but a start may not.
+ * running node exits when it finds damage, or crashes inside LMDB. A new process then starts on its
+ * directory, and must not crash.
  */
 export async function searchDamage(options: {
   parent: string;
@@ -18,14 +19,14 @@ export async function searchDamage(options: {
   const trials: Trial[] = [];
   // LMDB can corrupt its process's heap when it reads a damaged page, which would hit a later trial.
   const perProcess = options.when === "running" ? 1 : 240;
-  let hasCrashed = false;
+  let hasExited = false;
   while (trials.length < options.cases) {
     const from = trials.length;
     const order = {
       ...options,
       from,
       below: Math.min(options.cases, from + perProcess),
-      hasCrashed,
+      hasExited,
     };
     const { error, output } = await new Promise((resolve) =>
       execFile(
@@ -40,16 +41,16 @@ export async function searchDamage(options: {
       .filter(Boolean)
       .map((line) => JSON.parse(line));
     trials.push(...lines.filter(({ outcome }) => outcome !== undefined));
-    const wasRestart = hasCrashed && trials.length === from;
-    hasCrashed = false;
+    const wasRestart = hasExited && trials.length === from;
+    hasExited = false;
     if (error === null) continue;
 
     const last = lines.at(-1);
     // The trial is complete, and such a heap has crashed the process at its exit.
-    if (options.when === "running" && !order.hasCrashed && last?.outcome !== undefined) continue;
+    if (options.when === "running" && !order.hasExited && last?.outcome !== undefined) continue;
     if (last === undefined || last.outcome !== undefined) throw error;
-    hasCrashed = options.when === "running" && !wasRestart && !error.killed;
-    if (!hasCrashed)
+    hasExited = options.when === "running" && !wasRestart && !error.killed;
+    if (!hasExited)
       trials.push({
         ...last,
         outcome: "failed",

@@ -166,9 +166,15 @@ export const copiers = {
 /**
  * Damages the file of an open storage, and copies its state. Throws unless the copy is exactly
  * right, fails and stops the node, or is stale. A stale copy has the right number of rows in each
- * table, and each of them was once right.
+ * table, and each of them was once right. `onStopped` runs before the storage is closed.
  */
-export async function copyAfter(sample: Sample, directory: string, damage: Damage, copier) {
+export async function copyAfter(
+  sample: Sample,
+  directory: string,
+  damage: Damage,
+  copier,
+  onStopped = () => {},
+) {
   const failures = [];
   await using storage = await openSample(directory, sample.isEncrypted, {
     onFatal: (error) => failures.push(error),
@@ -192,7 +198,8 @@ export async function copyAfter(sample: Sample, directory: string, damage: Damag
     );
     return "right";
   } catch (error) {
-    if (error instanceof CorruptRecord && failures.length === 1) return "stopped";
-    throw error;
+    if (!(error instanceof CorruptRecord && failures.length === 1)) throw error;
+    onStopped();
+    return "stopped";
   }
 }

@@ -6,7 +6,7 @@ import { pageKinds } from "./pages.ts";
 import { createSample, type Sample } from "./sample-store.ts";
 import { copiers, copyAfter, copySample, drawDamage, harms, inflict, startOn } from "./trial.ts";
 
-const { parent, seed, when, from, below, hasCrashed } = JSON.parse(process.argv[2]);
+const { parent, seed, when, from, below, hasExited } = JSON.parse(process.argv[2]);
 const print = (line: object) => writeSync(1, `${JSON.stringify(line)}\n`);
 const randomFor = (number: number) => randomStreams((Math.imul(seed, 1_000_003) + number) >>> 0);
 /** Each sample meets every harm in every kind of page. */
@@ -29,7 +29,7 @@ for (let number = from; number < below; number++) {
   const trial = { number, kind, what: damage.what };
   print(trial);
   try {
-    print({ ...trial, outcome: await outcomeOf(damage, random, hasCrashed && number === from) });
+    print({ ...trial, outcome: await outcomeOf(damage, random, hasExited && number === from) });
   } catch (error) {
     // Only a start reads the headers of pages.
     const isLimit = damage.isStaleLeaf && (when === "running" || !damage.isMoved);
@@ -46,10 +46,10 @@ async function outcomeOf(damage, random, isRestart: boolean): Promise<string> {
       return startOn(sample, directory, random);
     }
     const copier = random.pick(Object.values(copiers));
-    const outcome = await copyAfter(sample, directory, damage, copier);
-    if (outcome !== "stopped") return outcome;
+    // A node exits without closing LMDB, which could hang if the damage has corrupted the heap.
+    return copyAfter(sample, directory, damage, copier, () => process.exit(70));
   }
   if ((await startOn(sample, directory, random)) !== "quarantined")
     throw new Error("the node stopped, but its next start found no damage");
-  return isRestart ? "crashed, then quarantined" : "quarantined";
+  return "quarantined";
 }
