@@ -9,7 +9,7 @@ import { type Database, type DatabaseOptions, open, type RootDatabase } from "lm
 import { assert } from "../base/assert.ts";
 import { type TableName, tableNames } from "../machine/state/tables.ts";
 import type { Cipher } from "../security/encryption.ts";
-import { CommitFailure } from "./errors.ts";
+import { CommitFailure, invalidKeySize } from "./errors.ts";
 import { growthBytes, type TreeShape } from "./growth.ts";
 import { PlannedWrite } from "./planned-write.ts";
 import { makeSpaceToOpen, Reserve } from "./reserve.ts";
@@ -20,12 +20,16 @@ import { makeSpaceToOpen, Reserve } from "./reserve.ts";
  */
 export const mapSlackBytes = 256 * 1024 * 1024;
 
+/** lmdb stores no longer key, whatever the page size. Its own reads accept up to 20,000 bytes. */
+const storedKeyBytesMax = 4026;
+
 /** UTF-8, whose byte order is the order of code points. */
 const textKeys = {
   writeKey(key: string, target: Buffer, start: number): number {
     return start + target.write(key, start, "utf8");
   },
   readKey(source: Buffer, start: number, end: number): string {
+    if (end - start > storedKeyBytesMax) throw new Error(invalidKeySize);
     return source.toString("utf8", start, end);
   },
 };

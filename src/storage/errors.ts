@@ -47,9 +47,12 @@ export class CorruptRecord extends Error {
   readonly key: number | string;
   readonly why: string;
   constructor(table: string, key: number | string, why: string, options?: ErrorOptions) {
-    super(`corrupt record in ${table} at ${JSON.stringify(key)}: ${why}`, options);
+    // A key with a damaged length runs on into its row, whose value must not be logged. A row with
+    // a value has a header that is not valid UTF-8.
+    const shown = typeof key === "string" ? key.replace(/\ufffd.*/s, "\ufffd") : key;
+    super(`corrupt record in ${table} at ${JSON.stringify(shown)}: ${why}`, options);
     this.table = table;
-    this.key = key;
+    this.key = shown;
     this.why = why;
   }
 }
@@ -62,8 +65,8 @@ export class CommitFailure extends Error {
 /**
  * The storage has stopped permanently after a failed write or a corrupt record, and the process
  * must exit. After a failure inside LMDB (`atOnce`) it must skip even the exit handlers: LMDB
- * writes the reason into a buffer that may be too small, so the C library's cleanup may crash or
- * hang.
+ * writes the reason, or a damaged key, into a buffer that may be too small, so the C library's
+ * cleanup may crash or hang.
  */
 export class StorageFailure extends Error {
   override readonly name = "StorageFailure";
@@ -82,13 +85,18 @@ export function hasCode(error: unknown, code: string): boolean {
 /** MDB_PAGE_NOTFOUND, MDB_CORRUPTED, MDB_INVALID, MDB_CURSOR_FULL, MDB_INCOMPATIBLE, MDB_PROBLEM */
 const lmdbDamageCodes: readonly unknown[] = [-30797, -30796, -30793, -30787, -30784, -30779];
 
+/** How lmdb's error about an impossible key begins. It has no code. */
+export const invalidKeySize = "Invalid key size";
+
+/** lmdb copies a key into a buffer of 4 KiB before any check, so the heap may now be corrupted. */
+export function isKeyOverrun(error: unknown): boolean {
+  return error instanceof Error && error.message.startsWith(invalidKeySize);
+}
+
 /** Whether an error indicates corruption on disk. */
 export function isDamage(error: unknown): error is Error {
-  if (error instanceof CorruptRecord) return true;
-  if (!(error instanceof Error)) return false;
-  // This has no code. lmdb has already copied the key past the end of its buffer.
-  if (error.message.startsWith("Invalid key size ")) return true;
-  if (!("code" in error)) return false;
+  if (error instanceof CorruptRecord || isKeyOverrun(error)) return true;
+  if (!(error instanceof Error && "code" in error)) return false;
   // A row with invalid flags gives MDB_BAD_TXN, which also has causes other than damage.
   return lmdbDamageCodes.includes(error.code) || error.message.includes("Invalid dupdata flag");
 }

@@ -29,6 +29,7 @@ import {
   asCorruptRecord,
   CommitFailure,
   CorruptRecord,
+  isKeyOverrun,
   StorageError,
   StorageFailure,
 } from "./errors.ts";
@@ -453,7 +454,7 @@ export class LmdbStorage {
     const next =
       "At its next start the node quarantines this data and fetches a new copy from the leader.";
     const message = `${directory} is damaged: ${error.message}. ${unmarked ?? next}`;
-    onFatal(new StorageFailure(message, { cause: error, atOnce: false }));
+    onFatal(new StorageFailure(message, { cause: error, atOnce: isKeyOverrun(error.cause) }));
   }
 }
 

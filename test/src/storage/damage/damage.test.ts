@@ -17,7 +17,7 @@ test.each([
   async ({ when, cases, found }) => {
     const trials = await searchDamage({ parent: memoryDirectory(), seed, when, cases });
     expect(trials.filter(({ outcome }) => outcome === "failed")).toEqual([]);
-    const quarantined = trials.filter(({ outcome }) => outcome === "quarantined");
+    const quarantined = trials.filter(({ outcome }) => outcome.endsWith("quarantined"));
     expect(quarantined.map(({ kind }) => kind)).toEqual(expect.arrayContaining([...found]));
   },
   600_000,
@@ -102,3 +102,33 @@ test.each(["locks", "audit"])(
     expect(await startOn(sample, directory, random)).toBe("quarantined");
   },
 );
+
+/** Gives the first key of a leaf this size under a running node, and returns why a scan stops it. */
+async function failureAfterKeySize(size: number, range: object) {
+  const { sample, directory, random, file } = await sampled();
+  const { nodes } = pagesIn(file).find(({ kind, tree }) => kind === "leaf" && tree === "locks");
+  const failures = [];
+  {
+    await using storage = await openSample(directory, false, {
+      onFatal: (error) => failures.push(error),
+    });
+    inflict(directory, { at: nodes[0].at + 6, bytes: Buffer.of(size & 255, size >> 8) });
+    expect(() => [...storage.tables.range("locks", range)]).toThrow("corrupt record");
+  }
+  expect(await startOn(sample, directory, random)).toBe("quarantined");
+  return { failure: failures[0], key: nodes[0].key };
+}
+
+test("an impossible key size stops the node at once, even if only keys are read", async () => {
+  // This still fits lmdb's buffer, so the test's heap stays intact.
+  const { failure } = await failureAfterKeySize(4027, { isKeysOnly: true, limit: 1_000 });
+  expect(failure.atOnce).toBe(true);
+});
+
+test("a key that runs on into its row is reported without that row", async () => {
+  const { failure, key } = await failureAfterKeySize(4026, {});
+  expect(failure.atOnce).toBe(false);
+  expect(failure.message).toContain(key);
+  expect(failure.message + failure.cause.key).not.toContain("text");
+  expect(failure.cause.key.at(-1)).toBe("\ufffd");
+});

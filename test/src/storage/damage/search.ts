@@ -19,7 +19,7 @@ export async function searchDamage(options: {
   const trials: Trial[] = [];
   // LMDB can corrupt its process's heap when it reads a damaged page, which would hit a later trial.
   const perProcess = options.when === "running" ? 1 : 240;
-  let hasExited = false;
+  let [hasExited, hasCrashed] = [false, false];
   while (trials.length < options.cases) {
     const from = trials.length;
     const order = {
@@ -27,6 +27,7 @@ export async function searchDamage(options: {
       from,
       below: Math.min(options.cases, from + perProcess),
       hasExited,
+      hasCrashed,
     };
     const { error, output } = await new Promise((resolve) =>
       execFile(
@@ -49,7 +50,8 @@ export async function searchDamage(options: {
     // The trial is complete, and such a heap has crashed the process at its exit.
     if (options.when === "running" && !order.hasExited && last?.outcome !== undefined) continue;
     if (last === undefined || last.outcome !== undefined) throw error;
-    hasExited = options.when === "running" && !wasRestart && !error.killed;
+    hasCrashed = error.signal !== null && !error.killed;
+    hasExited = options.when === "running" && !wasRestart && (hasCrashed || error.code === 70);
     if (!hasExited)
       trials.push({
         ...last,

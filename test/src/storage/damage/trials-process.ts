@@ -6,7 +6,7 @@ import { pageKinds } from "./pages.ts";
 import { createSample, type Sample } from "./sample-store.ts";
 import { copiers, copyAfter, copySample, drawDamage, harms, inflict, startOn } from "./trial.ts";
 
-const { parent, seed, when, from, below, hasExited } = JSON.parse(process.argv[2]);
+const { parent, seed, when, from, below, hasExited, hasCrashed } = JSON.parse(process.argv[2]);
 const print = (line: object) => writeSync(1, `${JSON.stringify(line)}\n`);
 const randomFor = (number: number) => randomStreams((Math.imul(seed, 1_000_003) + number) >>> 0);
 /** Each sample meets every harm in every kind of page. */
@@ -51,5 +51,5 @@ async function outcomeOf(damage, random, isRestart: boolean): Promise<string> {
   }
   if ((await startOn(sample, directory, random)) !== "quarantined")
     throw new Error("the node stopped, but its next start found no damage");
-  return "quarantined";
+  return hasCrashed ? "crashed, then quarantined" : "quarantined";
 }
