@@ -154,6 +154,9 @@ function tlsFilesOf({ ca }: Connection): Record<keyof ClientTls, string | undefi
   return { ca, cert: process.env["KEYHOLD_CERT_FILE"], key: process.env["KEYHOLD_KEY_FILE"] };
 }
 
+/** By path. A pipe can be read only once, but a subcommand may open several clients. */
+const pipedTexts = new Map<string, string>();
+
 /** Reads the CA, client certificate and key files. */
 export function tlsOf(connection: Connection): Result<ClientTls, string> {
   const files = tlsFilesOf(connection);
@@ -162,7 +165,9 @@ export function tlsOf(connection: Connection): Result<ClientTls, string> {
     const path = files[name] ?? "";
     if (path === "") continue;
     try {
-      tls[name] = readFileSync(path, "utf8");
+      const text = pipedTexts.get(path) ?? readFileSync(path, "utf8");
+      if (isReadableOnce(path)) pipedTexts.set(path, text);
+      tls[name] = text;
     } catch (error) {
       return err(`cannot read ${path}: ${messageOf(error)}`);
     }
