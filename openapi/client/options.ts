@@ -323,7 +323,7 @@ function bearer(token: string): string {
   return `Bearer ${text}`;
 }
 
-function toBaseUrl(endpoint: string): string {
+export function toBaseUrl(endpoint: string): string {
   const url = URL.canParse(endpoint) ? new URL(endpoint) : undefined;
   if (url === undefined || !/^https?:$/.test(url.protocol))
     throw new TypeError(

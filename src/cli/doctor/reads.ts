@@ -1,4 +1,5 @@
 /** Tries a linearizable read on each member. A ready node may still be too slow to serve one. */
+import { toBaseUrl } from "../../../openapi/client/options.ts";
 import type { Finding } from "../../isomorphic/doctor/finding.ts";
 import { isReady } from "../../isomorphic/doctor/readiness.ts";
 import type { ClusterView, MemberView } from "../../isomorphic/doctor/view.ts";
@@ -13,6 +14,14 @@ export async function readFindings(
   const check = async ({ id, apiUrl }: MemberView): Promise<readonly Finding[]> => {
     const failure = await readFailure(apiUrl, connection, timeoutMs);
     if (failure === undefined) return [];
+    if (failure === "rate_limited")
+      return [
+        {
+          level: "ok",
+          what: `reads on ${id} were not checked: you have reached your rate limit`,
+          help: "",
+        },
+      ];
     return [
       {
         level: "warning",
@@ -30,7 +39,8 @@ async function readFailure(
   connection: Connection,
   timeoutMs: number,
 ): Promise<string | undefined> {
-  const withCredentials = connection.privateEndpoints?.[connection.endpoints.indexOf(url)] ?? url;
+  const withCredentials =
+    connection.privateEndpoints?.find((one) => toBaseUrl(one) === toBaseUrl(url)) ?? url;
   const client = openClient(
     { ...connection, endpoints: [url], privateEndpoints: [withCredentials] },
     { requestTimeoutMs: timeoutMs, retry: { attemptsMax: 1 } },
