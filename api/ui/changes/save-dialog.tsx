@@ -21,6 +21,12 @@ import { ChangeWarnings } from "./warnings.tsx";
 
 export type Copy = { readonly source: string; readonly target: string };
 
+export function inTransactions(changes: readonly Change[]): readonly (readonly Change[])[] {
+  return Array.from({ length: Math.ceil(changes.length / changesMax) }, (_, index) =>
+    changes.slice(index * changesMax, (index + 1) * changesMax),
+  );
+}
+
 /**
  * Shows the changes as one diff, and saves them with a comment, in one transaction for each
  * `changesMax` of them. If one needs approval, it proposes all as one change request. If a key
@@ -29,6 +35,8 @@ export type Copy = { readonly source: string; readonly target: string };
 export function SaveDialog(props: {
   readonly changes: readonly Change[];
   readonly warnings?: readonly string[];
+  /** Replaces the division of the changes into transactions. */
+  readonly split?: typeof inTransactions;
   /** The two prefixes, if the changes copy keys. */
   readonly copy?: Copy | undefined;
   /** The change request whose changes these replace. */
@@ -57,7 +65,6 @@ export function SaveDialog(props: {
   const uncommented = changes.filter((change) => !change.comment);
   const route = useRoute(changes);
   const isChangeRequest = amends !== undefined || route.whyChangeRequest !== undefined;
-  const groupMax = isChangeRequest ? changes.length : changesMax;
   const [keepRollout, setKeepRollout] = useState(true);
   const isSkipping = skipsPending === true && isChangeRequest;
   const pending = usePending(isSkipping ? changes.map(({ key }) => key) : [], failures);
@@ -83,8 +90,8 @@ export function SaveDialog(props: {
       setFailures(failures + 1);
       return setProblem(proposed.error.text);
     }
-    for (let rest = changes; rest.length > 0; ) {
-      const group = rest.slice(0, groupMax);
+    let rest = changes;
+    for (const group of isChangeRequest ? [changes] : (props.split ?? inTransactions)(changes)) {
       const saved = await (isChangeRequest
         ? propose(group, comment, amends && { request: amends, keepRollout })
         : save(group, comment, route.override));
@@ -96,7 +103,7 @@ export function SaveDialog(props: {
       progress.outcomes.add(saved.value);
       progress.saved += group.length;
       for (const change of group) onReplace?.(change);
-      rest = rest.slice(groupMax);
+      rest = rest.filter((change) => !group.includes(change));
       if (rest.length === 0) return onDone(progress.outcomes.size > 1 ? "mixed" : saved.value);
       setChanges(rest);
     }

@@ -4,9 +4,9 @@ import type { ConfigItem } from "../../../openapi/client/index.ts";
 import { err, ok, type Result } from "../../../src/base/result.ts";
 import { planOf } from "../../../src/isomorphic/changes/plan.ts";
 import {
-  inWritingOrder,
   isSkippedAsStaged,
   stagedWarning,
+  withPoliciesAfterKeys,
 } from "../../../src/isomorphic/changes/reserved-keys.ts";
 import {
   type DocumentOptions,
@@ -23,13 +23,16 @@ import {
   type Outcome,
   readPrefix,
 } from "../changes/changes.ts";
-import { type Copy, SaveDialog } from "../changes/save-dialog.tsx";
+import { type Copy, inTransactions, SaveDialog } from "../changes/save-dialog.tsx";
 import { client } from "../cluster.ts";
 import { saveFile } from "../design/download.ts";
 import { Confirm, Problem } from "../parts.tsx";
 import { count, counted } from "../words.ts";
 
 type Props = { readonly prefix: string; readonly onClose: (outcome?: Outcome) => void };
+
+const splitImport = (changes: readonly Change[]) =>
+  withPoliciesAfterKeys(changes, inTransactions, {});
 
 export function ImportDialog({ prefix, onClose }: Props) {
   const [file, setFile] = useState<File>();
@@ -47,7 +50,7 @@ export function ImportDialog({ prefix, onClose }: Props) {
     else setPlan(planned.value);
   };
   if (plan !== undefined)
-    return <SaveDialog {...plan} onDone={onClose} onCancel={() => onClose()} />;
+    return <SaveDialog {...plan} split={splitImport} onDone={onClose} onCancel={() => onClose()} />;
   return (
     <Confirm
       title={prefix === "" ? "Import a file" : `Import a file into ${prefix}`}
@@ -181,8 +184,7 @@ export async function planImport(
   }
   if (desired.size < rows.length) warnings.push(stagedWarning(rows.length - desired.size));
 
-  const { steps } = planOf({ entries: desired, isSameValue: isSameAsShown }, stored);
-  const changes = inWritingOrder(steps, {});
+  const changes = planOf({ entries: desired, isSameValue: isSameAsShown }, stored).steps;
   for (const { key, before } of changes)
     if (isRoundTrip && before !== undefined && before.modRevision > exportedFrom.revision)
       warnings.push(`${key} changed after this export was made.`);

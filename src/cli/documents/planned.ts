@@ -15,9 +15,9 @@ import {
   type Step,
 } from "../../isomorphic/changes/plan.ts";
 import {
-  inWritingOrder,
   isSkippedAsStaged,
   stagedWarning,
+  withPoliciesAfterKeys,
 } from "../../isomorphic/changes/reserved-keys.ts";
 import { proposedChangeOf } from "../../isomorphic/changes/writes.ts";
 import {
@@ -350,12 +350,13 @@ async function predictChangeRequest(
 ): Promise<Exit> {
   const mayPropose: Permits = (action, key) =>
     action === "read" ? permits(action, key) : permits("write", stagedRoot + key);
-  const found = await predict(client, { steps, comment, permits: mayPropose, isThorough: true });
+  const groups = transactionsOf(steps);
+  const found = await predict(client, { groups, comment, permits: mayPropose, isThorough: true });
   // Their advice would be to propose.
   const rejections = found
     .filter(({ error }) => error.code !== "approval_required")
     .map(({ subject, error: { hint: _, ...error } }) => ({ subject, error }));
-  if (transactionsOf(steps).length > 1) {
+  if (groups.length > 1) {
     const error = { code: "too_large", detail: sizeLimit };
     rejections.push({ subject: "proposing the changes", error });
   }
@@ -374,13 +375,13 @@ async function execute(
   flags: { readonly dryRun?: true; readonly comment?: string; readonly override?: string },
 ): Promise<Exit | number> {
   const { dryRun, comment, override } = flags;
-  const steps = inWritingOrder(plan.steps, flags);
-  const count = transactionsOf(steps).length;
-  const puts = steps.flatMap(({ before, after }) => (after && before) ?? []);
+  const groups = withPoliciesAfterKeys(plan.steps, transactionsOf, flags);
+  const count = groups.length;
+  const puts = plan.steps.flatMap(({ before, after }) => (after && before) ?? []);
   if (dryRun === true) await sayKeptLeases(client, puts);
   if (dryRun === true || count > 1) {
     const rejections = await predict(client, {
-      steps,
+      groups,
       comment,
       override,
       permits,
@@ -394,7 +395,7 @@ async function execute(
       return exit ?? "ok";
     }
   }
-  const written = await writeSteps(client, steps, comment);
+  const written = await writeSteps(client, groups, comment);
   applied?.remember(written.revisions);
   await sayKeptLeases(
     client,

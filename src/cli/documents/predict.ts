@@ -19,7 +19,7 @@ import { withAdvice } from "../cluster/approval.ts";
 import { allItems } from "../cluster/session.ts";
 import { type Failure, say } from "../terminal/messages.ts";
 import { ownSchemaErrors } from "./own-schemas.ts";
-import { type IsWrittenBy, storedBytes, transactionsOf, writingOrderOf } from "./write-steps.ts";
+import { type Groups, type IsWrittenBy, storedBytes, writingOrderOf } from "./write-steps.ts";
 
 /** An error that a write would get. */
 export type Rejection = { readonly subject: string; readonly error: Failure };
@@ -32,7 +32,7 @@ export type Permits = (action: "read" | "write" | "delete" | "override", key: st
  * schemas that the caller cannot see.
  */
 export type Prediction = {
-  readonly steps: readonly Step[];
+  readonly groups: Groups;
   readonly comment: string | undefined;
   readonly override?: string | undefined;
   readonly permits: Permits;
@@ -49,7 +49,7 @@ export async function predict(
   client: KeyholdClient,
   prediction: Prediction,
 ): Promise<readonly Rejection[]> {
-  const local = prediction.steps.flatMap((step) => {
+  const local = prediction.groups.flat().flatMap((step) => {
     const error = stepError(step, prediction.permits);
     return error === undefined ? [] : [{ subject: step.key, error }];
   });
@@ -60,14 +60,16 @@ export async function predict(
     });
   }
   const rejected = new Set(local.map(({ subject }) => subject));
-  const rest = { ...prediction, steps: prediction.steps.filter(({ key }) => !rejected.has(key)) };
-  if (rest.steps.length === 0) return local;
-  const isWrittenBy = writingOrderOf(rest.steps);
+  const groups = prediction.groups.map((group) => group.filter(({ key }) => !rejected.has(key)));
+  const rest = { ...prediction, groups };
+  const steps = groups.flat();
+  if (steps.length === 0) return local;
+  const isWrittenBy = writingOrderOf(groups);
   const remote = await Promise.all([
     policyErrors(client, rest),
-    quotaErrors(client, rest),
+    quotaErrors(client, steps),
     valueErrors(client, rest, isWrittenBy),
-    ownSchemaErrors(rest.steps, isWrittenBy),
+    ownSchemaErrors(steps, isWrittenBy),
   ]);
   return [...local, ...remote.flat()];
 }
@@ -118,12 +120,12 @@ async function policyErrors(
     return usage.error.code === "permission_denied"
       ? []
       : [{ subject: "reading the policies", error: usage.error }];
-  const groups = transactionsOf(prediction.steps);
-  const added = prediction.steps
+  const added = prediction.groups
+    .flat()
     .flatMap(({ key, before }) => (before === undefined ? (policyScope(key) ?? []) : []))
     .map((prefix) => ({ prefix, policy: {}, keys: 0, bytes: 0 }));
   return [...usage.value.items, ...added].flatMap((stored) =>
-    errorsUnder(stored, groups, prediction).map((error) => ({
+    errorsUnder(stored, prediction).map((error) => ({
       subject: stored.prefix || "all keys",
       error,
     })),
@@ -140,8 +142,7 @@ type PolicyUsage = {
 /** Checks each transaction against the policy as the earlier transactions have left it. */
 function errorsUnder(
   { prefix, policy: stored, ...used }: PolicyUsage,
-  groups: readonly (readonly Step[])[],
-  { comment, override, permits }: Prediction,
+  { groups, comment, override, permits }: Prediction,
 ): readonly Failure[] {
   const errors = new Map<string, Failure>();
   const add = (name: string, rule: string, fields: Failure & { readonly verb?: string }) => {
@@ -188,7 +189,7 @@ function errorsUnder(
  */
 async function quotaErrors(
   client: KeyholdClient,
-  { steps }: Prediction,
+  steps: readonly Step[],
 ): Promise<readonly Rejection[]> {
   const status = await client.cluster.status();
   const { bytes } = growthOf(steps);
@@ -250,10 +251,10 @@ async function valueErrors(
 /** A check costs one request, so it is skipped where no schema applies. */
 async function stepsToCheck(
   client: KeyholdClient,
-  { steps, permits, isThorough }: Prediction,
+  { groups, permits, isThorough }: Prediction,
   isWrittenBy: IsWrittenBy,
 ): Promise<readonly Step[]> {
-  const puts = steps.filter(({ after }) => after !== undefined);
+  const puts = groups.flat().filter(({ after }) => after !== undefined);
   const listed = permits("read", schemaRoot)
     ? await allItems((next) =>
         client.config.list({ prefix: schemaRoot, keysOnly: true, limit: 1000, ...next }),

@@ -47,8 +47,11 @@ export function storedBytes({
   );
 }
 
+/** The steps of each transaction, in writing order. */
+export type Groups = readonly (readonly Step[])[];
+
 /** Splits the steps, in order, into groups that each fit a transaction. */
-export function transactionsOf(steps: readonly Step[]): readonly (readonly Step[])[] {
+export function transactionsOf(steps: readonly Step[]): Groups {
   return partsOf(steps, {
     countMax: transactionWritesMax,
     bytesMax: valueBytesMax,
@@ -60,9 +63,9 @@ export function transactionsOf(steps: readonly Step[]): readonly (readonly Step[
 /** Whether the steps write `key` in the same transaction as `other`, or in an earlier one. */
 export type IsWrittenBy = (key: string, other: string) => boolean;
 
-export function writingOrderOf(steps: readonly Step[]): IsWrittenBy {
+export function writingOrderOf(groups: Groups): IsWrittenBy {
   const indexes = new Map(
-    transactionsOf(steps).flatMap((group, index) => group.map(({ key }) => [key, index] as const)),
+    groups.flatMap((group, index) => group.map(({ key }) => [key, index] as const)),
   );
   return (key, other) =>
     (indexes.get(key) ?? Number.POSITIVE_INFINITY) <= (indexes.get(other) ?? 0);
@@ -79,11 +82,11 @@ export function sendable(step: Step): Step {
  */
 export async function writeSteps(
   client: KeyholdClient,
-  steps: readonly Step[],
+  groups: Groups,
   comment: string | undefined,
 ): Promise<Written> {
   const revisions = new Map<string, number>();
-  const groups = transactionsOf(steps);
+  const steps = groups.flat();
   const signal = groups.length > 1 ? firstSignal() : () => undefined;
   if (groups.length > 1)
     say(
@@ -114,7 +117,7 @@ export async function writeSteps(
  * old key must remain. A plan ends with its deletes, so only the first group that has one can also
  * write values other than policies.
  */
-function stagesOf(groups: readonly (readonly Step[])[]): readonly (typeof groups)[] {
+function stagesOf(groups: Groups): readonly Groups[] {
   const first = groups.findIndex((group) => group.some(({ after }) => after === undefined));
   return first < 0
     ? [groups]

@@ -1,8 +1,8 @@
 /** How the staged keys and the policies of a file are written, by the CLI and by the console. */
+import { at } from "../../base/assert.ts";
 import { exactJson } from "../../base/exact-json.ts";
 import { type Policy, parsePolicy } from "../../machine/policies.ts";
 import { governs, policyScope, stagedRoot } from "../../machine/rule-keys.ts";
-import type { Step } from "./plan.ts";
 import type { Content } from "./writes.ts";
 
 /**
@@ -30,26 +30,40 @@ export function policyIn(content: Partial<Content> | undefined): Policy {
 
 type WriteOptions = { readonly comment?: string; readonly override?: string };
 
+type KeyChange = {
+  readonly key: string;
+  readonly before: Partial<Content> | undefined;
+  readonly after: Partial<Content> | undefined;
+};
+type Split<One> = (steps: readonly One[]) => readonly (readonly One[])[];
+
 /**
- * Moves each policy that could reject the file's own keys to just after the last of them. Within one
- * transaction, a new policy would not apply to those keys either.
+ * Splits the steps into transactions. A policy that could reject the file's keys in a later
+ * transaction is written just after the last of those; within one transaction, it does not apply to
+ * them. No other step changes its transaction, because a schema may have to share one with its values.
  */
-export function inWritingOrder<One extends Step<Partial<Content>>>(
+export function withPoliciesAfterKeys<One extends KeyChange>(
   steps: readonly One[],
+  split: Split<One>,
   options: WriteOptions,
-): readonly One[] {
-  const positionOf = (step: One, index: number): number => {
-    const prefix = policyScope(step.key);
-    if (prefix === undefined || !followsItsKeys(step, options)) return index;
-    return Math.max(index, steps.findLastIndex(({ key }) => governs("writes", prefix, key)) + 0.5);
-  };
-  return steps
-    .map((step, index) => ({ step, position: positionOf(step, index) }))
-    .sort((a, b) => a.position - b.position)
-    .map(({ step }) => step);
+): readonly (readonly One[])[] {
+  const groups = split(steps);
+  const deferred = groups.map((): One[] => []);
+  return groups.flatMap((group, index) => {
+    const staying: One[] = [];
+    for (const step of group) {
+      const prefix = policyScope(step.key);
+      const last =
+        prefix !== undefined && followsItsKeys(step, options)
+          ? groups.findLastIndex((one) => one.some(({ key }) => governs("writes", prefix, key)))
+          : index;
+      (last > index ? at(deferred, last) : staying).push(step);
+    }
+    return [staying, ...split(at(deferred, index))].filter(({ length }) => length > 0);
+  });
 }
 
-function followsItsKeys(step: Step<Partial<Content>>, options: WriteOptions): boolean {
+function followsItsKeys(step: KeyChange, options: WriteOptions): boolean {
   const [before, after] = [policyIn(step.before), policyIn(step.after)];
   // Until the policy exists, notifications and the console would show the values unmasked.
   if (after.sensitive === true && before.sensitive !== true) return false;

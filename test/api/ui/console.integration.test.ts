@@ -252,6 +252,22 @@ describe.skipIf(!hasBrowser)("the console", () => {
     await page.getByText("Skipped 1 key of change requests").waitFor();
   });
 
+  test("imports a policy after the keys that it would reject", async () => {
+    const page = await site.open("admin", "config/");
+    await button(page, "Import").click();
+    const keys = Array.from({ length: 70 }, (_, i) => [`limited/${100 + i}`, i]);
+    const file = { "_policies/limited/": { keysMax: 1 }, ...Object.fromEntries(keys) };
+    const buffer = Buffer.from(JSON.stringify(file));
+    await page
+      .getByLabel("File", { exact: true })
+      .setInputFiles({ name: "all.json", mimeType: "text/plain", buffer });
+    await confirm(page, "Preview");
+    await confirm(page, "Save");
+    await page.getByRole("dialog").waitFor({ state: "hidden" });
+    const stored = await Promise.all(["limited/169", "_policies/limited/"].map(site.get));
+    expect(stored).toEqual(["69", '{"keysMax":1}']);
+  });
+
   test("imports files after a preview, and imports its own export into another folder", async () => {
     const page = await site.open("ann", "config/from/");
     const preview = async (name: string, text: string) => {

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { planFile } from "../../../../src/cli/documents/planned.ts";
-import { writeSteps } from "../../../../src/cli/documents/write-steps.ts";
+import { transactionsOf, writeSteps } from "../../../../src/cli/documents/write-steps.ts";
 
 let printed = "";
 
@@ -38,7 +38,7 @@ async function replaceKeys(failing) {
     deleted.push(...writes.filter((write) => write.delete));
     return ok({ succeeded: true, revision: 2 });
   };
-  const { exit } = await writeSteps({ config: { transact } }, steps, undefined);
+  const { exit } = await writeSteps({ config: { transact } }, transactionsOf(steps), undefined);
   return { exit, deleted: deleted.length };
 }
 

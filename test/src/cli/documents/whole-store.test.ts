@@ -3,7 +3,8 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { createClient, unwrap } from "../../../../openapi/client/index.ts";
-import { inWritingOrder } from "../../../../src/isomorphic/changes/reserved-keys.ts";
+import { splitIntoParts } from "../../../../src/base/parts.ts";
+import { withPoliciesAfterKeys } from "../../../../src/isomorphic/changes/reserved-keys.ts";
 import { importWarnings } from "../../../../src/isomorphic/formats/export.ts";
 import { clusterVersionSupported } from "../../../../src/machine/versions.ts";
 import { startGuardedApi } from "../../../kit/api/guarded-api.ts";
@@ -149,6 +150,16 @@ test("a schema and its values change together in a later transaction of a file",
   expect((await write("apply", file)).status).toBe(0);
 });
 
+test("a policy that is written later does not part a schema from its values", async () => {
+  const { write, config } = await startStore();
+  await write("import", { ...integers, "prod/a": 1 });
+  // The policy is the last write of the first transaction. Without it, the schema would be.
+  const first = Object.fromEntries(Object.entries(others).slice(1));
+  const file = { ...first, "_policies/prod/": { keysMax: 9 }, ...strings, "prod/a": "a" };
+  expect((await write("apply", file)).status).toBe(0);
+  expect((await unwrap(config.get("prod/a"))).value).toBe("a");
+});
+
 test.each([
   [undefined, { approvalRequired: true }, {}, 2],
   [undefined, { approvalRequired: true }, { override: "why" }, 0],
@@ -165,7 +176,33 @@ test.each([
     after: { value: after },
   };
   const steps = [policy, { key: "a/1" }, { key: "a/2" }, { key: "b" }];
-  expect(inWritingOrder(steps, options).indexOf(policy)).toBe(index);
+  const singly = (all) => all.map((step) => [step]);
+  expect(withPoliciesAfterKeys(steps, singly, options).flat().indexOf(policy)).toBe(index);
+});
+
+test("only a policy with keys in a later transaction leaves its own", () => {
+  const steps = [
+    "_policies/a/",
+    "_policies/b/",
+    "_policies/c/",
+    "_policies/d/",
+    "c/1",
+    "d/1",
+    "a/1",
+    "b/1",
+    "e",
+  ].map((key) => ({ key, after: { value: { keysMax: 9 } } }));
+  const inPairs = (all) => splitIntoParts(all, { countMax: 2, bytesMax: 0, bytesOf: () => 0 });
+  const keysOf = (all) =>
+    withPoliciesAfterKeys(all, inPairs, {}).map((group) => group.map(({ key }) => key).join(" "));
+  expect(keysOf(steps)).toEqual([
+    "c/1 d/1",
+    "_policies/c/ _policies/d/",
+    "a/1 b/1",
+    "_policies/a/ _policies/b/",
+    "e",
+  ]);
+  expect(keysOf(steps.slice(3).toSpliced(1, 1))).toEqual(["_policies/d/ d/1", "a/1 b/1", "e"]);
 });
 
 test("an export warns from the first byte that an import would not read", () => {
