@@ -212,7 +212,8 @@ async function costOf(work: () => Promise<unknown>, endpoints: readonly string[]
   using _ = { [Symbol.dispose]: () => client.close() };
   const cost: Cost = { longestMs: 0, lost: 0, durationMs: 0, errors: new Set() };
   for (let holder = 0; holder < holders; holder++) {
-    const hold = await unwrap(client.locks.acquire(`job-${holder}`, { ttlMs }));
+    // The previous run has left its locks to expire.
+    const hold = await unwrap(client.locks.acquire(`job-${holder}`, { ttlMs, waitMs: timeoutMs }));
     hold.onState((state) => {
       if (state === "lost") cost.lost += 1;
     });
