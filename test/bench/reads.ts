@@ -1,4 +1,8 @@
-/** The latency of linearizable reads beside writes, on slow disks. See docs/benchmarks.md. */
+/**
+ * The latency of linearizable reads beside writes, on slow disks. Calls start at random times,
+ * whether or not earlier ones have finished. A preloaded library delays every sync, which needs Linux
+ * and a C compiler. The 99th percentile rests on few reads, so list a build twice to see it vary.
+ */
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
