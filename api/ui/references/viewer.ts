@@ -1,5 +1,6 @@
 import type { RapiDocElement } from "rapidoc";
 import { token } from "../session.ts";
+import { showOneComponent } from "./one-component.ts";
 import { forViewer } from "./viewer-spec.ts";
 
 /** Accessible names for the controls that RapiDoc leaves without one. */
@@ -36,6 +37,7 @@ export function keepLabelled(host: Element, observed = new WeakSet<ShadowRoot>()
 
 const viewer = document.querySelector("rapi-doc") as RapiDocElement;
 keepLabelled(viewer);
+showOneComponent(viewer);
 try {
   const response = await fetch("openapi.json");
   if (!response.ok) throw new Error(`status ${response.status}`);

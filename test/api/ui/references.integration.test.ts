@@ -113,6 +113,22 @@ describe.skipIf(!hasBrowser)("in a browser", () => {
     await page.locator("#cmp--schemas-watchopen").getByText("targets").first().waitFor();
   });
 
+  test("the viewer renders only the schema that a link or the contents name", async () => {
+    const page = await open(`/docs#${schemaAnchor("WatchOpen")}`);
+    const shown = () =>
+      page.locator("[id^=cmp--]:visible").evaluateAll((all) => all.map(({ id }) => id));
+    const field = (schema: string, name: string) =>
+      page.locator(`#${schemaAnchor(schema)}`).getByText(name);
+    await field("WatchOpen", "targets").first().waitFor();
+    expect(await shown()).toEqual([schemaAnchor("WatchOpen")]);
+    expect(await field("WatchBatch", "events").count()).toBe(0);
+
+    await page.locator(`#link-${schemaAnchor("WatchBatch")}`).click();
+    await field("WatchBatch", "events").first().waitFor();
+    expect(await shown()).toEqual([schemaAnchor("WatchBatch")]);
+    expect(await field("WatchOpen", "targets").count()).toBe(0);
+  });
+
   test("the SDK's search leads to a method with its example", async () => {
     const page = await open("/sdk");
     await page.getByRole("button", { name: "Search" }).click();
