@@ -28,8 +28,10 @@ export function showOneComponent(element: RapiDocElement): void {
         }
     },
     hostUpdated: () => {
-      for (const section of viewer.shadowRoot?.querySelectorAll<HTMLElement>("[id^=cmp--]") ?? [])
-        section.hidden = section.id !== viewer.focusedElementId;
+      const sections = [...(viewer.shadowRoot?.querySelectorAll<HTMLElement>("[id^=cmp--]") ?? [])];
+      // A stale link or a search can leave none chosen. The page then shows its first heading.
+      const chosen = sections.find(({ id }) => id === viewer.focusedElementId) ?? sections[0];
+      for (const section of sections) section.hidden = section !== chosen;
     },
   });
 }

@@ -127,6 +127,9 @@ describe.skipIf(!hasBrowser)("in a browser", () => {
     await field("WatchBatch", "events").first().waitFor();
     expect(await shown()).toEqual([schemaAnchor("WatchBatch")]);
     expect(await field("WatchOpen", "targets").count()).toBe(0);
+
+    await page.evaluate(`location.hash = "${schemaAnchor("Gone")}"`);
+    await expect.poll(shown).toEqual(["cmp--security schemes"]);
   });
 
   test("the SDK's search leads to a method with its example", async () => {
