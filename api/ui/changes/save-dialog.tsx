@@ -59,7 +59,8 @@ export function SaveDialog(props: {
   const [failures, setFailures] = useState(0);
   const progress = useRef({ saved: 0, hasActed: false, outcomes: new Set<Outcome>() }).current;
   const list = useRef<HTMLDivElement>(null);
-  const newer = useResponse(() => readNewer(changes.slice(0, changesMax)), String(failures));
+  const { split = inTransactions } = props;
+  const newer = useResponse(() => readNewer(split(changes)[0] ?? []), String(failures));
   const rebased = (change: Change) =>
     newer?.has(change) ? { ...change, before: newer.get(change) } : change;
   const uncommented = changes.filter((change) => !change.comment);
@@ -91,7 +92,7 @@ export function SaveDialog(props: {
       return setProblem(proposed.error.text);
     }
     let rest = changes;
-    for (const group of isChangeRequest ? [changes] : (props.split ?? inTransactions)(changes)) {
+    for (const group of isChangeRequest ? [changes] : split(changes)) {
       const saved = await (isChangeRequest
         ? propose(group, comment, amends && { request: amends, keepRollout })
         : save(group, comment, route.override));

@@ -16,6 +16,7 @@ import {
 import { importWarnings, revisionedExport } from "../../../src/isomorphic/formats/export.ts";
 import { fileBytesMax, type Typed } from "../../../src/isomorphic/formats/reading.ts";
 import { textInBytes } from "../../../src/isomorphic/formats/text.ts";
+import { policyScope } from "../../../src/machine/rule-keys.ts";
 import {
   type Change,
   type Content,
@@ -185,6 +186,12 @@ export async function planImport(
   if (desired.size < rows.length) warnings.push(stagedWarning(rows.length - desired.size));
 
   const changes = planOf({ entries: desired, isSameValue: isSameAsShown }, stored).steps;
+  // A policy may be written after its keys, so an invalid one would leave them unprotected.
+  for (const { key, after } of changes) {
+    if (policyScope(key) === undefined || after?.value === undefined) continue;
+    const checked = await client.config.check(key, after.value, { contentType: after.contentType });
+    if (!checked.ok && checked.error.code === "schema_violation") return err(checked.error.detail);
+  }
   for (const { key, before } of changes)
     if (isRoundTrip && before !== undefined && before.modRevision > exportedFrom.revision)
       warnings.push(`${key} changed after this export was made.`);

@@ -252,20 +252,46 @@ describe.skipIf(!hasBrowser)("the console", () => {
     await page.getByText("Skipped 1 key of change requests").waitFor();
   });
 
-  test("imports a policy after the keys that it would reject", async () => {
+  const previewImport = async (file: object) => {
     const page = await site.open("admin", "config/");
     await button(page, "Import").click();
-    const keys = Array.from({ length: 70 }, (_, i) => [`limited/${100 + i}`, i]);
-    const file = { "_policies/limited/": { keysMax: 1 }, ...Object.fromEntries(keys) };
     const buffer = Buffer.from(JSON.stringify(file));
     await page
       .getByLabel("File", { exact: true })
       .setInputFiles({ name: "all.json", mimeType: "text/plain", buffer });
     await confirm(page, "Preview");
+    return page;
+  };
+  const numbered = (prefix: string, length: number) =>
+    Object.fromEntries(Array.from({ length }, (_, i) => [`${prefix}${100 + i}`, i]));
+
+  test("imports a policy after the keys that it would reject", async () => {
+    const policy = { "_policies/limited/": { keysMax: 1 } };
+    const page = await previewImport({ ...policy, ...numbered("limited/", 70) });
     await confirm(page, "Save");
     await page.getByRole("dialog").waitFor({ state: "hidden" });
     const stored = await Promise.all(["limited/169", "_policies/limited/"].map(site.get));
     expect(stored).toEqual(["69", '{"keysMax":1}']);
+  });
+
+  test("rejects a file with an invalid policy before it writes the keys", async () => {
+    const policy = { "_policies/typo/": { keysMax: 500, aprovalRequired: true } };
+    const page = await previewImport({ ...policy, ...numbered("typo/", 70) });
+    await page
+      .getByRole("dialog")
+      .getByText(/_policies\/typo\/.*aprovalRequired/)
+      .waitFor();
+    expect(await button(page, "Save").count()).toBe(0);
+  });
+
+  test("shows a conflict in the next transaction while policies wait for their keys", async () => {
+    const keys = numbered("late/", 64);
+    const policies = Object.keys(keys).map((key) => [`_policies/${key}`, { keysMax: 5 }]);
+    const page = await previewImport({ ...Object.fromEntries(policies), ...keys });
+    await page.getByText("Save 128 changes?").waitFor();
+    await site.put("late/163", "0");
+    await confirm(page, "Save");
+    await page.getByRole("region", { name: "Conflict on late/163" }).waitFor();
   });
 
   test("imports files after a preview, and imports its own export into another folder", async () => {
