@@ -78,10 +78,12 @@ async function npmSettings(directory: string): Promise<string[]> {
   const setting = async (name: string) =>
     (await run(directory, ["npm", "config", "get", name])).trim();
   const lines = [`registry=${await setting("registry")}`, "update-notifier=false"];
-  const caFile = await setting("cafile");
+  const configured = await setting("cafile");
+  // Without its own setting, npm trusts what Node.js does.
+  const caFile = configured === "null" ? process.env["NODE_EXTRA_CA_CERTS"] : configured;
   const file = join(directory, "npmrc");
   const flags = [`--volume=${file}:/root/.npmrc:ro`];
-  if (caFile !== "null") {
+  if (caFile) {
     lines.push("cafile=/root/ca.pem");
     flags.push(`--volume=${caFile}:/root/ca.pem:ro`);
   }
