@@ -57,7 +57,7 @@ export class SupervisedProgram {
   /** Starts `command`. If that fails, prints why, and ends with 126 or 127 like a shell. */
   constructor(command: readonly string[], options: ProgramOptions = {}) {
     const marker = `_KEYHOLD_JOB_${randomBytes(8).toString("hex")}`;
-    this.#watchdog = new Watchdog(marker);
+    this.#watchdog = new Watchdog(marker, options.deadlineMs);
     this.ended = this.#run(command, marker, options).finally(() => {
       this.#members = undefined;
       this.#watchdog.dismiss();
@@ -93,8 +93,8 @@ export class SupervisedProgram {
   ): Promise<number> {
     const [file = "", ...args] = command;
     const isShared = hasTerminal();
-    // Under a lock, the marker also covers a CLI that dies between starting the program and telling
-    // the watchdog its session.
+    // Under a lock, the marker also covers a CLI that dies or is suspended between starting the
+    // program and telling the watchdog its session.
     const env = {
       ...process.env,
       ...variables,
@@ -117,7 +117,6 @@ export class SupervisedProgram {
     const members = isShared ? sharedGroup(child.pid, marker) : ownSession(child.pid);
     this.#members = members;
     this.#watchdog.watch(isShared ? child.pid : -child.pid);
-    if (deadlineMs !== undefined) this.extendDeadline(deadlineMs);
     const code = await exitCodeOf(child);
     if (isHook !== true || this.#isStopping) await this.#untilGone(members, file);
     return code;

@@ -41,12 +41,14 @@ cancel`;
  */
 export class Watchdog {
   readonly #input: NodeJS.WritableStream;
+  #deadlineAtMs: number | undefined;
 
   /**
-   * Start it before the program. `marker` is the name of the environment variable that identifies
-   * the program's processes.
+   * Start it before the program, because the CLI may not run again once the program does. `marker`
+   * is the name of the environment variable that identifies the program's processes.
    */
-  constructor(marker: string) {
+  constructor(marker: string, deadlineMs?: number) {
+    if (deadlineMs !== undefined) this.#deadlineAtMs = performance.now() + deadlineMs;
     // In a session of its own, so that signals to the CLI's process group do not reach it.
     const env = { PATH: `/usr/bin:/bin:${process.env["PATH"] ?? ""}` };
     const child = spawn("/bin/sh", ["-c", script], {
@@ -59,20 +61,31 @@ export class Watchdog {
     );
     this.#input = child.stdin.on("error", () => {});
     this.#input.write(`${marker}\n`);
+    this.#restartTimer();
   }
 
   /** Names the process to kill, or with a negative number the session. */
   watch(target: number): void {
     this.#input.write(`target ${target}\n`);
+    // The running timer is a subshell, which does not see the target. It may also have fired before
+    // the program existed.
+    this.#restartTimer();
   }
 
   /** Kills the program in `ms` unless this is called again first. */
   setDeadline(ms: number): void {
-    this.#input.write(`deadline ${(ms / 1000).toFixed(3)}\n`);
+    this.#deadlineAtMs = performance.now() + ms;
+    this.#restartTimer();
   }
 
   /** Ends the watchdog and leaves the program alone. */
   dismiss(): void {
     this.#input.end("done\n");
+  }
+
+  #restartTimer(): void {
+    if (this.#deadlineAtMs === undefined) return;
+    const leftMs = Math.max(0, Math.ceil(this.#deadlineAtMs - performance.now()));
+    this.#input.write(`deadline ${(leftMs / 1000).toFixed(3)}\n`);
   }
 }

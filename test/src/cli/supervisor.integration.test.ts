@@ -53,6 +53,8 @@ beforeEach(() => {
 afterEach(async () => {
   write("finish");
   await endAll();
+  // A worker on a terminal may still run, and would create its log again during the removal.
+  await workerGone();
   rmSync(cwd, { recursive: true, force: true });
 });
 
@@ -78,6 +80,21 @@ const put = async (key: string, value: unknown) =>
 async function holders(name: string) {
   const lock = await client.locks.inspect(name);
   return lock.ok ? lock.value.holders.length : lock.error;
+}
+
+/** The NODE_OPTIONS with which the CLI is suspended before its call to start `./wrapper` returns. */
+function suspendedAtStart() {
+  write(
+    "suspend.cjs",
+    `const { prototype } = require("node:child_process").ChildProcess;
+    const { spawn } = prototype;
+    prototype.spawn = function (options) {
+      const result = spawn.call(this, options);
+      if (options.file === "./wrapper") process.kill(process.pid, "SIGSTOP");
+      return result;
+    };`,
+  );
+  return "--require=./suspend.cjs";
 }
 
 describe("a job under a lock", { timeout: 60_000 }, () => {
@@ -109,6 +126,14 @@ describe("a job under a lock", { timeout: 60_000 }, () => {
     const running = start("lock run paused --ttl 3s -- sh -c", "sleep 4; ./worker");
     await logged("start");
     running.child.kill("SIGSTOP");
+    await workerGone().finally(() => running.child.kill("SIGCONT"));
+    expect((await running.ended()).status).toBe(75);
+  });
+
+  test("is killed at the deadline if the CLI is suspended as it starts the job", async () => {
+    const env = { ...runOptions().env, NODE_OPTIONS: suspendedAtStart() };
+    const running = new Running("lock run early --ttl 3s -- ./wrapper".split(" "), { cwd, env });
+    await logged("start");
     await workerGone().finally(() => running.child.kill("SIGCONT"));
     expect((await running.ended()).status).toBe(75);
   });
@@ -224,6 +249,18 @@ describe("a job on a terminal", { timeout: 60_000 }, () => {
     terminal.type("./keyhold lock run suspended --ttl 3s -- ./wrapper\n");
     await logged("start");
     terminal.type("\u001a");
+    await terminal.shows("Stopped");
+    await workerGone();
+    terminal.type('fg; echo "status $?"\n');
+    await terminal.shows("status 75");
+  });
+
+  test("does not outlive its lock if the CLI is suspended as it starts the job", async (context) => {
+    const terminal = new Terminal(context, "bash --norc -i", runOptions());
+    terminal.type(
+      `NODE_OPTIONS=${suspendedAtStart()} ./keyhold lock run tty-early --ttl 3s -- ./wrapper\n`,
+    );
+    await logged("start");
     await terminal.shows("Stopped");
     await workerGone();
     terminal.type('fg; echo "status $?"\n');

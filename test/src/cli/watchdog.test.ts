@@ -1,0 +1,34 @@
+import { spawn } from "node:child_process";
+import { randomUUID } from "node:crypto";
+import { once } from "node:events";
+import { expect, onTestFinished, test } from "vitest";
+import { Watchdog } from "../../../src/cli/programs/watchdog.ts";
+
+function startWatchdog(deadlineMs: number) {
+  const marker = `_TEST_${randomUUID().replaceAll("-", "")}`;
+  const marked = startProgram({ [marker]: "1" });
+  const watchdog = new Watchdog(marker, deadlineMs);
+  onTestFinished(() => watchdog.dismiss());
+  return { watchdog, marked };
+}
+
+function startProgram(variables = {}) {
+  const child = spawn("sleep", ["600"], { env: { ...process.env, ...variables }, stdio: "ignore" });
+  onTestFinished(() => void child.kill());
+  return child;
+}
+
+test("the first deadline also applies to a program that lacks the marker", async () => {
+  const program = startProgram();
+  startWatchdog(100).watchdog.watch(program.pid);
+  expect(await once(program, "exit")).toEqual([null, "SIGKILL"]);
+});
+
+test("a program that starts after its deadline is killed", async () => {
+  const { watchdog, marked } = startWatchdog(0);
+  expect(await once(marked, "exit")).toEqual([null, "SIGKILL"]);
+
+  const late = startProgram();
+  watchdog.watch(late.pid);
+  expect(await once(late, "exit")).toEqual([null, "SIGKILL"]);
+});
