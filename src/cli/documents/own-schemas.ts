@@ -5,7 +5,7 @@ import { storedValue } from "../../isomorphic/changes/reserved-keys.ts";
 import { transactionWritesMax, valueBytesMax } from "../../machine/limits.ts";
 import { governs, schemaRoot, schemaScope } from "../../machine/rule-keys.ts";
 import { SchemaProcess } from "../../schemas/schema-process.ts";
-import { type Failure, say } from "../terminal/messages.ts";
+import type { Failure } from "../terminal/messages.ts";
 import type { IsWrittenBy } from "./write-steps.ts";
 
 type Violation = { readonly subject: string; readonly error: Failure };
@@ -19,6 +19,7 @@ const hints = {
 export async function ownSchemaErrors(
   steps: readonly Step[],
   isWrittenBy: IsWrittenBy,
+  warn: (message: string) => void,
 ): Promise<readonly Violation[]> {
   const checker = new SchemaProcess();
   const found: (readonly Violation[])[] = [];
@@ -27,7 +28,7 @@ export async function ownSchemaErrors(
       const prefix = schemaScope(key);
       if (prefix === undefined || after === undefined) continue;
       const text = new TextDecoder().decode(storedValue(after));
-      found.push(await violationsOf(checker, { prefix, text }, steps, isWrittenBy));
+      found.push(await violationsOf(checker, { prefix, text }, steps, isWrittenBy, warn));
     }
     return found.flat();
   } finally {
@@ -40,6 +41,7 @@ async function violationsOf(
   { prefix, text }: { readonly prefix: string; readonly text: string },
   steps: readonly Step[],
   isWrittenBy: IsWrittenBy,
+  warn: (message: string) => void,
 ): Promise<readonly Violation[]> {
   const values: { key: string; kind: keyof typeof hints; bytes: Uint8Array }[] = [];
   for (const { key, before, after } of steps) {
@@ -62,7 +64,7 @@ async function violationsOf(
     // This machine may be slower than the nodes, so they decide.
     if (!checked.ok) {
       const why = checked.error.kind === "unusable" ? checked.error.why : "the validator failed";
-      say(`Warning: cannot check the file against its schema for ${prefix}: ${why}.`);
+      warn(`Warning: cannot check the file against its schema for ${prefix}: ${why}.`);
       break;
     }
     for (const [index, { key, kind }] of part.entries()) {

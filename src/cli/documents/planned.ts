@@ -16,6 +16,7 @@ import {
 } from "../../isomorphic/changes/plan.ts";
 import {
   isSkippedAsStaged,
+  resumedTransactions,
   stagedWarning,
   withPoliciesAfterKeys,
 } from "../../isomorphic/changes/reserved-keys.ts";
@@ -43,7 +44,7 @@ import { type Permits, predict } from "./predict.ts";
 import { type ProposeFlags, propose, sizeLimit } from "./propose.ts";
 import { fileLabel, readFileWithin } from "./read-file.ts";
 import { isSameAsInFile } from "./values.ts";
-import { sendable, transactionsOf, writeSteps } from "./write-steps.ts";
+import { type Groups, sendable, transactionsOf, writeSteps } from "./write-steps.ts";
 
 const displayLengthMax = 50;
 const warningsMax = 20;
@@ -351,7 +352,13 @@ async function predictChangeRequest(
   const mayPropose: Permits = (action, key) =>
     action === "read" ? permits(action, key) : permits("write", stagedRoot + key);
   const groups = transactionsOf(steps);
-  const found = await predict(client, { groups, comment, permits: mayPropose, isThorough: true });
+  const found = await predict(client, {
+    groups,
+    comment,
+    permits: mayPropose,
+    isThorough: true,
+    warn: say,
+  });
   // Their advice would be to propose.
   const rejections = found
     .filter(({ error }) => error.code !== "approval_required")
@@ -375,19 +382,34 @@ async function execute(
   flags: { readonly dryRun?: true; readonly comment?: string; readonly override?: string },
 ): Promise<Exit | number> {
   const { dryRun, comment, override } = flags;
-  const groups = withPoliciesAfterKeys(plan.steps, transactionsOf, flags);
-  const count = groups.length;
+  let groups = withPoliciesAfterKeys(plan.steps, transactionsOf, flags);
   const puts = plan.steps.flatMap(({ before, after }) => (after && before) ?? []);
   if (dryRun === true) await sayKeptLeases(client, puts);
-  if (dryRun === true || count > 1) {
-    const rejections = await predict(client, {
-      groups,
-      comment,
-      override,
-      permits,
-      isThorough: dryRun === true,
-    });
-    const [exit] = rejections.map(({ subject, error }) => failWith(subject, error));
+  if (dryRun === true || groups.length > 1) {
+    const check = async (tried: Groups) => {
+      const warnings: string[] = [];
+      const rejections = await predict(client, {
+        groups: tried,
+        comment,
+        override,
+        permits,
+        isThorough: dryRun === true,
+        warn: (message) => warnings.push(message),
+      });
+      return { groups: tried, rejections, warnings };
+    };
+    let checked = await check(groups);
+    // A plan does not show whether it is the rest of an interrupted run.
+    if (checked.rejections.length > 0 && groups.length > 1) {
+      const resumed = resumedTransactions(plan.steps, transactionsOf, flags);
+      const second = resumed && (await check(resumed));
+      if (second?.rejections.length === 0) checked = second;
+    }
+    groups = checked.groups;
+    const count = groups.length;
+
+    for (const warning of checked.warnings) say(warning);
+    const [exit] = checked.rejections.map(({ subject, error }) => failWith(subject, error));
     if (dryRun === true && count > 1)
       say(`The changes need ${count} transactions, so the file would not be applied atomically.`);
     if (dryRun === true || exit !== undefined) {

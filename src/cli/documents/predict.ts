@@ -17,7 +17,7 @@ import {
 } from "../../machine/rule-keys.ts";
 import { withAdvice } from "../cluster/approval.ts";
 import { allItems } from "../cluster/session.ts";
-import { type Failure, say } from "../terminal/messages.ts";
+import type { Failure } from "../terminal/messages.ts";
 import { ownSchemaErrors } from "./own-schemas.ts";
 import { type Groups, type IsWrittenBy, storedBytes, writingOrderOf } from "./write-steps.ts";
 
@@ -37,6 +37,7 @@ export type Prediction = {
   readonly override?: string | undefined;
   readonly permits: Permits;
   readonly isThorough: boolean;
+  readonly warn: (message: string) => void;
 };
 
 const checksAtOnce = 16;
@@ -69,7 +70,7 @@ export async function predict(
     policyErrors(client, rest),
     quotaErrors(client, steps),
     valueErrors(client, rest, isWrittenBy),
-    ownSchemaErrors(steps, isWrittenBy),
+    ownSchemaErrors(steps, isWrittenBy, prediction.warn),
   ]);
   return [...local, ...remote.flat()];
 }
@@ -216,7 +217,7 @@ async function valueErrors(
       );
       if (hasFailed) return;
       if (checked.ok) {
-        for (const warning of checked.value.warnings ?? []) say(`Warning: ${warning}`);
+        for (const warning of checked.value.warnings ?? []) prediction.warn(`Warning: ${warning}`);
         continue;
       }
       const { error } = checked;
@@ -233,7 +234,9 @@ async function valueErrors(
         }
         // An error lists only the first few violations.
         if (prediction.isThorough && schemaScope(key) !== undefined)
-          say(`Not checked: whether all values that the file leaves unchanged match ${key}.`);
+          prediction.warn(
+            `Not checked: whether all values that the file leaves unchanged match ${key}.`,
+          );
       }
       // Any other error is not about this value, and would repeat for the next one.
       hasFailed = ![

@@ -47,7 +47,32 @@ export function withPoliciesAfterKeys<One extends KeyChange>(
   split: Split<One>,
   options: WriteOptions,
 ): readonly (readonly One[])[] {
-  const groups = split(steps);
+  return deferPolicies(split(steps), split, options);
+}
+
+/**
+ * The transactions that remain if an interrupted run left the first steps, which are policies,
+ * waiting for their keys. They were counted in a transaction that is now written, so counting them
+ * again would move every later boundary. Undefined if the first step cannot have waited.
+ */
+export function resumedTransactions<One extends KeyChange>(
+  steps: readonly One[],
+  split: Split<One>,
+  options: WriteOptions,
+): readonly (readonly One[])[] | undefined {
+  const waiting = steps.findIndex(
+    (step) => policyScope(step.key) === undefined || !followsItsKeys(step, options),
+  );
+  if (waiting <= 0) return undefined;
+  const groups = [...split(steps.slice(0, waiting)), ...split(steps.slice(waiting))];
+  return deferPolicies(groups, split, options);
+}
+
+function deferPolicies<One extends KeyChange>(
+  groups: readonly (readonly One[])[],
+  split: Split<One>,
+  options: WriteOptions,
+): readonly (readonly One[])[] {
   const deferred = groups.map((): One[] => []);
   return groups.flatMap((group, index) => {
     const staying: One[] = [];

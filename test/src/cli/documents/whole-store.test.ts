@@ -161,6 +161,29 @@ test("a policy that is written later does not part a schema from its values", as
 });
 
 test.each([
+  ["a schema from its values", { ...integers, "prod/a": 1 }, { ...strings, "prod/a": "a" }, {}],
+  [
+    "a relaxed policy from the transaction before its keys",
+    { "_policies/prod/": { keysMax: 0 } },
+    { filler: 1, "_policies/prod/": {} },
+    { "prod/a": "a" },
+  ],
+])(
+  "a policy that an interrupted run left waiting does not part %s",
+  async (_, stored, end, next) => {
+    const { write, config } = await startStore();
+    const written = Object.fromEntries(Object.entries(others).slice(1));
+    await write("import", { ...stored, ...written });
+    const late = Object.fromEntries(Array.from({ length: 62 }, (_, i) => [`late/${i}`, i]));
+    // The policy and `written` were the first transaction, and `late` and `end` the second.
+    const file = { "_policies/late/": { keysMax: 1 }, ...written, ...late, ...end, ...next };
+    expect((await write("apply", file)).status).toBe(0);
+    expect((await unwrap(config.get("prod/a"))).value).toBe("a");
+    expect((await unwrap(config.get("_policies/late/"))).value).toEqual({ keysMax: 1 });
+  },
+);
+
+test.each([
   [undefined, { approvalRequired: true }, {}, 2],
   [undefined, { approvalRequired: true }, { override: "why" }, 0],
   [undefined, { commentRequired: true }, {}, 2],
