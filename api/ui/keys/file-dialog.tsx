@@ -8,6 +8,7 @@ import {
   stagedWarning,
   withPoliciesAfterKeys,
 } from "../../../src/isomorphic/changes/reserved-keys.ts";
+import { changesMax } from "../../../src/isomorphic/changes/writes.ts";
 import {
   type DocumentOptions,
   fileFormats,
@@ -32,8 +33,18 @@ import { count, counted } from "../words.ts";
 
 type Props = { readonly prefix: string; readonly onClose: (outcome?: Outcome) => void };
 
-const splitImport = (changes: readonly Change[]) =>
-  withPoliciesAfterKeys(changes, inTransactions, {});
+/** Keeps each change in its planned transaction, also when the import resumes after a failure. */
+function splitAsPlanned(planned: readonly Change[]): typeof inTransactions {
+  const groups = withPoliciesAfterKeys(planned, inTransactions, {});
+  return (remaining) => {
+    // The dialog then promises that all are saved or none.
+    if (remaining.length <= changesMax) return [remaining];
+    const byKey = new Map(remaining.map((change) => [change.key, change]));
+    return groups
+      .map((group) => group.flatMap(({ key }) => byKey.get(key) ?? []))
+      .filter(({ length }) => length > 0);
+  };
+}
 
 export function ImportDialog({ prefix, onClose }: Props) {
   const [file, setFile] = useState<File>();
@@ -51,7 +62,14 @@ export function ImportDialog({ prefix, onClose }: Props) {
     else setPlan(planned.value);
   };
   if (plan !== undefined)
-    return <SaveDialog {...plan} split={splitImport} onDone={onClose} onCancel={() => onClose()} />;
+    return (
+      <SaveDialog
+        {...plan}
+        split={splitAsPlanned(plan.changes)}
+        onDone={onClose}
+        onCancel={() => onClose()}
+      />
+    );
   return (
     <Confirm
       title={prefix === "" ? "Import a file" : `Import a file into ${prefix}`}
@@ -190,7 +208,9 @@ export async function planImport(
   for (const { key, after } of changes) {
     if (policyScope(key) === undefined || after?.value === undefined) continue;
     const checked = await client.config.check(key, after.value, { contentType: after.contentType });
-    if (!checked.ok && checked.error.code === "schema_violation") return err(checked.error.detail);
+    if (checked.ok) continue;
+    const { code, detail } = checked.error;
+    return err(code === "schema_violation" ? detail : `Cannot check ${key}: ${detail}`);
   }
   for (const { key, before } of changes)
     if (isRoundTrip && before !== undefined && before.modRevision > exportedFrom.revision)

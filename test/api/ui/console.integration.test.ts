@@ -252,8 +252,9 @@ describe.skipIf(!hasBrowser)("the console", () => {
     await page.getByText("Skipped 1 key of change requests").waitFor();
   });
 
-  const previewImport = async (file: object) => {
+  const previewImport = async (file: object, prepare = async (_page) => {}) => {
     const page = await site.open("admin", "config/");
+    await prepare(page);
     await button(page, "Import").click();
     const buffer = Buffer.from(JSON.stringify(file));
     await page
@@ -282,6 +283,36 @@ describe.skipIf(!hasBrowser)("the console", () => {
       .getByText(/_policies\/typo\/.*aprovalRequired/)
       .waitFor();
     expect(await button(page, "Save").count()).toBe(0);
+  });
+
+  test("does not import a file whose policy it cannot check", async () => {
+    const file = { "_policies/unchecked/": { keysMax: 500 }, ...numbered("unchecked/", 70) };
+    const json = { status: 500, code: "internal", title: "Internal error", detail: "It broke." };
+    const page = await previewImport(file, (opened) =>
+      opened.route("**/v1/check/**", (route) =>
+        route.fulfill({ status: 500, contentType: "application/problem+json", json }),
+      ),
+    );
+    await page.getByText("Cannot check _policies/unchecked/").waitFor();
+    expect(await button(page, "Save").count()).toBe(0);
+  });
+
+  test("keeps a schema with its value when an import resumes while a policy waits", async () => {
+    await site.put("moved/a", "1");
+    const page = await previewImport({
+      "_policies/resumed/": { keysMax: 500 },
+      ...numbered("resumed/", 125),
+      "_schemas/moved/": { type: "string" },
+      "moved/a": "a",
+    });
+    await page.getByText("Save 128 changes?").waitFor();
+    await site.put("resumed/200", "0");
+    await confirm(page, "Save");
+    await button(page, "Keep my change").click();
+    await confirm(page, "Save");
+    await page.getByRole("dialog").waitFor({ state: "hidden" });
+    const stored = await Promise.all(["moved/a", "_policies/resumed/"].map(site.get));
+    expect(stored).toEqual(['"a"', '{"keysMax":500}']);
   });
 
   test("shows a conflict in the next transaction while policies wait for their keys", async () => {
