@@ -102,6 +102,8 @@ export class SupervisedProgram {
     };
     const path = findProgram(file, env);
     if (!path.ok) return exitCodes[fail(path.error.exit, path.error.message)];
+    // The CLI may have been suspended while it started the watchdog.
+    if (this.#watchdog.isPastDeadline) return exitCodes.lockLost;
     let child: ChildProcess;
     try {
       const stdio: SpawnOptions["stdio"] = [

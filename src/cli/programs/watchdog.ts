@@ -64,6 +64,10 @@ export class Watchdog {
     this.#restartTimer();
   }
 
+  get isPastDeadline(): boolean {
+    return performance.now() >= (this.#deadlineAtMs ?? Number.POSITIVE_INFINITY);
+  }
+
   /** Names the process to kill, or with a negative number the session. */
   watch(target: number): void {
     this.#input.write(`target ${target}\n`);

@@ -2,6 +2,7 @@ import { spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { expect, onTestFinished, test } from "vitest";
+import { SupervisedProgram } from "../../../src/cli/programs/supervisor.ts";
 import { Watchdog } from "../../../src/cli/programs/watchdog.ts";
 
 function startWatchdog(deadlineMs: number) {
@@ -22,6 +23,10 @@ test("the first deadline also applies to a program that lacks the marker", async
   const program = startProgram();
   startWatchdog(100).watchdog.watch(program.pid);
   expect(await once(program, "exit")).toEqual([null, "SIGKILL"]);
+});
+
+test("a program whose deadline passed while the watchdog started is not run", async () => {
+  expect(await new SupervisedProgram(["true"], { deadlineMs: 0.001 }).ended).toBe(75);
 });
 
 test("a program that starts after its deadline is killed", async () => {
