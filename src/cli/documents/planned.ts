@@ -16,7 +16,6 @@ import {
 } from "../../isomorphic/changes/plan.ts";
 import {
   isSkippedAsStaged,
-  resumedTransactions,
   stagedWarning,
   withPoliciesAfterKeys,
 } from "../../isomorphic/changes/reserved-keys.ts";
@@ -39,12 +38,13 @@ import { type Report, sayBlocks } from "../terminal/output.ts";
 import { column } from "../terminal/table.ts";
 import { truncateLine } from "../terminal/text.ts";
 import { type Applied, appliedOf } from "./applied.ts";
+import { checkTransactions } from "./check-transactions.ts";
 import { conflictTable } from "./conflicts.ts";
 import { type Permits, predict } from "./predict.ts";
 import { type ProposeFlags, propose, sizeLimit } from "./propose.ts";
 import { fileLabel, readFileWithin } from "./read-file.ts";
 import { isSameAsInFile } from "./values.ts";
-import { type Groups, sendable, transactionsOf, writeSteps } from "./write-steps.ts";
+import { sendable, transactionsOf, writeSteps } from "./write-steps.ts";
 
 const displayLengthMax = 50;
 const warningsMax = 20;
@@ -386,25 +386,13 @@ async function execute(
   const puts = plan.steps.flatMap(({ before, after }) => (after && before) ?? []);
   if (dryRun === true) await sayKeptLeases(client, puts);
   if (dryRun === true || groups.length > 1) {
-    const check = async (tried: Groups) => {
-      const warnings: string[] = [];
-      const rejections = await predict(client, {
-        groups: tried,
-        comment,
-        override,
-        permits,
-        isThorough: dryRun === true,
-        warn: (message) => warnings.push(message),
-      });
-      return { groups: tried, rejections, warnings };
-    };
-    let checked = await check(groups);
-    // A plan does not show whether it is the rest of an interrupted run.
-    if (checked.rejections.length > 0 && groups.length > 1) {
-      const resumed = resumedTransactions(plan.steps, transactionsOf, flags);
-      const second = resumed && (await check(resumed));
-      if (second?.rejections.length === 0) checked = second;
-    }
+    const checked = await checkTransactions(client, plan.steps, {
+      groups,
+      comment,
+      override,
+      permits,
+      isThorough: dryRun === true,
+    });
     groups = checked.groups;
     const count = groups.length;
 

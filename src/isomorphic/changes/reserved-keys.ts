@@ -28,7 +28,10 @@ export function policyIn(content: Partial<Content> | undefined): Policy {
   return content === undefined ? {} : parsePolicy(storedValue(content));
 }
 
-type WriteOptions = { readonly comment?: string; readonly override?: string };
+type WriteOptions = {
+  readonly comment?: string | undefined;
+  readonly override?: string | undefined;
+};
 
 type KeyChange = {
   readonly key: string;
@@ -53,19 +56,21 @@ export function withPoliciesAfterKeys<One extends KeyChange>(
 /**
  * The transactions that remain if an interrupted run left the first steps, which are policies,
  * waiting for their keys. They were counted in a transaction that is now written, so counting them
- * again would move every later boundary. Undefined if the first step cannot have waited.
+ * again would move every later boundary. Yields them for each number of policies that can have
+ * waited, the greatest first.
  */
-export function resumedTransactions<One extends KeyChange>(
+export function* resumedTransactions<One extends KeyChange>(
   steps: readonly One[],
   split: Split<One>,
   options: WriteOptions,
-): readonly (readonly One[])[] | undefined {
-  const waiting = steps.findIndex(
+): Iterable<readonly (readonly One[])[]> {
+  const leading = steps.findIndex(
     (step) => policyScope(step.key) === undefined || !followsItsKeys(step, options),
   );
-  if (waiting <= 0) return undefined;
-  const groups = [...split(steps.slice(0, waiting)), ...split(steps.slice(waiting))];
-  return deferPolicies(groups, split, options);
+  for (let waiting = leading; waiting > 0; waiting--) {
+    const groups = [...split(steps.slice(0, waiting)), ...split(steps.slice(waiting))];
+    yield deferPolicies(groups, split, options);
+  }
 }
 
 function deferPolicies<One extends KeyChange>(

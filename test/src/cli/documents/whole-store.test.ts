@@ -1,9 +1,11 @@
 /** The export of a whole store, imported into an empty cluster and into its own. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { createClient, unwrap } from "../../../../openapi/client/index.ts";
 import { splitIntoParts } from "../../../../src/base/parts.ts";
+import { checkTransactions } from "../../../../src/cli/documents/check-transactions.ts";
+import { transactionsOf } from "../../../../src/cli/documents/write-steps.ts";
 import { withPoliciesAfterKeys } from "../../../../src/isomorphic/changes/reserved-keys.ts";
 import { importWarnings } from "../../../../src/isomorphic/formats/export.ts";
 import { clusterVersionSupported } from "../../../../src/machine/versions.ts";
@@ -182,6 +184,32 @@ test.each([
     expect((await unwrap(config.get("_policies/late/"))).value).toEqual({ keysMax: 1 });
   },
 );
+
+test("a repeated run counts the policy that begins its first transaction", async () => {
+  const { write, config } = await startStore();
+  const written = Object.fromEntries(Object.entries(others).slice(1));
+  await write("import", { "m/a": 1, "prod/a": 1, ...written });
+  const late = Object.fromEntries(Array.from({ length: 61 }, (_, i) => [`late/${i}`, i]));
+  const first = { "_policies/late/": { keysMax: 99 }, ...written };
+  const migration = { "_schemas/m/": { type: "string" }, "m/a": "a" };
+  const second = { "_policies/prod/": { keysMax: 9 }, ...late, ...migration };
+  const third = { ...strings, "prod/a": "a" };
+  expect((await write("apply", { ...first, ...second, ...third })).status).toBe(0);
+  expect((await unwrap(config.get("prod/a"))).value).toBe("a");
+});
+
+test("an invalid file is checked twice, however many policies it begins with", async () => {
+  const { client, values } = await startStore();
+  using usage = vi.spyOn(client.config.policies, "usage");
+  const policies = ["a", "b", "c"].map((name) => [`_policies/${name}/`, { keysMax: 9 }]);
+  const steps = [...policies, ["_schemas/prod/", { maximum: 68 }], ...Object.entries(many)].map(
+    ([key, value]) => ({ key, after: { value } }),
+  );
+  const groups = withPoliciesAfterKeys(steps, transactionsOf, {});
+  const checked = await checkTransactions(client, steps, { groups, permits: () => true });
+  expect(checked.rejections.map(({ subject }) => subject)).toEqual(["prod/169"]);
+  expect([usage.mock.calls.length, await values()]).toEqual([2, []]);
+});
 
 test.each([
   [undefined, { approvalRequired: true }, {}, 2],
