@@ -29,6 +29,21 @@ test("a program whose deadline passed while the watchdog started is not run", as
   expect(await new SupervisedProgram(["true"], { deadlineMs: 0.001 }).ended).toBe(75);
 });
 
+test.each([undefined, 600_000])(
+  "a program with the deadline %s runs to its end",
+  async (deadlineMs) => {
+    expect(await new SupervisedProgram(["sleep", "0.2"], { deadlineMs }).ended).toBe(0);
+  },
+);
+
+test("a new deadline replaces the first", async () => {
+  const { watchdog, marked } = startWatchdog(600_000);
+  watchdog.setDeadline(300_000);
+  expect(watchdog.isPastDeadline).toBe(false);
+  watchdog.setDeadline(0);
+  expect(await once(marked, "exit")).toEqual([null, "SIGKILL"]);
+});
+
 test("a program that starts after its deadline is killed", async () => {
   const { watchdog, marked } = startWatchdog(0);
   expect(await once(marked, "exit")).toEqual([null, "SIGKILL"]);

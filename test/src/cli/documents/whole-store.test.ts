@@ -6,7 +6,10 @@ import { createClient, unwrap } from "../../../../openapi/client/index.ts";
 import { splitIntoParts } from "../../../../src/base/parts.ts";
 import { checkTransactions } from "../../../../src/cli/documents/check-transactions.ts";
 import { transactionsOf } from "../../../../src/cli/documents/write-steps.ts";
-import { withPoliciesAfterKeys } from "../../../../src/isomorphic/changes/reserved-keys.ts";
+import {
+  resumedTransactions,
+  withPoliciesAfterKeys,
+} from "../../../../src/isomorphic/changes/reserved-keys.ts";
 import { importWarnings } from "../../../../src/isomorphic/formats/export.ts";
 import { clusterVersionSupported } from "../../../../src/machine/versions.ts";
 import { startGuardedApi } from "../../../kit/api/guarded-api.ts";
@@ -254,6 +257,27 @@ test("only a policy with keys in a later transaction leaves its own", () => {
     "e",
   ]);
   expect(keysOf(steps.slice(3).toSpliced(1, 1))).toEqual(["_policies/d/ d/1", "a/1 b/1", "e"]);
+});
+
+test("only the policies at the start of a plan can have waited", () => {
+  const steps = ["_policies/a/", "_policies/b/", "c", "d", "e"].map((key) => ({
+    key,
+    after: { value: { keysMax: 9 } },
+  }));
+  const inPairs = (all) => splitIntoParts(all, { countMax: 2, bytesMax: 0, bytesOf: () => 0 });
+  const [first, second, third] = resumedTransactions(steps, inPairs, {});
+  expect([first, second, third].map((groups) => groups?.map(({ length }) => length))).toEqual([
+    [2, 2, 1],
+    [1, 2, 2],
+    undefined,
+  ]);
+});
+
+test("a file that is checked twice gets each warning once", async () => {
+  const { write } = await startStore();
+  const rules = { "_policies/prod/": { keysMax: 99 }, "_schemas/prod/": { type: "strng" } };
+  const { stderr } = await write("apply", { ...rules, ...many });
+  expect(stderr.match(/Warning: cannot check the file/g)).toHaveLength(1);
 });
 
 test("an export warns from the first byte that an import would not read", () => {
