@@ -2,7 +2,7 @@
 import type { KeyholdClient } from "../../../openapi/client/index.ts";
 import type { Step } from "../../isomorphic/changes/plan.ts";
 import { resumedTransactions } from "../../isomorphic/changes/reserved-keys.ts";
-import { type Prediction, predict, type Rejection } from "./predict.ts";
+import { isByRelaxedPolicy, type Prediction, predict, type Rejection } from "./predict.ts";
 import { type Groups, transactionsOf } from "./write-steps.ts";
 
 type Checked = {
@@ -28,12 +28,14 @@ export async function checkTransactions(
   const first = await check(planned.groups);
   if (first.rejections.length === 0 || first.groups.length === 1) return first;
 
-  const rejected = new Set(first.rejections.map(({ subject }) => subject));
+  let mayPass: boolean | undefined;
   for (const groups of resumedTransactions(steps, transactionsOf, planned)) {
+    // What one transaction without a size limit would not avoid, no division does. The exception is
+    // a policy that the file relaxes, because that takes effect only in the next transaction.
+    mayPass ??= (await check([steps])).rejections.every((one) => isByRelaxedPolicy(one, steps));
+    if (!mayPass) break;
     const other = await check(groups);
     if (other.rejections.length === 0) return other;
-    // Otherwise an invalid file would be checked once for each of its policies.
-    if (other.rejections.some(({ subject }) => rejected.has(subject))) break;
   }
   return first;
 }

@@ -5,7 +5,7 @@
 import type { KeyholdClient } from "../../../openapi/client/index.ts";
 import { defined } from "../../../openapi/client/options.ts";
 import type { Step } from "../../isomorphic/changes/plan.ts";
-import { policyIn } from "../../isomorphic/changes/reserved-keys.ts";
+import { policyIn, relaxes } from "../../isomorphic/changes/reserved-keys.ts";
 import { commentBytesMax, nameBytesMax, valueBytesMax } from "../../machine/limits.ts";
 import type { Policy } from "../../machine/policies.ts";
 import {
@@ -126,11 +126,18 @@ async function policyErrors(
     .flatMap(({ key, before }) => (before === undefined ? (policyScope(key) ?? []) : []))
     .map((prefix) => ({ prefix, policy: {}, keys: 0, bytes: 0 }));
   return [...usage.value.items, ...added].flatMap((stored) =>
-    errorsUnder(stored, prediction).map((error) => ({
-      subject: stored.prefix || "all keys",
-      error,
-    })),
+    errorsUnder(stored, prediction).map((error) => ({ subject: subjectOf(stored.prefix), error })),
   );
+}
+
+const subjectOf = (policyPrefix: string): string => policyPrefix || "all keys";
+
+/** Whether the rejection is by a policy that one of the steps relaxes or deletes. */
+export function isByRelaxedPolicy({ subject }: Rejection, steps: readonly Step[]): boolean {
+  return steps.some((step) => {
+    const prefix = policyScope(step.key);
+    return prefix !== undefined && subjectOf(prefix) === subject && relaxes(step, {});
+  });
 }
 
 type PolicyUsage = {

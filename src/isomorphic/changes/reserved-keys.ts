@@ -3,7 +3,7 @@ import { at } from "../../base/assert.ts";
 import { exactJson } from "../../base/exact-json.ts";
 import { type Policy, parsePolicy } from "../../machine/policies.ts";
 import { governs, policyScope, stagedRoot } from "../../machine/rule-keys.ts";
-import type { Content } from "./writes.ts";
+import { type Content, changesMax } from "./writes.ts";
 
 /**
  * Writing a staged key proposes its value in the writer's name, so the real author could approve it
@@ -67,7 +67,8 @@ export function* resumedTransactions<One extends KeyChange>(
   const leading = steps.findIndex(
     (step) => policyScope(step.key) === undefined || !followsItsKeys(step, options),
   );
-  for (let waiting = leading; waiting > 0; waiting--) {
+  // One more full transaction of policies would leave the later boundaries where they are.
+  for (let waiting = leading; waiting > Math.max(0, leading - changesMax); waiting--) {
     const groups = [...split(steps.slice(0, waiting)), ...split(steps.slice(waiting))];
     yield deferPolicies(groups, split, options);
   }
@@ -97,7 +98,12 @@ function followsItsKeys(step: KeyChange, options: WriteOptions): boolean {
   const [before, after] = [policyIn(step.before), policyIn(step.after)];
   // Until the policy exists, notifications and the console would show the values unmasked.
   if (after.sensitive === true && before.sensitive !== true) return false;
-  return isStricter(after, before, options) && !isStricter(before, after, options);
+  return isStricter(after, before, options) && !relaxes(step, options);
+}
+
+/** Whether the stored policy could reject a write that the step's policy accepts. */
+export function relaxes({ before, after }: KeyChange, options: WriteOptions): boolean {
+  return isStricter(policyIn(before), policyIn(after), options);
 }
 
 /** Whether `one` could reject a write that `other` accepts. */

@@ -201,6 +201,24 @@ test("a repeated run counts the policy that begins its first transaction", async
   expect((await unwrap(config.get("prod/a"))).value).toBe("a");
 });
 
+test.each(["prod/", ""])(
+  "a repeated run finishes although two other divisions hit the relaxed policy for %j",
+  async (prefix) => {
+    const { write, config } = await startStore();
+    const written = Object.fromEntries(Object.entries(others).slice(1));
+    await write("import", written);
+    await write("import", { [`_policies/${prefix}`]: { commentRequired: true } });
+    const first = { "_policies/late/": { keysMax: 9 }, ...written };
+    const rules = Object.fromEntries(
+      Array.from({ length: 62 }, (_, i) => [`_schemas/unused/${i}/`, {}]),
+    );
+    const second = { "_policies/m/": { keysMax: 9 }, ...rules, [`_policies/${prefix}`]: {} };
+    const third = { "prod/a": "a", "late/a": 1, "m/a": 1 };
+    expect((await write("apply", { ...first, ...second, ...third })).status).toBe(0);
+    expect((await unwrap(config.get("prod/a"))).value).toBe("a");
+  },
+);
+
 test("an invalid file is checked twice, however many policies it begins with", async () => {
   const { client, values } = await startStore();
   using usage = vi.spyOn(client.config.policies, "usage");
@@ -212,6 +230,27 @@ test("an invalid file is checked twice, however many policies it begins with", a
   const checked = await checkTransactions(client, steps, { groups, permits: () => true });
   expect(checked.rejections.map(({ subject }) => subject)).toEqual(["prod/169"]);
   expect([usage.mock.calls.length, await values()]).toEqual([2, []]);
+});
+
+test("a file that a stored policy rejects is checked twice, unless it relaxes that policy", async () => {
+  const { client, config } = await startStore();
+  const stored = { commentRequired: true };
+  await unwrap(config.policies.set("prod/", stored));
+  using usage = vi.spyOn(config.policies, "usage");
+  const steps = [
+    { key: "_policies/a/", after: { value: { keysMax: 9 } } },
+    {
+      key: "_policies/prod/",
+      before: { value: stored },
+      after: { value: { ...stored, keysMax: 99 } },
+    },
+    { key: "_policies/other/", before: { value: stored }, after: { value: {} } },
+    ...Object.entries(many).map(([key, value]) => ({ key, after: { value } })),
+  ];
+  const groups = withPoliciesAfterKeys(steps, transactionsOf, {});
+  const checked = await checkTransactions(client, steps, { groups, permits: () => true });
+  expect(checked.rejections.map(({ subject }) => subject)).toEqual(["prod/"]);
+  expect(usage).toHaveBeenCalledTimes(2);
 });
 
 test.each([
@@ -271,6 +310,18 @@ test("only the policies at the start of a plan can have waited", () => {
     [1, 2, 2],
     undefined,
   ]);
+});
+
+test("each position of the boundaries is tried only once, however many policies wait", () => {
+  const keys = Array.from({ length: 200 }, (_, i) => `_policies/${i}/`);
+  const steps = [...keys, ...Object.keys(many)].map((key) => ({
+    key,
+    after: { value: { keysMax: 9 } },
+  }));
+  const lastSizes = [...resumedTransactions(steps, transactionsOf, {})].map(
+    (groups) => groups.at(-1).length,
+  );
+  expect([lastSizes.length, new Set(lastSizes).size]).toEqual([64, 64]);
 });
 
 test("a file that is checked twice gets each warning once", async () => {
