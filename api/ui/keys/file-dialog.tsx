@@ -5,6 +5,7 @@ import { err, ok, type Result } from "../../../src/base/result.ts";
 import { planOf } from "../../../src/isomorphic/changes/plan.ts";
 import {
   isSkippedAsStaged,
+  policyCountError,
   stagedWarning,
   withPoliciesAfterKeys,
 } from "../../../src/isomorphic/changes/reserved-keys.ts";
@@ -204,18 +205,28 @@ export async function planImport(
   if (desired.size < rows.length) warnings.push(stagedWarning(rows.length - desired.size));
 
   const changes = planOf({ entries: desired, isSameValue: isSameAsShown }, stored).steps;
-  // A policy may be written after its keys, so an invalid one would leave them unprotected.
-  for (const { key, after } of changes) {
-    if (policyScope(key) === undefined || after?.value === undefined) continue;
-    const checked = await client.config.check(key, after.value, { contentType: after.contentType });
-    if (checked.ok) continue;
-    const { code, detail } = checked.error;
-    return err(code === "schema_violation" ? detail : `Cannot check ${key}: ${detail}`);
-  }
+  const invalid = await policyError(changes.filter(({ key }) => policyScope(key) !== undefined));
+  if (invalid !== undefined) return err(invalid);
   for (const { key, before } of changes)
     if (isRoundTrip && before !== undefined && before.modRevision > exportedFrom.revision)
       warnings.push(`${key} changed after this export was made.`);
   return ok({ changes, warnings, copy });
+}
+
+/** A policy may be written after its keys, so a rejected one would leave them unprotected. */
+async function policyError(policies: readonly Change[]): Promise<string | undefined> {
+  if (policies.length === 0) return undefined;
+  for (const { key, after } of policies) {
+    if (after?.value === undefined) continue;
+    const checked = await client.config.check(key, after.value, { contentType: after.contentType });
+    if (checked.ok) continue;
+    const { code, detail } = checked.error;
+    return code === "schema_violation" ? detail : `Cannot check ${key}: ${detail}`;
+  }
+  const stored = await client.config.policies.usage();
+  return stored.ok
+    ? policyCountError(stored.value.items, policies)
+    : `Cannot count the policies: ${stored.error.detail}`;
 }
 
 /** A file without content types keeps the type of a key that holds text. */

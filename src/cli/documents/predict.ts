@@ -5,12 +5,13 @@
 import type { KeyholdClient } from "../../../openapi/client/index.ts";
 import { defined } from "../../../openapi/client/options.ts";
 import type { Step } from "../../isomorphic/changes/plan.ts";
-import { policyIn, relaxes } from "../../isomorphic/changes/reserved-keys.ts";
+import { policyCountError, policyIn, relaxes } from "../../isomorphic/changes/reserved-keys.ts";
 import { commentBytesMax, nameBytesMax, valueBytesMax } from "../../machine/limits.ts";
 import type { Policy } from "../../machine/policies.ts";
 import {
   governs,
   isReserved,
+  policyRoot,
   policyScope,
   schemaRoot,
   schemaScope,
@@ -121,8 +122,11 @@ async function policyErrors(
     return usage.error.code === "permission_denied"
       ? []
       : [{ subject: "reading the policies", error: usage.error }];
-  const added = prediction.groups
-    .flat()
+  const steps = prediction.groups.flat();
+  const detail = policyCountError(usage.value.items, steps);
+  if (detail !== undefined)
+    return [{ subject: policyRoot, error: { code: "schema_violation", detail } }];
+  const added = steps
     .flatMap(({ key, before }) => (before === undefined ? (policyScope(key) ?? []) : []))
     .map((prefix) => ({ prefix, policy: {}, keys: 0, bytes: 0 }));
   return [...usage.value.items, ...added].flatMap((stored) =>

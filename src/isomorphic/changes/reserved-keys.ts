@@ -1,6 +1,7 @@
 /** How the staged keys and the policies of a file are written, by the CLI and by the console. */
 import { at } from "../../base/assert.ts";
 import { exactJson } from "../../base/exact-json.ts";
+import { policiesMax } from "../../machine/limits.ts";
 import { type Policy, parsePolicy } from "../../machine/policies.ts";
 import { governs, policyScope, stagedRoot } from "../../machine/rule-keys.ts";
 import { type Content, changesMax } from "./writes.ts";
@@ -38,6 +39,27 @@ type KeyChange = {
   readonly before: Partial<Content> | undefined;
   readonly after: Partial<Content> | undefined;
 };
+
+/**
+ * Why the steps cannot be written beside the `stored` policies. A node checks one policy at a time,
+ * so it would notice only after the keys of a waiting policy were written.
+ */
+export function policyCountError(
+  stored: readonly { readonly prefix: string }[],
+  steps: readonly KeyChange[],
+): string | undefined {
+  const prefixes = new Set(stored.map(({ prefix }) => prefix));
+  for (const { key, after } of steps) {
+    const prefix = policyScope(key);
+    if (prefix === undefined) continue;
+    if (after === undefined) prefixes.delete(prefix);
+    else prefixes.add(prefix);
+  }
+  return prefixes.size > policiesMax
+    ? `The store would have ${prefixes.size} policies, and the limit is ${policiesMax}.`
+    : undefined;
+}
+
 type Split<One> = (steps: readonly One[]) => readonly (readonly One[])[];
 
 /**

@@ -285,6 +285,15 @@ describe.skipIf(!hasBrowser)("the console", () => {
     expect(await button(page, "Save").count()).toBe(0);
   });
 
+  test("rejects a file with more policies than the store can take", async () => {
+    await site.put("_policies/first/", "{}");
+    const keys = numbered("crowded/", 64);
+    const policies = Object.keys(keys).map((key) => [`_policies/${key}`, { keysMax: 5 }]);
+    const page = await previewImport({ ...Object.fromEntries(policies), ...keys });
+    await page.getByText("policies, and the limit is 64.").waitFor();
+    expect(await button(page, "Save").count()).toBe(0);
+  });
+
   test("does not import a file whose policy it cannot check", async () => {
     const file = { "_policies/unchecked/": { keysMax: 500 }, ...numbered("unchecked/", 70) };
     const json = { status: 500, code: "internal", title: "Internal error", detail: "It broke." };
@@ -318,7 +327,10 @@ describe.skipIf(!hasBrowser)("the console", () => {
   test("shows a conflict in the next transaction while policies wait for their keys", async () => {
     const keys = numbered("late/", 64);
     const policies = Object.keys(keys).map((key) => [`_policies/${key}`, { keysMax: 5 }]);
-    const page = await previewImport({ ...Object.fromEntries(policies), ...keys });
+    // The policies of other tests would leave no room for these.
+    const page = await previewImport({ ...Object.fromEntries(policies), ...keys }, (opened) =>
+      opened.route("**/v1/policies*", (route) => route.fulfill({ json: { items: [] } })),
+    );
     await page.getByText("Save 128 changes?").waitFor();
     await site.put("late/163", "0");
     await confirm(page, "Save");

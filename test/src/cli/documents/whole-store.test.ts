@@ -7,6 +7,7 @@ import { splitIntoParts } from "../../../../src/base/parts.ts";
 import { checkTransactions } from "../../../../src/cli/documents/check-transactions.ts";
 import { transactionsOf } from "../../../../src/cli/documents/write-steps.ts";
 import {
+  policyCountError,
   resumedTransactions,
   withPoliciesAfterKeys,
 } from "../../../../src/isomorphic/changes/reserved-keys.ts";
@@ -322,6 +323,29 @@ test("each position of the boundaries is tried only once, however many policies 
     (groups) => groups.at(-1).length,
   );
   expect([lastSizes.length, new Set(lastSizes).size]).toEqual([64, 64]);
+});
+
+test("a file with more policies than the store can take fails before it writes their keys", async () => {
+  const { write, values } = await startStore();
+  const stored = Array.from({ length: 63 }, (_, i) => [`_policies/old/${i}/`, {}]);
+  await write("import", Object.fromEntries(stored));
+  const file = { "_policies/prod/": { keysMax: 9 }, "_policies/old/0/": { keysMax: 9 }, ...many };
+
+  const { status, stderr } = await write("apply", { "_policies/prod/1": { keysMax: 9 }, ...file });
+  expect([status, (await values()).length]).toEqual([2, 63]);
+  expect(stderr).toContain("The store would have 65 policies, and the limit is 64.");
+  expect((await write("apply", file)).status).toBe(0);
+});
+
+test("a policy that a file deletes makes room for another", () => {
+  const stored = Array.from({ length: 64 }, (_, i) => ({ prefix: `${i}/` }));
+  const value = { value: {} };
+  const steps = [
+    { key: "_policies/0/", before: value },
+    { key: "_policies/b/", after: value },
+  ];
+  expect(policyCountError(stored, steps)).toBeUndefined();
+  expect(policyCountError(stored, steps.slice(1))).toContain("65 policies");
 });
 
 test("a file that is checked twice gets each warning once", async () => {
