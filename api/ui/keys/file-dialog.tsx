@@ -225,7 +225,7 @@ async function policyError(policies: readonly Change[]): Promise<string | undefi
   }
   const stored = await client.config.policies.usage();
   return stored.ok
-    ? policyCountError(stored.value.items, policies)
+    ? policyCountError(stored.value.items, [policies])
     : `Cannot count the policies: ${stored.error.detail}`;
 }
 

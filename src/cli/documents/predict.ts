@@ -122,11 +122,11 @@ async function policyErrors(
     return usage.error.code === "permission_denied"
       ? []
       : [{ subject: "reading the policies", error: usage.error }];
-  const steps = prediction.groups.flat();
-  const detail = policyCountError(usage.value.items, steps);
+  const detail = policyCountError(usage.value.items, prediction.groups);
   if (detail !== undefined)
     return [{ subject: policyRoot, error: { code: "schema_violation", detail } }];
-  const added = steps
+  const added = prediction.groups
+    .flat()
     .flatMap(({ key, before }) => (before === undefined ? (policyScope(key) ?? []) : []))
     .map((prefix) => ({ prefix, policy: {}, keys: 0, bytes: 0 }));
   return [...usage.value.items, ...added].flatMap((stored) =>

@@ -41,23 +41,27 @@ type KeyChange = {
 };
 
 /**
- * Why the steps cannot be written beside the `stored` policies. A node checks one policy at a time,
- * so it would notice only after the keys of a waiting policy were written.
+ * Why the transactions cannot be written beside the `stored` policies. A node's check sees one policy
+ * at a time, so it would notice only after the keys of a waiting policy were written.
  */
 export function policyCountError(
   stored: readonly { readonly prefix: string }[],
-  steps: readonly KeyChange[],
+  groups: readonly (readonly KeyChange[])[],
 ): string | undefined {
   const prefixes = new Set(stored.map(({ prefix }) => prefix));
-  for (const { key, after } of steps) {
-    const prefix = policyScope(key);
-    if (prefix === undefined) continue;
-    if (after === undefined) prefixes.delete(prefix);
-    else prefixes.add(prefix);
+  for (const group of groups) {
+    let writesPolicy = false;
+    for (const { key, after } of group) {
+      const prefix = policyScope(key);
+      if (prefix === undefined) continue;
+      writesPolicy ||= after !== undefined;
+      if (after === undefined) prefixes.delete(prefix);
+      else prefixes.add(prefix);
+    }
+    if (writesPolicy && prefixes.size > policiesMax)
+      return `The store would have ${prefixes.size} policies, and the limit is ${policiesMax}.`;
   }
-  return prefixes.size > policiesMax
-    ? `The store would have ${prefixes.size} policies, and the limit is ${policiesMax}.`
-    : undefined;
+  return undefined;
 }
 
 type Split<One> = (steps: readonly One[]) => readonly (readonly One[])[];

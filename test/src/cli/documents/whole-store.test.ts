@@ -337,15 +337,23 @@ test("a file with more policies than the store can take fails before it writes t
   expect((await write("apply", file)).status).toBe(0);
 });
 
-test("a policy that a file deletes makes room for another", () => {
+test("a policy that a file deletes makes room from that transaction on", () => {
   const stored = Array.from({ length: 64 }, (_, i) => ({ prefix: `${i}/` }));
   const value = { value: {} };
+  const deleted = { key: "_policies/0/", before: value };
+  const added = { key: "_policies/b/", after: value };
+  expect(policyCountError(stored, [[added, deleted]])).toBeUndefined();
+  expect(policyCountError(stored, [[deleted], [added]])).toBeUndefined();
+  expect(policyCountError(stored, [[added], [deleted]])).toContain("65 policies");
+});
+
+test("a store above the limit on policies still takes keys and the delete of a policy", () => {
+  const stored = Array.from({ length: 66 }, (_, i) => ({ prefix: `${i}/` }));
   const steps = [
-    { key: "_policies/0/", before: value },
-    { key: "_policies/b/", after: value },
+    { key: "a", after: { value: 1 } },
+    { key: "_policies/0/", before: { value: {} } },
   ];
-  expect(policyCountError(stored, steps)).toBeUndefined();
-  expect(policyCountError(stored, steps.slice(1))).toContain("65 policies");
+  expect(policyCountError(stored, [steps])).toBeUndefined();
 });
 
 test("a file that is checked twice gets each warning once", async () => {
