@@ -220,6 +220,23 @@ test.each(["prod/", ""])(
   },
 );
 
+test.each([
+  ["a file that passes", many, []],
+  ["a rejected file of one transaction", { "stored/a": 1 }, ["stored/"]],
+])("no other division is tried for %s", async (_, keys, subjects) => {
+  const { client, config } = await startStore();
+  await unwrap(config.policies.set("stored/", { keysMax: 0 }));
+  using usage = vi.spyOn(config.policies, "usage");
+  const steps = Object.entries({ "_policies/a/": { keysMax: 9 }, ...keys }).map(([key, value]) => ({
+    key,
+    after: { value },
+  }));
+  const groups = withPoliciesAfterKeys(steps, transactionsOf, {});
+  const checked = await checkTransactions(client, steps, { groups, permits: () => true });
+  expect(checked.rejections.map(({ subject }) => subject)).toEqual(subjects);
+  expect([checked.groups, usage.mock.calls.length]).toEqual([groups, 1]);
+});
+
 test("an invalid file is checked twice, however many policies it begins with", async () => {
   const { client, values } = await startStore();
   using usage = vi.spyOn(client.config.policies, "usage");
