@@ -35,8 +35,9 @@ export class ProbeWrites {
       const node = streams.checks.pick(nodes);
       const mark = markOf(`mark${++this.#count}`);
       const value = `m${this.#count}`;
-      const body = (rejections >= 2 && shrinkingPut(cluster, value)) || mark;
-      if (body !== mark)
+      const shrinking = rejections >= 2 ? shrinkingPut(cluster, value) : undefined;
+      const body = shrinking ?? ((rejections >= 2 && putOverSample(cluster, value)) || mark);
+      if (shrinking !== undefined)
         this.#record({
           client: -1,
           key: body.key,
@@ -81,6 +82,16 @@ function shrinkingPut(cluster: Cluster, text: string): Put | undefined {
   const tables = cluster.leader()?.process?.service.inside.tables;
   for (const [key] of tables?.range("config", { from: "k0", limit: 1 }) ?? [])
     if (/^k\d+$/.test(key)) return { ...markOf(text), key };
+  return undefined;
+}
+
+/** The large values of an approved sample request can fill a tiny quota, and no workload deletes them. */
+function putOverSample(cluster: Cluster, text: string): Put | undefined {
+  const tables = cluster.leader()?.process?.service.inside.tables;
+  if (tables === undefined) return undefined;
+  const { quotaBytes } = readMeta(tables);
+  for (const [key, { value }] of tables.range("config", { from: "requested/", limit: 1_000 }))
+    if (key.includes("/sample-") && value.length > quotaBytes / 4) return { ...markOf(text), key };
   return undefined;
 }
 
